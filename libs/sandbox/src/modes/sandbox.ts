@@ -113,39 +113,17 @@ function listCandidateModes(options: SandboxOptions): CandidateMode[] {
 
 const isRoot = (): boolean => process.getuid?.() === 0;
 
-function openBubblewrap(
-  { python, loadModules, root, codeRoot, shared, clock, bwrap = findProgram('bwrap') ?? 'bwrap' }: SandboxOptions,
-  proc: boolean,
-): Opened {
-  const { path: interpreter, prefixes } = python;
-  const sandboxes = new BubblewrapSandbox({
-    interpreter,
-    prefixes,
-    loadModules,
-    root,
-    codeRoot,
-    shared,
-    clock,
-    bwrap,
-    users: !isRoot(),
-    proc,
-  });
+function openBubblewrap(options: SandboxOptions, proc: boolean): Opened {
+  const { bwrap = findProgram('bwrap') ?? 'bwrap' } = options;
+  const { path: interpreter, prefixes } = options.python;
+  const sandboxes = new BubblewrapSandbox({ ...options, interpreter, prefixes, bwrap, users: !isRoot(), proc });
   return { launcher: sandboxes, close: () => sandboxes.close() };
 }
 
 function openLandlock(options: SandboxOptions): Opened {
   const { launcher, close } = openDirect(options);
   const { path: interpreter, prefixes } = options.python;
-  return {
-    launcher: new LandlockSandbox({
-      interpreter,
-      prefixes,
-      codeRoot: options.codeRoot,
-      shared: options.shared,
-      launcher,
-    }),
-    close,
-  };
+  return { launcher: new LandlockSandbox({ ...options, interpreter, prefixes, launcher }), close };
 }
 
 /**

@@ -60,9 +60,11 @@ export class PooledWorker {
   items: Range | undefined;
   /** Set if {@link stopAtLimit} has killed the worker. */
   exceeded: ExceededLimit | undefined;
+  /** Receives the worker's output. If it is undefined, the output is dropped. */
+  onPrint: LogListener | undefined;
+  /** Receives the worker's output as bytes, instead of {@link onPrint}. */
+  onBytes: ((stream: LogStream, chunk: Buffer) => void) | undefined;
   #alive = true;
-  #listener: LogListener | undefined;
-  #onBytes: ((stream: LogStream, chunk: Buffer) => void) | undefined;
   #limitHits: LimitHits = { memory: 0, processes: 0 };
 
   constructor(
@@ -85,19 +87,6 @@ export class PooledWorker {
 
   get alive(): boolean {
     return this.#alive;
-  }
-
-  /** The function that receives the worker's output from now on. If it is undefined, the output is dropped. */
-  set onPrint(listener: LogListener | undefined) {
-    this.#listener = listener;
-  }
-  get onPrint(): LogListener | undefined {
-    return this.#listener;
-  }
-
-  /** The function that receives the worker's output as bytes, instead of {@link onPrint}. */
-  set onBytes(listener: (stream: LogStream, chunk: Buffer) => void) {
-    this.#onBytes = listener;
   }
 
   /**
@@ -171,9 +160,8 @@ export class PooledWorker {
     const decoder = new StringDecoder('utf8');
     const stream = process[name];
     stream.on('data', (chunk: Buffer) => {
-      if (this.#onBytes !== undefined) return this.#onBytes(name, chunk);
-      if (this.#listener === undefined) return;
-      this.#listener(name, decoder.write(chunk));
+      if (this.onBytes !== undefined) this.onBytes(name, chunk);
+      else this.onPrint?.(name, decoder.write(chunk));
     });
     stream.on('error', () => undefined);
   }
