@@ -1,13 +1,20 @@
 import { createHash } from 'node:crypto';
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { linkSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { createTestFolder } from '@das/testing/folder';
 import { Header, type HeaderData } from 'tar';
 import { migrations } from '../database/migrations.js';
-import { readArchive } from './archive.js';
+import { packArchive, readArchive } from './archive.js';
 
-const facts = { version: '1.0.0', createdAt: 1, postgres: 17, schema: 'public', storage: 'postgres' };
+const facts = {
+  migrations: migrations.map(({ name }) => name),
+  version: '1.0.0',
+  createdAt: 1,
+  postgres: 17,
+  schema: 'public',
+  storage: 'postgres',
+};
 const list = (name: string, text = 'dump') => ({
   name,
   bytes: text.length,
@@ -21,7 +28,7 @@ function entry(path: string, text = 'dump', more: HeaderData = {}): Buffer {
   return block;
 }
 const manifest = (files = [list('database.dump')], more = {}) =>
-  entry('manifest.json', JSON.stringify({ ...facts, migrations: migrations.map(({ name }) => name), files, ...more }));
+  entry('manifest.json', JSON.stringify({ ...facts, files, ...more }));
 const pack = (...entries: Buffer[]) => gzipSync(Buffer.concat([...entries, Buffer.alloc(1024)]));
 const dump = entry('database.dump');
 const good = pack(manifest(), dump);
@@ -37,6 +44,15 @@ it('unpacks the files of the manifest, also an empty one', async () => {
   await read(pack(manifest([list('objects/a', ''), list('database.dump')]), entry('objects/a', ''), dump), folder);
   expect(readFileSync(join(folder, 'database.dump'), 'utf8')).toBe('dump');
   expect(readdirSync(join(folder, 'objects'))).toEqual(['a']);
+});
+
+it('packs objects that are hard links of each other as files', async () => {
+  const [folder, names] = [createTestFolder(), Array.from({ length: 50 }, (_, index) => `objects/${index}`)];
+  mkdirSync(join(folder, 'objects'));
+  writeFileSync(join(folder, 'source'), 'dump');
+  for (const name of names) linkSync(join(folder, 'source'), join(folder, name));
+  await packArchive(join(folder, 'backup'), { folder, names }, facts);
+  expect((await readArchive(join(folder, 'backup'))).files).toEqual(names.map((name) => list(name)));
 });
 
 it('refuses a file that is truncated at any place', async () => {

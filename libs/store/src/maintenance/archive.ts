@@ -30,8 +30,11 @@ export async function packArchive(
     files.push({ name, bytes: source.bytesRead, sha256: hash.digest('hex') });
   }
   await writeFile(join(folder, manifestName), JSON.stringify({ ...facts, files }), { mode: 0o600 });
+  // tar would pack the second name of a file as a link, which a restore refuses.
+  const filter = (_: string, stats: object): boolean => Boolean(Object.assign(stats, { nlink: 1 }));
   // Most data is compressed already, so a higher level gains little.
-  const pack = create({ cwd: folder, gzip: { level: 1 }, portable: true, strict: true }, [manifestName, ...names]);
+  const options = { cwd: folder, filter, gzip: { level: 1 }, portable: true, strict: true };
+  const pack = create(options, [manifestName, ...names]);
   await pipeline(pack, createWriteStream(file, { flags: 'wx', mode: 0o600 }), { signal });
 }
 
