@@ -194,7 +194,6 @@ async function checkMigrations(dataSource: DataSource, runner: QueryRunner): Pro
 
 /** Returns the version that has run a migration, if the database has recorded it. */
 async function findVersion(runner: QueryRunner, migration: string): Promise<string | undefined> {
-  if (!(await runner.hasTable('migration_versions'))) return undefined;
   const query = 'select version from migration_versions where name = $1';
   return ((await runner.query(query, [migration])) as { version: string }[])[0]?.version;
 }
