@@ -1,4 +1,4 @@
-export { type Backoff, noFailures, planRestart } from './core/backoff.js';
+export { planRestart } from './core/backoff.js';
 export { useHomeDatabase } from './home-database.js';
 export { prepareNatsAccess } from './nats/access.js';
 export { AnnouncedServers } from './nats/announced-servers.js';

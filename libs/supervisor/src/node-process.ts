@@ -4,7 +4,7 @@ import { type LocalReport, localReportSchema } from '@das/contracts';
 import { endProcess } from '@das/home';
 import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
 import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
-import { type Backoff, type WatchOptions, noFailures, openLog, planRestart, readLastLine } from '@das/servers';
+import { type WatchOptions, openLog, planRestart, readLastLine } from '@das/servers';
 import { z } from 'zod';
 import { ReadyProbe } from './ready-probe.js';
 
@@ -94,7 +94,7 @@ export class NodeProcess implements NodeHandle {
   report: LocalReport | undefined;
   /** The process ID of each service that has started. */
   services: Readonly<Record<string, number>> = {};
-  #backoff: Backoff = noFailures;
+  #failures = 0;
   #cancelRestartPause: Cancel = () => undefined;
 
   constructor(private readonly options: NodeOptions) {}
@@ -286,8 +286,8 @@ export class NodeProcess implements NodeHandle {
   async #restartUntilReady(livedMs: number): Promise<void> {
     const { clock, note } = this.options;
     for (let lived = livedMs; this.#mustRun; lived = 0) {
-      const { backoff, pauseMs } = planRestart(this.#backoff, lived);
-      this.#backoff = backoff;
+      const { failures, pauseMs } = planRestart(this.#failures, lived);
+      this.#failures = failures;
       await Promise.race([sleep(clock, pauseMs), new Promise<void>((resolve) => (this.#cancelRestartPause = resolve))]);
       if (!this.#mustRun) return;
       const fault = await this.#startOnce().then(

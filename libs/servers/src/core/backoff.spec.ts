@@ -1,11 +1,11 @@
 import fc from 'fast-check';
-import { planRestart, healthyAfterMs, noFailures, restartPauseMaxMs } from './backoff.js';
+import { planRestart, healthyAfterMs, restartPauseMaxMs } from './backoff.js';
 
 const pauses = (runTimes: readonly number[]): number[] => {
-  let backoff = noFailures;
+  let failures = 0;
   return runTimes.map((runTime) => {
-    const next = planRestart(backoff, runTime);
-    backoff = next.backoff;
+    const next = planRestart(failures, runTime);
+    failures = next.failures;
     return next.pauseMs;
   });
 };

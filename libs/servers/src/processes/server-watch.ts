@@ -1,7 +1,7 @@
 import { type ServerName, getServerLog, identify, serverKinds } from '@das/home';
 import type { Cancel, Clock } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
-import { type Backoff, planRestart, noFailures } from '../core/backoff.js';
+import { planRestart } from '../core/backoff.js';
 import { readLastLine } from './log-file.js';
 
 const checkIntervalMs = 1_000;
@@ -41,7 +41,7 @@ export class WatchedServer implements Server {
   #mustRun = true;
   #busy = false;
   #stopped = false;
-  #backoff: Backoff = noFailures;
+  #failures = 0;
   #startedAt: number;
   #notBefore = 0;
   readonly #stopChecks: Cancel;
@@ -106,11 +106,11 @@ export class WatchedServer implements Server {
     // `#mustRun` is read last, because the server can be stopped while its process is looked up.
     if (isRunning || this.#busy || !this.#mustRun) return;
     if (this.#notBefore === 0) {
-      const { backoff, pauseMs } = planRestart(this.#backoff, clock.monotonic() - this.#startedAt);
-      this.#backoff = backoff;
+      const { failures, pauseMs } = planRestart(this.#failures, clock.monotonic() - this.#startedAt);
+      this.#failures = failures;
       this.#notBefore = clock.monotonic() + pauseMs;
       note(`${this.name} exited unexpectedly; restarting it; see ${this.logFile}`);
-      if (backoff.failures === failedStartsMax) this.options.onCannotStart?.(this.#createStartError());
+      if (failures === failedStartsMax) this.options.onCannotStart?.(this.#createStartError());
       // The old process ID can soon belong to another program, so the change is reported immediately.
       this.options.onChange();
     }
