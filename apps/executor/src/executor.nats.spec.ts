@@ -224,7 +224,7 @@ describe('the executor over NATS', () => {
     async function block(code: (gate: string) => string, more: Partial<JobSpec> = {}, options = {}) {
       const gate = join(gates, `recall-${jobs}`);
       const spec = { ...createSpec(code(gate), { options }), ...more };
-      await send(spec, [{ ...toAssignment(spec, { to: 100 }), timeSlice: { runMs: 1_000, partMs: 1_000 } }]);
+      await send(spec, [createAssignment({ job: spec.job, to: 100, timeSlice: { runMs: 1_000, partMs: 1_000 } })]);
       return { job: spec.job, open: () => writeFile(gate, ''), first: await waitForCommit(spec.job) };
     }
     const python = (gate: string): string =>
@@ -294,7 +294,7 @@ describe('the executor over NATS', () => {
     it('cancels a second attempt, which neither requests the lock nor commits', async () => {
       const before = store.calls.seen.length;
       const spec = createSpec(locking, {});
-      await send(spec, [{ ...toAssignment(spec, {}), second: true }]);
+      await send(spec, [createAssignment({ job: spec.job, second: true })]);
       const reason = 'a second attempt is cancelled if it requests a lock';
       expect(await waitForEnd(spec.job)).toMatchObject({ outcome: 'abandoned', reason });
       expect(store.calls.seen.slice(before)).not.toContain('store.acquire-lock');

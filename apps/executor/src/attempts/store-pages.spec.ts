@@ -10,7 +10,7 @@ const away = {
 
 describe('the items of a part', () => {
   it('are read from the assignment if it contains them', async () => {
-    const pages = new ItemPages(away, { ...part, lines: '3\n"é"\n' }, new AbortController().signal);
+    const pages = new ItemPages(away, { ...part, kind: 'map', lines: '3\n"é"\n' }, new AbortController().signal);
     await pages.waitForFirst();
     expect(await pages.next()).toEqual({ count: 2, source: 0, raw: Buffer.from('3\n"é"\n') });
     expect(await pages.next()).toBeUndefined();
@@ -23,7 +23,11 @@ describe('the items of a part', () => {
 });
 
 it('the pages of a part know the text of an item, also after the worker has read it', async () => {
-  const pages = new ItemPages(away, { ...part, lines: '"a\\nb"\n{"1":"c"}\n' }, new AbortController().signal);
+  const pages = new ItemPages(
+    away,
+    { ...part, kind: 'map', lines: '"a\\nb"\n{"1":"c"}\n' },
+    new AbortController().signal,
+  );
   expect([(await pages.next())?.count, await pages.next()]).toEqual([2, undefined]);
   expect([2, 3, 4, 5].map((item) => pages.findText(item))).toEqual([undefined, 'a\nb', '{"1":"c"}', undefined]);
 });

@@ -55,13 +55,13 @@ describe('the run of a command', () => {
       sent.push([from, text, state?.exitCode]);
       // The command ends while its first output is being sent.
       if (text !== 'a') return;
-      worker.onBytes('stdout', Buffer.from('b'));
+      worker.onBytes!('stdout', Buffer.from('b'));
       run.report(Buffer.from('{"exitCode":3,"cpuMs":1,"memoryBytes":1}'));
       await run.end();
       timer.mockClear();
     });
     run.start(worker);
-    worker.onBytes('stdout', Buffer.from('a'));
+    worker.onBytes!('stdout', Buffer.from('a'));
     await run.waitUntilSent();
     expect(sent).toEqual([
       [0, '', undefined],
@@ -79,11 +79,11 @@ describe('the run of a command', () => {
       sent.push(state?.endedAgoMs === undefined ? text : `${text} end`);
       if (text === '') return;
       clock.advance(6_000);
-      if (sent.length < 4) worker.onBytes('stdout', Buffer.from(String(sent.length)));
+      if (sent.length < 4) worker.onBytes!('stdout', Buffer.from(String(sent.length)));
       else if (sent.length === 4) await run.end();
     });
     run.start(worker);
-    worker.onBytes('stdout', Buffer.from('1'));
+    worker.onBytes!('stdout', Buffer.from('1'));
     await run.abandon();
     expect(sent).toEqual(['', '1', '2', '3', ' end']);
     expect(clock.pending).toBe(0);

@@ -8,7 +8,17 @@ import { type ExecutorEvent, type ExecutorState, countInState, createExecutor } 
 const job = (name: string): JobId => name as JobId;
 function map(from: number, more: Partial<Assignment> = {}): Assignment {
   const part = `map:${from}-${from + 1}` as PartId;
-  return { job: job('j'), generation: 1, part, attempt: 1, kind: 'map', from, to: from + 1, tries: 0, ...more };
+  return {
+    job: job('j'),
+    generation: 1,
+    part,
+    attempt: 1,
+    kind: 'map',
+    from,
+    to: from + 1,
+    tries: 0,
+    ...more,
+  } as Assignment;
 }
 const key = (assignment: Assignment): string => toAttemptKey(assignment);
 const assign = (...assignments: Assignment[]): ExecutorEvent => ({ kind: 'assigned', term: 1, assignments });

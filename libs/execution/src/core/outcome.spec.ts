@@ -202,7 +202,7 @@ describe('the outcome of a recall', () => {
 describe('the attempt of the kept items', () => {
   const find = (live: OpenPart['live'] | undefined, request: Partial<CommitRequest> = { node, kept: range(3, 4) }) =>
     findKeptAttempt(
-      { ...divided, slots: 2, lines: 'a\n' },
+      { ...divided, kind: 'map', slots: 2, lines: 'a\n' },
       {
         commit: { request: request as CommitRequest, items: 3 },
         reply: { outcome: 'committed', failed: [], children: live ? [{ part: kept.part, live } as OpenPart] : [] },

@@ -33,7 +33,7 @@ function block({ usesLocks = false, copy = undefined as Assignment['copy'] } = {
   const run = (_: Work, sink: WorkSink) => ((control.sink = sink), new Promise<RunResult>(() => undefined));
   const runtime = { run, readPosition: () => ({ item: 0, counter: counter++ }) };
   const worker = { runtime, kill: () => (control.isKilled = true) } as unknown as PooledWorker;
-  const first = createAttempt({ ...createAssignment({ from: 0, to: 9 }), timeSlice, copy }) as PartAttempt;
+  const first = createAttempt(createAssignment({ from: 0, to: 9, timeSlice, copy })) as PartAttempt;
   void new PartRecall(first, clock, new AbortController().signal).run(worker, {} as Work, () => undefined);
   clock.advance(5_000);
   return { calls, control, lock: () => control.sink.lock({ op: 'release', name: 'a' }) };
