@@ -1,5 +1,5 @@
 import { reserveStarts, startLimits, startToleranceMs } from '@das/contracts';
-import type { Clock, JobId } from '@das/kernel';
+import { type Clock, type JobId, shareBatches } from '@das/kernel';
 import { sleep } from '@das/platform';
 import { StoppedError, type StoreClient } from '@das/store-client';
 import type { StartPermit } from '@das/workers';
@@ -43,9 +43,10 @@ export class StartTimes {
 
 /** Gives the worker of one attempt its permits to start items. Requests that arrive during a reservation share the next one. */
 export class StartPermits {
-  #next: { count: number; readonly reserved: Promise<Reservation> } | undefined;
+  readonly #takeStart = shareBatches((calls: undefined[]) => this.#reserve(calls.length), {
+    mayJoin: (calls) => calls.length < startLimits.countMax,
+  });
   #check: Promise<Reservation> | undefined;
-  #last: Promise<unknown> = Promise.resolve();
 
   /** `signal` is aborted when the worker no longer needs permits. */
   constructor(
@@ -56,10 +57,7 @@ export class StartPermits {
 
   /** Resolves at the next start time of the job. @throws StoppedError; Fault if the job no longer exists. */
   async wait(): Promise<StartPermit> {
-    if (this.#next === undefined || this.#next.count === startLimits.countMax) this.#next = this.#reserveNext();
-    const index = this.#next.count++;
-    const { times, rateRevision } = await this.#next.reserved;
-    const atMs = times[index] ?? 0;
+    const { atMs, rateRevision } = await this.#takeStart(undefined);
     const { clock } = this.times;
     // The reply to a check must arrive before the start time, so the last interval has no check.
     while (atMs - clock.monotonic() > 2 * rateCheckMs && !this.signal.aborted) {
@@ -79,13 +77,8 @@ export class StartPermits {
     return (await this.#check).rateRevision;
   }
 
-  #reserveNext(): { count: number; readonly reserved: Promise<Reservation> } {
-    const reserve = (): Promise<Reservation> => {
-      if (this.#next === batch) this.#next = undefined;
-      return this.times.reserve(this.job, batch.count, this.signal);
-    };
-    const batch = { count: 0, reserved: this.#last.then(reserve) };
-    this.#last = batch.reserved;
-    return batch;
+  async #reserve(count: number): Promise<Array<{ atMs: number; rateRevision: number }>> {
+    const { times, rateRevision } = await this.times.reserve(this.job, count, this.signal);
+    return times.map((atMs) => ({ atMs, rateRevision }));
   }
 }
