@@ -1,6 +1,6 @@
 import { type Assignment, Fault, type JobSpec } from '@das/contracts';
 import { decodeResults } from '@das/execution';
-import type { Clock } from '@das/kernel';
+import { type Clock, succeeds } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
 import { ClientWatch, type JournalFolder, type ProofFolder, Returns, findForgery } from '@das/workspace';
@@ -68,10 +68,7 @@ export class Workspaces implements Environments {
 
   /** Returns whether this node has the account and the files of the submitter. */
   isOwn(workspace: string): Promise<boolean> {
-    return this.context.checker.check(workspace).then(
-      () => true,
-      () => false,
-    );
+    return succeeds(this.context.checker.check(workspace));
   }
 
   /** Returns what a worker needs to parse a script of the workspace. @throws NodeIncompatibleError. */

@@ -3,6 +3,7 @@ import { chmod, copyFile, link, mkdir, rm, utimes, writeFile } from 'node:fs/pro
 import { join } from 'node:path';
 import { type PackedFile, cutFromPack } from '@das/bundles';
 import { Fault, type FileItem, type SandboxMode } from '@das/contracts';
+import { succeeds } from '@das/kernel';
 import type { ObjectCache } from '@das/objects';
 import { removeFolder } from '@das/sandbox';
 import { readPackPiece } from './read-packed.js';
@@ -116,7 +117,7 @@ export async function linkOrCopy(
   file: string,
   { canLink, executable }: { readonly canLink: boolean; readonly executable: boolean },
 ): Promise<'linked' | 'copied'> {
-  if (canLink && (await link(path, file).then(isTrue, isFalse))) return 'linked';
+  if (canLink && (await succeeds(link(path, file)))) return 'linked';
   await cache.space.use(bytes, () => copyFile(path, file, constants.COPYFILE_FICLONE));
   await chmod(file, executable ? 0o555 : 0o444);
   return 'copied';
@@ -140,6 +141,3 @@ function claimTime(path: string, modifiedMs: number): boolean {
 
 /** Returns a time for `utimes`. It is a text, because `utimes` replaces a negative number with the current time. */
 const toFileTime = (ms: number): string => String(ms / 1000);
-
-const isTrue = (): boolean => true;
-const isFalse = (): boolean => false;

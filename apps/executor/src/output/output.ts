@@ -1,13 +1,7 @@
 import type { StoreClient } from '@das/store-client';
-import { type AttemptRef, type OutputRow, stageOutput } from '@das/contracts';
+import { type AttemptRef, stageOutput } from '@das/contracts';
 import { type FilledRow, type Rows, countFittingRows, rowBytes, rowsPerMessageMax } from '@das/execution';
 import { DasError } from '@das/kernel';
-
-/** The rows of one message, and their bytes. */
-interface RowBatch {
-  readonly rows: OutputRow[];
-  readonly raw: Uint8Array;
-}
 
 /** The store rejects the request, because the attempt or its job has ended. */
 export class RefusedError extends DasError {
@@ -132,8 +126,8 @@ export class Output {
   }
 
   async #stage(batch: readonly FilledRow[], bytes: number): Promise<void> {
-    const { rows, raw } = toBatch(batch);
-    const request = { attempt: this.attempt, runId: this.runId, rows };
+    const request = { attempt: this.attempt, runId: this.runId, rows: batch.map(({ row }) => row) };
+    const raw = Buffer.concat(batch.flatMap(({ chunks }) => chunks));
     const { body } = await this.store.askUntilReply(stageOutput, request, this.signal, raw);
     if (body.outcome !== 'staged') throw new RefusedError(body.outcome);
     this.#unstaged.shift();
@@ -141,11 +135,6 @@ export class Output {
     this.#count(-bytes);
   }
 }
-
-const toBatch = (filled: readonly FilledRow[]): RowBatch => ({
-  rows: filled.map(({ row }) => row),
-  raw: Buffer.concat(filled.flatMap(({ chunks }) => chunks)),
-});
 
 /** Counts the output that is buffered in memory. */
 export class OutputBudget {

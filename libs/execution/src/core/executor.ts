@@ -140,28 +140,20 @@ function onDivided(state: ExecutorState, divided: AttemptKey, kept: Assignment |
   return { ...toStep({ ...next, attempts }), effects: [{ kind: 'continue', divided, attempt }] };
 }
 
-function stopAll(state: ExecutorState, concerned: (attempt: Attempt) => boolean): Step {
-  const effects: ExecutorEffect[] = [];
-  let next = state;
-  for (const attempt of state.attempts.values()) {
-    if (!concerned(attempt)) continue;
-    next = endAttempt(next, attempt.key, 'abandoned');
-    effects.push({ kind: 'stop', attempt });
-  }
-  return prependEffects(effects, startNext(next));
+function abandon(state: ExecutorState, kind: 'stop' | 'refuse', isMeant: (attempt: Attempt) => boolean): Step {
+  const attempts = [...state.attempts.values()].filter(isMeant);
+  const next = attempts.reduce((before, { key }) => endAttempt(before, key, 'abandoned'), state);
+  return { ...toStep(next), effects: attempts.map((attempt) => ({ kind, attempt })) };
+}
+
+function stopAll(before: ExecutorState, isMeant: (attempt: Attempt) => boolean): Step {
+  const { state, effects } = abandon(before, 'stop', isMeant);
+  return prependEffects(effects, startNext(state));
 }
 
 /** Returns the queued attempts to the leader. The running attempts continue. */
-function returnQueued(state: ExecutorState, isMeant = (_: Attempt) => true): Step {
-  const effects: ExecutorEffect[] = [];
-  let next = state;
-  for (const attempt of state.attempts.values()) {
-    if (attempt.state !== 'queued' || !isMeant(attempt)) continue;
-    next = endAttempt(next, attempt.key, 'abandoned');
-    effects.push({ kind: 'refuse', attempt });
-  }
-  return { state: next, effects, verdict: 'accepted' };
-}
+const returnQueued = (state: ExecutorState, isMeant = (_: Attempt) => true): Step =>
+  abandon(state, 'refuse', (attempt) => attempt.state === 'queued' && isMeant(attempt));
 
 const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step => ({
   ...next,

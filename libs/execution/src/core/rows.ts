@@ -18,28 +18,16 @@ const shuffleRowBytes = 64 * 1024;
 const shuffleBytesMax = 8 * 1024 * 1024;
 
 /** Converts the output of a worker to rows. `take` returns the complete rows. `finish` also returns the last, incomplete row. */
-export interface Rows {
-  take(): FilledRow[];
-  finish(): FilledRow[];
-}
-
-/** Keeps complete rows until the caller takes them. */
-abstract class RowCollector implements Rows {
-  #ready: FilledRow[] = [];
+export abstract class Rows {
+  protected readonly ready: FilledRow[] = [];
 
   take(): FilledRow[] {
-    const ready = this.#ready;
-    this.#ready = [];
-    return ready;
+    return this.ready.splice(0);
   }
 
   finish(): FilledRow[] {
     this.cut();
     return this.take();
-  }
-
-  protected complete(rows: readonly FilledRow[]): void {
-    this.#ready.push(...rows);
   }
 
   /** Completes the row that is being filled. */
@@ -49,7 +37,7 @@ abstract class RowCollector implements Rows {
 type Items = Pick<OutputRow, 'from' | 'to'>;
 
 /** Collects rows for ranges of items. No range includes a failed item. */
-abstract class ItemRows extends RowCollector {
+abstract class ItemRows extends Rows {
   #from: number;
   #to: number;
 
@@ -69,7 +57,7 @@ abstract class ItemRows extends RowCollector {
   }
 
   protected override cut(): void {
-    this.complete(this.drain({ from: this.#from, to: this.#to }));
+    this.ready.push(...this.drain({ from: this.#from, to: this.#to }));
     this.#from = this.#to;
   }
 
@@ -126,7 +114,7 @@ export class PairRows extends ItemRows {
 }
 
 /** The rows of a step such as `reduce` or `main`, numbered by `seq` from 0. */
-export class StepRows extends RowCollector {
+export class StepRows extends Rows {
   readonly #open = new OpenRow();
   #seq = 0;
 
@@ -148,13 +136,13 @@ export class StepRows extends RowCollector {
     const position = { kind: this.kind, bucket: this.bucket, from: this.from, to: this.to };
     const rows = splitPages(position, this.#open.drain(), this.#seq);
     this.#seq += rows.length;
-    this.complete(rows);
+    this.ready.push(...rows);
   }
 }
 
 /** The chunks of an incomplete row. */
 class OpenRow {
-  #chunks: Uint8Array[] = [];
+  readonly #chunks: Uint8Array[] = [];
   #bytes = 0;
 
   canAdd(lines: Uint8Array): boolean {
@@ -167,10 +155,8 @@ class OpenRow {
   }
 
   drain(): Uint8Array[] {
-    const chunks = this.#chunks;
-    this.#chunks = [];
     this.#bytes = 0;
-    return chunks;
+    return this.#chunks.splice(0);
   }
 }
 

@@ -219,20 +219,14 @@ function getWakeTime(state: SpoolState, now: number): number | undefined {
 const hasRoom = (state: SpoolState, bytes: number): boolean =>
   countSpooledBytes(state) + bytes <= state.bounds.bytesMax && countSpooledFiles(state) < state.bounds.filesMax;
 
-const onDisk: ReadonlySet<EntryState> = new Set(['writing', 'removing', 'stored', 'sending']);
+const listOnDisk = ({ entries }: SpoolState): SpoolEntry[] =>
+  [...entries.values()].filter(({ state }) => state !== 'waiting');
 
 /** Returns the number of bytes that are on disk or being written. */
-export function countSpooledBytes(state: SpoolState): number {
-  let bytes = 0;
-  for (const entry of state.entries.values()) if (onDisk.has(entry.state)) bytes += entry.bytes;
-  return bytes;
-}
+export const countSpooledBytes = (state: SpoolState): number =>
+  listOnDisk(state).reduce((sum, { bytes }) => sum + bytes, 0);
 
-export function countSpooledFiles(state: SpoolState): number {
-  let files = 0;
-  for (const entry of state.entries.values()) if (onDisk.has(entry.state)) files += 1;
-  return files;
-}
+export const countSpooledFiles = (state: SpoolState): number => listOnDisk(state).length;
 
 /** Returns the reason why outputs stay in memory. Returns undefined if no output has to stay in memory. */
 export function findSpoolTrouble(state: SpoolState): 'full' | { readonly reason: string } | undefined {

@@ -2,7 +2,6 @@ import type { ChildProcess } from 'node:child_process';
 import type { FileHandle } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { basename, isAbsolute, relative } from 'node:path';
-import process from 'node:process';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import { type Clock, tryOr } from '@das/kernel';
@@ -12,7 +11,7 @@ import type { Exit, LaunchedProcess, MountTarget, NodeLimits } from '../launch/l
 import { workerMounts } from '../core/bwrap-args.js';
 import { createLibraryEnvironment, pythonHashSeed, pythonOptions } from '../launch/script-environment.js';
 import { openExactly } from '../launch/open-exactly.js';
-import { spawnProcess } from '../launch/direct-launcher.js';
+import { sendSignal, spawnProcess } from '../launch/direct-launcher.js';
 import { drainEventLoop } from '../launch/drain-event-loop.js';
 import { NotStartedError } from '../launch/errors.js';
 import type { SandboxInit } from './forked-process.js';
@@ -201,12 +200,7 @@ export class ForkServer {
 
   /** Kills a worker, unless it was already reported as exited. After that report, another process may have the same ID. */
   #end(pid: number): void {
-    if (!this.#names.has(pid)) return;
-    try {
-      process.kill(pid, 'SIGKILL');
-    } catch {
-      // The worker has already exited.
-    }
+    if (this.#names.has(pid)) sendSignal(pid, 'SIGKILL');
   }
 
   async #onExit({ code, signal }: Exit): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import process from 'node:process';
+import { sendSignal } from '../launch/direct-launcher.js';
 import type { Exit, LaunchedProcess, MountTarget } from '../launch/launcher.js';
 
 export type Streams = Readonly<Record<'c' | 'o' | 'e', Socket>>;
@@ -54,11 +54,7 @@ export class ForkedProcess implements LaunchedProcess {
     // After the exit of a sandbox init, no process of the worker is left. Sends no signal, because another process may now have the ID of
     // the init.
     if (this.#hasExited && this.fork.sandboxInit !== undefined) return;
-    try {
-      process.kill(this.fork.sandboxInit === undefined ? -this.pid : this.pid, signal);
-    } catch {
-      // The signal cannot be sent, because no process of the worker is left.
-    }
+    sendSignal(this.fork.sandboxInit === undefined ? -this.pid : this.pid, signal);
   }
 
   async resize(sharedMemoryBytes: number): Promise<void> {

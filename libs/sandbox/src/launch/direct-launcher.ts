@@ -1,7 +1,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import process from 'node:process';
 import type { Duplex, Readable } from 'node:stream';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, tryOr } from '@das/kernel';
 import type { Command, Exit, LaunchContext, LaunchedProcess, Launcher } from './launcher.js';
 import { NotStartedError } from './errors.js';
 
@@ -46,13 +46,13 @@ class DirectProcess implements LaunchedProcess {
   async resize(): Promise<void> {}
 
   signal(signal: 'SIGTERM' | 'SIGKILL'): void {
-    try {
-      process.kill(-this.pid, signal);
-    } catch {
-      // The signal cannot be sent, because no process of the group is left.
-    }
+    sendSignal(-this.pid, signal);
   }
 }
+
+/** Does nothing if the process or its group has already exited. */
+export const sendSignal = (pid: number, signal: NodeJS.Signals): void =>
+  void tryOr(() => process.kill(pid, signal), false);
 
 /**
  * Starts a process and returns it with all requested streams. `spawn` alone can return a failed process without streams.

@@ -23,15 +23,7 @@ import {
   createScriptFailure,
   createTimeoutFailure,
 } from '@das/workers';
-import {
-  type Commit,
-  MapRows,
-  PairRows,
-  type RecordedPart,
-  type Rows,
-  StepRows,
-  toSharedCrashOutcome,
-} from '@das/execution';
+import { type Commit, MapRows, PairRows, type RecordedPart, StepRows, toSharedCrashOutcome } from '@das/execution';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
 import { suggestOwnMachine } from '../../copies/own-machine-hint.js';
 import { CopyRefusedError } from '../../copies/service-line.js';
@@ -49,7 +41,7 @@ export class PartRun extends PartCommits implements WorkSink {
     super(spec, part, context);
     this.#rows = createRows(spec, part);
     const { run, store, ledger, signal } = context;
-    this.output = new Output(this.#rows satisfies Rows, this.ref, run, store, ledger, signal);
+    this.output = new Output(this.#rows, this.ref, run, store, ledger, signal);
   }
 
   addResults(items: number, lines: Uint8Array): void | Promise<void> {
