@@ -4,7 +4,7 @@ import type { NodeChooser } from './capacity/choose-node.js';
 import { findNextPending, mayStartAttempt } from './conditions/ready-jobs.js';
 import { findRoom } from './conditions/room.js';
 import { canAssign } from './fit/admission.js';
-import { isHeld } from './fit/transitions.js';
+import { isHeld } from './tracker/fit-transitions.js';
 import { addAttempt, endAttempt } from './parts.js';
 import { countFree, type ItemProgress, type LiveAttempt, type TrackedNode } from './tracker/tracked-node.js';
 import type { AssignerState } from './state.js';

@@ -2,7 +2,7 @@ import { getOpenInput } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { countFreeGpus, findRoom } from '../conditions/room.js';
 import { canAssign, listOwnNodes } from '../fit/admission.js';
-import { isHeld } from '../fit/transitions.js';
+import { isHeld } from '../tracker/fit-transitions.js';
 import { countFree, hasRoom, type TrackedNode } from '../tracker/tracked-node.js';
 import { countAttemptSlots } from '../slots.js';
 import type { AssignerState } from '../state.js';

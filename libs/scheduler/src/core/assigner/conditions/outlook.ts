@@ -1,6 +1,6 @@
 import { backlogMsMin } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import type { Outlook } from '../fit/job-fits.js';
+import type { Outlook } from '../tracker/job-fits.js';
 import { countJobSlots } from '../slots.js';
 import type { AssignerState } from '../state.js';
 import type { LiveAttempt, TrackedNode } from '../tracker/tracked-node.js';

@@ -1,6 +1,6 @@
 import { calculateStartGapMs, countNeededSlots } from '@das/contracts';
 import { isSelective, isSuitable } from '../fit/admission.js';
-import { isExcluded } from '../fit/transitions.js';
+import { isExcluded } from '../tracker/fit-transitions.js';
 import { countJobSlots, countOfferedSlots, findWorkersMax, mayShareSlots } from '../slots.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';

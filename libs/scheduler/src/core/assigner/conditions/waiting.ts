@@ -12,7 +12,7 @@ import {
   lacksClient,
   lacksFiles,
 } from '../fit/sentences.js';
-import { isHeld } from '../fit/transitions.js';
+import { isHeld } from '../tracker/fit-transitions.js';
 import { awaitsNewNodes, findAbsentPlace } from '../fit/verdict.js';
 import { listAttemptsOn, listCopies } from './outlook.js';
 import { type Room, countHostRoom, findRoom, hasAllWorkers } from './room.js';

@@ -13,7 +13,7 @@ import type { NodeId } from '@das/kernel';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedNode } from '../tracker/tracked-node.js';
-import { type Fit, isExcluded, isHeld } from './transitions.js';
+import { type Fit, isExcluded, isHeld } from '../tracker/fit-transitions.js';
 
 /* Answers whether a node may receive a part of a job now. */
 

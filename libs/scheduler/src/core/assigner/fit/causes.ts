@@ -2,7 +2,7 @@ import { type Cause, type Failure, type RefusalTopic, accountLimits, hasAccount 
 import type { NodeId } from '@das/kernel';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
-import { toStoredFit } from './transitions.js';
+import { toStoredFit } from '../tracker/fit-transitions.js';
 
 /* The leader records for the account of a job why a node has not run an item, at the moment when it sees the cause (ADR 123). */
 

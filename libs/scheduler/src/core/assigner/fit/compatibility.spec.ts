@@ -1,7 +1,7 @@
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { Plan } from '../plan.js';
 import { awayMs } from '../config.js';
-import { recheckAfterMs } from './transitions.js';
+import { recheckAfterMs } from '../tracker/fit-transitions.js';
 import { Scenario, createJobRecord, createHeartbeat, openPart } from '../../../testing/assigner.scenario.js';
 
 type Attempt = Plan['attempts'][number];

@@ -17,7 +17,7 @@ import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
 import { recordCause, saveFit, toDelay, toRefusal } from './causes.js';
 import { describeChange, describeDisproof, describeStrikes, unnamedCopy } from './sentences.js';
-import { type FitEvent, isExcluded, isHeld, moveFit, toStoredFit, untried } from './transitions.js';
+import { type FitEvent, isExcluded, isHeld, moveFit, toStoredFit, untried } from '../tracker/fit-transitions.js';
 
 /* Turns the reports of nodes into events for the table of transitions. */
 

@@ -17,9 +17,9 @@ import { awayMs } from '../config.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isOffLimits, listOwnNodes } from './admission.js';
-import { repeatsMax } from './copy-scores.js';
-import type { Refusal, Verdict } from './job-fits.js';
-import { type Fit, isHeld, returnsMax } from './transitions.js';
+import { repeatsMax } from '../tracker/copy-scores.js';
+import type { Refusal, Verdict } from '../tracker/job-fits.js';
+import { type Fit, isHeld, returnsMax } from '../tracker/fit-transitions.js';
 
 /* The texts for states and verdicts. No decision reads them. */
 

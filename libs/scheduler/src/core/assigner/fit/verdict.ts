@@ -4,9 +4,9 @@ import { awayMs } from '../config.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isProbing, isRestricted, isSelective, isSuitable, listOwnNodes, takesWork } from './admission.js';
-import type { Refusal, Verdict } from './job-fits.js';
+import type { Refusal, Verdict } from '../tracker/job-fits.js';
 import { describeFailure, describeWaitNote } from './sentences.js';
-import { isExcluded, isHeld, toStoredFit } from './transitions.js';
+import { isExcluded, isHeld, toStoredFit } from '../tracker/fit-transitions.js';
 import type { Note } from '../tracker/outbox.js';
 
 /** Every running node sends two heartbeats within this time (ms). */

@@ -1,6 +1,6 @@
 import type { JobCounts, JobRecord } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { JobFits } from '../fit/job-fits.js';
+import { JobFits } from './job-fits.js';
 import { PendingParts } from '../queues/pending-parts.js';
 import { ItemTimes } from './item-times.js';
 import { JobAttempts } from './job-attempts.js';

@@ -1,4 +1,4 @@
-import { type Fit, type FitEvent, moveFit, toStoredFit, untried } from './transitions.js';
+import { type Fit, type FitEvent, moveFit, toStoredFit, untried } from './fit-transitions.js';
 
 const reason = { code: 'TEST', message: 'no' };
 const events: Record<string, FitEvent> = {

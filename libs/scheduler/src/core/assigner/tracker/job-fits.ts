@@ -1,7 +1,7 @@
 import type { Assignment, Cause } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { CopyScores } from './copy-scores.js';
-import { type Fit, toStoredFit, untried } from './transitions.js';
+import { type Fit, toStoredFit, untried } from './fit-transitions.js';
 
 export type Refusal = { readonly node: NodeId } & Extract<Fit, { reason: unknown }>;
 
