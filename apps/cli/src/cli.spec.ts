@@ -26,7 +26,7 @@ describe('das', () => {
     ]);
     expect([code, out]).toEqual([0, '1\n2\n3\n']);
     expect(err).toBe('job j-1 succeeded in 1.2 s: 3 items\n');
-    expect(uploads[0]).toContain('{"tolerate":"5%","timeoutMs":2000,"input":{"range":[0,3]},"params":{"n":5},');
+    expect(uploads[0]).toContain('{"tolerate":"5%","timeoutMs":2000,"params":{"n":5},"input":{"range":[0,3]},');
     expect(uploads[0]).toContain('name="code"; filename="job.py"');
   });
 

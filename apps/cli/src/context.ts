@@ -10,7 +10,7 @@ import type { ProcessIo } from './process-io.js';
 
 /** Options that every command accepts. */
 export interface GlobalOptions extends EndpointOptions {
-  readonly json?: boolean;
+  readonly json?: boolean | undefined;
 }
 
 /** The environment, options and helpers of a command. */
@@ -41,6 +41,11 @@ export function withPrefix<Given extends Context>(context: Given, getPrefix: () 
 export function withOneClient<Options extends GlobalOptions>(context: Context<Options>): Context<Options> {
   let client: Promise<ClusterClient> | undefined;
   return { ...context, createClient: () => (client ??= context.createClient()) };
+}
+
+/** Returns a context with only the global options, for a command that has turned its own flags into a plan. */
+export function withoutFlags({ options: { home, url, json }, ...context }: Context): Context {
+  return { ...context, options: { home, url, json } };
 }
 
 /** Runs a command with its first argument and all its arguments. */

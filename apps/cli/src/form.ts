@@ -55,7 +55,10 @@ export interface ProgressView {
   close(): void;
 }
 
-export function chooseForm({ json, quiet }: { readonly json?: boolean; readonly quiet?: boolean }, io: Streams): Form {
+export function chooseForm(
+  { json, quiet }: { readonly json?: boolean | undefined; readonly quiet?: boolean },
+  io: Streams,
+): Form {
   const form = json === true ? createJsonForm(io) : createHumanForm(io);
   return quiet === true ? toQuietForm(form) : form;
 }

@@ -4,16 +4,18 @@ import { formatShellWords } from '@das/kernel';
 import { computePin } from '@das/platform/basics';
 import type { CliClient } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-cluster.js';
-import type { Context } from '../context.js';
+import type { Context, GlobalOptions } from '../context.js';
 import { createClusterUnknownError } from '../errors.js';
-import { type HostOptions, namesHosts } from './hosts/host-options.js';
+import { type MachineFlags, planMachines } from '../plan/machines.js';
 import { openJobHosts } from './hosts/open-hosts.js';
+
+type EnvOptions = GlobalOptions & MachineFlags & { readonly forClient?: boolean };
 
 /**
  * `das env`: prints the variables with which programs reach the cluster, as commands of a POSIX shell.
  * @throws NoClusterError if no cluster runs and none may be started.
  */
-export async function printEnv(context: Context<HostOptions & { readonly forClient?: boolean }>): Promise<void> {
+export async function printEnv(context: Context<EnvOptions>): Promise<void> {
   const client = (await context.createClient()) as CliClient;
   if (client.endpoint.urls.length === 0) throw createClusterUnknownError(client.endpoint.home);
   // Unlike `--json`, this leaves notes and errors as text, which the clients pass on.
@@ -44,7 +46,7 @@ async function listVariables({ options, io }: Context, { endpoint }: CliClient) 
 
 /** Returns what the Python and TypeScript clients need to know. */
 async function describeCredentials(
-  context: Context<HostOptions>,
+  context: Context<EnvOptions>,
   client: CliClient,
 ): Promise<Credentials & { readonly hosts?: Hosts }> {
   const { options, io } = context;
@@ -56,8 +58,9 @@ async function describeCredentials(
 }
 
 /** A program cannot show prompts or notes later. So it waits for the hosts that it names, but not for the saved ones. */
-async function connectHosts(context: Context<HostOptions>, client: CliClient): Promise<{ readonly hosts?: Hosts }> {
-  const link = await openJobHosts(context, client, { mayAsk: namesHosts(context.options) });
+async function connectHosts(context: Context<EnvOptions>, client: CliClient): Promise<{ readonly hosts?: Hosts }> {
+  const { named } = await planMachines(context.options, context.io);
+  const link = await openJobHosts(context, client, { named, mayAsk: named !== undefined });
   try {
     await link?.waitForTargets();
     const hosts = await link?.toOption();

@@ -10,7 +10,7 @@ import { type PlacementOptions, execFields, parseJobOptions } from '../core/opti
 import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes, formatErrorAsText, toErrorText } from '../errors.js';
 import { sendLargeFiles } from '../input/code.js';
-import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
+import { resolveFolders } from '../input/node-paths.js';
 import { createBareOrigin } from '../input/origin.js';
 import type { Program } from '../input/program.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
@@ -19,15 +19,12 @@ import type { JobMode } from '../modes/mode.js';
 import { printCauses } from '../output/account.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
+import { type ModePlan, planMode } from '../plan/mode.js';
 import { OutputClosedError } from '../process-io.js';
 import { RunInterrupt } from './run-interrupt.js';
 
-export interface ExecOptions extends GlobalOptions, PlacementOptions, VariableOptions, FolderOptions {
-  readonly each?: boolean;
-  readonly detach?: boolean;
-  readonly include?: readonly string[];
+export interface ExecOptions extends GlobalOptions, PlacementOptions, VariableOptions, ModePlan {
   readonly stdin?: boolean;
-  readonly sandbox?: boolean;
 }
 
 const ownFields = [{ path: 'command.graceMs', flag: '--grace', unit: 'duration' }] as const;
@@ -45,7 +42,7 @@ export async function exec(base: Context<ExecOptions>, _: string, words: readonl
     const given = createSpec(context, words);
     const env = await readVariables(context.options, context.io);
     const client = await context.createClient();
-    const mode = await chooseMode(context);
+    const mode = await chooseMode(context, planMode(context.options));
     const { code: files } = await mode.resolveProgram(words, { command: true, include: context.options.include });
     // With --each, the submissions would otherwise upload the same files at the same time.
     if (files.bundle !== undefined) await sendLargeFiles(client, files.bundle);

@@ -7,22 +7,18 @@ import { downloadFiles, listFiles } from '../download/download-files.js';
 import { formatOrigin } from '../download/download-plan.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
+import type { Downloads } from '../plan/output.js';
 import { OutputError } from '../process-io.js';
 
-interface FilesOptions extends GlobalOptions {
-  readonly outputDir?: string;
-  readonly overwrite?: boolean;
-}
-
 /** `das files ID`: lists the files that the script of a job wrote, or downloads them. */
-export async function fetchFiles(context: Context<FilesOptions>, id: string): Promise<void> {
+export async function fetchFiles(context: Context<GlobalOptions & Downloads>, id: string): Promise<void> {
   const { options, io } = context;
   await checkOutputFolder(options, io);
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
   if (!isJobEnded(job.state))
     context.note(`job ${job.id} is ${job.state}, so files may be missing; repeat this command after its end`);
-  if (options.outputDir !== undefined) return saveFiles(context, job, options.outputDir);
+  if (options.outputDir !== undefined) return saveFiles(context, job, options.outputDir, options.overwrite);
   const files = listFiles(client, job.id);
   const printEach = async (): Promise<void> => {
     for await (const file of files) await context.print(file, file.path);
@@ -41,19 +37,15 @@ async function printTable(context: Context, job: JobView, files: AsyncIterable<O
   await context.print(found, formatTable(['item', 'path', 'bytes'], rows));
 }
 
-/** Downloads the files of a job to `folder`. Without a folder, tells the user if the job keeps files. */
-export async function deliverFiles(
-  context: Context<FilesOptions>,
-  job: JobView,
-  folder: string | undefined,
-): Promise<void> {
-  if (folder !== undefined) return saveFiles(context, job, folder);
+/** Downloads the files of a job. Without a folder, tells the user if the job keeps files. */
+export async function deliverFiles(context: Context, job: JobView, { outputDir, overwrite }: Downloads): Promise<void> {
+  if (outputDir !== undefined) return saveFiles(context, job, outputDir, overwrite);
   if (job.outputFiles === true)
     context.note(`download the files of the job, if it wrote any: das files ${job.id} --output-dir DIR`);
 }
 
 /** Downloads the files of a job and reports their number. @throws ExitError if a file was refused. */
-export async function saveFiles(context: Context<FilesOptions>, view: JobView, folder: string): Promise<void> {
+export async function saveFiles(context: Context, view: JobView, folder: string, overwrite = false): Promise<void> {
   const job = view.id;
   const { cwd, onInterrupt } = context.io;
   const client = await context.createClient();
@@ -66,7 +58,6 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
     context.say(`stopped the download; ${continues}`);
     stop.abort(new ExitError(exitCodes.cancelled));
   });
-  const overwrite = context.options.overwrite === true;
   const { refused, ...saved } = await downloadFiles({
     client,
     job,

@@ -6,16 +6,9 @@ import type { JobView } from '@das/contracts';
 import { formatShellWords, parseTime } from '@das/kernel';
 import type { Context } from '../context.js';
 import { findPathRisk, isOwn, readSubmission } from '../input/origin.js';
+import type { Downloads } from '../plan/output.js';
 
 /* `das results` completes the downloads that `das run` has left, after `--detach` or a hangup. */
-
-/** The flags that say where the result and the files of a job go. */
-export interface Downloads {
-  readonly output?: string;
-  readonly outputDir?: string;
-  readonly withItems?: boolean;
-  readonly overwrite?: boolean;
-}
 
 const listFlags = ({ output, outputDir, withItems, overwrite }: Downloads): string[] => [
   ...(output === undefined ? [] : ['--output', output]),

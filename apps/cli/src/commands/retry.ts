@@ -4,8 +4,8 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, detectLanguage, getMode, isJobEnded } from '@das/contracts';
 import { ProofFolder } from '@das/workspace';
 import { withWaitNotes } from '../client/wait-notes.js';
-import { type Context, withOneClient } from '../context.js';
-import { UsageError } from '../core/parse.js';
+import { type Context, withOneClient, withoutFlags } from '../context.js';
+import { UsageError, findGiven } from '../core/parse.js';
 import { hasCode } from '../errors.js';
 import { isArchive, isFolder } from '../input/code.js';
 import { importsPackages } from '../input/npm-packages.js';
@@ -24,87 +24,82 @@ import { awaitAbandonedJob } from '../modes/series/abandoned-jobs.js';
 import { continueOpenJob } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
-import { namesHosts } from './hosts/host-options.js';
-import { printResults } from './results.js';
+import type { ProgramPlan } from '../plan/program.js';
+import { deliverResults } from './results.js';
 import { openGnuOutput, prepareRetry, withCommandFields } from './run/open-gnu-output.js';
-import { createSpec } from './run/run.js';
-import { type RunOptions, JobRun } from './run/run-job.js';
+import { type JobFlags, type JobPlan, planJob } from './run/plan-run.js';
+import { JobRun } from './run/run-job.js';
 
-export interface RetryOptions extends RunOptions {
-  readonly all?: boolean;
-}
+type RetryPlan = JobPlan & { readonly all: boolean };
 
 /**
  * `das retry ID`: runs the items that failed or never ran, and prints the complete result. The items and all options that are not given
  * come from the old job.
  */
-export async function retry(base: Context<RetryOptions>, id: string): Promise<void> {
-  const given = withOneClient(base);
-  const changes = await createSpec(given);
-  const reader = await given.createClient();
-  const found = await withWaitNotes({ client: reader }, reader.call(api.getJob, { job: id }));
-  const job = await awaitAbandonedJob({ client: reader, proofs: new ProofFolder(given.io.env) }, found);
-  if (getMode(job) === 'inPlace' && !isJobEnded(job.state) && !hasChanges(given.options, changes))
-    return awaitJob(given, reader, job);
-  const old = await readSubmission(reader, job);
-  const mode = await recallMode(given, reader, job);
-  const isInPlace = getMode(job) === 'inPlace';
-  const files = isInPlace ? {} : { ...(await recallIncludes(given, old)), ...recallCommand(given, old) };
-  checkCodeFlags({ ...given.options, ...files }, isInPlace ? ['entry', 'language'] : ['include', 'entry', 'language']);
-  const recalled = {
-    ...(await recallOutputs(given, old.origin)),
-    ...(await recallGnuOptions(given, old.origin)),
-    ...files,
-  };
-  const context = { ...given, mode, options: { ...given.options, ...recalled } };
-  const { options, io } = context;
-  const program = await resolveNewCode(context, old);
-  if (program === undefined && old.command === undefined) checkScriptArguments(job.name, [], options);
-  await checkOutput(options.output, io);
-  await checkOutputFolder(options, io);
+export async function retry(given: Context<JobFlags & { readonly all?: boolean }>, id: string): Promise<void> {
+  const plan = { ...(await planJob(given.options, given.io)), all: given.options.all === true };
+  const context = withOneClient(withoutFlags(given));
+  const client = await context.createClient();
+  const found = await withWaitNotes({ client }, client.call(api.getJob, { job: id }));
+  const job = await awaitAbandonedJob({ client, proofs: new ProofFolder(context.io.env) }, found);
+  const continues = getMode(job) === 'inPlace' && !isJobEnded(job.state) && !hasChanges(plan);
+  await (continues ? awaitJob : submitRetry)(context, client, job, plan);
+}
+
+async function submitRetry(context: Context, client: ClusterClient, job: JobView, plan: RetryPlan): Promise<void> {
+  const old = await readSubmission(client, job);
+  const mode = await recallMode(context, plan.mode, client, job);
+  const { isInPlace } = mode;
+  const code = await recallProgram(context.io.cwd, plan.program, old, isInPlace);
+  const downloads = await recallOutputs(context, plan.output, old.origin);
+  const output = { ...plan.output, ...downloads, gnu: await recallGnuOptions(context, old.origin) };
+  const program = await resolveNewCode(context, mode, code, old);
+  if (program === undefined && old.command === undefined) checkScriptArguments(job.name, [], code);
+  await checkOutput(output.output, context.io);
+  await checkOutputFolder(output, context.io);
   const kept = listKeptSources(old, program);
   const stored = isInPlace ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
   for (const note of await describeChanges(stored)) context.note(note);
-  const gnuOutput = await openGnuOutput(context, true);
+  const gnuOutput = await openGnuOutput(context, output, true);
   const fields = gnuOutput && prepareRetry(gnuOutput, old, program, isInPlace);
+  const { named } = plan.machines;
   const spec = {
-    ...withCommandFields(changes, fields),
+    ...withCommandFields(plan.spec, fields),
     // With `-S :`, the retry has none of the old hosts.
-    ...(namesHosts(options) && { hosts: {} }),
-    items: options.all === true ? 'all' : 'failed',
-    origin: createOrigin(context, options.script, kept),
+    ...(named && { hosts: {} }),
+    items: plan.all ? 'all' : 'failed',
+    origin: createOrigin(context, { program: code, output }, kept),
   };
   const sent = program && {
     ...program,
     spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined),
   };
-  const jobRun = await JobRun.open({ ...context, gnuOutput }, namesHosts(options) ? {} : job.hosts);
+  const jobRun = await JobRun.open(context, mode, { ...output, gnuOutput }, plan.machines, named ? {} : job.hosts);
   const submitting = jobRun.submit({ retryOf: job.id, program: sent, input: undefined, spec });
   await jobRun.complete(submitting.then((accepted) => ({ job: accepted })));
 }
 
-/** Returns whether the retry asks for more than the result of its job. `changes` are the fields of its submission. */
-function hasChanges(options: RetryOptions, changes: Record<string, unknown>): boolean {
+/** Returns whether the retry asks for more than the result of its job. */
+function hasChanges({ all, program: { script, command, include }, machines, spec }: RetryPlan): boolean {
   const isSet = (value: unknown): boolean =>
     typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value !== undefined;
-  const { all, script, command, include } = options;
-  return namesHosts(options) || [all, script, command, include, ...Object.values(changes)].some(isSet);
+  return all || [machines.named, script, command, include, ...Object.values(spec)].some(isSet);
 }
 
 /** Continues a job that has not ended, and prints its result. As in every retry, Ctrl-C cancels the job. */
-async function awaitJob(context: Context<RetryOptions>, client: ClusterClient, job: JobView): Promise<void> {
+async function awaitJob(context: Context, client: ClusterClient, job: JobView, plan: JobPlan): Promise<void> {
   context.note(`job ${job.id} has not ended, so it continues`);
   const view = await continueOpenJob(context, client, job).catch((thrown: unknown) => {
     if (hasCode(thrown, 'JOB_ENDED')) return job;
     throw thrown;
   });
-  if (context.options.detach === true) return context.print(view, view.id);
+  if (plan.output.detach === true) return context.print(view, view.id);
   // A live pipe has its own reader, and a command of `das exec` has no items.
-  if ((job.open ?? job.command) !== undefined) return printResults(context, job.id);
+  if ((job.open ?? job.command) !== undefined) return deliverResults(context, job.id, plan.output);
   const { origin } = await readSubmission(client, job);
-  const options = { ...context.options, ...(await recallOutputs(context, origin)) };
-  const mode = await recallMode(context, client, job);
-  const jobRun = await JobRun.open({ ...context, options, mode }, job.hosts);
+  const output = { ...plan.output, ...(await recallOutputs(context, plan.output, origin)) };
+  const mode = await recallMode(context, plan.mode, client, job);
+  const jobRun = await JobRun.open(context, mode, output, plan.machines, job.hosts);
   await jobRun.complete(Promise.resolve({ job: { ...view, notes: undefined } }));
 }
 
@@ -112,11 +107,19 @@ async function awaitJob(context: Context<RetryOptions>, client: ClusterClient, j
 const isFrozen = (role: Origin['sources'][number]['role'], job: JobView, old: Submission): boolean =>
   ({ script: old.command === undefined, input: job.inputFiles !== true, include: false })[role];
 
-/** @throws UsageError if a flag describes new code, but the retry has none. */
-function checkCodeFlags(options: RetryOptions, flags: readonly (keyof RetryOptions)[]): void {
-  const name = flags.find((flag) => options[flag] !== undefined);
-  if (name === undefined || options.script !== undefined || options.command !== undefined) return;
-  const field = name === 'language' ? '--set language' : `--${name}`;
+/** Adds what the new code takes from the old job. @throws UsageError if a flag describes new code, but the retry has none. */
+async function recallProgram(
+  cwd: string,
+  given: ProgramPlan,
+  old: Submission,
+  isInPlace: boolean,
+): Promise<ProgramPlan> {
+  const plan = isInPlace
+    ? given
+    : { ...given, ...(await recallIncludes(cwd, given, old)), ...recallCommand(cwd, given, old) };
+  const include = isInPlace ? undefined : plan.include;
+  const field = findGiven({ '--include': include, '--entry': plan.entry, '--set language': plan.language });
+  if (field === undefined || (plan.script ?? plan.command) !== undefined) return plan;
   throw new UsageError(`${field} describes new code, but the retry uses the code of the old job`, {
     field,
     hint: 'also give --script or --command',
@@ -131,13 +134,13 @@ const listIncludes = ({ origin }: Submission): Origin['sources'] =>
  * possible only in the folder from which they came.
  */
 function recallCommand(
-  { options, io }: Context<RetryOptions>,
+  cwd: string,
+  { script, command, include }: ProgramPlan,
   old: Submission,
-): Pick<RetryOptions, 'command' | 'include'> {
-  const { script, command, include } = options;
+): Pick<ProgramPlan, 'command' | 'include'> {
   if (include === undefined || (script ?? command) !== undefined) return {};
   const text = old.command?.run === 'words' ? true : old.command?.run === 'shell' ? old.code?.text : undefined;
-  const paths = listIncludes(old).flatMap(({ folder, path }) => (folder === io.cwd ? [path] : []));
+  const paths = listIncludes(old).flatMap(({ folder, path }) => (folder === cwd ? [path] : []));
   if (text === undefined || (old.code?.bundle !== undefined && paths.length === 0)) return {};
   return { command: text, include: [...new Set([...paths, ...include])] };
 }
@@ -147,12 +150,12 @@ function recallCommand(
  * packages of a program replace them.
  */
 async function recallIncludes(
-  { options, io }: Context<RetryOptions>,
+  cwd: string,
+  { script, include }: ProgramPlan,
   old: Submission,
-): Promise<Pick<RetryOptions, 'include'>> {
-  const { script, include } = options;
+): Promise<Pick<ProgramPlan, 'include'>> {
   if (script === undefined || include !== undefined) return {};
-  const [paths, full] = [listIncludes(old).map(({ path }) => path), resolve(io.cwd, script)];
+  const [paths, full] = [listIncludes(old).map(({ path }) => path), resolve(cwd, script)];
   if (paths.length === 0 || isArchive(script) || (await isFolder(full))) return {};
   const hasPackages = async (): Promise<boolean> =>
     detectLanguage(script) === 'javascript' && existsSync(full) && importsPackages({ path: basename(full), full });
@@ -160,19 +163,20 @@ async function recallIncludes(
 }
 
 async function resolveNewCode(
-  context: Context<RetryOptions> & { readonly mode: JobMode },
+  context: Context,
+  mode: JobMode,
+  plan: ProgramPlan,
   old: Submission,
 ): Promise<Program | undefined> {
-  const { options, mode } = context;
-  if (options.script === undefined && options.command === undefined) return undefined;
+  if (plan.script === undefined && plan.command === undefined) return undefined;
   const command = mode.recallCommand(old.command);
-  const oldWords = options.command === true && command?.run === 'words' ? command.words : [];
-  const found = await mode.resolveProgram(options.script === undefined ? oldWords : [options.script], options);
+  const oldWords = plan.command === true && command?.run === 'words' ? command.words : [];
+  const found = await mode.resolveProgram(plan.script === undefined ? oldWords : [plan.script], plan);
   const program = command?.run === 'file' ? (found.fallback ?? found) : found;
   if (old.code?.bundle !== undefined && program.code.bundle === undefined && !keepsFiles(old, program))
     context.note('the old job has several files, but the new code has only one; --include adds files');
   for (const { path } of listIncludes(old))
-    if (options.include?.includes(path) === false)
+    if (plan.include?.includes(path) === false)
       context.note(`the old job has --include ${path}, but the retry does not`);
   return program;
 }

@@ -3,7 +3,7 @@ import { type JobEvent, type JobView, api } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import { CliClient } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
-import type { Context, GlobalOptions } from '../context.js';
+import type { Context } from '../context.js';
 import { listShares } from '../core/status/share-lines.js';
 import type { ProgressView } from '../form.js';
 import { createAdviser, earlyNotesMs, isSubmittedHere, pollAccount } from '../output/account.js';
@@ -12,15 +12,12 @@ import type { Opening } from '../output/opening.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { StderrGroups } from '../output/stderr-groups.js';
 
-interface WatchOptions extends GlobalOptions {
-  readonly bar?: boolean;
-}
-
 interface Watch {
   /** Stops the watch. */
   readonly signal: AbortSignal;
   /** After it has aborted, an outage stops the watch too. */
   readonly interrupted?: AbortSignal;
+  readonly bar?: boolean | undefined;
   /** Delays the progress. */
   readonly opening?: Opening;
   /** The caller prints the output of a command meanwhile. */
@@ -62,15 +59,15 @@ function followAccount(
  * @throws ProblemError, NoClusterError; the reason of `signal`.
  */
 export async function watchJob(
-  context: Context<WatchOptions>,
+  context: Context,
   client: ClusterClient,
   job: JobView,
-  { signal, opening, results, ...wait }: Watch,
+  { signal, opening, results, bar, ...wait }: Watch,
 ): Promise<JobView> {
-  const { options, clock, openProgress, jobErrors } = context;
+  const { clock, openProgress, jobErrors } = context;
   const view = openProgress({
     clock,
-    bar: options.bar,
+    bar,
     output: job.open === undefined ? results && 'command' : 'pipe',
   });
   let lastNote = '';

@@ -28,10 +28,7 @@ export const getFlagValue = (options: object, flag: string): unknown =>
   (options as Record<string, unknown>)[toOptionKey(flag)];
 
 /** Returns the fields of a submission that the flags of a job's options set. The cluster checks their ranges. @throws UsageError. */
-export function parseJobOptions(
-  options: PlacementOptions,
-  fields: readonly Field[] = optionFields,
-): Record<string, unknown> {
+export function parseJobOptions(options: object, fields: readonly Field[] = optionFields): Record<string, unknown> {
   const values = fields.flatMap((field) => {
     // Variables also come from files and from the environment, so `readVariables` reads them.
     if (field.unit === 'variables') return [];

@@ -141,3 +141,7 @@ export function parseOutputName(output = '') {
   const table = (['csv', 'tsv', 'parquet'] as const).find((format) => name.endsWith(`.${format}`));
   return { table, isGzip: /\.gz$/i.test(output) };
 }
+
+/** Returns the first flag that has a value. */
+export const findGiven = (flags: Readonly<Record<string, unknown>>): string | undefined =>
+  Object.keys(flags).find((flag) => flags[flag] !== undefined);

@@ -5,15 +5,7 @@ import type { Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { decodeFileName, isOutside } from '@das/bundles';
 import type { OpenInput } from '@das/contracts';
-import {
-  type FormatOptions,
-  InputError,
-  type InputFormat,
-  inputFormats,
-  peek,
-  readParquet,
-  standardInputName,
-} from '@das/input';
+import { type FormatOptions, InputError, peek, readParquet, standardInputName } from '@das/input';
 import type { InputPart } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
@@ -32,38 +24,14 @@ export interface Upload {
   readonly isCut?: boolean;
   /** For an open job: yields lines with the JSON texts of its items, if they are not in a format of `--input`. */
   readonly liveItems?: InputPart['open'] | undefined;
+  /** For an open job: the format of standard input, if a flag gives one. */
+  readonly liveFormat?: FormatOptions | undefined;
   /** For the blocks of `--pipe`: reads them, and yields the JSON text of the name of each. */
   readonly listBlocks?: () => AsyncIterable<string>;
   /** Set if each file is one item. The mode of the job turns this list into `parts`. */
   readonly list?: FileList;
   /** Skipped files, with the reason. */
   readonly skipped: readonly string[];
-}
-
-/** The options that say how files contain the items. */
-export interface FormatFlags {
-  readonly format?: string;
-  readonly colsep?: string;
-  readonly header?: boolean;
-}
-
-/** Parses the options of the format. Returns undefined if none of them is given. @throws UsageError for an unknown format. */
-export function parseFormat({ format, colsep: delimiter, header }: FormatFlags): FormatOptions | undefined {
-  return (format ?? delimiter ?? header) === undefined
-    ? undefined
-    : { format: parseFormatName(format), delimiter, header };
-}
-
-function parseFormatName(text = 'auto'): InputFormat | 'auto' {
-  const formats = ['auto', ...inputFormats] as const;
-  const format = formats.find((known) => known === text);
-  if (format !== undefined) return format;
-  const hint = text === 'files' ? { hint: 'to get one item for each file, use --files instead of --input' } : {};
-  throw new UsageError(`${JSON.stringify(text)} is not an input format`, {
-    field: '--format',
-    expected: formats.join(', '),
-    ...hint,
-  });
 }
 
 /**

@@ -9,8 +9,8 @@ type Place = Pick<ProcessIo, 'cwd' | 'env'>;
 
 /** The values of `--read` and `--write`. */
 export interface FolderOptions {
-  readonly read?: readonly string[];
-  readonly write?: readonly string[];
+  readonly read?: readonly string[] | undefined;
+  readonly write?: readonly string[] | undefined;
 }
 
 /** Makes a path absolute. Also expands `~`, which a shell leaves alone in `--read=~/data`. */

@@ -7,6 +7,9 @@ import { type JobView, type Origin, type Submission, api, limits, originSchema }
 import type { Context } from '../context.js';
 import type { GnuSettings } from '../core/gnu-options/gnu-option.js';
 import { UsageError } from '../core/parse.js';
+import type { ItemPlan } from '../plan/items.js';
+import type { Downloads, OutputPlan } from '../plan/output.js';
+import type { ProgramPlan } from '../plan/program.js';
 import { findCodeFiles } from './code.js';
 import { findFiles } from './find-files.js';
 import { findIncludedFiles } from './include.js';
@@ -15,18 +18,13 @@ import { findIncludedFiles } from './include.js';
 
 type Source = Origin['sources'][number];
 
-interface Outputs {
-  readonly output?: string;
-  readonly outputDir?: string;
-  readonly withItems?: boolean;
-}
-
 type StoredGnuOptions = NonNullable<Origin['gnuOptions']>;
 
-interface LocalOptions extends Outputs, GnuSettings {
-  readonly include?: readonly string[];
-  readonly input?: readonly string[];
-  readonly files?: readonly string[];
+/** The parts of a plan that name local files. A retry has no items of its own. */
+interface LocalFiles {
+  readonly program: ProgramPlan;
+  readonly output: OutputPlan;
+  readonly items?: ItemPlan;
 }
 
 const getClient = (): string => `${process.getuid?.() ?? ''}@${hostname()}`;
@@ -55,13 +53,15 @@ export function createBareOrigin({ cwd, env }: Context['io']): Origin {
   return { client: getClient(), parent: findParent(env), folder: cwd, sources: [] };
 }
 
-/** Returns the origin of a new job. `script` is undefined for a command. A retry passes the sources of the old job that it keeps. */
+/** Returns the origin of a new job. A retry passes the sources of the old job that it keeps. */
 export function createOrigin(
-  { options, io: { cwd, env }, clock }: Pick<Context, 'io' | 'clock'> & { readonly options: LocalOptions },
-  script: string | undefined,
+  { io: { cwd, env }, clock }: Context,
+  plan: LocalFiles,
   kept: readonly Source[] = [],
 ): Origin {
-  const { output, outputDir, include = [], input = [], files = [] } = options;
+  const { script, include = [] } = plan.program;
+  const { output, outputDir, withItems, gnu } = plan.output;
+  const { input = [], files = [] } = plan.items ?? {};
   const readAt = clock.now();
   const list = (role: Source['role'], paths: readonly string[], folder = cwd): Source[] =>
     paths.filter((path) => path !== '-').map((path) => ({ role, folder, path, readAt }));
@@ -75,8 +75,8 @@ export function createOrigin(
     client: getClient(),
     output: output === undefined || output === '-' ? undefined : resolve(cwd, output),
     outputDir: outputDir === undefined ? undefined : resolve(cwd, outputDir),
-    withItems: options.withItems,
-    gnuOptions: describeGnuOptions(options, cwd),
+    withItems,
+    gnuOptions: describeGnuOptions(gnu, cwd),
     parent: findParent(env),
     folder: cwd,
     sources: sources.slice(0, limits.originSourcesMax),
@@ -116,16 +116,17 @@ export async function recallGnuOptions(
  * @throws UsageError if the user must confirm a path.
  */
 export async function recallOutputs(
-  { options, io: { cwd }, note }: Pick<Context, 'io' | 'note'> & { readonly options: Outputs },
+  { io: { cwd }, note }: Context,
+  given: Downloads,
   origin: Origin | undefined,
-): Promise<Outputs> {
+): Promise<Downloads> {
   const recalled: Record<string, string> = {};
   for (const [key, flag] of [
     ['output', '--output'],
     ['outputDir', '--output-dir'],
   ] as const) {
     const path = origin?.[key];
-    if (path === undefined || options[key] !== undefined) continue;
+    if (path === undefined || given[key] !== undefined) continue;
     if (!isOwn(origin)) {
       note(`${flag} ${path} of the old job is not used, because it belongs to another machine or user`);
       continue;

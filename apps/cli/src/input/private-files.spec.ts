@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { createSpec } from '../commands/run/run.js';
+import { planJob } from '../commands/run/plan-run.js';
 import type { ProcessIo } from '../process-io.js';
 import { openInput } from './input.js';
 import { checkSentList, listFiles } from './list-files.js';
@@ -34,7 +34,7 @@ const ways: Record<string, (io: ProcessIo) => Promise<unknown>> = {
   'a package': (io) => resolveProgram(['job.js'], {}, io),
   '--include of a script': (io) => resolveProgram(['job.py'], { include: ['data/key.py'] }, io),
   '--include of a command': (io) => resolveProgram([], { command: 'true', include: ['data'] }, io),
-  '--param @FILE': (io) => createSpec({ io, options: { param: ['@data/package.json'] } } as never),
+  '--param @FILE': (io) => planJob({ param: ['@data/package.json'] }, io),
   '--files': (io) => sendFiles(['.'], io),
   '--input': (io) => openInput(['*/*.py'], undefined, io),
 };

@@ -1,19 +1,11 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, extname, resolve } from 'node:path';
 import type { FoundFile } from '@das/bundles';
-import { detectLanguage, limits, optionFields } from '@das/contracts';
-import { type PlacementOptions, getFlagValue, parseJobOptions } from '../core/options.js';
+import { detectLanguage, limits } from '@das/contracts';
 import { UsageError, resolveLanguage } from '../core/parse.js';
+import type { ProgramPlan } from '../plan/program.js';
 import type { ProcessIo } from '../process-io.js';
-import {
-  type Code,
-  type CodeOptions,
-  checkCodeOptions,
-  isArchive,
-  isFolder,
-  openBundle,
-  withIncludedFiles,
-} from './code.js';
+import { type Code, checkCodeOptions, isArchive, isFolder, openBundle, withIncludedFiles } from './code.js';
 import { importsPackages } from './npm-packages.js';
 import { checkSentFiles } from './private-files.js';
 import { readFileBytes } from './read-files.js';
@@ -33,13 +25,6 @@ export interface Program {
   readonly folder?: string | undefined;
 }
 
-export interface CommandOptions extends CodeOptions, PlacementOptions {
-  /** The value of `--command`: a shell command, or true if the other arguments are a program and its arguments. */
-  readonly command?: string | true;
-  readonly language?: string;
-  readonly lineByLine?: boolean;
-}
-
 /**
  * Extensions of files that always run as programs. The worker knows their interpreters (`program.py`). {@link isProgram} describes the rules
  * for other files.
@@ -47,15 +32,15 @@ export interface CommandOptions extends CodeOptions, PlacementOptions {
 export const programs: ReadonlySet<string> = new Set(['.sh', '.bash', '.zsh', '.pl', '.rb', '.awk', '.lua', '.r']);
 
 /** Returns the command of `--command`, or else the typed script and its arguments. @throws UsageError. */
-export function splitProgram(words: readonly string[], options: CommandOptions): Program | [string, ...string[]] {
-  if (options.command !== undefined) {
-    checkCodeOptions(options, false);
-    if (options.language !== undefined)
+export function splitProgram(words: readonly string[], plan: ProgramPlan): Program | [string, ...string[]] {
+  if (plan.command !== undefined) {
+    checkCodeOptions(plan, false);
+    if (plan.language !== undefined)
       throw new UsageError('--set language cannot be used with --command', {
         field: '--set language',
         expected: 'a script',
       });
-    return resolveCommand(options.command, words, options);
+    return resolveCommand(plan.command, words, plan);
   }
   const [script, ...more] = words;
   if (script !== undefined) return [script, ...more];
@@ -66,29 +51,25 @@ export function splitProgram(words: readonly string[], options: CommandOptions):
 }
 
 /** Returns the script, program or command of a sandbox job, with all files that it needs. @throws UsageError. */
-export async function resolveProgram(
-  words: readonly string[],
-  options: CommandOptions,
-  io: ProcessIo,
-): Promise<Program> {
-  const split = splitProgram(words, options);
-  if (!Array.isArray(split)) return { ...split, code: await withIncludedFiles(split.code, io, options) };
+export async function resolveProgram(words: readonly string[], plan: ProgramPlan, io: ProcessIo): Promise<Program> {
+  const split = splitProgram(words, plan);
+  if (!Array.isArray(split)) return { ...split, code: await withIncludedFiles(split.code, io, plan) };
   const [script, ...more] = split;
   const path = resolve(io.cwd, script);
   await checkSentFiles([path], io.env, 'SCRIPT');
   const isWhole = isArchive(path) || (await isFolder(path));
-  checkCodeOptions(options, isWhole);
-  if (isWhole) checkScriptArguments(script, more, options);
-  const single = isWhole ? undefined : await resolveFile(script, more, options, io);
+  checkCodeOptions(plan, isWhole);
+  if (isWhole) checkScriptArguments(script, more, plan);
+  const single = isWhole ? undefined : await resolveFile(script, more, plan, io);
   const file = { path: basename(path), full: path };
-  if (single !== undefined && options.include === undefined && !(await needsPackages(single, file))) return single;
+  if (single !== undefined && plan.include === undefined && !(await needsPackages(single, file))) return single;
   const asCommand = async (program: Program): Promise<Program> => ({
     spec: program.spec,
-    code: await withIncludedFiles(program.code, { cwd: dirname(path), env: io.env }, options, file),
+    code: await withIncludedFiles(program.code, { cwd: dirname(path), env: io.env }, plan, file),
   });
   if (single !== undefined && isCommand(single)) return asCommand(single);
-  const language = options.language === undefined ? undefined : resolveLanguage(script, options.language);
-  const code = await openBundle(script, options, io, language);
+  const language = plan.language === undefined ? undefined : resolveLanguage(script, plan.language);
+  const code = await openBundle(script, plan, io, language);
   return { ...single, code, spec: {}, fallback: single?.fallback && (await asCommand(single.fallback)) };
 }
 
@@ -104,35 +85,35 @@ export const isCommand = ({ spec }: Program): boolean => spec['command'] !== und
 export async function resolveFile(
   script: string,
   more: readonly string[],
-  options: CommandOptions,
+  plan: ProgramPlan,
   io: ProcessIo,
 ): Promise<Program> {
   const path = resolve(io.cwd, script);
   const bytes = await readFileBytes(path, script, 'SCRIPT');
   const code = { filename: basename(script), bytes };
-  if (options.language === undefined && (await isProgram(path, bytes))) {
+  if (plan.language === undefined && (await isProgram(path, bytes))) {
     checkSize(script, bytes, limits.codeBytesMax);
     checkText(script, bytes);
     checkInterpreter(script, bytes);
-    return { code, spec: toCommandSpec('file', more, options) };
+    return { code, spec: toCommandSpec('file', more, plan) };
   }
   checkText(script, bytes);
-  const language = resolveLanguage(script, options.language);
+  const language = resolveLanguage(script, plan.language);
   checkSize(script, bytes, limits.codeBytesMax);
   if (language === 'command') checkInterpreter(script, bytes);
-  if (language === 'command') return { code, spec: toCommandSpec('file', more, options) };
-  if (options.language !== undefined || !hasShebang(bytes)) {
-    checkScriptArguments(script, more, options);
+  if (language === 'command') return { code, spec: toCommandSpec('file', more, plan) };
+  if (plan.language !== undefined || !hasShebang(bytes)) {
+    checkScriptArguments(script, more, plan);
     return { code, spec: { code: { language } } };
   }
-  const program = { code, spec: toCommandSpec('file', more, options) };
-  const isCertain = more.length > 0 || findCommandOption(options) !== undefined;
+  const program = { code, spec: toCommandSpec('file', more, plan) };
+  const isCertain = more.length > 0 || plan.commandFlag !== undefined;
   if (isCertain) return program;
   return { code, spec: { code: { language } }, fallback: program, isExecutable: await isExecutable(path) };
 }
 
 /** Returns shell text, or a program with its arguments if `command` is true. @throws UsageError. */
-export function resolveCommand(command: string | true, words: readonly string[], options: CommandOptions): Program {
+export function resolveCommand(command: string | true, words: readonly string[], plan: ProgramPlan): Program {
   if (command === true) {
     const [first = ''] = words;
     if (first === '')
@@ -142,7 +123,7 @@ export function resolveCommand(command: string | true, words: readonly string[],
       });
     return {
       code: { filename: basename(first), bytes: Buffer.from(words.join(' ')) },
-      spec: toCommandSpec('words', words, options),
+      spec: toCommandSpec('words', words, plan),
     };
   }
   if (words.length > 0)
@@ -151,24 +132,20 @@ export function resolveCommand(command: string | true, words: readonly string[],
       expected: 'a shell command, or a program with its arguments',
       hint: "quote the whole command (--command 'tool --fast'), or put -- before the program (--command -- tool --fast)",
     });
-  return { code: { filename: 'command', bytes: Buffer.from(command) }, spec: toCommandSpec('shell', [], options) };
+  return { code: { filename: 'command', bytes: Buffer.from(command) }, spec: toCommandSpec('shell', [], plan) };
 }
 
-const commandFields = optionFields.filter(({ path }) => path.startsWith('command.'));
-
-function toCommandSpec(
-  run: 'shell' | 'words' | 'file',
-  words: readonly string[],
-  options: CommandOptions,
-): Program['spec'] {
-  const given = parseJobOptions(options, commandFields)['command'] as object | undefined;
+function toCommandSpec(run: 'shell' | 'words' | 'file', words: readonly string[], plan: ProgramPlan): Program['spec'] {
   // Empty arguments are omitted, so that a retry with a corrected program keeps the arguments of the old job.
-  return { code: { language: 'command' }, command: { run, ...(words.length > 0 && { words }), ...given } };
+  return {
+    code: { language: 'command' },
+    command: { run, ...(words.length > 0 && { words }), ...plan.commandOptions },
+  };
 }
 
 /** @throws UsageError if a script with functions gets arguments, or an option for commands. */
-export function checkScriptArguments(script: string, more: readonly string[], options: CommandOptions): void {
-  const only = findCommandOption(options);
+export function checkScriptArguments(script: string, more: readonly string[], plan: ProgramPlan): void {
+  const only = plan.commandFlag;
   if (only !== undefined)
     throw new UsageError(`${only} can only be used with commands, but ${script} is a script with functions`, {
       field: only,
@@ -180,12 +157,6 @@ export function checkScriptArguments(script: string, more: readonly string[], op
     hint: 'pass parameters with --param name=value; to run a program, name its interpreter: das run python3 FILE ARGUMENT…',
   });
 }
-
-/** Returns the name of the first given option that is valid only for commands. */
-const findCommandOption = (options: CommandOptions): string | undefined =>
-  options.lineByLine === true
-    ? '--line-by-line'
-    : commandFields.find(({ flag }) => getFlagValue(options, flag) !== undefined)?.flag;
 
 const hasShebang = (bytes: Buffer): boolean => bytes.toString('latin1', 0, 2) === '#!';
 

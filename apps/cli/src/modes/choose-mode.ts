@@ -7,72 +7,79 @@ import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { isArchive, isFolder } from '../input/code.js';
+import type { ModePlan } from '../plan/mode.js';
+import type { ProgramPlan } from '../plan/program.js';
 import type { ProofSource } from './create-proof.js';
 import { InPlaceMode } from './in-place-mode.js';
 import { resolveLocalProgram } from './local-program.js';
-import type { JobMode, ModeOptions } from './mode.js';
+import type { JobMode } from './mode.js';
 import { SandboxMode } from './sandbox-mode.js';
-
-type ModeContext = Context<ModeOptions & Context['options'] & { readonly each?: boolean }>;
 
 /**
  * Returns whether a job is a sandbox job, whatever the policy of the cluster is. `script` is undefined for a command.
  * @throws UsageError if the user has asked for the opposite.
  */
-export function needsSandbox({ options }: ModeContext, script?: string): boolean {
+export function needsSandbox(plan: ModePlan, script?: string): boolean {
   const reasons = {
     [`a job from ${process.platform}`]: process.platform !== 'linux',
     'an archive': script !== undefined && isArchive(script),
-    'a command with --each': options.each === true,
+    'a command with --each': plan.each === true,
   };
   const [reason] = Object.entries(reasons).find(([, applies]) => applies) ?? [];
-  if (reason === undefined || options.sandbox !== false) return reason !== undefined || options.sandbox === true;
+  if (reason === undefined || plan.sandbox !== false) return reason !== undefined || plan.sandbox === true;
   throw new UsageError(`${reason} always runs in a sandbox`, { field: '--no-sandbox', hint: 'omit it' });
 }
 
 /** Finds mistakes in the arguments before the cluster is asked for its policy, because that request can start a cluster. @throws UsageError. */
-export async function checkProgram(context: ModeContext, words: readonly string[], script?: string): Promise<void> {
-  const { options, io } = context;
-  if (needsSandbox(context, script) || (script !== undefined && (await isFolder(resolve(io.cwd, script))))) return;
-  await resolveLocalProgram(words, options, io);
+export async function checkProgram(
+  io: Context['io'],
+  plan: ModePlan,
+  words: readonly string[],
+  program: ProgramPlan,
+): Promise<void> {
+  const { script } = program;
+  if (needsSandbox(plan, script) || (script !== undefined && (await isFolder(resolve(io.cwd, script))))) return;
+  await resolveLocalProgram(words, program, io);
 }
 
 /** Returns the mode of a new job. Asks the cluster, unless the job is a sandbox job anyway. @throws UsageError, and the errors of requests. */
-export async function chooseMode(context: ModeContext, script?: string): Promise<JobMode> {
-  const sandbox = new SandboxMode(context);
-  if (needsSandbox(context, script)) return sandbox;
+export async function chooseMode(context: Context, plan: ModePlan, script?: string): Promise<JobMode> {
+  const sandbox = new SandboxMode(context, plan);
+  if (needsSandbox(plan, script)) return sandbox;
   const defaults = await readDefaults(await context.createClient());
-  return (context.options.sandbox ?? defaults.sandbox) ? sandbox : createInPlaceMode(context, defaults);
+  return (plan.sandbox ?? defaults.sandbox) ? sandbox : createInPlaceMode(context, plan, defaults);
 }
 
 /** Returns the mode of a retry, which is that of the old job. @throws UsageError if this user cannot retry the job here. */
-export async function recallMode(context: ModeContext, client: ClusterClient, job: JobView): Promise<JobMode> {
-  const { options, io } = context;
+export async function recallMode(
+  context: Context,
+  plan: ModePlan,
+  client: ClusterClient,
+  job: JobView,
+): Promise<JobMode> {
+  const { io } = context;
   const isSandbox = getMode(job) === 'sandbox';
-  if ((options.sandbox ?? isSandbox) !== isSandbox || (!isSandbox && needsSandbox(context)))
+  if ((plan.sandbox ?? isSandbox) !== isSandbox || (!isSandbox && needsSandbox(plan)))
     throw new UsageError(`job ${job.id} ran ${isSandbox ? 'in a sandbox' : 'in place'}, and so must its retry`, {
       field: isSandbox ? '--no-sandbox' : '--sandbox',
       hint: 'to change this, submit a new job with das run',
     });
-  if (job.workspace === undefined) return new SandboxMode(context);
+  if (job.workspace === undefined) return new SandboxMode(context, plan);
   const earlier = await new ProofFolder(io.env).readNote(job.workspace);
   if (earlier === undefined || (earlier.job ?? job.id) !== job.id)
     throw new UsageError(`job ${job.id} ran in place, but it was not submitted from this account and home`, {
       hint: `run das retry ${job.id} where the job was submitted, or submit a new job with das run`,
     });
   if (earlier.folder !== io.cwd) context.note(`the retry runs in ${earlier.folder}, as the old job did`);
-  return createInPlaceMode(context, await readDefaults(client), { ...earlier, id: job.workspace });
+  return createInPlaceMode(context, plan, await readDefaults(client), { ...earlier, id: job.workspace });
 }
 
 const readDefaults = (client: ClusterClient) => withWaitNotes({ client }, client.call(api.getJobDefaults, {}));
 
 const createInPlaceMode = (
-  { io, options, note }: ModeContext,
+  { io, options, note }: Context,
+  plan: ModePlan,
   { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
   earlier?: ProofSource['earlier'],
 ): JobMode =>
-  new InPlaceMode(
-    { io, cluster, user, include: options.include ?? [], isDetached: options.detach, earlier },
-    options,
-    note,
-  );
+  new InPlaceMode({ io, cluster, user, include: plan.include ?? [], isDetached: plan.detach, earlier }, options, note);

@@ -13,8 +13,9 @@ import { submitJob } from '../client/submit.js';
 import type { GlobalOptions } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
-import type { CommandOptions, Program } from '../input/program.js';
+import type { Program } from '../input/program.js';
 import { readLogStamp } from '../output/items/log-stamp.js';
+import type { ProgramPlan } from '../plan/program.js';
 import { type ProofSource, createProof } from './create-proof.js';
 import { grantItems, readPathItems } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
@@ -56,8 +57,8 @@ export class InPlaceMode implements JobMode {
     this.#itemPaths?.addItems([json]);
   }
 
-  resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program> {
-    return resolveLocalProgram(words, options, this.source.io);
+  resolveProgram(words: readonly string[], plan: ProgramPlan): Promise<Program> {
+    return resolveLocalProgram(words, plan, this.source.io);
   }
 
   /** The new proof vouches for these words, so the cluster must not choose them. */

@@ -7,7 +7,6 @@ import { UsageError } from '../core/parse.js';
 import { checkCodeOptions, isFolder, withUsageError } from '../input/code.js';
 import { checkSentFiles } from '../input/private-files.js';
 import {
-  type CommandOptions,
   type Program,
   checkScriptArguments,
   isCommand,
@@ -15,27 +14,28 @@ import {
   resolveFile,
   splitProgram,
 } from '../input/program.js';
+import type { ProgramPlan } from '../plan/program.js';
 import type { ProcessIo } from '../process-io.js';
 
 /** Returns the script, program or command of a job in place. Only the file that the user has named is read. @throws UsageError. */
 export async function resolveLocalProgram(
   words: readonly string[],
-  options: CommandOptions,
+  plan: ProgramPlan,
   io: ProcessIo,
 ): Promise<Program> {
-  const split = splitProgram(words, options);
+  const split = splitProgram(words, plan);
   if (!Array.isArray(split)) return split;
   const [script, ...more] = split;
   const path = resolve(io.cwd, script);
   const isWhole = await isFolder(path);
-  checkCodeOptions({ entry: options.entry }, isWhole);
-  if (isWhole) checkScriptArguments(script, more, options);
+  checkCodeOptions({ entry: plan.entry }, isWhole);
+  if (isWhole) checkScriptArguments(script, more, plan);
   else if (await isCompiled(path))
-    return resolveCommand(true, [script.includes('/') ? script : `./${script}`, ...more], options);
-  const name = isWhole ? await findEntry(script, path, options) : basename(path);
+    return resolveCommand(true, [script.includes('/') ? script : `./${script}`, ...more], plan);
+  const name = isWhole ? await findEntry(script, path, plan) : basename(path);
   const shown = isWhole ? join(script, name) : script;
   await checkSentFiles([resolve(io.cwd, shown)], io.env, 'SCRIPT');
-  const program = await resolveFile(shown, more, options, io);
+  const program = await resolveFile(shown, more, plan, io);
   const located = locate(program, isWhole ? path : dirname(path), name);
   return isWhole || isCommand(program) ? located : withRealPath(located, path);
 }
@@ -66,7 +66,7 @@ async function isCompiled(path: string): Promise<boolean> {
   }
 }
 
-async function findEntry(shown: string, folder: string, { entry, language }: CommandOptions): Promise<string> {
+async function findEntry(shown: string, folder: string, { entry, language }: ProgramPlan): Promise<string> {
   if (entry !== undefined && isOutside(join(entry)))
     throw new UsageError(`${entry} is outside the folder ${shown}`, { field: '--entry' });
   if (entry !== undefined) return join(entry);

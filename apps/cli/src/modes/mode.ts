@@ -4,14 +4,9 @@ import type { InputPart, SubmissionParts } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import type { Work } from '../input/run-line/open-values.js';
 import type { FileList } from '../input/list-files.js';
-import type { CommandOptions, Program } from '../input/program.js';
+import type { Program } from '../input/program.js';
 import type { JoblogStart } from '../output/items/log-stamp.js';
-
-export interface ModeOptions extends CommandOptions {
-  /** `--sandbox` and `--no-sandbox`. Without them, the policy of the cluster decides. */
-  readonly sandbox?: boolean;
-  readonly detach?: boolean;
-}
+import type { ProgramPlan } from '../plan/program.js';
 
 /** A job that is ready to be submitted. */
 export interface Draft extends Pick<SubmissionParts, 'retryOf' | 'input' | 'close'> {
@@ -31,7 +26,7 @@ export interface JobMode {
   /** A job in place ends with its client, and belongs to a series (ADR 121). */
   readonly isInPlace: boolean;
   /** Reads the script, program or command. */
-  resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program>;
+  resolveProgram(words: readonly string[], plan: ProgramPlan): Promise<Program>;
   /** Adds to a program what its items need in this mode. */
   completeWork?(work: Work): Promise<Work>;
   /** For a retry: returns how the command of the old job runs. `stored` comes from the cluster. */

@@ -13,11 +13,13 @@ import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
 import { JobFiles } from '../input/file-items.js';
 import { type FileList, checkSentList } from '../input/list-files.js';
-import { type CommandOptions, type Program, isCommand, resolveProgram } from '../input/program.js';
+import { type Program, isCommand, resolveProgram } from '../input/program.js';
 import { withItemFiles } from '../input/run-line/item-files.js';
 import type { Work } from '../input/run-line/open-values.js';
+import type { ModePlan } from '../plan/mode.js';
+import type { ProgramPlan } from '../plan/program.js';
 import type { ProcessIo } from '../process-io.js';
-import { type Draft, type JobMode, type ModeOptions, type OldCommand, toFileInput } from './mode.js';
+import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { tidyOpenJobs } from './tidy.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
@@ -26,16 +28,19 @@ export class SandboxMode implements JobMode {
   readonly headers = {};
   #housework: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly context: Pick<Context<ModeOptions & Context['options']>, 'io' | 'note' | 'options'>) {}
+  constructor(
+    private readonly context: Pick<Context, 'io' | 'note'>,
+    private readonly plan: ModePlan,
+  ) {}
 
-  async resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program> {
-    const program = await resolveProgram(words, options, this.context.io);
+  async resolveProgram(words: readonly string[], plan: ProgramPlan): Promise<Program> {
+    const program = await resolveProgram(words, plan, this.context.io);
     for (const remark of program.code.remarks ?? []) this.context.note(remark);
     return program;
   }
 
   completeWork(work: Work): Promise<Work> {
-    return withItemFiles(this.context, work);
+    return withItemFiles({ ...this.context, options: this.plan }, work);
   }
 
   recallCommand(stored: OldCommand | undefined): OldCommand | undefined {

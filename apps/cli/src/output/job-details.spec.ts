@@ -22,6 +22,6 @@ const createItem = (item: number, node: string, ms: number): RunningDetail =>
 
 it('marks the younger of two attempts of an item as its second attempt', () => {
   const items = [createItem(7, 'node-1', 12_000), createItem(8, 'node-1', 3_000), createItem(7, 'node-2', 2_000)];
-  const lines = formatRunningItems('j', { items, more: false, silent: [] }).split('\n');
+  const lines = formatRunningItems({ items, more: false, silent: [] }).split('\n');
   expect(lines.filter((line) => line.includes('second attempt'))).toEqual([expect.stringMatching(/^8 .*node-2/)]);
 });

@@ -14,8 +14,8 @@ import { isAlive } from '../processes/process-identity.js';
 
 /** The values of `--home` and `--url`. They take precedence over the environment. */
 export interface EndpointOptions {
-  readonly home?: string;
-  readonly url?: string;
+  readonly home?: string | undefined;
+  readonly url?: string | undefined;
 }
 
 /** The environment and the working directory of a process. */

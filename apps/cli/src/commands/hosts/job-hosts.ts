@@ -8,9 +8,7 @@ import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { explainLateHost, listHostNotes } from '../../core/status/host-lines.js';
 import { describeCaller } from './ask-person.js';
-import type { HostOptions } from './host-options.js';
 import type { NodeNames } from './jobs-per-node.js';
-import { readTargets } from './read-targets.js';
 
 /** Returns the home whose supervisor connects to hosts. @throws UsageError if the command uses another cluster. */
 export function requireSupervisedHome(client: ClusterClient): string {
@@ -44,6 +42,14 @@ function followHosts({ clock, note }: Context, runsHere: boolean) {
   return { onHosts, readyAfterMs };
 }
 
+export interface WantedHosts {
+  /** The hosts of `-S`. */
+  readonly named?: Targets | undefined;
+  /** The hosts of a job that exists already. */
+  readonly names?: readonly string[];
+  readonly mayAsk?: boolean;
+}
+
 /** The hosts of one job. While it is open, the person gets their prompts and their notes. */
 export class JobHosts {
   private constructor(
@@ -54,9 +60,10 @@ export class JobHosts {
   ) {}
 
   /** See `openJobHosts`. */
-  static async open(context: Context<HostOptions>, client: ClusterClient, names: readonly string[], mayAsk: boolean) {
+  static async open(context: Context, client: ClusterClient, wanted: WantedHosts) {
     const { io, options, clock } = context;
-    const [home, named] = [requireSupervisedHome(client), await readTargets(context)];
+    const { named = { targets: [] }, names = [], mayAsk = true } = wanted;
+    const home = requireSupervisedHome(client);
     const { hosts: known } = await readHostRecords(home);
     const isUsed = known.some(({ name, saved }) => saved !== undefined || names.includes(name));
     if (named.targets.length === 0 && named.ownSlots === undefined && !isUsed) return undefined;

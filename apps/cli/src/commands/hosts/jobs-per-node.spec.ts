@@ -7,7 +7,7 @@ import { spreadJobs } from './jobs-per-node.js';
 async function spread(jobs: string | undefined, hosts: Hosts, remote = ['a'], nodes: object[] = []) {
   const notes: string[] = [];
   const client = { call: async () => ({ nodes }) } as unknown as ClusterClient;
-  const concurrency = await spreadJobs({ options: { jobs }, note: (text) => notes.push(text) }, client, hosts, {
+  const concurrency = await spreadJobs({ jobs }, (text) => notes.push(text), client, hosts, {
     own: ['here'],
     remote,
   });

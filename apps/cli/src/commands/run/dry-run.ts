@@ -1,15 +1,13 @@
 import type { Readable } from 'node:stream';
 import { NoClusterError } from '@das/api-client';
-import { type NodeView, api, mayRunOn } from '@das/contracts';
+import { type NodeView, type Placement, api, formatList, mayRunOn } from '@das/contracts';
 import { findGivenUrl } from '@das/home';
 import { formatBytes } from '@das/kernel';
 import { quoteWord } from '@das/workers/command';
 import { type Context, createContext } from '../../context.js';
 import { formatCount, formatNumber } from '../../core/format.js';
 import { createItemRenderer } from '../../core/items/render-item.js';
-import { parsePlacement } from '../../core/options.js';
-import { parseRange } from '../../core/parse.js';
-import { type Upload, openPipe, parseFormat } from '../../input/input.js';
+import { type Upload, openPipe } from '../../input/input.js';
 import { type Program, isCommand, resolveProgram } from '../../input/program.js';
 import { withItemFiles } from '../../input/run-line/item-files.js';
 import type { Work } from '../../input/run-line/open-values.js';
@@ -17,12 +15,10 @@ import { describeCommand } from '../../input/run-line/place-items.js';
 import { readAllItems } from '../../input/run-line/read-items.js';
 import { needsSandbox } from '../../modes/choose-mode.js';
 import { resolveLocalProgram } from '../../modes/local-program.js';
-import type { ModeOptions } from '../../modes/mode.js';
 import type { GnuOutput } from '../../output/items/gnu-output.js';
-import type { InputOptions } from './open-input.js';
+import type { ItemPlan } from '../../plan/items.js';
 import { type NamedInput, openWork } from './open-work.js';
-
-type DryContext = Context<InputOptions & ModeOptions> & { readonly gnuOutput?: GnuOutput | undefined };
+import type { RunPlan } from './plan-run.js';
 
 /** Maximum number of names in the line about the nodes. */
 const namesMax = 8;
@@ -33,23 +29,25 @@ const batchLines = 256;
 
 /** `das run --dry-run`: prints what the job would do. A pipe gets all commands, and nothing else. Creates no job, and starts no cluster. */
 export async function printDryRun(
-  context: DryContext,
-  words: readonly string[],
+  context: Context,
+  { words, program: planned, items, mode, machines }: RunPlan,
   named: NamedInput,
-  sample = Infinity,
+  gnuOutput: GnuOutput | undefined,
 ): Promise<void> {
-  const { options, io } = context;
-  const cluster = await readCluster(context);
-  const sandbox = needsSandbox(context, options.script) || (options.sandbox ?? cluster?.sandbox ?? false);
-  const found = await (sandbox ? resolveProgram : resolveLocalProgram)(words, options, io);
+  const { io } = context;
+  const logins = machines.named?.targets.map(({ login }) => login) ?? [];
+  if (logins.length > 0) context.note(`the job would also use ${formatList(logins)}`);
+  const cluster = await readCluster(context, machines.placement);
+  const sandbox = needsSandbox(mode, planned.script) || (mode.sandbox ?? cluster?.sandbox ?? false);
+  const found = await (sandbox ? resolveProgram : resolveLocalProgram)(words, planned, io);
   const chosen = (found.isExecutable === true && found.fallback) || found;
   // Only a node can say which functions a file defines.
   if (chosen !== found) context.note(`if ${found.code.filename} defines map, that function gets the items instead`);
-  const work = await openWork(context, { ...chosen, shown: options.script }, named);
-  const { program, upload: opened } = sandbox ? await withItemFiles(context, work) : work;
-  const upload = opened ?? (isCommand(program) ? undefined : await openScriptPipe(context));
+  const work = await openWork(context, items, { ...chosen, shown: planned.script }, named);
+  const { program, upload: opened } = sandbox ? await withItemFiles({ ...context, options: mode }, work) : work;
+  const upload = opened ?? (isCommand(program) ? undefined : await openScriptPipe(context, items));
   const printsAll = isCommand(program) && context.allowsBytes && io.isOutputTerminal !== true;
-  const { commands, count } = await listCommands(context, { program, upload }, sample, printsAll).finally(
+  const { commands, count } = await listCommands(context, items, { program, upload }, gnuOutput, printsAll).finally(
     upload?.close,
   );
   const nodes = cluster?.nodes.map(({ name, slots }) => ({ name, slots }));
@@ -65,9 +63,10 @@ export async function printDryRun(
 
 /** Returns the first commands and the number of items. With `printsAll`, prints all commands instead of returning any. */
 async function listCommands(
-  { options, io, gnuOutput }: DryContext,
+  { io }: Context,
+  items: ItemPlan,
   { program, upload }: Work,
-  sample: number,
+  gnuOutput: GnuOutput | undefined,
   printsAll: boolean,
 ) {
   const command = isCommand(program) ? describeCommand(program) : undefined;
@@ -82,10 +81,10 @@ async function listCommands(
         .join(''),
     );
   // A range can be too long to count its items.
-  const range = options.range === undefined || printsAll ? undefined : parseRange(options.range);
+  const [range, sample] = [printsAll ? undefined : items.range, items.sample ?? Infinity];
   const countMax = Math.min(sample, range === undefined ? Infinity : shownMax);
   let count = 0;
-  for await (const item of upload?.listBlocks?.() ?? readAllItems({ ...options, upload, command })) {
+  for await (const item of upload?.listBlocks?.() ?? readAllItems({ ...items, upload, command })) {
     count += 1;
     const line = printsAll || commands.length < shownMax ? format(item, count) : undefined;
     if (line !== undefined) commands.push(line);
@@ -119,8 +118,7 @@ function createFormat(
 }
 
 /** Returns the nodes that match the job, and the default mode. Returns undefined if the job would start a cluster. */
-async function readCluster({ io, options }: DryContext) {
-  const placement = parsePlacement(options);
+async function readCluster({ io, options }: Context, placement: Placement | undefined) {
   const mayWork = (node: NodeView): boolean =>
     node.state === 'alive' && node.drained !== true && node.slots > 0 && mayRunOn({ placement }, node);
   try {
@@ -137,9 +135,9 @@ async function readCluster({ io, options }: DryContext) {
   }
 }
 
-async function openScriptPipe({ options, io }: DryContext): Promise<Upload | undefined> {
-  const readsPipe = io.piped && (options.range ?? options.grid) === undefined;
-  return readsPipe ? openPipe(io.stdin as Readable, parseFormat(options)) : undefined;
+async function openScriptPipe({ io }: Context, { range, grid, format }: ItemPlan): Promise<Upload | undefined> {
+  const readsPipe = io.piped && (range ?? grid) === undefined;
+  return readsPipe ? openPipe(io.stdin as Readable, format) : undefined;
 }
 
 function describeNodes(nodes: readonly Pick<NodeView, 'name' | 'slots'>[] | undefined): string {

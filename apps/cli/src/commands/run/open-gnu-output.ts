@@ -1,44 +1,43 @@
 import type { CommandSpec, Submission } from '@das/contracts';
-import { UsageError, parseOutputName } from '../../core/parse.js';
+import type { Context } from '../../context.js';
+import { UsageError, findGiven, parseOutputName } from '../../core/parse.js';
 import { type Program, isCommand } from '../../input/program.js';
 import { describeCommand } from '../../input/run-line/place-items.js';
-import type { PrintContext } from '../../output/items/command-results.js';
 import type { GnuOutput } from '../../output/items/gnu-output.js';
-import type { InputOptions } from './open-input.js';
-
-type GnuContext = PrintContext & { readonly options: { readonly detach?: boolean; readonly outputFormat?: string } };
-
-const findSet = (flags: Readonly<Record<string, unknown>>): string | undefined =>
-  Object.keys(flags).find((flag) => flags[flag] !== undefined);
+import type { OutputPlan } from '../../plan/output.js';
 
 /** Returns undefined unless an option of GNU parallel shapes the output. @throws UsageError, OutputError. */
-export async function openGnuOutput(context: GnuContext, isRetry = false): Promise<GnuOutput | undefined> {
-  const { tagString, verbose, traces, lineBuffer, joblog, resultsDir, ...own } = context.options;
-  const ofBytes = findSet({
+export async function openGnuOutput(
+  context: Context,
+  plan: OutputPlan,
+  isRetry = false,
+): Promise<GnuOutput | undefined> {
+  const { tagString, verbose, traces, lineBuffer, joblog, resultsDir } = plan.gnu;
+  const ofBytes = findGiven({
     '--tag': tagString,
     '-v': verbose,
     '-t': traces,
     '--line-buffer': lineBuffer,
     '--results': resultsDir,
   });
-  const option = ofBytes ?? findSet({ '--joblog': joblog });
+  const option = ofBytes ?? findGiven({ '--joblog': joblog });
   if (option === undefined) return undefined;
   const forms = {
-    '--json': own.json,
-    '--with-items': own.withItems,
-    '--unordered': own.unordered,
-    'a table': parseOutputName(own.output).table,
+    '--json': context.options.json,
+    '--with-items': plan.withItems,
+    '--unordered': plan.unordered,
+    'a table': parseOutputName(plan.output).table,
   };
-  const other = findSet({
-    '--detach': own.detach,
-    'output-format=json': own.outputFormat === 'json' || undefined,
+  const other = findGiven({
+    '--detach': plan.detach,
+    'output-format=json': plan.outputFormat === 'json' || undefined,
     ...(ofBytes && forms),
   });
   if (other !== undefined && isRetry)
     return void context.note(`with ${other}, the retry does not use ${option} of the old job`);
   if (other !== undefined)
     throw new UsageError(`${option} cannot be combined with ${other}`, { hint: 'omit one of them' });
-  return (await import('../../output/items/gnu-output.js')).GnuOutput.open(context, isRetry);
+  return (await import('../../output/items/gnu-output.js')).GnuOutput.open(context, plan, isRetry);
 }
 
 /** Returns the program as a command, because the options of GNU parallel apply only to commands. @throws UsageError. */
@@ -57,12 +56,6 @@ export function withGnuOutput(program: Program, gnuOutput: GnuOutput, isInPlace 
 
 export function withCommandFields(spec: Program['spec'], fields: Partial<CommandSpec> | undefined): Program['spec'] {
   return fields === undefined ? spec : { ...spec, command: { ...(spec['command'] as object), ...fields } };
-}
-
-/** Returns the option that tells `--results` to which lists the values of a group belong. */
-export function countGroupedLists({ itemOptions = {}, lists }: InputOptions): { groupedLists?: number } {
-  const { groupSize, lineCount, grouping } = itemOptions;
-  return (groupSize ?? lineCount ?? grouping) === undefined ? {} : { groupedLists: lists?.length ?? 1 };
 }
 
 /** Prepares the GNU options of a retry for its command, and returns the fields that its request needs. @throws UsageError. */

@@ -4,52 +4,30 @@ import { ProofFolder } from '@das/workspace';
 import { withJobHint } from '../../client/cli-client.js';
 import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';
-import type { GnuSettings } from '../../core/gnu-options/gnu-option.js';
-import type { PlacementOptions } from '../../core/options.js';
 import { suggestsRetry } from '../../core/status/cause-lines.js';
 import { formatSuspension } from '../../core/suspension.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import type { Upload } from '../../input/input.js';
-import type { FolderOptions } from '../../input/node-paths.js';
-import type { VariableOptions } from '../../input/variables.js';
-import type { Draft, JobMode, ModeOptions } from '../../modes/mode.js';
+import type { Draft, JobMode } from '../../modes/mode.js';
 import { listInterrupted } from '../../modes/series/leftovers.js';
 import { printCauses, readLocalCauses } from '../../output/account.js';
 import { CommandResults, printsBytes } from '../../output/items/command-results.js';
 import { cancelAtOutputFailure, explainOutputFailure } from '../../output/items/output-failure.js';
 import type { GnuOutput } from '../../output/items/gnu-output.js';
+import { JobResults, listRowNotes } from '../../output/job-results.js';
 import { formatMixedResults, formatNextSteps } from '../../output/job.js';
 import { JobAnnouncer } from '../../output/opening.js';
+import type { MachinePlan } from '../../plan/machines.js';
+import { type OutputPlan, namesDownloads } from '../../plan/output.js';
 import { deliverFiles, saveFiles } from '../files.js';
-import type { HostOptions } from '../hosts/host-options.js';
 import { spreadJobs } from '../hosts/jobs-per-node.js';
 import { openJobHosts } from '../hosts/open-hosts.js';
-import { checkUnordered, copyResults, listRowNotes, printFollowed } from '../results.js';
-import { type Downloads, formatResumeCommand, formatRetryCommand } from '../resume.js';
+import { formatResumeCommand, formatRetryCommand } from '../resume.js';
 import { RunInterrupt } from '../run-interrupt.js';
 import { watchJob } from '../watch-job.js';
-import type { InputOptions } from './open-input.js';
-import { runPipe } from './run-pipe.js';
+import { type PipedJob, runPipe } from './run-pipe.js';
 
-export interface RunOptions
-  extends
-    InputOptions,
-    ModeOptions,
-    PlacementOptions,
-    VariableOptions,
-    FolderOptions,
-    GnuSettings,
-    HostOptions,
-    Downloads {
-  readonly gnuNotes?: readonly string[];
-  readonly param?: readonly string[];
-  readonly jobs?: string;
-  readonly venv?: string;
-  readonly detach?: boolean;
-  readonly unordered?: boolean;
-}
-
-type RunContext = Context<RunOptions> & { readonly mode: JobMode; readonly gnuOutput?: GnuOutput | undefined };
+type RunOutput = OutputPlan & { readonly gnuOutput?: GnuOutput | undefined };
 
 /** A job that the cluster has accepted, and the input that this process has opened for it. */
 export interface Submitted {
@@ -71,7 +49,9 @@ export class JobRun {
   readonly #removeListener: () => void;
 
   private constructor(
-    readonly context: RunContext,
+    readonly context: Context,
+    readonly mode: JobMode,
+    readonly output: RunOutput,
     private readonly client: ClusterClient,
     private readonly hosts: Awaited<ReturnType<typeof openJobHosts>>,
   ) {
@@ -84,16 +64,23 @@ export class JobRun {
   }
 
   /** Connects to the cluster and to the hosts. `oldHosts` are the hosts of the job that a retry continues. */
-  static async open(given: RunContext, oldHosts: Hosts = {}): Promise<JobRun> {
-    const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
+  static async open(
+    context: Context,
+    mode: JobMode,
+    output: RunOutput,
+    machines: MachinePlan,
+    oldHosts: Hosts = {},
+  ): Promise<JobRun> {
     const client = await context.createClient();
-    const hosts = await openJobHosts(context, client, { names: Object.keys(oldHosts) });
-    const run = new JobRun(context, client, hosts);
+    const hosts = await openJobHosts(context, client, { named: machines.named, names: Object.keys(oldHosts) });
+    const run = new JobRun(context, mode, output, client, hosts);
     try {
       run.#hostOption = hosts && (await run.interrupt.waitFor(hosts.toOption()));
-      if (hosts === undefined || context.options.jobs === undefined) return run;
+      if (hosts === undefined || machines.jobs === undefined) return run;
       const names = await run.interrupt.waitFor(hosts.listNames());
-      run.#concurrency = await run.interrupt.waitFor(spreadJobs(context, client, run.#hostOption ?? oldHosts, names));
+      run.#concurrency = await run.interrupt.waitFor(
+        spreadJobs(machines, context.note, client, run.#hostOption ?? oldHosts, names),
+      );
       return run;
     } catch (thrown) {
       await run.#close();
@@ -103,28 +90,26 @@ export class JobRun {
 
   /** Sends the job to the cluster. After a refusal, it can be called again. */
   submit(draft: Draft): Promise<JobView> {
-    const { context, client, interrupt } = this;
+    const { mode, output, client, interrupt } = this;
     const spec = {
       ...draft.spec,
       ...(this.#hostOption && { hosts: this.#hostOption }),
       ...(this.#concurrency && { concurrency: this.#concurrency }),
     };
-    return interrupt.waitFor(
-      context.mode.submit(client, { ...draft, spec, joblog: context.gnuOutput?.joblogStart }, interrupt),
-    );
+    return interrupt.waitFor(mode.submit(client, { ...draft, spec, joblog: output.gnuOutput?.joblogStart }, interrupt));
   }
 
   /** Waits for the submission, prints the progress and the result, and closes everything. @throws ExitError unless the job succeeds. */
   async complete(submitting: Promise<Submitted>): Promise<void> {
-    const { context, client, interrupt } = this;
-    const formatNext = context.mode.isInPlace ? formatRetryCommand : formatResumeCommand;
+    const { context, mode, output, client, interrupt } = this;
+    const formatNext = mode.isInPlace ? formatRetryCommand : formatResumeCommand;
     try {
       const { job, upload } = await withWaitNotes({ client }, submitting);
       this.#job = job;
       interrupt.onAccepted(job.id);
-      for (const note of listNotes(job, context.options)) context.note(note);
-      if (context.options.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
-      else await withJobHint(job.id, this.#follow(job, upload), formatNext(job.id, context.options));
+      for (const note of listNotes(job, output)) context.note(note);
+      if (output.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
+      else await withJobHint(job.id, this.#follow(job, upload), formatNext(job.id, output));
     } catch (thrown) {
       throw this.#hasHungUp ? new ExitError(exitCodes.hungUp) : interrupt.explain(thrown);
     } finally {
@@ -140,14 +125,14 @@ export class JobRun {
 
   /** Prints the progress and the results while the job runs, and then the rest. */
   async #follow(job: JobView, upload: Upload | undefined): Promise<void> {
-    const { context, client, interrupt } = this;
+    const { context, mode, output, client, interrupt } = this;
     // The cluster has not seen what the person gave, if this process has cut it into items.
     this.#announcer = new JobAnnouncer(context, upload?.isCut === true ? { ...job, input: undefined } : job);
     const signal = AbortSignal.any([interrupt.signal, this.#stop.signal]);
-    const results = printsBytes(job) ? new CommandResults(context, client, job, true) : undefined;
-    const printing = startPrinting({ ...context, upload }, client, job, signal, results);
+    const results = printsBytes(job) ? new CommandResults(context, client, job, output, true) : undefined;
+    const printing = startPrinting(context, client, { job, upload, mode, output }, signal, results);
     const watch = { signal, opening: this.#announcer.opening, results, interrupted: interrupt.pressed };
-    const watching = watchJob(context, client, job, watch);
+    const watching = watchJob(context, client, job, { ...watch, bar: output.gnu.bar });
     const ended = await interrupt.waitFor(Promise.race([watching, printing.then(() => watching)]));
     const lateHosts = this.hosts?.listLateHosts(ended);
     await this.#recordEnd(ended);
@@ -163,15 +148,14 @@ export class JobRun {
   }
 
   async #printEnd(ended: JobView, rest: PrintedRest, results: CommandResults | undefined): Promise<void> {
-    const { context, client, interrupt } = this;
+    const { context, mode, output, client, interrupt } = this;
     for (const message of await listInterrupted(new ProofFolder(context.io.env), ended)) context.note(message);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
     this.#announcer?.printOutcome(ended);
-    await finish(context, client, ended, interrupt.cancelled, results);
+    await finish(context, client, ended, output, interrupt.cancelled, results);
     // The job succeeds if its last items were running, or if Ctrl-C has also ended its pipe. The person's script must stop all the same.
-    if ((ended.open !== undefined || context.mode.isInPlace) && interrupt.cancelled)
-      throw new ExitError(exitCodes.cancelled);
+    if ((ended.open !== undefined || mode.isInPlace) && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
   }
 
   async #close(): Promise<void> {
@@ -180,15 +164,15 @@ export class JobRun {
     this.#announcer?.opening.close();
     this.#stop.abort();
     await this.hosts?.close();
-    if (this.#job !== undefined) await this.context.mode.leave(this.#job);
+    if (this.#job !== undefined) await this.mode.leave(this.#job);
   }
 
   #handleSignal(received: NodeJS.Signals | undefined): void {
-    const [job, { gnuOutput, options, mode }] = [this.#job, this.context];
+    const [job, { mode, output }] = [this.#job, this];
     // An open job gets its items from this process, and a joblog its lines. Such a job cannot continue alone.
-    const canContinue = !mode.isInPlace && job?.open === undefined && gnuOutput?.writesFiles !== true;
+    const canContinue = !mode.isInPlace && job?.open === undefined && output.gnuOutput?.writesFiles !== true;
     if (received === 'SIGHUP' && canContinue)
-      return this.interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', options));
+      return this.interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', output));
     if (!mode.isInPlace || received === undefined) return this.interrupt.press();
     this.#hasHungUp ||= received === 'SIGHUP';
     if (received === 'SIGINT') this.interrupt.press(true);
@@ -201,68 +185,70 @@ type PrintedRest = ((ended: JobView) => Promise<void>) | Error | void;
 
 /** Prints the results that appear while the job runs. */
 async function startPrinting(
-  context: RunContext & Pick<Submitted, 'upload'>,
+  context: Context,
   client: ClusterClient,
-  job: JobView,
+  piped: PipedJob,
   signal: AbortSignal,
   results: CommandResults | undefined,
 ): Promise<PrintedRest> {
-  const piping = job.open && runPipe(context, client, job, signal, results);
+  const { job, mode, output } = piped;
+  const piping = job.open && runPipe(context, client, piped, signal, results);
   if (results === undefined) {
-    if (piping !== undefined || context.options.follow !== true) return piping;
-    const printing = printFollowed(context, client, job, signal);
-    return (context.mode.isInPlace ? await cancelAtOutputFailure(client, job, printing) : undefined) ?? printing;
+    if (piping !== undefined || output.follow !== true) return piping;
+    const printing = new JobResults(context, client, job, output).printFollowed(signal);
+    return (mode.isInPlace ? await cancelAtOutputFailure(client, job, printing) : undefined) ?? printing;
   }
   const writers = [results.writeFiles(signal), piping ?? results.follow(signal)];
   return (await Promise.all(writers.map((writing) => cancelAtOutputFailure(client, job, writing)))).find(Boolean);
 }
 
 /** Returns what the user must know about a job that was just accepted. */
-function listNotes(job: JobView, options: RunOptions): string[] {
+function listNotes(job: JobView, output: OutputPlan): string[] {
   const mixed = formatMixedResults(job);
   return [
     ...(job.notes ?? []),
-    ...listRowNotes(job, options),
+    ...listRowNotes(job, output),
     ...(mixed === undefined ? [] : [`${mixed}; \`das retry ${job.id} --all\` runs all items again`]),
-    ...(options.detach === true && (options.output ?? options.outputDir ?? options.withItems) !== undefined
-      ? [`--detach downloads nothing; to wait and download, run: ${formatResumeCommand(job.id, options)}`]
+    ...(output.detach === true && namesDownloads(output)
+      ? [`--detach downloads nothing; to wait and download, run: ${formatResumeCommand(job.id, output)}`]
       : []),
   ];
 }
 
 async function finish(
-  context: Context<RunOptions>,
+  context: Context,
   client: ClusterClient,
   job: JobView,
+  plan: RunOutput,
   interrupted: boolean,
   results: CommandResults | undefined,
 ): Promise<void> {
-  const { options } = context;
+  const isPrinted = (plan.output ?? '-') === '-';
+  const copy = () => new JobResults(context, client, job, plan).copy();
   // A cancelled job continues with `das retry`, so its beginning must not replace a complete file.
-  if (results?.isStreamed === false && (job.state !== 'cancelled' || (options.output ?? '-') === '-'))
-    await copyResults(context, client, job, options.output);
+  if (results?.isStreamed === false && (job.state !== 'cancelled' || isPrinted)) await copy();
   if (job.state === 'succeeded') {
     if (job.items.failed > 0)
       context.report(undefined, `note: to see which items failed and why, run: das failures ${job.id}`);
-    await deliverFiles(context, job, options.outputDir);
-    if (results !== undefined || (options.follow === true && (options.output ?? '-') === '-')) return;
-    if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
-    return copyResults(context, client, job, options.output);
+    await deliverFiles(context, job, plan);
+    if (results !== undefined || (plan.follow === true && isPrinted)) return;
+    if (plan.outputDir !== undefined && plan.output === undefined && plan.withItems !== true) return;
+    return copy();
   }
   // Without the flags of the closing note, a retry would fail again.
   if (job.state === 'failed' && !suggestsRetry(job, readLocalCauses(context.io, job).includes))
-    context.report(undefined, ...formatNextSteps(job, options.outputDir));
-  if (job.state === 'cancelled') await keepFinishedWork(context, job);
+    context.report(undefined, ...formatNextSteps(job, plan.outputDir));
+  if (job.state === 'cancelled') await keepFinishedWork(context, job, plan);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
 
 /** Says how a cancelled job can continue, and downloads the files of its finished items. */
-async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Promise<void> {
-  const { output, outputDir } = context.options;
-  const command = formatRetryCommand(job.id, context.options);
+async function keepFinishedWork(context: Context, job: JobView, plan: OutputPlan): Promise<void> {
+  const { output, outputDir, overwrite } = plan;
   // A job cannot continue if the cancellation came before all of its items were known.
-  if (job.items.final) context.note(`finished items are kept; continue the job with: ${command}`);
+  if (job.items.final)
+    context.note(`finished items are kept; continue the job with: ${formatRetryCommand(job.id, plan)}`);
   if (job.items.final && output === undefined && context.io.isOutputTerminal !== true)
     context.note('that command prints the whole output again, so redirect it in the same way');
-  if (outputDir !== undefined && job.items.committed > 0) await saveFiles(context, job, outputDir);
+  if (outputDir !== undefined && job.items.committed > 0) await saveFiles(context, job, outputDir, overwrite);
 }

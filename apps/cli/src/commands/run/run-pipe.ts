@@ -3,18 +3,22 @@ import { type ClusterClient, Condition, JobFeeder, abandonJob, followCompletedLi
 import { type JobView, api, getResultKind, nameItem } from '@das/contracts';
 import type { Context } from '../../context.js';
 import { hasCode } from '../../errors.js';
-import { type FormatFlags, type Upload, parseFormat } from '../../input/input.js';
+import type { Upload } from '../../input/input.js';
 import { liveInput, readLiveItems } from '../../input/live-items.js';
 import type { JobMode } from '../../modes/mode.js';
+import { JobResults } from '../../output/job-results.js';
 import { indentText } from '../../output/job.js';
 import type { CommandResults } from '../../output/items/command-results.js';
 import { type Outcome, type ResultForm, ResultWindow, parseOutcome } from '../../output/result-window.js';
-import { type ResultsOptions, printFollowed } from '../results.js';
+import type { OutputPlan } from '../../plan/output.js';
 
-type PipeContext = Context<FormatFlags & ResultsOptions> & {
-  readonly mode: Pick<JobMode, 'headers' | 'grantItem'>;
-  readonly upload?: Upload | undefined;
-};
+/** A job, with what feeds it and what is printed. */
+export interface PipedJob {
+  readonly job: JobView;
+  readonly upload: Upload | undefined;
+  readonly mode: JobMode;
+  readonly output: OutputPlan;
+}
 
 /** Maximum time for the cancellation after an error (ms). If it fails, the lease of the job runs out. */
 const cancelMs = 3_000;
@@ -23,19 +27,20 @@ const shownCharsMax = 200;
 
 /**
  * Feeds an open job from standard input, and prints its results while they arrive. Resolves when the job has ended, like
- * {@link printFollowed}. If the output is closed or a request fails, cancels the job. `results` prints the output of a command.
+ * {@link JobResults.printFollowed}. If the output is closed or a request fails, cancels the job. `results` prints the output of a command.
  * @throws UsageError for input that is not valid, after the results of the items before it.
  */
 export async function runPipe(
-  context: PipeContext,
+  context: Context,
   client: ClusterClient,
-  job: JobView,
+  piped: PipedJob,
   given: AbortSignal,
   results?: CommandResults,
-): Promise<Awaited<ReturnType<typeof printFollowed>> | void> {
+): Promise<((ended: JobView) => Promise<void>) | void> {
+  const { job, output } = piped;
   const stop = new AbortController();
   const signal = AbortSignal.any([given, stop.signal]);
-  const pipe = new Pipe(context, client, job, signal);
+  const pipe = new Pipe(context, client, piped, signal);
   pipe.feed().catch((thrown: unknown) => stop.abort(thrown));
   try {
     // Results of `reduce` and `gather` appear after the last item, so the input cannot wait for them.
@@ -43,7 +48,7 @@ export async function runPipe(
       ? pipe.printCommand(results)
       : pipe.hasItemResults
         ? pipe.print()
-        : printFollowed(context, client, job, signal));
+        : new JobResults(context, client, job, output).printFollowed(signal));
     if (pipe.inputFailure) throw pipe.inputFailure.thrown;
     return printRest;
   } catch (thrown) {
@@ -65,14 +70,15 @@ class Pipe {
   readonly #changes: Condition;
 
   constructor(
-    private readonly context: PipeContext,
+    private readonly context: Context,
     private readonly client: ClusterClient,
-    private readonly job: JobView,
+    private readonly piped: PipedJob,
     private readonly signal: AbortSignal,
   ) {
+    const { job, mode, output } = piped;
     this.hasItemResults = getResultKind(job.functions) === 'map';
-    this.#feeder = new JobFeeder(client, job.id, liveInput.leaseMs, context.mode.headers);
-    this.#window = new ResultWindow(chooseResultForm(context.options));
+    this.#feeder = new JobFeeder(client, job.id, liveInput.leaseMs, mode.headers);
+    this.#window = new ResultWindow(chooseResultForm(output));
     this.#changes = new Condition(signal);
   }
 
@@ -88,14 +94,14 @@ class Pipe {
     } catch (thrown) {
       if (!hasCode(thrown, 'JOB_CLOSED')) throw thrown;
       // The caller reports a job that was cancelled or has failed. A job that was sealed by others must not look complete.
-      const { state } = await this.client.call(api.getJob, { job: this.job.id }, { signal: this.signal });
+      const { state } = await this.client.call(api.getJob, { job: this.piped.job.id }, { signal: this.signal });
       if (state !== 'cancelled' && state !== 'failed') throw thrown;
     }
   }
 
   /** Prints the results of the items, and reports each failure at once. Resolves when the job has ended. */
   async print(): Promise<void> {
-    for await (const lines of followCompletedLines(this.client, this.job.id, this.signal)) {
+    for await (const lines of followCompletedLines(this.client, this.piped.job.id, this.signal)) {
       let text = '';
       for (const line of lines) {
         const outcome = parseOutcome(line);
@@ -125,17 +131,17 @@ class Pipe {
   async #addAll(): Promise<void> {
     for await (const item of this.#readItems()) {
       if (this.hasItemResults) this.#window.add(item);
-      this.context.mode.grantItem?.(item);
+      this.piped.mode.grantItem?.(item);
       await this.#feeder.add(item);
       if (!this.#window.hasRoom) await this.#changes.waitUntil(() => this.#window.hasRoom);
     }
   }
 
   async *#readItems(): AsyncGenerator<string, void> {
-    const { io, options } = this.context;
+    const [{ io }, { upload }] = [this.context, this.piped];
     try {
-      const own = this.context.upload?.liveItems?.();
-      const format = own ? ({ format: 'ndjson' } as const) : parseFormat(options);
+      const own = upload?.liveItems?.();
+      const format = own ? ({ format: 'ndjson' } as const) : upload?.liveFormat;
       yield* readLiveItems(own ?? (io.stdin as Readable), format ?? { format: 'lines' });
     } catch (thrown) {
       // The result of `reduce` or `gather` would look complete, although items are missing.
@@ -153,7 +159,7 @@ class Pipe {
   }
 }
 
-function chooseResultForm({ unordered, withItems }: ResultsOptions): ResultForm {
+function chooseResultForm({ unordered, withItems }: OutputPlan): ResultForm {
   if (unordered === true) return 'labelled';
   return withItems === true ? 'rows' : 'json';
 }

@@ -1,21 +1,21 @@
 /* The options of GNU parallel. The table in `gnu-options.ts` says what each one means for `das run` (ADR 98). */
 import type { ItemOptions } from './item-options.js';
 
-/** The settings that only GNU options make. They arrive in the options of `das run`, and their values are as the person typed them. */
+/** The settings that only GNU options make. Their values are as the person typed them. */
 export interface GnuSettings {
   readonly itemOptions?: ItemOptions | undefined;
   /** Text with placeholders that precedes each line of output. */
-  readonly tagString?: string;
-  readonly verbose?: boolean;
+  readonly tagString?: string | undefined;
+  readonly verbose?: boolean | undefined;
   /** Like `verbose`, but on standard error. */
-  readonly traces?: boolean;
-  readonly keepsOrder?: boolean;
-  readonly joblog?: string;
-  readonly resultsDir?: string;
+  readonly traces?: boolean | undefined;
+  readonly keepsOrder?: boolean | undefined;
+  readonly joblog?: string | undefined;
+  readonly resultsDir?: string | undefined;
   /** Set if an item is a group of lines: the number of lists from which its values come in turn. */
-  readonly groupedLists?: number;
+  readonly groupedLists?: number | undefined;
   readonly bar?: boolean;
-  readonly lineBuffer?: boolean;
+  readonly lineBuffer?: boolean | undefined;
   readonly resumeFailed?: boolean;
 }
 

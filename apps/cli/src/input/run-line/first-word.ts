@@ -35,7 +35,7 @@ export function prepareArguments(program: Command, args: readonly string[], plac
     isProgramFile: (word) => isProgramFile(word, place),
     endsFiles: createEndsFiles(place),
   });
-  for (const [key, value] of Object.entries(marked.options)) run?.setOptionValue(key, value);
+  run?.setOptionValue('gnu', marked.options);
   return marked.args;
 }
 

@@ -7,16 +7,17 @@ import { formatBytes, formatShellWords, tryOr } from '@das/kernel';
 import { credentialPlaces, listAncestors } from '@das/workspace';
 import { keptBytesMax } from '../../client/multipart.js';
 import { formatCount } from '../../core/format.js';
+import type { ModePlan } from '../../plan/mode.js';
 import type { ProcessIo } from '../../process-io.js';
 import { withFiles } from '../code.js';
 import type { Upload } from '../input.js';
-import { type FolderOptions, resolveFolders } from '../node-paths.js';
+import { resolveFolders } from '../node-paths.js';
 import { createSendingTest } from '../private-files.js';
 import { isCommand } from '../program.js';
 import type { Work } from './open-values.js';
 
 interface ItemContext {
-  readonly options: FolderOptions & { readonly sandbox?: boolean };
+  readonly options: ModePlan;
   readonly io: Pick<ProcessIo, 'cwd' | 'env'>;
   readonly note: (message: string) => void;
 }

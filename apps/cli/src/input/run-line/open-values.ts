@@ -2,7 +2,6 @@
 import { findPlaceholders } from '@das/contracts';
 import { standardInputName } from '@das/input';
 import { countCores } from '@das/platform/basics';
-import type { TypedList } from '../../core/syntax/lists.js';
 import { type Room, countCommands } from '../../core/items/groups.js';
 import { cutLines } from '../../core/items/lines.js';
 import {
@@ -13,19 +12,14 @@ import {
   readHeaders,
   readValues,
 } from '../../core/items/values.js';
+import type { ItemPlan } from '../../plan/items.js';
 import type { ProcessIo } from '../../process-io.js';
 import type { Upload } from '../input.js';
 import type { Program } from '../program.js';
 import { type Lists, closeInput, openBlocks, toUpload } from './open-lists.js';
-import { type PlaceOptions, describeCommand, placeItems, watchPlaceholders } from './place-items.js';
+import { describeCommand, placeItems, watchPlaceholders } from './place-items.js';
 
 interface ValueContext {
-  readonly options: PlaceOptions & {
-    readonly lists?: readonly TypedList[] | undefined;
-    readonly sample?: string | undefined;
-    readonly colsep?: string | undefined;
-    readonly jobs?: string | undefined;
-  };
   readonly io: ProcessIo;
   readonly note: (message: string) => void;
 }
@@ -40,26 +34,25 @@ export interface Work {
 const referenceBytes = '${DAS_V10_1000+"$DAS_V10_1000"} '.length;
 
 /** The result must not depend on the cluster, so these are not its slots. */
-const countSlots = ({ options }: ValueContext): number => countCommands(options.jobs, countCores());
+const countSlots = ({ jobs }: ItemPlan): number => countCommands(jobs, countCores());
 
 /** Returns a command with the blocks of `--pipe`. @throws UsageError. */
-export async function openPipeBlocks(context: ValueContext, given: Program): Promise<Work> {
-  const { options, io, note } = context;
-  const { lists, itemOptions = {} } = options;
+export async function openPipeBlocks({ io, note }: ValueContext, items: ItemPlan, given: Program): Promise<Work> {
+  const { lists, itemOptions = {} } = items;
   const values = { blocks: itemOptions.blocks, count: Number(itemOptions.blocks === 'file') };
-  const program = placeItems(given, { values }, options, note);
-  const sizes = { slots: countSlots(context), blocksMax: Number(options.sample ?? Infinity) };
+  const program = placeItems(given, { values }, items, note);
+  const sizes = { slots: countSlots(items), blocksMax: items.sample ?? Infinity };
   return { program, upload: await openBlocks(lists, itemOptions, sizes, io) };
 }
 
 /** Returns a command with the items of its lists, or else of the bytes of standard input. @throws UsageError. */
 export async function openValues(
-  context: ValueContext,
+  { io, note }: ValueContext,
+  items: ItemPlan,
   given: Program,
   input: Lists | AsyncIterable<Uint8Array>,
 ): Promise<Work & { readonly upload: Upload }> {
-  const { options, io, note } = context;
-  const valueOptions: ValueOptions = { ...options.itemOptions, colsep: options.colsep };
+  const valueOptions: ValueOptions = { ...items.itemOptions, colsep: items.format?.delimiter };
   const isPiped = !('sources' in input);
   const lists = isPiped
     ? { name: standardInputName, sources: [{ batches: cutLines(input, valueOptions), isLinked: false }] }
@@ -69,13 +62,13 @@ export async function openValues(
   const program = placeItems(
     given,
     { values: { count, names, ...describeGroups(lists.sources.length, valueOptions) } },
-    options,
+    items,
     note,
   );
   const watch = await watchPlaceholders(program, undefined, note);
-  const room = { ...measureCommand(program), slots: countSlots(context), onCut: createCutNote(note) };
+  const room = { ...measureCommand(program), slots: countSlots(items), onCut: createCutNote(note) };
   const upload = toUpload(lists.name, async function* () {
-    let left = Number(options.sample ?? Infinity);
+    let left = items.sample ?? Infinity;
     for await (const rows of readValues(sources, valueOptions, room)) {
       yield rows.slice(0, left).map((values) => (watch?.(values), formatItem(values, count)));
       // The input of a sample can be endless.

@@ -1,7 +1,6 @@
 /* Connects a typed command with its items: it gets the rules of its placeholders, and the item if it has none. */
 import { type CommandSpec, type ValueRules, runsItems } from '@das/contracts';
 import {
-  type ItemUse,
   type Placing,
   findMissingPosition,
   placeItemsInShell,
@@ -11,18 +10,10 @@ import {
 } from '../../core/syntax/placeholders.js';
 import { checkPerl } from '../../core/gnu-options/refused-table.js';
 import { formatCount } from '../../core/format.js';
-import type { ItemOptions } from '../../core/gnu-options/item-options.js';
 import type { Row } from '../../core/items/groups.js';
 import { UsageError } from '../../core/parse.js';
+import type { ItemPlan } from '../../plan/items.js';
 import type { Program } from '../program.js';
-
-/** The options that change a command. */
-export interface PlaceOptions {
-  readonly itemUse?: ItemUse | undefined;
-  readonly itemOptions?: ItemOptions | undefined;
-  /** The words of the command, if `-q` protects them from the shell. */
-  readonly quotedWords?: readonly string[] | undefined;
-}
 
 /** Returns the `command` of a submission, with its shell text or with the path of its file. */
 export function describeCommand({ spec, code, shown }: Program) {
@@ -41,10 +32,9 @@ export function describeCommand({ spec, code, shown }: Program) {
 export function placeItems(
   program: Program,
   rules: Pick<Placing, 'values' | 'fields'>,
-  options: PlaceOptions,
+  { itemUse, itemOptions = {}, quotedWords }: ItemPlan,
   note: (message: string) => void,
 ): Program {
-  const { itemUse, itemOptions = {}, quotedWords } = options;
   const { spellings, repeats, quotes, prelude = '' } = itemOptions;
   const { text: typed, ...command } = describeCommand(program);
   const isBare = command.run === 'shell' && ['{}', spellItem(itemOptions)].includes(typed);

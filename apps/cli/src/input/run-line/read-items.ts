@@ -1,14 +1,13 @@
 /* Reads the items of a job on this machine, as the cluster would. */
 import { type CommandSpec, findWordFields, limits } from '@das/contracts';
 import { InputError, formatGridItems, listMembers, parseGrid } from '@das/input';
-import { UsageError, parseRange } from '../../core/parse.js';
+import { UsageError } from '../../core/parse.js';
+import type { ItemPlan } from '../../plan/items.js';
 import type { Upload } from '../input.js';
 import { readLiveItems } from '../live-items.js';
 
-interface Source {
+interface Source extends Pick<ItemPlan, 'range' | 'grid'> {
   readonly upload: Upload | undefined;
-  readonly range?: string | undefined;
-  readonly grid?: readonly string[] | undefined;
   /** Undefined for a script with functions. */
   readonly command:
     | (Pick<CommandSpec, 'run'> & { readonly text: string; readonly words?: readonly string[] | undefined })
@@ -18,7 +17,7 @@ interface Source {
 /** Yields the JSON text of each item. A file is only its path. @throws UsageError if the input is not valid. */
 export async function* readAllItems(source: Source): AsyncGenerator<string, void> {
   const { upload, range, grid, command } = source;
-  const [from, to] = range === undefined ? [0, 0] : parseRange(range);
+  const [from, to] = range ?? [0, 0];
   for (let item = from; item < to; item += 1) yield String(item);
   if (grid !== undefined) yield* listGridItems(grid, command !== undefined);
   for (const { typed } of upload?.list?.files ?? []) yield JSON.stringify(typed);

@@ -2,36 +2,22 @@
 import { extname } from 'node:path';
 import { detectLanguage } from '@das/contracts';
 import { UsageError } from '../../core/parse.js';
-import { type TypedList, splitLists } from '../../core/syntax/lists.js';
+import { splitLists } from '../../core/syntax/lists.js';
 import { createLateFlagError } from '../../core/syntax/mark-command.js';
 import { type ItemUse, isPlain, namesItem } from '../../core/syntax/placeholders.js';
+import type { ItemFlags } from '../../plan/items.js';
+import type { ProgramFlags } from '../../plan/program.js';
 import type { ProcessIo } from '../../process-io.js';
-import { type CommandOptions, programs } from '../program.js';
+import { programs } from '../program.js';
 import { checkFirstProgram, isProgramFile, isScript } from './first-word.js';
-import type { PlaceOptions } from './place-items.js';
 
-interface Sources {
-  readonly input?: readonly string[];
-  readonly files?: readonly string[];
-  readonly range?: string;
-  readonly grid?: readonly string[];
-}
-
-type Options = Sources & CommandOptions & Pick<PlaceOptions, 'itemOptions'> & { readonly perItem?: boolean };
-
-/** The options that the arguments imply. */
-export interface LineOptions extends PlaceOptions {
-  /** The script that this call sends. */
-  readonly script?: string | undefined;
-  readonly lists?: readonly TypedList[] | undefined;
-  /** Set if the rules of GNU parallel apply. `--command` without `:::` is submitted as it is. */
-  readonly itemUse?: ItemUse | undefined;
-}
+type Options = ItemFlags & ProgramFlags & { readonly perItem?: boolean };
 
 interface RunLine {
   /** The script and its arguments, or the words of `--command --`. */
   readonly words: readonly string[];
-  readonly options: Sources & LineOptions & Pick<CommandOptions, 'command'>;
+  /** The flags that the arguments imply. */
+  readonly options: ItemFlags & ProgramFlags;
 }
 
 /** @throws UsageError. */
@@ -101,12 +87,6 @@ function checkSingleRun(words: readonly string[], { stdinFlag }: ItemUse): void 
   throw new UsageError('the command has no items', { hint: 'add ::: ITEM…, or pipe lines into das run' });
 }
 
-interface Given {
-  readonly input?: readonly string[];
-  readonly files?: readonly string[];
-  readonly command?: string | true;
-}
-
 /**
  * Finds the script among the arguments after `--input` or `--files`. These options take all arguments that follow them, because a shell may
  * have replaced a pattern by many file names. In `--input a.txt b.txt job.py`, the last argument is the script.
@@ -114,8 +94,8 @@ interface Given {
  */
 export function separateScript(
   words: readonly string[],
-  { input, files, command }: Given,
-): Pick<Given, 'input' | 'files'> & { words: readonly string[] } {
+  { input, files, command }: Options,
+): Pick<Options, 'input' | 'files'> & { words: readonly string[] } {
   const [option, given] = files === undefined ? ['input', input] : ['files', files];
   if (given === undefined || given.length < 2 || words.length > 0 || command !== undefined)
     return { words, ...(given && { [option]: given }) };

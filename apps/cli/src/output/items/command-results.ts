@@ -3,9 +3,9 @@ import { type ClusterClient, followCompletedLines, followJob } from '@das/api-cl
 import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome } from '@das/contracts';
 import { resolveOwnHome } from '@das/home';
 import { readWholeLines } from '../../client/read-whole-lines.js';
-import type { Context, GlobalOptions } from '../../context.js';
-import type { GnuSettings } from '../../core/gnu-options/gnu-option.js';
+import type { Context } from '../../context.js';
 import { parseOutputName } from '../../core/parse.js';
+import type { OutputPlan } from '../../plan/output.js';
 import {
   type Decoration,
   type ReadObject,
@@ -15,13 +15,6 @@ import {
   createItemReader,
 } from './item-printer.js';
 import { LivePrinter } from './live-printer.js';
-
-export interface PrintOptions extends GlobalOptions, GnuSettings {
-  readonly output?: string;
-  readonly withItems?: boolean;
-  readonly follow?: boolean;
-  readonly unordered?: boolean;
-}
 
 /** The effects of the options of GNU parallel. `json` is the JSON text of an item. */
 export interface GnuPrinting {
@@ -38,7 +31,7 @@ export interface JobReader {
   readonly readItem: (item: number) => Promise<string>;
 }
 
-export type PrintContext = Context<PrintOptions> & { readonly gnuOutput?: GnuPrinting | undefined };
+export type Printing = OutputPlan & { readonly gnuOutput?: GnuPrinting | undefined };
 
 /** Returns whether the results of a job are the output of a command, and no JSON values. */
 export const printsBytes = ({ outputFormat }: JobView): boolean => outputFormat === 'text';
@@ -49,55 +42,54 @@ export type PrintListener = (count: number, outcomes: readonly CommandOutcome[])
 /** The results of one job. `isWatched`: this process has submitted the job, and a terminal shows its standard error while it runs. */
 export class CommandResults {
   constructor(
-    private readonly context: PrintContext,
+    private readonly context: Context,
     private readonly client: ClusterClient,
     private readonly job: JobView,
+    private readonly plan: Printing,
     private readonly isWatched: boolean,
   ) {}
 
   /** Whether {@link follow} prints the results. A file gets them when the job has ended, and so do rows without `--follow`. */
   get isStreamed(): boolean {
-    const { output = '-', withItems, follow } = this.context.options;
+    const { output = '-', withItems, follow } = this.plan;
     return output === '-' && (withItems !== true || follow === true);
   }
 
   /** Whether {@link follow} prints the standard error of the items. */
   get printsErrors(): boolean {
-    const { io, options, jobErrors } = this.context;
-    return (
-      jobErrors === 'bytes' && (!this.isWatched || !io.terminal || (options.lineBuffer ?? options.traces) === true)
-    );
+    const { io, jobErrors } = this.context;
+    const { lineBuffer, traces } = this.plan.gnu;
+    return jobErrors === 'bytes' && (!this.isWatched || !io.terminal || (lineBuffer ?? traces) === true);
   }
 
   /** Prints each item as soon as it can. Resolves when the job has ended, whatever its state. @throws OutputClosedError, OutputError. */
   async follow(signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
-    const { io, options } = this.context;
+    const [{ io }, { gnu }] = [this.context, this.plan];
     // The output of strangers must not control a terminal.
     const isTrusted = this.isWatched && getMode(this.job) === 'inPlace';
     const stderr: Write | undefined = this.printsErrors ? (bytes) => io.write('stderr', bytes, isTrusted) : undefined;
     const stdout: Write | undefined = this.isStreamed ? (bytes) => io.write('stdout', bytes, isTrusted) : undefined;
     const lines = stdout && this.#readJson(signal);
     // As in GNU parallel, the files of `--results` take the place of the output.
-    if (options.resultsDir !== undefined) return this.#printBytes({}, signal, onPrinted);
-    if (options.lineBuffer === true) return this.#printLive({ stdout, stderr }, signal, onPrinted);
+    if (gnu.resultsDir !== undefined) return this.#printBytes({}, signal, onPrinted);
+    if (gnu.lineBuffer === true) return this.#printLive({ stdout, stderr }, signal, onPrinted);
     if (lines === undefined) return this.#printBytes({ stdout, stderr }, signal, onPrinted);
     await Promise.all([this.#printLines(lines, io.out, onPrinted), stderr && this.#printBytes({ stderr }, signal)]);
   }
 
   /** Writes the files of `--joblog` and `--results`. They have their own reader, so they are complete even if the output fails. */
   async writeFiles(signal: AbortSignal): Promise<void> {
-    const { context, client, job } = this;
+    const { client, job, plan } = this;
     const readJob = (id: string) => ({
       batches: this.#readOutcomes(signal, id),
       readItem: createItemReader(client, id, signal),
     });
-    if (context.gnuOutput?.writesFiles === true)
-      await context.gnuOutput.writeFiles(job, readJob, this.#readObjects(signal));
+    if (plan.gnuOutput?.writesFiles === true) await plan.gnuOutput.writeFiles(job, readJob, this.#readObjects(signal));
   }
 
   /** Writes the results of the ended job, in the form that the name of the file requests. */
-  async copy(output: string, write: Write, signal: AbortSignal): Promise<void> {
-    const format = parseOutputName(output).table;
+  async copy(write: Write, signal: AbortSignal): Promise<void> {
+    const format = parseOutputName(this.plan.output).table;
     const bytes = format
       ? readWholeLines(this.client, api.getRows, { job: this.job.id, format, partial: true }, { signal })
       : this.#readJson(signal);
@@ -115,9 +107,9 @@ export class CommandResults {
   }
 
   #createPrinter(into: BatchWriter['into'], signal: AbortSignal): ItemPrinter {
-    const { gnuOutput, options } = this.context;
+    const { gnuOutput, gnu } = this.plan;
     const readItem = createItemReader(this.client, this.job.id, signal);
-    const isDecorated = (options.tagString ?? options.verbose ?? options.traces) !== undefined;
+    const isDecorated = (gnu.tagString ?? gnu.verbose ?? gnu.traces) !== undefined;
     const decorate = isDecorated
       ? gnuOutput &&
         (async (item: number, slot: number | undefined) =>
@@ -131,14 +123,14 @@ export class CommandResults {
   }
 
   async #printLive(into: BatchWriter['into'], given: AbortSignal, onPrinted?: PrintListener): Promise<void> {
-    const { clock, note, options } = this.context;
+    const { clock, note } = this.context;
     const stop = new AbortController();
     const signal = AbortSignal.any([given, stop.signal]);
     const onError = (error: unknown): void => stop.abort(error);
     const live = new LivePrinter(this.#createPrinter(into, signal), {
       clock,
       note,
-      keepsOrder: options.keepsOrder === true,
+      keepsOrder: this.plan.gnu.keepsOrder === true,
       onError,
     });
     const onEvent = (event: JobEvent): void => void (event.event === 'output' && live.add(event));
@@ -174,7 +166,7 @@ export class CommandResults {
   /** Returns the results as JSON lines, or undefined if the options request their bytes. */
   #readJson(signal: AbortSignal): AsyncIterable<Uint8Array> | undefined {
     const { client, job } = this;
-    const { withItems, unordered } = this.context.options;
+    const { withItems, unordered } = this.plan;
     if (unordered === true)
       return toBytes(followCompletedLines(client, job.id, signal), (line) => (isOutcome(line) ? `${line}\n` : ''));
     if (withItems === true)
@@ -188,7 +180,7 @@ export class CommandResults {
       yield lines
         .filter(isOutcome)
         .map(parseCommandOutcome)
-        .map((outcome) => this.context.gnuOutput?.hideLogged(outcome) ?? outcome);
+        .map((outcome) => this.plan.gnuOutput?.hideLogged(outcome) ?? outcome);
   }
 }
 

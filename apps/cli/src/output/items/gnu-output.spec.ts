@@ -29,8 +29,8 @@ function createReader([items, finished]: Job): JobReader {
 
 /** Runs a job with `--resume`. `inJournal` are the items of the job before whose results the cluster lacks. Returns the logged items. */
 async function resume(own: Job, before?: Job, inJournal = ''): Promise<string> {
-  const context = { options: { joblog: 'log', resume: true }, io: { cwd }, clock: new FakeClock() };
-  const gnuOutput = await GnuOutput.open(context as never, false);
+  const context = { io: { cwd }, clock: new FakeClock() };
+  const gnuOutput = await GnuOutput.open(context as never, { gnu: { joblog: 'log' }, resume: true }, false);
   gnuOutput.prepare({ run: 'shell', text: 'pack {}' }, true);
   const results = [...inJournal].map((one) => JSON.stringify({ item: before![0].indexOf(one), value: toOutput(one) }));
   if (before !== undefined) gnuOutput.joblogStart!.addLostJob('j-0', results);

@@ -22,15 +22,11 @@ import { unescapeText } from '../../core/gnu-options/item-options.js';
 import { createTagger } from '../../core/gnu-options/tag-lines.js';
 import { type ItemCommand, type ItemRenderer, createItemRenderer } from '../../core/items/render-item.js';
 import { UsageError } from '../../core/parse.js';
-import type { GnuPrinting, JobReader, PrintOptions } from './command-results.js';
+import type { OutputPlan } from '../../plan/output.js';
+import type { GnuPrinting, JobReader } from './command-results.js';
 import { JoblogFile, readJoblog, saveResult, toJoblogEntry } from './item-files.js';
 import type { Decoration, ReadObject } from './item-printer.js';
 import { type JoblogStart, toLogStamp } from './log-stamp.js';
-
-type Options = PrintOptions & {
-  readonly resume?: boolean;
-  readonly dryRun?: boolean;
-};
 
 export class GnuOutput implements GnuPrinting {
   #command: ItemCommand = { run: 'shell', text: '' };
@@ -42,7 +38,8 @@ export class GnuOutput implements GnuPrinting {
   readonly #added = new Set<string>();
 
   private constructor(
-    private readonly context: Context<Options>,
+    private readonly context: Context,
+    private readonly settings: OutputPlan['gnu'],
     private readonly isRetry: boolean,
     private readonly joblog?: JoblogFile,
     /** The text of the joblog, if the job continues it. */
@@ -55,9 +52,10 @@ export class GnuOutput implements GnuPrinting {
    * Opens the joblog, so that a wrong path stops the command before its job starts. A retry adds only what the joblog lacks.
    * @throws UsageError, OutputError.
    */
-  static async open(context: Context<Options>, isRetry: boolean): Promise<GnuOutput> {
-    const { joblog: name, dryRun, output = '-', resume = false, resumeFailed = false } = context.options;
-    if (name === undefined) return new GnuOutput(context, isRetry);
+  static async open(context: Context, plan: OutputPlan, isRetry: boolean): Promise<GnuOutput> {
+    const { gnu, dryRun, output = '-', resume = false } = plan;
+    const { joblog: name, resumeFailed = false } = gnu;
+    if (name === undefined) return new GnuOutput(context, gnu, isRetry);
     if (resume && output !== '-')
       throw new UsageError('with --resume and --joblog, -o would replace its file without the skipped items', {
         hint: 'append the output with >> FILE in every run, or omit --joblog',
@@ -78,7 +76,7 @@ export class GnuOutput implements GnuPrinting {
       readNumbers: () => ({ succeeded: toRanges(true), ended: toRanges(false) }),
       addLostJob: (job, results) => lostJobs.set(job, results),
     };
-    return new GnuOutput(context, isRetry, joblog, continued, isFile ? start : undefined, lostJobs);
+    return new GnuOutput(context, gnu, isRetry, joblog, continued, isFile ? start : undefined, lostJobs);
   }
 
   /** Returns the line of `--dry-run` for a command, or undefined if its item does not run. */
@@ -90,12 +88,12 @@ export class GnuOutput implements GnuPrinting {
   }
 
   get writesFiles(): boolean {
-    return this.joblog !== undefined || this.context.options.resultsDir !== undefined;
+    return this.joblog !== undefined || this.settings.resultsDir !== undefined;
   }
 
   /** Learns the command of the job, and returns the fields that its submission needs. @throws UsageError. */
   prepare(command: ItemCommand, isInPlace: boolean): Partial<CommandSpec> {
-    const { lineBuffer, resultsDir, resumeFailed = false } = this.context.options;
+    const { lineBuffer, resultsDir, resumeFailed = false } = this.settings;
     if (command.values?.count === 0 && resultsDir?.includes('{#}') === false)
       throw new UsageError('--results would write all items into one folder, because they have no values', {
         hint: `write --results '${resultsDir.replace(/\/$/, '')}/{#}/'`,
@@ -116,7 +114,7 @@ export class GnuOutput implements GnuPrinting {
   }
 
   decorate({ inputFiles }: Pick<JobView, 'inputFiles'>, json: string, item: number, slot?: number): Decoration {
-    const { tagString = '', verbose, traces } = this.context.options;
+    const { tagString = '', verbose, traces } = this.settings;
     const renderer = this.#getRenderer(inputFiles);
     const tag = encodeExactly(
       tagString === '' ? '' : `${renderer.fillText(unescapeText(tagString), json, item + 1, slot)}\t`,
@@ -129,19 +127,19 @@ export class GnuOutput implements GnuPrinting {
   }
 
   async writeFiles(job: JobView, readJob: (job: string) => JobReader, readObject: ReadObject): Promise<void> {
-    const { io, options } = this.context;
+    const [{ io }, { resultsDir }] = [this.context, this.settings];
     const renderer = this.#getRenderer(job.inputFiles);
     try {
       await this.joblog?.begin();
       await this.#addLostLines(job, readJob);
       const { batches, readItem } = readJob(job.id);
       for await (const outcomes of batches) {
-        for (const outcome of options.resultsDir === undefined ? [] : outcomes) {
+        for (const outcome of resultsDir === undefined ? [] : outcomes) {
           if (outcome.output.skipped === true) continue;
           const [json, { item, output }] = [await readItem(outcome.item), outcome];
           await saveResult(
             io.cwd,
-            this.#nameResult(options.resultsDir!, renderer, json, item + 1, output.slot),
+            this.#nameResult(resultsDir!, renderer, json, item + 1, output.slot),
             outcome,
             readObject,
           );
@@ -201,7 +199,7 @@ export class GnuOutput implements GnuPrinting {
   #nameResult(given: string, renderer: ItemRenderer, json: string, number: number, slot?: number): ResultPaths {
     const filled = renderer.fillText(given, json, number, slot);
     if (filled !== given) return nameResultFiles(filled);
-    const { groupedLists: period = Infinity } = this.context.options;
+    const { groupedLists: period = Infinity } = this.settings;
     const names = this.#command.values?.names;
     const pairs = renderer
       .listValues(json)

@@ -1,0 +1,88 @@
+/* Turns a command line into a plan. No other file of `das run` sees the flags: each gets the part of the plan that it needs. */
+import { resolve } from 'node:path';
+import type { JobOptions } from '@das/contracts';
+import type { Context, GlobalOptions } from '../../context.js';
+import type { Translated } from '../../core/gnu-options/gnu-options.js';
+import { parseJobOptions } from '../../core/options.js';
+import { parseParams, parseParamsFile } from '../../core/parse.js';
+import { resolveFolders, resolveVenv } from '../../input/node-paths.js';
+import { checkSentFiles } from '../../input/private-files.js';
+import { readFileText } from '../../input/read-files.js';
+import { readRunLine } from '../../input/run-line/run-line.js';
+import { type VariableOptions, readVariables } from '../../input/variables.js';
+import { type ItemFlags, type ItemPlan, planItems } from '../../plan/items.js';
+import { type MachineFlags, type MachinePlan, planMachines } from '../../plan/machines.js';
+import { type ModePlan, planMode } from '../../plan/mode.js';
+import { type OutputFlags, type OutputPlan, planOutput } from '../../plan/output.js';
+import { type ProgramFlags, type ProgramPlan, planProgram } from '../../plan/program.js';
+
+/** The job options that need files or variables of this machine. */
+interface SpecFlags extends VariableOptions, Pick<ModePlan, 'read' | 'write'> {
+  readonly param?: readonly string[];
+  readonly venv?: string;
+}
+
+/** The flags of `das run` and `das retry`, as the parser has stored them. */
+export type JobFlags = GlobalOptions & SpecFlags & ProgramFlags & ModePlan & MachineFlags & OutputFlags;
+export type RunFlags = JobFlags & ItemFlags & { readonly gnu?: Translated['options'] };
+
+/** The plan of a retry, whose items come from the old job. */
+export interface JobPlan {
+  readonly program: ProgramPlan;
+  readonly mode: ModePlan;
+  readonly machines: MachinePlan;
+  readonly output: OutputPlan;
+  /** The fields of the submission that go to the cluster as they are. */
+  readonly spec: Readonly<Record<string, unknown>>;
+}
+
+export interface RunPlan extends JobPlan {
+  /** The script and its arguments, or the words of `--command --`. */
+  readonly words: readonly string[];
+  readonly items: ItemPlan;
+}
+
+/** Needs no cluster, so a mistake is reported before one starts. @throws UsageError. */
+export async function planRun({ options, io, note }: Context<RunFlags>, typed: readonly string[]): Promise<RunPlan> {
+  const { itemOptions, gnuNotes = [], ...gnu } = options.gnu ?? {};
+  for (const text of gnuNotes) note(text);
+  const { words, options: implied } = readRunLine(typed, { ...options, itemOptions }, io, note);
+  // `--results` must know to which lists the values of a group belong.
+  const isGrouped = (itemOptions?.groupSize ?? itemOptions?.lineCount ?? itemOptions?.grouping) !== undefined;
+  const groups = isGrouped && { groupedLists: implied.lists?.length ?? 1 };
+  const flags = { ...options, ...implied, itemOptions, gnu: { ...gnu, ...groups } };
+  const plan = await planJob(flags, io);
+  const items = planItems({ ...flags, follow: plan.output.follow }, plan.spec as JobOptions, io.piped);
+  return { ...plan, words, items };
+}
+
+/** @throws UsageError. */
+export const planJob = async (flags: JobFlags, io: Context['io']): Promise<JobPlan> => ({
+  machines: await planMachines(flags, io),
+  output: planOutput(flags),
+  program: planProgram(flags),
+  mode: planMode(flags),
+  spec: await createSpec(flags, io),
+});
+
+async function createSpec(flags: SpecFlags, io: Context['io']): Promise<JobPlan['spec']> {
+  return {
+    ...parseJobOptions(flags),
+    ...resolveFolders(flags, io),
+    params: await readParams(flags.param ?? [], io),
+    env: await readVariables(flags, io),
+    venv: flags.venv === undefined ? undefined : await resolveVenv(flags.venv, io.cwd),
+  };
+}
+
+/** Reads the values of `--param`, which are `NAME=VALUE` or `@FILE`. Later values win. */
+async function readParams(given: readonly string[], { cwd, env }: Context['io']): Promise<Record<string, unknown>> {
+  const readFile = async (file: string) => {
+    await checkSentFiles([resolve(cwd, file)], env, '--param');
+    return parseParamsFile(await readFileText(resolve(cwd, file), file, '--param'), file);
+  };
+  let params = {};
+  for (const one of given)
+    params = { ...params, ...(one.startsWith('@') ? await readFile(one.slice(1)) : parseParams([one])) };
+  return params;
+}

@@ -1,0 +1,128 @@
+import type { JobOptions } from '@das/contracts';
+import { type FormatOptions, type InputFormat, inputFormats } from '@das/input';
+import type { ItemOptions } from '../core/gnu-options/item-options.js';
+import { UsageError, findGiven, parseInteger, parseRange } from '../core/parse.js';
+import type { TypedList } from '../core/syntax/lists.js';
+import type { ItemUse } from '../core/syntax/placeholders.js';
+
+/** What the flags and the plan have in common. */
+interface ItemSources {
+  readonly input?: readonly string[] | undefined;
+  readonly files?: readonly string[] | undefined;
+  readonly grid?: readonly string[] | undefined;
+  /** The lists after `:::` and `::::`. */
+  readonly lists?: readonly TypedList[] | undefined;
+  readonly itemOptions?: ItemOptions | undefined;
+  /** Set if the rules of GNU parallel apply. `--command` without `:::` is submitted as it is. */
+  readonly itemUse?: ItemUse | undefined;
+  /** The words of the command, if `-q` protects them from the shell. */
+  readonly quotedWords?: readonly string[] | undefined;
+  /** The text of `-j`, by which lines are divided into groups. */
+  readonly jobs?: string | undefined;
+  /** Each line of a pipe starts when it arrives. */
+  readonly follow?: boolean | undefined;
+  readonly dryRun?: boolean | undefined;
+}
+
+/** The flags and the arguments that say what the items are. */
+export interface ItemFlags extends ItemSources {
+  readonly range?: string | undefined;
+  readonly format?: string;
+  readonly colsep?: string;
+  readonly header?: boolean;
+  readonly sample?: string;
+  readonly itemFormat?: string;
+}
+
+/** Where the items come from, and how a command gets them. */
+export interface ItemPlan extends ItemSources {
+  readonly range: [from: number, to: number] | undefined;
+  /** Undefined if no flag describes the format. */
+  readonly format: FormatOptions | undefined;
+  /** Whether the person has asked for the formats of `--input`, which the cluster reads. */
+  readonly readsOwnFormat: boolean;
+  readonly sample: number | undefined;
+  /** The flag because of which the input must be complete before the job starts, also with `--follow`. */
+  readonly liveObstacle: string | undefined;
+}
+
+/** @throws UsageError. */
+export function planItems(flags: ItemFlags, { halt, resume }: JobOptions, isPiped: boolean): ItemPlan {
+  const { input, files, grid, lists, itemOptions, itemUse, quotedWords, jobs, follow, dryRun } = flags;
+  checkOneSource(flags);
+  checkFormatFlags(flags, isPiped);
+  const liveObstacle = findGiven({
+    '--halt': halt,
+    '--resume': resume,
+    '--sample': flags.sample,
+    '--header :': itemOptions?.headerLines,
+    '--skip-first-line': itemOptions?.skipsFirstLine,
+    '--format auto': flags.format === 'auto' || undefined,
+  });
+  const parsed = {
+    range: flags.range === undefined ? undefined : parseRange(flags.range),
+    format: parseFormat(flags),
+    readsOwnFormat: readsOwnFormat(flags),
+    sample: flags.sample === undefined ? undefined : parseInteger(flags.sample, '--sample', 1),
+  };
+  return {
+    input,
+    files,
+    grid,
+    lists,
+    itemOptions,
+    itemUse,
+    quotedWords,
+    jobs,
+    follow,
+    dryRun,
+    liveObstacle,
+    ...parsed,
+  };
+}
+
+function checkOneSource({ input, files, range, grid, lists }: ItemFlags): void {
+  const flags = { '--input': input, '--files': files, '--range': range, '--grid': grid, ':::': lists };
+  const names = Object.entries(flags).flatMap(([name, value]) => (value ? [name] : []));
+  if (names.length > 1)
+    throw new UsageError(`${names.join(' and ')} cannot be combined`, { field: names.at(-1), expected: 'one of them' });
+}
+
+/** Checks that the options of the format have an input to which they apply. */
+function checkFormatFlags(
+  { input, files, range, grid, lists, format, colsep, header, itemOptions }: ItemFlags,
+  isPiped: boolean,
+): void {
+  // As in GNU parallel, the lists of a command can have columns.
+  const hasColumns = lists !== undefined || itemOptions !== undefined;
+  const flag = findGiven({
+    '--format': format,
+    '--colsep': hasColumns ? undefined : colsep,
+    '--header': itemOptions?.headerLines === undefined ? header : undefined,
+  });
+  if (flag === undefined || input !== undefined || (isPiped && (files ?? range ?? grid ?? lists) === undefined)) return;
+  throw new UsageError(`${flag} requires --input`, { field: flag, expected: '--input FILE…, or - for standard input' });
+}
+
+function readsOwnFormat({ format, header, itemOptions, itemUse, itemFormat, lists }: ItemFlags): boolean {
+  const isOurs = format !== undefined || (header !== undefined && itemOptions?.headerLines === undefined);
+  return lists === undefined && (isOurs || itemFormat === 'json' || (itemUse?.stdinFlag !== undefined && !itemOptions));
+}
+
+function parseFormat({ format, colsep: delimiter, header }: ItemFlags): FormatOptions | undefined {
+  return (format ?? delimiter ?? header) === undefined
+    ? undefined
+    : { format: parseFormatName(format), delimiter, header };
+}
+
+function parseFormatName(text = 'auto'): InputFormat | 'auto' {
+  const formats = ['auto', ...inputFormats] as const;
+  const format = formats.find((known) => known === text);
+  if (format !== undefined) return format;
+  const hint = text === 'files' ? { hint: 'to get one item for each file, use --files instead of --input' } : {};
+  throw new UsageError(`${JSON.stringify(text)} is not an input format`, {
+    field: '--format',
+    expected: formats.join(', '),
+    ...hint,
+  });
+}

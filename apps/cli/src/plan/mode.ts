@@ -1,0 +1,16 @@
+/** How the items run: in place or in a sandbox, and with which files of this machine. The flags need no parsing. */
+export interface ModePlan {
+  /** `--sandbox` and `--no-sandbox`. Without them, the policy of the cluster decides. */
+  readonly sandbox?: boolean | undefined;
+  /** `das exec --each`. */
+  readonly each?: boolean | undefined;
+  /** A job in place then needs another process as its client. */
+  readonly detach?: boolean | undefined;
+  readonly include?: readonly string[] | undefined;
+  readonly read?: readonly string[] | undefined;
+  readonly write?: readonly string[] | undefined;
+}
+
+export function planMode({ sandbox, each, detach, include, read, write }: ModePlan): ModePlan {
+  return { sandbox, each, detach, include, read, write };
+}
