@@ -61,6 +61,13 @@ describe('commands without a running cluster', () => {
     expect(stderr).not.toContain('DAS_');
   });
 
+  it('do not pass their open pipes on to the cluster', async () => {
+    await das('down');
+    const script = '"$0" "$1" jobs 63>&1 | cat';
+    const { ended } = startProcess(['bash', '-c', script, process.execPath, dasProgram], folder, env, '');
+    expect(await ended).toMatchObject({ code: 0, stderr: expect.stringContaining(started) });
+  });
+
   it('do not make DAS_TOKEN the token of an existing home', async () => {
     await das('down');
     const { ended } = startProcess([process.execPath, dasProgram, 'jobs'], folder, {

@@ -7,6 +7,7 @@ import { toIsoString } from '@das/kernel';
 import { CredentialError, formatProcessTitle, waitUntil } from '@das/platform/basics';
 import { openLog } from '@das/servers';
 import { type Context, withPrefix } from '../../context.js';
+import { createDetachedStdio } from '../../detached-stdio.js';
 import { ExitError, exitCodes, formatErrorAsText, toExitCode } from '../../errors.js';
 import { listWaitingJobs } from '../../modes/series/waiting-jobs.js';
 import { formatHomeCommand } from '../../output/cluster/command-lines.js';
@@ -50,7 +51,7 @@ export async function startSupervisor(context: Context, home: string, args: read
     // process with a signal.
     env: { ...io.env, [ignoredSignalsVariable]: undefined },
     detached: true,
-    stdio: ['ignore', 'ignore', log],
+    stdio: createDetachedStdio('ignore', log),
   });
   closeSync(log);
   child.unref();

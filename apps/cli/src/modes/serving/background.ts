@@ -7,6 +7,7 @@ import { getErrorMessage } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
 import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/workspace';
 import type { Context } from '../../context.js';
+import { createDetachedStdio } from '../../detached-stdio.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
 import { type ServedJob, takeServiceLock } from './served-job.js';
 
@@ -29,11 +30,11 @@ export async function startBackgroundService(
       cwd: io.cwd,
       env: { ...io.env, [ignoredSignalsVariable]: undefined },
       detached: true,
-      stdio: ['ignore', 'pipe', 'ignore'],
+      stdio: createDetachedStdio('pipe', 'ignore'),
     });
     const exited = once(child, 'close').then(([code]) => Promise.reject(new Error(`it exited with ${code}`)));
-    await Promise.race([once(child.stdout, 'data'), exited]);
-    child.stdout.destroy();
+    await Promise.race([once(child.stdout!, 'data'), exited]);
+    child.stdout!.destroy();
     child.unref();
   } catch (error) {
     note(formatStartFailure(job, error));
