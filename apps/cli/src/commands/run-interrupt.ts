@@ -1,6 +1,7 @@
 import { type ClusterClient, NoClusterError } from '@das/api-client';
 import { Fault, api } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
+import { unlessAborted } from '@das/platform/basics';
 import { ExitError, exitCodes } from '../errors.js';
 
 /**
@@ -49,13 +50,7 @@ export class RunInterrupt {
 
   /** Resolves or rejects like `work`. @throws ExitError as soon as an interrupt terminates the command, even if `work` has not ended. */
   waitFor<T>(work: Promise<T>): Promise<T> {
-    const { signal } = this;
-    return new Promise<T>((resolve, reject) => {
-      const onAbort = (): void => reject(signal.reason as ExitError);
-      if (signal.aborted) onAbort();
-      signal.addEventListener('abort', onAbort);
-      work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
-    });
+    return unlessAborted(this.signal, work, () => this.signal.reason as ExitError);
   }
 
   /** Called before the last bytes of the submission are sent. After this call, the cluster may create a job. */

@@ -44,10 +44,15 @@ function followAccount(
   { showShares }: ProgressView,
   signal: AbortSignal,
 ): void {
-  void pollAccount(client, job, { everyMs: earlyNotesMs, signal }, createAdviser(context));
-  if (showShares === undefined) return;
+  const [{ clock }, advise] = [context, createAdviser(context)];
+  let adviceDueMs = clock.monotonic() + earlyNotesMs;
   let isHere: boolean | undefined;
-  void pollAccount(client, job, { everyMs: sharesMs, signal }, async (view) => {
+  void pollAccount(client, job, { everyMs: showShares ? sharesMs : earlyNotesMs, signal }, async (view) => {
+    if (showShares === undefined) return advise(view);
+    if (clock.monotonic() >= adviceDueMs) {
+      adviceDueMs = clock.monotonic() + earlyNotesMs;
+      advise(view);
+    }
     isHere ??= await isSubmittedHere(context, client, view).catch(() => false);
     const shares = listShares(view, isHere);
     if (!signal.aborted && shares.length > 0) showShares(shares, view.items.committed);

@@ -158,14 +158,10 @@ export function checkCodeOptions({ include = [], entry }: CodeOptions, whole: bo
 }
 
 /** Returns the files on disk that contain the code. An archive counts as one file. @throws UsageError. */
-export async function findCodeFiles(
-  given: string,
-  { include = [] }: CodeOptions,
-  { cwd }: Pick<ProcessIo, 'cwd'>,
-): Promise<readonly FoundFile[]> {
+export async function findCodeFiles(given: string, cwd: string): Promise<readonly FoundFile[]> {
   const path = resolve(cwd, given);
   const whole = await isFolder(path);
-  return withUsageError(given, () => (whole ? listFolder(path) : withScript(path, given, include)));
+  return withUsageError(given, () => (whole ? listFolder(path) : withScript(path, given, [])));
 }
 
 async function readArchiveBytes(path: string, shown: string): Promise<Uint8Array> {

@@ -181,6 +181,6 @@ async function hasChanged(source: Source): Promise<boolean> {
 
 async function listPaths({ role, folder, path }: Source): Promise<(string | Buffer)[]> {
   if (role === 'input') return (await findFiles(path, folder, '--input')).files.map((file) => file.path);
-  const found = role === 'script' ? findCodeFiles(path, {}, { cwd: folder }) : findIncludedFiles(folder, [path]);
+  const found = role === 'script' ? findCodeFiles(path, folder) : findIncludedFiles(folder, [path]);
   return (await found).map(({ full }) => full);
 }

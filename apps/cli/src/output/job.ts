@@ -122,9 +122,7 @@ function formatFoldersRead([node, folders]: [string, readonly string[]]): string
   return `${node}: ${formatShellWords(folders.slice(0, foldersShownMax))}${more}`;
 }
 
-/** Indents further lines to the column of the first one. */
-const toRows = (texts: readonly string[] = []): string | undefined =>
-  texts.join('\n').replaceAll('\n', `\n${' '.repeat(12)}`) || undefined;
+const toRows = (texts: readonly string[] = []): string | undefined => texts.join('\n') || undefined;
 
 /** Returns the complete description of a job. `submission` contains its command, if it runs one. */
 export function formatJob(job: JobView & JobExtras, submission?: Submission, isHere = false): string {
@@ -162,15 +160,18 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission, isH
     ['duration', job.wallMs === undefined ? undefined : formatDuration(job.wallMs)],
     ['trace', job.traceUrl ?? job.traceId],
   ];
-  const lines = rows.flatMap(([name, value]) => (value === undefined ? [] : [`${name.padEnd(11)} ${value}`]));
+  // Further lines of a value begin in the column of its first one.
+  const lines = rows.flatMap(([name, value]) =>
+    value === undefined ? [] : `${name.padEnd(11)} ${value.replaceAll('\n', `\n${' '.repeat(12)}`)}`,
+  );
   const failed = job.failure ? ['failure', ...formatFailure(job, isHere)] : [];
   return [...lines, ...failed].join('\n');
 }
 
-/** Returns a command as a person would type it. Further lines are indented to the column of the first one. */
+/** Returns a command as a person would type it. */
 function formatCommand({ code, command }: Submission): string | undefined {
   const { run = 'shell', words = [] } = command ?? {};
-  if (run === 'shell') return code?.text?.trim().replaceAll('\n', `\n${' '.repeat(12)}`);
+  if (run === 'shell') return code?.text?.trim();
   return formatShellWords(run === 'file' ? [code?.filename ?? '', ...words] : words);
 }
 

@@ -1,4 +1,4 @@
-import { type JobRow, type JobView, getMode } from '@das/contracts';
+import { type JobRow, type JobView, getMode, hasAccount } from '@das/contracts';
 import { type ReactNode, useEffect, useRef } from 'react';
 import { RequestError, useSupport } from '../api.js';
 import { FilesPanel } from '../files/files-panel.js';
@@ -135,7 +135,7 @@ function Overview({ job, row }: { readonly job: JobView; readonly row: JobRow })
     <div className={styles.overview}>
       {hasTimeline && <TimelinePanel job={job} row={row} chart={chart} />}
       {hasRunning && !hasEnded(job) && <RunningPanel job={job.id} />}
-      {(getMode(job) === 'inPlace' || job.hosts !== undefined) && <MachinesPanel job={job} />}
+      {hasAccount({ ...job, options: job }) && <MachinesPanel job={job} />}
       <div className={styles.pair}>
         {hasReport && <ReportPanel job={job} onPeriod={showPeriod} />}
         {hasFailures ? <FailuresPanel job={job} /> : <Results job={job} isShort />}

@@ -173,14 +173,14 @@ const formatCondition = ([label, values]: Condition): string =>
 const listedMax = 10;
 
 /** Replaces the end of a long list with the number of its entries. */
-export function shortenList(entries: readonly string[]): readonly string[] {
-  if (entries.length <= listedMax) return entries;
-  return [...entries.slice(0, listedMax - 1), `${entries.length - listedMax + 1} others`];
+export function shortenList(entries: readonly string[], max = listedMax): readonly string[] {
+  if (entries.length <= max) return entries;
+  return [...entries.slice(0, max - 1), `${entries.length - max + 1} others`];
 }
 
 /** Formats a list: `a, b and c`. A long list ends with the number of the other entries. */
-export function formatList(entries: readonly string[]): string {
-  const shown = shortenList(entries);
+export function formatList(entries: readonly string[], max = listedMax): string {
+  const shown = shortenList(entries, max);
   const last = shown.at(-1) ?? '';
   return shown.length < 2 ? last : `${shown.slice(0, -1).join(', ')} and ${last}`;
 }

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Finding } from '@das/contracts';
 import { type ClusterState, getStateFile, isHomeLocked } from '@das/home';
-import { formatBytes } from '@das/kernel';
+import { formatBytes, formatShellWords } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import type { Env } from '@das/platform/basics';
 import { hasStaleLock } from '@das/servers';
@@ -66,10 +66,8 @@ export async function describePythonClient(folder = clientFolder): Promise<Findi
   const wheel = names.find((name) => name.endsWith('.whl'));
   // The container image has neither.
   if (wheel === undefined && !names.includes('pyproject.toml')) return [];
-  const path = join(folder, wheel ?? '');
-  const word = /^[\w./@+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
   // Debian and others refuse pip outside a virtual environment (PEP 668). The package has no dependencies that could conflict.
   const outside = 'outside a virtual environment, add --user --break-system-packages';
-  const says = `to use the cluster from Python, run this (${outside}): python3 -m pip install ${word}`;
+  const says = `to use the cluster from Python, run this (${outside}): python3 -m pip install ${formatShellWords([join(folder, wheel ?? '')])}`;
   return [{ level: 'ok', what: 'client', says }];
 }

@@ -1,6 +1,7 @@
 import type { Finding } from '@das/contracts';
 import { type Clock, toIsoString } from '@das/kernel';
 import { readNatsInfo } from '@das/servers';
+import { isLoopback } from '../../output/cluster/command-lines.js';
 
 /** The last day with security fixes for each line, from https://github.com/nodejs/Release. Later lines count as supported. */
 const nodeEnds: Readonly<Record<string, string>> = {
@@ -38,7 +39,7 @@ export function checkNatsVersion(version: string): Finding[] {
 export async function checkNatsServers(urls: string, clock: Clock): Promise<Finding[]> {
   const servers = urls.split(',').flatMap((url) => (/^(nats|tls):/.test(url) && URL.canParse(url) ? new URL(url) : []));
   const replies = servers
-    .filter(({ hostname }) => !/^(127\.|localhost$|\[::1\]$)/.test(hostname))
+    .filter(({ hostname }) => !isLoopback(hostname))
     .map(({ hostname, port }) => readNatsInfo(hostname.replace(/^\[|\]$/g, ''), Number(port || 4222), clock));
   const versions = (await Promise.all(replies)).flatMap(
     (info) => /^\d+\.\d+\.\d+/.exec(String(info?.version))?.[0] ?? [],

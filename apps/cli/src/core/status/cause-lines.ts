@@ -1,23 +1,18 @@
 /* The notes about the items that machines have not run: one for each cause in the account of a job. */
 import { type Account, type JobView, appendHint } from '@das/contracts';
 import { markSender } from '@das/kernel';
+import type { Include } from '@das/workspace';
 import { formatCount } from '../format.js';
 import { formatMachines, isNamed } from './share-lines.js';
 
 type Cause = Account['causes'][number];
 
-/** The fields of a refused access that these notes need. `place` is quoted for a shell. */
-interface Include {
-  readonly node: string;
-  readonly access: string;
-  readonly place: string;
-  readonly isWritten: boolean;
-  readonly risk?: 'credential' | 'hidden' | undefined;
-}
+/** A refused access, with the node that has tried it. */
+type NodeInclude = Include & { readonly node: string };
 
 /** Only the submitter's machine knows these facts. The cluster neither logs in to hosts, nor may it suggest a path. */
 export interface LocalCauses {
-  readonly includes: readonly Include[];
+  readonly includes: readonly NodeInclude[];
   /** The name of each host that was not ready in time, with the reason. */
   readonly lateHosts: readonly (readonly [name: string, reason: string])[];
 }
@@ -41,7 +36,7 @@ export function listCauseNotes(job: JobView, { includes, lateHosts }: LocalCause
     machines: one.machines.filter(isShown),
   }));
   const refused = includes.length > 0 ? select('refused') : select('refused', 'access');
-  const isCredential = ({ risk }: Include): boolean => risk === 'credential';
+  const isCredential = ({ risk }: NodeInclude): boolean => risk === 'credential';
   return [
     ...explainDelays(job, delays, new Map(lateHosts)),
     ...refused.map((one) => quoteCause('advice', one, `${describeLoss(job, one.machines)}, because`)),
@@ -87,7 +82,7 @@ function explainDelays(job: JobView, causes: readonly Cause[], late: ReadonlyMap
   return sentences.length > 0 ? [{ level: 'idle', text: sentences.join('. '), key: '' }] : [];
 }
 
-function suggestIncludes(job: JobView, includes: readonly Include[]): CauseNote[] {
+function suggestIncludes(job: JobView, includes: readonly NodeInclude[]): CauseNote[] {
   const [first] = includes;
   if (first === undefined) return [];
   const names = [...new Set(includes.map(({ node }) => node))];
@@ -102,16 +97,16 @@ function suggestIncludes(job: JobView, includes: readonly Include[]): CauseNote[
 }
 
 /** Returns whether the notes end with a retry. A command of `das exec` has no items, and a program adds the items of an open job. */
-export const suggestsRetry = ({ failure, items, command, open }: JobView, includes: readonly Include[]): boolean =>
+export const suggestsRetry = ({ failure, items, command, open }: JobView, includes: readonly NodeInclude[]): boolean =>
   includes.length > 0 && failure?.code === 'COPY_REFUSED' && items.final && (command ?? open) === undefined;
 
-function listValues(includes: readonly Include[]): string[] {
+function listValues(includes: readonly NodeInclude[]): string[] {
   const written = new Set(includes.flatMap(({ place, isWritten }) => (isWritten ? place : [])));
   return [...new Set(includes.map(({ place }) => `${place}${written.has(place) ? ':rw' : ''}`))].sort();
 }
 
 /** Returns the command that permits the paths for all jobs. It omits credentials, which need a decision for each job. */
-export function suggestSaving(includes: readonly Include[], file: string): string[] {
+export function suggestSaving(includes: readonly NodeInclude[], file: string): string[] {
   const values = listValues(includes.filter(({ risk }) => risk !== 'credential'));
   const command = `mkdir -p ~/${file.replace(/\/[^/]*$/, '')}; printf '%s\\n' ${values.join(' ')} >> ~/${file}`;
   return values.length > 0 ? [`To permit it for all jobs, run:\n  ${command}`] : [];

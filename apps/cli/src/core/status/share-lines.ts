@@ -1,5 +1,5 @@
 /* The texts about the items that each machine has run. */
-import type { Account, JobView, MachineShare } from '@das/contracts';
+import { type Account, type JobView, type MachineShare, formatList } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatCount, formatNumber } from '../format.js';
 
@@ -57,8 +57,4 @@ export function listMachineLines({ machines, unlisted }: Account, isHere: boolea
 }
 
 /** Returns at most three names: `m2, m3 and 14 others`. */
-export function formatMachines(names: readonly string[]): string {
-  const shown =
-    names.length > namedMax ? [...names.slice(0, namedMax - 1), `${names.length - namedMax + 1} others`] : names;
-  return shown.length < 2 ? shown.join() : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
-}
+export const formatMachines = (names: readonly string[]): string => formatList(names, namedMax);

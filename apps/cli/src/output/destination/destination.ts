@@ -79,11 +79,11 @@ async function openTarget(output: string | undefined, io: Outside): Promise<Dest
   const target = await resolveTarget(output, io);
   const name = output ?? '-';
   try {
-    if (target.kind === 'stdout') return new StandardOutput(io);
+    if (target.kind === 'stdout') return toStandardOutput(io);
     if (target.kind === 'file') return await NewFile.open(name, target.path, target.before);
     // Appends to the file. The path can refer to a file that this process already has open, such as `/dev/fd/3`, and that file must keep
     // its content.
-    return new Through(name, await open(target.path, constants.O_WRONLY | constants.O_APPEND));
+    return toOpenFile(name, await open(target.path, constants.O_WRONLY | constants.O_APPEND));
   } catch (thrown) {
     throw toOutputError(name, thrown);
   }
@@ -124,33 +124,19 @@ async function append(handle: FileHandle, bytes: Uint8Array, name: string): Prom
   });
 }
 
-class StandardOutput implements Destination {
-  readonly temporary = false;
-  constructor(private readonly io: Outside) {}
-  write(bytes: Uint8Array): Promise<void> {
-    return this.io.out(bytes);
-  }
-  async finish(): Promise<void> {}
-  async abandon(): Promise<void> {}
-}
+const toStandardOutput = ({ out }: Outside): Destination => ({
+  temporary: false,
+  write: out,
+  finish: async () => undefined,
+  abandon: async () => undefined,
+});
 
-class Through implements Destination {
-  readonly temporary = false;
-  constructor(
-    private readonly name: string,
-    private readonly handle: FileHandle,
-  ) {}
-
-  write(bytes: Uint8Array): Promise<void> {
-    return append(this.handle, bytes, this.name);
-  }
-  finish(): Promise<void> {
-    return this.handle.close();
-  }
-  async abandon(): Promise<void> {
-    await this.handle.close().catch(() => undefined);
-  }
-}
+const toOpenFile = (name: string, handle: FileHandle): Destination => ({
+  temporary: false,
+  write: (bytes) => append(handle, bytes, name),
+  finish: () => handle.close(),
+  abandon: () => handle.close().catch(() => undefined),
+});
 
 /**
  * Writes a temporary file and renames it when it is complete, so that no reader sees an incomplete result. If the existing file cannot be
