@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { readHomeRecord } from '@das/home';
 import { createTestFolder } from '@das/testing/folder';
+import { readJobId } from '../support/command-line.js';
 import { Gate } from '../support/gate.js';
 import { needsCluster, parseLines, writeFiles } from '../support/harness.js';
 import { runAtHome } from './homes.js';
@@ -101,4 +102,17 @@ it('completes a job from a backup that was taken while it ran, with its code and
   expect(await readPorts('new')).toEqual(ports);
   await das('new', 'up', '--detach');
   expect(parseLines(await das('new', 'results', job, '--follow'))).toEqual([0, 3, 6, 9, 12, 15]);
+});
+
+it('restores the output files of an ended job', async () => {
+  const command = ['--sandbox', '--command', 'seq 300000 > numbers', '--range', '0:1'];
+  const id = readJobId(await tryDas('new', 'run', ...command, '--output-dir', '../before'));
+  await das('new', 'cluster', 'backup', '../files.tar.gz');
+  await das('new', 'down');
+  await rm(join(folder, 'new'), { recursive: true });
+  await das('new', 'cluster', 'restore', '../files.tar.gz');
+  await das('new', 'up', '--detach');
+  await das('new', 'files', id, '--output-dir', '../after');
+  const read = (name: string) => readFileSync(join(folder, name, 'numbers'));
+  expect([read('after').length, read('after').equals(read('before'))]).toEqual([1_988_895, true]);
 });
