@@ -5,11 +5,10 @@ import { type EffectiveLimits, combineLimits } from '@das/workers';
 import { CommandRun } from '../commands/command-run.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
 import type { AttemptContext } from './attempt-context.js';
-import { LoggingRunner } from './attempt-logs.js';
 import { CopyRunner, type ReturningCommit } from './copy-runner.js';
 import { EarlyFinish } from './early-finish.js';
 import { competesForMemory } from './job-limits.js';
-import { ScriptRunner } from './load-script.js';
+import { LoggingRunner } from './logging-runner.js';
 import { type AttemptJournal, createJournal } from './parts/attempt-journal.js';
 import { CopyAttempt } from './parts/copy-attempt.js';
 import { PartAttempt, type RunContext } from './parts/part-attempt.js';
@@ -18,6 +17,7 @@ import { PartRecall } from './parts/part-recall.js';
 import { ProgressMeter } from './progress-meter.js';
 import { ReleasingRunner } from './releasing-runner.js';
 import type { Runner } from './runner.js';
+import { ScriptRunner } from './script-runner.js';
 import { StartPermits } from './start-times.js';
 import { openWork } from './work.js';
 import { WorkRunner } from './work-runner.js';
@@ -67,6 +67,7 @@ export class AttemptStack {
       context.clock,
       signal,
     );
+    // The runners, from the outermost: logging, releasing, copy, tracing, script, work.
     // The order matters. The log stays open until the worker is released, because a command can print until it has ended. A copy begins
     // before the import, and returns its changes while the attempt still has the worker.
     this.releasing = this.#addRelease(new CopyRunner(addTracing(this.#createScriptRunner()), this.recall.current));
