@@ -1,7 +1,7 @@
 import { succeeds } from './errors.js';
 
 interface BatchRules<Task> {
-  /** Further tasks can arrive during this pause before each batch. */
+  /** Further tasks can arrive during this pause before each batch. It must not reject. */
   readonly pause?: () => Promise<unknown>;
   /** Returns whether a task may join a batch that is not empty. Otherwise, it waits for a later one. */
   readonly mayJoin?: (batch: readonly Task[], task: Task) => boolean;

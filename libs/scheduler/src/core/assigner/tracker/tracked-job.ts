@@ -35,7 +35,7 @@ export class TrackedJob {
   readonly progress = new JobProgress();
   readonly reads = new JobReads();
 
-  // The store does not keep these, so they survive a reload.
+  // These survive a reload, because the store knows them only in part or not at all.
   readonly times: ItemTimes;
   readonly fits: JobFits;
   readonly stop: JobStop;
