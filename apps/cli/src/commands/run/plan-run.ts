@@ -1,6 +1,5 @@
 /* Turns a command line into a plan. No other file of `das run` sees the flags: each gets the part of the plan that it needs. */
 import { resolve } from 'node:path';
-import type { JobOptions } from '@das/contracts';
 import type { Context, GlobalOptions } from '../../context.js';
 import type { Translated } from '../../core/gnu-options/gnu-options.js';
 import { parseJobOptions } from '../../core/options.js';
@@ -52,7 +51,7 @@ export async function planRun({ options, io, note }: Context<RunFlags>, typed: r
   const groups = isGrouped && { groupedLists: implied.lists?.length ?? 1 };
   const flags = { ...options, ...implied, itemOptions, gnu: { ...gnu, ...groups } };
   const plan = await planJob(flags, io);
-  const items = planItems({ ...flags, follow: plan.output.follow }, plan.spec as JobOptions, io.piped);
+  const items = planItems({ ...flags, follow: plan.output.follow }, plan.spec, io.piped);
   return { ...plan, words, items };
 }
 
