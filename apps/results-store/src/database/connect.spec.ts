@@ -66,6 +66,15 @@ describe('a database with the tables of another version', () => {
   });
 });
 
+describe('a database whose restore has not finished', () => {
+  it('is refused', async () => {
+    const { dataSource, pool } = await connectTo(postgres.url);
+    await pool.query('create table das_unfinished_restore ()');
+    await dataSource.destroy();
+    await expect(connectTo(postgres.url)).rejects.toThrow('has not finished');
+  });
+});
+
 describe('a database of a newer version', () => {
   it('is refused, and the error names the version that it needs', async () => {
     await postgres.sql(`insert into das_migrations ("timestamp", name) values (1900000000000, 'Colours1900000000000')`);

@@ -2,7 +2,14 @@ import { readFile } from 'node:fs/promises';
 import { softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, StartError, createStartWait } from '@das/platform';
-import { DatabaseClient, migrations, migrationsTable, parseDatabaseName, parseHosts } from '@das/store/database';
+import {
+  DatabaseClient,
+  migrations,
+  migrationsTable,
+  parseDatabaseName,
+  parseHosts,
+  unfinishedRestore,
+} from '@das/store/database';
 import pg, { type Pool, type PoolConfig } from 'pg';
 import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
 import type { StoreConfig } from '../config.js';
@@ -169,6 +176,7 @@ async function migrate(dataSource: DataSource): Promise<void> {
   try {
     await runner.query('select pg_advisory_lock($1)', [migrationLock]);
     try {
+      await checkNoRestore(runner);
       await checkMigrations(dataSource, runner);
       await dataSource.runMigrations({ transaction: 'all' });
     } finally {
@@ -177,6 +185,12 @@ async function migrate(dataSource: DataSource): Promise<void> {
   } finally {
     await runner.release();
   }
+}
+
+/** @throws StartError if a restore runs or was killed. The fences may then be too low, and objects may be missing. */
+async function checkNoRestore(runner: QueryRunner): Promise<void> {
+  if (await runner.hasTable(unfinishedRestore.table))
+    throw new StartError(unfinishedRestore.message, { hint: unfinishedRestore.hint });
 }
 
 /** @throws StartError if the database has a migration that this version does not know. This version could damage its data. */

@@ -173,3 +173,10 @@ export const migrations: readonly Migration[] = [
 
 /** The table in which TypeORM records the migrations that have run. */
 export const migrationsTable = 'das_migrations';
+
+/** A table that exists from the first to the last step of a restore. No node and no command may use a database that has it. */
+export const unfinishedRestore = {
+  table: 'das_unfinished_restore',
+  message: 'the restore of this database has not finished',
+  hint: 'if it was interrupted, repeat `das cluster restore` with a new home and an empty database',
+} as const;

@@ -81,6 +81,7 @@ async function expectRefusal(backup: Places, reason: string): Promise<void> {
 it('restores equal tables, sequences, objects and keys, and raises the fences', async () => {
   const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
   expect(await restore(url, backup)).toEqual({ lost: 0 });
+  expect(await useDatabase(url, listTables)).toEqual(await useDatabase(source, listTables));
   for (const name of await useDatabase(source, listTables)) {
     const digests = `select '${name}', md5(t::text) from ${name} t order by 2`;
     if (!/fence|locks/.test(name)) expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
@@ -215,6 +216,22 @@ it('leaves no table and no file if a step after pg_restore fails', async () => {
   const from = await copySource();
   await queryOnce(from, 'drop table fence_floor');
   await expectRefusal(await backUp(from), 'fence_floor');
+});
+
+it('marks the database until the last step, so that no command uses it after a kill', async () => {
+  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  const killed = useDatabase(url, (db) => {
+    const query = db.query.bind(db);
+    const endBeforeFences = async (text: string, values?: unknown[]) => {
+      if (text.includes('fence_floor')) await db.end();
+      return query(text, values);
+    };
+    return restoreBackup(Object.assign(db, { query: endBeforeFences }), url, { ...backup, findTool });
+  });
+  await expect(killed).rejects.toThrow('closed');
+  expect(await useDatabase(url, listTables)).toContain('jobs');
+  await expect(useDatabase(url, checkClusterIsStopped)).rejects.toThrow('has not finished');
+  await expect(backUp(url)).rejects.toThrow('has not finished');
 });
 
 it.each([

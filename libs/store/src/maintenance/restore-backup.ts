@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { natsKeySchema } from '@das/contracts';
 import { replaceFile } from '@das/durable';
 import type pg from 'pg';
+import { unfinishedRestore } from '../database/migrations.js';
 import { readArchive } from './archive.js';
 import { type Manifest, dumpName } from './manifest.js';
 import { type ToolOptions, restoreDatabase } from './postgres-tools.js';
@@ -31,7 +32,8 @@ export interface RestoreOptions extends ToolOptions {
 /**
  * Restores a backup, and returns the number of objects that are neither in it nor in the storage. The next start runs newer migrations,
  * so every statement here must work on the tables of all releases.
- * @throws MaintenanceError. After any error, the database has no new tables, and the new files are removed.
+ * @throws MaintenanceError. After any error, the database has no new tables, and the new files are removed. After a kill, nodes
+ * refuse the database.
  */
 export async function restoreBackup(db: pg.Client, url: string, options: RestoreOptions): Promise<{ lost: number }> {
   const folder = await mkdtemp(join(options.home, 'restore-'));
@@ -65,17 +67,21 @@ type Unpacked = RestoreOptions & { readonly folder: string; readonly manifest: M
 async function loadFiles(db: pg.Client, url: string, unpacked: Unpacked): Promise<{ lost: number }> {
   const { folder, manifest, home, storage } = unpacked;
   const created = new Set<string>();
-  await restoreDatabase(db, url, join(folder, dumpName), unpacked);
+  // pg_restore commits on its own, even after a kill of this process. A second restore into this database fails here.
+  await db.query(`create table ${unfinishedRestore.table} ()`);
   try {
+    await restoreDatabase(db, url, join(folder, dumpName), unpacked);
     await placeFiles(unpacked, created);
     await raiseFences(db);
     await restoreRevocations(db, home, created);
     await recordBackup(db, manifest.createdAt);
-    return { lost: manifest.storage.startsWith('/') ? await forgetLostObjects(db, storage) : 0 };
+    const lost = manifest.storage.startsWith('/') ? await forgetLostObjects(db, storage) : 0;
+    await db.query(`drop table ${unfinishedRestore.table}`);
+    return { lost };
   } catch (thrown) {
     for (const path of created) await rm(path, { recursive: true, force: true });
-    // pg_restore has committed. The database had no table before it.
-    for (const table of await listTables(db)) await db.query(`drop table if exists ${table} cascade`);
+    // The database had no table before. With one statement, the mark does not disappear before the other tables.
+    await db.query(`drop table ${(await listTables(db)).join()} cascade`);
     throw thrown;
   }
 }

@@ -2,7 +2,7 @@ import { DasError, getErrorMessage } from '@das/kernel';
 import type pg from 'pg';
 import { DatabaseClient } from '../database/database-client.js';
 import { parseHosts } from '../database/database-hosts.js';
-import { migrationsTable } from '../database/migrations.js';
+import { migrationsTable, unfinishedRestore } from '../database/migrations.js';
 
 const connectMs = 10_000;
 
@@ -58,9 +58,12 @@ export async function listTables(db: pg.Client): Promise<string[]> {
   return rows.map(({ name }) => name);
 }
 
-/** @throws MaintenanceError unless the database belongs to a cluster. */
+/** @throws MaintenanceError unless the database belongs to a cluster, and is complete. */
 export async function checkHasCluster(db: pg.Client): Promise<void> {
-  if (!(await listTables(db)).includes(migrationsTable))
+  const tables = await listTables(db);
+  if (tables.includes(unfinishedRestore.table))
+    throw new MaintenanceError(unfinishedRestore.message, { hint: unfinishedRestore.hint });
+  if (!tables.includes(migrationsTable))
     throw new MaintenanceError('the database has no tables of DAS Node', { hint: 'check --home and DAS_DATABASE_URL' });
 }
 
