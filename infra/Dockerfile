@@ -9,8 +9,12 @@ FROM node:22-bookworm-slim
 LABEL org.opencontainers.image.title="DAS Node" \
   org.opencontainers.image.description="Runs a script on all your machines" \
   org.opencontainers.image.licenses="Apache-2.0"
+# A backup needs pg_dump in the major version of the server. Debian has only 15, so the script adds the repository of Postgres.
+ARG POSTGRES_CLIENTS="postgresql-client-17 postgresql-client-18"
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends bubblewrap python3 util-linux \
+  && apt-get install -y --no-install-recommends bubblewrap ca-certificates postgresql-common python3 util-linux \
+  && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y \
+  && apt-get install -y --no-install-recommends $POSTGRES_CLIENTS \
   && rm -rf /var/lib/apt/lists/*
 COPY --from=build /installed /usr/local
 # Scripts run as the user of the container, `node`, which can write only to /data and /tmp.

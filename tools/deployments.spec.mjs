@@ -43,6 +43,11 @@ it('a node in the image waits for its servers without a limit', () => {
   assert.match(read('infra/Dockerfile'), /^ENV DAS_CONNECT_TIMEOUT_MS=0$/m);
 });
 
+it('the image has pg_dump for the Postgres of Compose', () => {
+  const [, version] = /image: postgres:(\d+)/.exec(read('docker-compose.yml'));
+  assert.match(read('infra/Dockerfile'), new RegExp(`postgresql-client-${version}\\b`));
+});
+
 it('the build of the image finds its commit in the files of Git that it gets', (test) => {
   const root = mkdtempSync(join(tmpdir(), 'das-head-'));
   test.after(() => rmSync(root, { recursive: true }));
