@@ -1,4 +1,4 @@
-import { type ConnectionEvent, type ConnectionStep, stepConnection } from './connection.js';
+import { type ConnectionEvent, type ConnectionStep, planReconnection, stepConnection } from './connection.js';
 import { waitForLinkMs } from './host-rules.js';
 import { Obstacle, type ObstacleKind } from './obstacles.js';
 
@@ -52,5 +52,23 @@ describe('a connection', () => {
     const outage = [loggedIn, ready, 2 * waitForLinkMs.busy, ended('network'), waitForLinkMs.busy, loggedIn];
     expect(run(...outage, ended('network')).shown?.state).toBe('lost');
     expect(run(...outage, 1, ended('network')).shown?.state).toBe('failed');
+  });
+});
+
+describe('a login', () => {
+  const planAfter = (length: number, kind: ObstacleKind, lostForMs: number | undefined) =>
+    planReconnection({ kinds: Array.from({ length }, () => kind), lostForMs });
+
+  it('is repeated a few times if sshd is busy', () => {
+    expect([1, 2, 3, 4].map((count) => planAfter(count, 'busy', undefined))).toEqual([1_500, 3_000, 6_000, undefined]);
+    expect([planAfter(5, 'busy', 0), planAfter(6, 'busy', 0)]).toEqual([4_000, undefined]);
+  });
+
+  it('is repeated by the supervisor after a lost connection, and only while the node waits', () => {
+    expect([1, 2, 50].map((count) => planAfter(count, 'network', 0))).toEqual([250, 500, 10_000]);
+    expect([planAfter(5, 'dropped', 0), planAfter(6, 'dropped', 0)]).toEqual([4_000, undefined]);
+    expect(planAfter(1, 'refused', 0)).toBeUndefined();
+    expect(planAfter(1, 'network', undefined)).toBeUndefined();
+    expect(planAfter(1, 'network', waitForLinkMs.busy + 1)).toBeUndefined();
   });
 });

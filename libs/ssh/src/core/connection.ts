@@ -79,13 +79,13 @@ function endTry(connection: Connection, obstacle: Obstacle, now: number): Connec
 }
 
 /** The tries since the last steady link. `lostForMs` is undefined if no login has succeeded yet. */
-export interface Outage {
+interface Tries {
   readonly kinds: readonly ObstacleKind[];
   readonly lostForMs: number | undefined;
 }
 
 /** Returns the pause before the supervisor connects again by itself (ms), or undefined if it must not. */
-export function planReconnection({ kinds, lostForMs }: Outage): number | undefined {
+export function planReconnection({ kinds, lostForMs }: Tries): number | undefined {
   if (lostForMs === undefined) return kinds.at(-1) === 'busy' ? busyPausesMs[kinds.length - 1] : undefined;
   const drops = kinds.filter(isDrop).length;
   const mayRepeat = kinds.at(-1) === 'network' || (isDrop(kinds.at(-1)) && drops <= dropsMax);

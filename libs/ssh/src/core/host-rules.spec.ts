@@ -1,11 +1,7 @@
-import { planReconnection } from './connection.js';
-import { chooseSlots, mayLogIn, planConnection, waitForLinkMs } from './host-rules.js';
-import type { ObstacleKind } from './obstacles.js';
+import { chooseSlots, mayLogIn, planConnection } from './host-rules.js';
 
 const unnamed = { isNamed: false, saves: false, canAsk: false };
 const named = { ...unnamed, isNamed: true };
-const planAfter = (length: number, kind: ObstacleKind, lostForMs: number | undefined) =>
-  planReconnection({ kinds: Array.from({ length }, () => kind), lostForMs });
 
 describe('a login', () => {
   it('is repeated after a refusal only if the person names the host', () => {
@@ -15,24 +11,11 @@ describe('a login', () => {
     );
   });
 
-  it('is repeated a few times if sshd is busy', () => {
-    expect([1, 2, 3, 4].map((count) => planAfter(count, 'busy', undefined))).toEqual([1_500, 3_000, 6_000, undefined]);
-    expect([planAfter(5, 'busy', 0), planAfter(6, 'busy', 0)]).toEqual([4_000, undefined]);
-  });
-
   it('that has a prompt waits for a command that can ask', () => {
     expect([mayLogIn('needsLogin', unnamed), mayLogIn('needsLogin', { ...unnamed, canAsk: true })]).toEqual([
       false,
       true,
     ]);
-  });
-
-  it('is repeated by the supervisor after a lost connection, and only while the node waits', () => {
-    expect([1, 2, 50].map((count) => planAfter(count, 'network', 0))).toEqual([250, 500, 10_000]);
-    expect([planAfter(5, 'dropped', 0), planAfter(6, 'dropped', 0)]).toEqual([4_000, undefined]);
-    expect(planAfter(1, 'refused', 0)).toBeUndefined();
-    expect(planAfter(1, 'network', undefined)).toBeUndefined();
-    expect(planAfter(1, 'network', waitForLinkMs.busy + 1)).toBeUndefined();
   });
 });
 
