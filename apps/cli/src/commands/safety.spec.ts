@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createAuthority } from '@das/authority';
-import { findUsedLogin, getJoinHome, updateHomeRecord, writeLogin } from '@das/home';
+import { findUsedLogin, getJoinHome, resolveEndpoint, updateHomeRecord, writeLogin } from '@das/home';
 import { computePin } from '@das/platform/basics';
 import { createContext } from '../context.js';
 import type { ProcessIo } from '../process-io.js';
@@ -113,6 +113,17 @@ describe('a home that has joined a cluster', () => {
       return (await findUsedLogin({ home: stub.cwd }, { cwd: stub.cwd, env })) !== undefined;
     };
     expect([await isUsed(await createCa()), await isUsed(own)]).toEqual([false, true]);
+  });
+});
+
+describe('a command after `das env`', () => {
+  it('does not send the token of a stopped cluster to the cluster of a login', async () => {
+    const [own, url] = [{ HOME: stub.cwd }, 'http://127.0.0.1:1'];
+    await writeLogin(own, { urls: [joined.url], token: 't' });
+    const findUrls = async (env: object) =>
+      (await resolveEndpoint({}, { cwd: stub.cwd, env: { ...own, ...env } })).urls;
+    expect(await findUrls({})).toEqual([joined.url]);
+    expect(await findUrls({ DAS_URL: url, DAS_LOCAL_URL: url, DAS_TOKEN: 'of-the-home' })).toEqual([]);
   });
 });
 

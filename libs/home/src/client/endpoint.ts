@@ -114,11 +114,15 @@ export function parseUrls(text: string): string[] {
 }
 
 /**
- * Returns the addresses that the user has chosen with `--url` or `DAS_URL`. `das env` repeats the address of the home's own cluster in
- * `DAS_LOCAL_URL`. That address means the home, whose cluster may have stopped or changed its ports since then.
+ * `das env` repeats the address of the home's own cluster in `DAS_LOCAL_URL`. That address means the home, whose cluster may have stopped
+ * or changed its ports since then.
  */
+const isUrlOfHome = ({ DAS_URL: url, DAS_LOCAL_URL: local }: Surroundings['env']): boolean =>
+  Boolean(url) && url === local;
+
+/** Returns the addresses that the user has chosen with `--url` or `DAS_URL`, unless they mean the home. */
 export const findGivenUrl = ({ url }: EndpointOptions, env: Surroundings['env']): string | undefined =>
-  (url ?? (env['DAS_URL'] === env['DAS_LOCAL_URL'] ? undefined : env['DAS_URL'])) || undefined;
+  (url ?? (isUrlOfHome(env) ? undefined : env['DAS_URL'])) || undefined;
 
 /**
  * Returns the addresses, the token and the CA of a cluster. The addresses come from `--url` or `DAS_URL`, otherwise from the cluster that
@@ -150,6 +154,8 @@ export async function addTrust(found: Endpoint, env: Surroundings['env']): Promi
 
 /** Returns the login if a command without an address uses it: the home has no running cluster with a token. */
 export async function findUsedLogin(options: EndpointOptions, io: Surroundings): Promise<Login | undefined> {
+  // `das env` has also set the token of the home, which the cluster of a login must not get.
+  if (isUrlOfHome(io.env)) return undefined;
   const login = options.home === undefined ? await readLogin(io.env) : await findLoginOfJoined(options, io);
   const home = login && resolveOwnHome(options, io);
   if (home === undefined || resolveToken(home, io.env) === undefined) return login;

@@ -70,6 +70,13 @@ class Discovery(ClientTest):
         os.environ['DAS_URL'] = 'http://127.0.0.1:3'
         self.assertEqual(find_cluster()[:3], (['http://127.0.0.1:3'], 'secret', None))
 
+    def test_das_learns_that_the_token_belongs_to_the_local_cluster(self):
+        self.install_das('echo "$DAS_URL" >url; cat answer')
+        self.start_node()
+        os.environ.update(DAS_URL='http://127.0.0.1:2', DAS_LOCAL_URL='http://127.0.0.1:2', DAS_TOKEN='secret')
+        find_cluster()
+        self.assertEqual((self.home / 'url').read_text(), 'http://127.0.0.1:2\n')
+
     def test_without_das_the_error_names_both_remedies(self):
         with self.assertRaisesRegex(NotReachable, '(?s)DAS_URL.*`das` on the PATH'):
             Cluster()

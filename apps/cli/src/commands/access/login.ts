@@ -2,7 +2,6 @@ import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { api } from '@das/contracts';
 import {
-  findGivenUrl,
   findUsedLogin,
   getLoginFile,
   readLogin,
@@ -58,7 +57,7 @@ async function storeLogin(context: Context, url: string, given: string | undefin
     context.note(`this replaces the login at ${old.urls.join(', ')}`);
   await writeLogin(io.env, { urls, token: endpoint.token ?? text, ca: endpoint.ca });
   await context.print(caller, `logged in as ${formatCaller(caller)}`);
-  if (findGivenUrl({}, io.env)) context.note('commands use DAS_URL instead of the login; unset it');
+  if (io.env['DAS_URL']) context.note('commands use DAS_URL instead of the login; unset it');
   else if (io.env['DAS_TOKEN'] || io.env['DAS_TOKEN_FILE'])
     context.note('commands use DAS_TOKEN or DAS_TOKEN_FILE instead of this token; unset it');
   else if ((await findUsedLogin({}, io)) === undefined)

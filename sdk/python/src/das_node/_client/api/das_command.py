@@ -74,7 +74,10 @@ def start_das(words: list[str], token: str | None, ca: str | None) -> subprocess
 
 def _create_env(token: str | None) -> dict[str, str]:
     """The token is in a variable, because all users can read the arguments of a process."""
-    env = {name: value for name, value in os.environ.items() if name != 'DAS_URL'}
+    env = dict(os.environ)
+    # The address of the local cluster stays. Without it, `das` could send the token of that cluster to the one of a login.
+    if env.get('DAS_URL') != env.get('DAS_LOCAL_URL'):
+        env.pop('DAS_URL', None)
     return {**env, 'DAS_TOKEN': token} if token else env
 
 
