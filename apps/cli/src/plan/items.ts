@@ -4,6 +4,7 @@ import type { ItemOptions } from '../core/gnu-options/item-options.js';
 import { UsageError, findGiven, parseInteger, parseRange } from '../core/parse.js';
 import type { TypedList } from '../core/syntax/lists.js';
 import type { ItemUse } from '../core/syntax/placeholders.js';
+import type { Complete } from './complete.js';
 
 /** What the flags and the plan have in common. */
 interface ItemSources {
@@ -47,7 +48,7 @@ export interface ItemPlan extends ItemSources {
 }
 
 /** @throws UsageError. */
-export function planItems(flags: ItemFlags, { halt, resume }: JobOptions, isPiped: boolean): ItemPlan {
+export function planItems(flags: ItemFlags, { halt, resume }: JobOptions, isPiped: boolean): Complete<ItemPlan> {
   const { input, files, grid, lists, itemOptions, itemUse, quotedWords, jobs, follow, dryRun } = flags;
   checkOneSource(flags);
   checkFormatFlags(flags, isPiped);

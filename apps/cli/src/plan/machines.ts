@@ -2,6 +2,7 @@ import type { Placement } from '@das/contracts';
 import type { Targets } from '@das/ssh';
 import { type PlacementOptions, parsePlacement } from '../core/options.js';
 import type { ProcessIo } from '../process-io.js';
+import type { Complete } from './complete.js';
 
 /** The flags that choose machines. */
 export interface MachineFlags extends PlacementOptions {
@@ -20,7 +21,7 @@ export interface MachinePlan {
 }
 
 /** Reads the files of hosts, which can be pipes and so can be read only once. @throws UsageError. */
-export async function planMachines(flags: MachineFlags, io: ProcessIo): Promise<MachinePlan> {
+export async function planMachines(flags: MachineFlags, io: ProcessIo): Promise<Complete<MachinePlan>> {
   const { sshlogin, sshloginfile, jobs } = flags;
   // The library for SSH would delay all other jobs.
   const named =

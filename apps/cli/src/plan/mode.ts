@@ -1,3 +1,5 @@
+import type { Complete } from './complete.js';
+
 /** How the items run: in place or in a sandbox, and with which files of this machine. The flags need no parsing. */
 export interface ModePlan {
   /** `--sandbox` and `--no-sandbox`. Without them, the policy of the cluster decides. */
@@ -11,6 +13,6 @@ export interface ModePlan {
   readonly write?: readonly string[] | undefined;
 }
 
-export function planMode({ sandbox, each, detach, include, read, write }: ModePlan): ModePlan {
+export function planMode({ sandbox, each, detach, include, read, write }: ModePlan): Complete<ModePlan> {
   return { sandbox, each, detach, include, read, write };
 }

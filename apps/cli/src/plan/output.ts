@@ -1,5 +1,6 @@
 import type { GnuSettings } from '../core/gnu-options/gnu-option.js';
 import { UsageError, findGiven } from '../core/parse.js';
+import type { Complete } from './complete.js';
 
 /** The flags that say where the result and the files of a job go. */
 export interface Downloads {
@@ -26,7 +27,7 @@ export interface OutputPlan extends Downloads {
 export type OutputFlags = Partial<OutputPlan>;
 
 /** @throws UsageError if two flags exclude each other. */
-export function planOutput(flags: OutputFlags): OutputPlan {
+export function planOutput(flags: OutputFlags): Complete<OutputPlan> {
   const { output, outputDir, withItems, overwrite, unordered, partial, detach, dryRun, outputFormat, resume } = flags;
   const other = findGiven({ '--partial': partial, '--with-items': withItems, '--detach': detach });
   if (unordered === true && other !== undefined) throw createPairError('--unordered', other);

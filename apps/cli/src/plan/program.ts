@@ -1,5 +1,6 @@
 import { optionFields } from '@das/contracts';
 import { getFlagValue, parseJobOptions } from '../core/options.js';
+import type { Complete } from './complete.js';
 
 /** The flags that say what runs. */
 export interface ProgramFlags {
@@ -23,7 +24,7 @@ export interface ProgramPlan extends Omit<ProgramFlags, 'lineByLine'> {
 const commandFields = optionFields.filter(({ path }) => path.startsWith('command.'));
 
 /** @throws UsageError. */
-export function planProgram(flags: ProgramFlags): ProgramPlan {
+export function planProgram(flags: ProgramFlags): Complete<ProgramPlan> {
   const { command, script, entry, language, include, lineByLine } = flags;
   const commandOptions = parseJobOptions(flags, commandFields)['command'] as object | undefined;
   const given = commandFields.find(({ flag }) => getFlagValue(flags, flag) !== undefined);
