@@ -104,8 +104,8 @@ class CheckedScheduler {
       ready,
       agenda: { changed },
     } = this.state.assigner;
-    return [...jobs].flatMap(([id, job]) =>
-      changed.has(id) || ready.has(id) === hasWork(job, this.now) ? [] : [id as string],
+    return [...jobs.keys()].flatMap((id) =>
+      changed.has(id) || ready.has(id) === hasWork(jobs.get(id)!, this.now) ? [] : [id as string],
     );
   }
 }

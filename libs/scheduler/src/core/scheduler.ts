@@ -290,13 +290,13 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.isInterrupted = false;
   scheduler.assigner = new AssignerState(before.config, now);
   const { detector } = scheduler.assigner;
-  detector.connected = before.detector.connected;
+  detector.setConnected(before.detector.connected, now);
   for (const [node, { reason, at }] of before.detector.lost) detector.recordLoss(node, reason, at);
   for (const event of queue) {
-    if (event.kind === 'connection') detector.connected = event.up;
+    if (event.kind === 'connection') detector.setConnected(event.up, now);
     else if (event.kind === 'nodeLost' && !isContradicted(before.nodes, event, now))
       detector.recordLoss(event.node, event.reason, now);
-    else if (event.kind === 'heartbeat') detector.lost.delete(event.heartbeat.node);
+    else if (event.kind === 'heartbeat') detector.recordHeartbeat(event.heartbeat.node);
   }
   const ms = getBackoffMs(resetPauseMs, scheduler.resets, resetPauseMaxMs);
   scheduler.resets += 1;

@@ -77,8 +77,7 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
   },
   'an assignment is sent again while its job is reloaded': {
     mutation: changeEvent((scheduler, event) => {
-      for (const job of event.kind === 'heartbeat' ? scheduler.assigner.jobs.values() : [])
-        job.reads.reload = undefined;
+      for (const job of event.kind === 'heartbeat' ? scheduler.assigner.jobs.values() : []) job.reads.abandonReload();
       return event;
     }),
     directed: directed.assignDuringReload,

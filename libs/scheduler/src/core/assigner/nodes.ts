@@ -25,7 +25,7 @@ export function applyHeartbeat(state: AssignerState, heartbeat: AdmittedHeartbea
   // A lost node can return with running attempts. Until it lists all of them, it must not get their parts a second time.
   if (heartbeat.ended !== undefined && state.detector.lost.has(heartbeat.node) && !state.nodes.has(heartbeat.node))
     return;
-  state.detector.lost.delete(heartbeat.node);
+  state.detector.recordHeartbeat(heartbeat.node);
   state.nodeRequests.add(heartbeat, now);
   // Such a node only parses scripts.
   if (heartbeat.slots === 0) return state.detector.recordSlotless(heartbeat.node, now);

@@ -138,8 +138,8 @@ export function removePart(state: AssignerState, job: TrackedJob, part: TrackedP
   for (const live of part.live.values()) releaseAttempt(state, job, live);
   state.agenda.add(job.record.spec.job);
   part.live.clear();
-  job.parts.delete(part.part);
-  job.reads.repairs.delete(part.part);
+  job.parts.remove(part.part);
+  job.reads.endRepair(part.part);
   job.pending.delete(part);
 }
 
@@ -206,10 +206,10 @@ export function removeJob(state: AssignerState, id: JobId, now: number, stopping
     for (const live of part.live.values()) nodes.add(live.node);
     removePart(state, job, part);
   }
-  state.jobs.delete(id);
+  state.jobs.remove(id);
   state.outbox.loads.delete(id);
   forgetReady(state, id, now);
-  if (stopping && nodes.size > 0) state.stopping.set(id, nodes);
+  if (stopping) state.stopping.recordStop(id, nodes);
 }
 
 /** Updates the counts of the job after a commit. `isTypical` is false if its duration must not change the estimate. */

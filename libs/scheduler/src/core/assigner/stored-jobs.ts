@@ -51,7 +51,7 @@ export function onStoreRejected(state: AssignerState, event: StoreRefusal, now: 
   state.jobs.add(job);
   recordStoreError(state, job, failure, now);
   if (job.storeErrors.failure === undefined) job.reads.beginReload('storeError');
-  else job.reads.reload = undefined;
+  else job.reads.abandonReload();
   state.agenda.add(id);
 }
 

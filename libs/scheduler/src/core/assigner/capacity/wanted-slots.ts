@@ -11,7 +11,8 @@ const workPerSlotMs = 60_000;
 export function countWantedSlots({ jobs }: AssignerState, waiting: readonly WaitingJob[]): number {
   const blocked = new Set(waiting.filter((one) => lacksNodes(one.waiting)).map(({ job }) => job));
   let slots = 0;
-  for (const [id, job] of jobs) slots += job.attempts.slots + (blocked.has(id) ? countFurtherSlots(job) : 0);
+  for (const job of jobs.values())
+    slots += job.attempts.slots + (blocked.has(job.record.spec.job) ? countFurtherSlots(job) : 0);
   return Math.ceil(slots);
 }
 

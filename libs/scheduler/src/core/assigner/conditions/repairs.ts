@@ -13,13 +13,13 @@ import type { TrackedJob } from '../tracker/tracked-job.js';
  * reload, the read follows the reload. Does nothing for a part that is not open.
  */
 export function startRepair(state: AssignerState, job: TrackedJob, id: PartId, cause: RangeRead['cause']): void {
-  if (job.reads.reload !== undefined) return void job.reads.reload.changed.add(id);
+  if (job.reads.isReloading) return job.reads.repairAfterReload(id);
   const part = job.parts.get(id);
   if (part === undefined) return;
   const { spec, generation } = job.record;
   const range = { kind: part.kind, from: part.from, to: part.to };
   const read = { part: id, cause, request: { job: spec.job, generation, range } };
-  job.reads.repairs.set(id, read);
+  job.reads.beginRepair(read);
   job.pending.delete(part);
   state.outbox.rangeReads.push(read);
   state.agenda.add(spec.job);

@@ -64,7 +64,7 @@ const getEpoch = ({ nodes }: AssignerState, node: NodeId): string => nodes.get(n
 
 /** Lets the next plan check the jobs that cannot run on every node. They possibly wait for a node, or must fail without it. */
 export function reviewRestrictedJobs(state: AssignerState): void {
-  for (const [id, job] of state.jobs) if (isRestricted(job)) state.agenda.add(id);
+  for (const job of state.jobs.values()) if (isRestricted(job)) state.agenda.add(job.record.spec.job);
 }
 
 export function recordArrival(state: AssignerState, node: NodeId, epoch: string, now: number): void {

@@ -1,5 +1,6 @@
 import { limits } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
+import type { NodeTable } from './node-table.js';
 import type { TrackedNode } from './tracked-node.js';
 
 /** A report that a node is lost. */
@@ -9,8 +10,6 @@ export interface LossReport {
   /** True if the report may be wrong or outdated. For example, gossip can declare a busy node dead. */
   readonly unlessHeard?: boolean;
 }
-
-type Nodes = ReadonlyMap<NodeId, TrackedNode>;
 
 /** A heartbeat outweighs a report of gossip for this time (ms). The next heartbeat is due after one second. */
 const heardMs = 1_500;
@@ -25,15 +24,16 @@ const checkMsPerNode = 0.1;
 const backlog = { lateMs: 1_250, nodesMin: 16, timeouts: 5 };
 
 /** Returns whether a recent heartbeat contradicts the report. */
-export function isContradicted(nodes: Nodes, { node, unlessHeard }: LossReport, now: number): boolean {
+export function isContradicted(nodes: NodeTable, { node, unlessHeard }: LossReport, now: number): boolean {
   const tracked = unlessHeard === true ? nodes.get(node) : undefined;
   return tracked !== undefined && tracked.epoch !== '' && now - tracked.reports.heardAt <= heardMs;
 }
 
 /** Decides which nodes are lost. Missing heartbeats count only if this leader could have received them. */
 export class FailureDetector {
+  readonly #lost = new Map<NodeId, { readonly reason: string; readonly at: number }>();
   /** Lost nodes that have not sent a heartbeat since their loss. An attempt on such a node ends as soon as it is loaded. */
-  readonly lost = new Map<NodeId, { readonly reason: string; readonly at: number }>();
+  readonly lost: ReadonlyMap<NodeId, { readonly reason: string; readonly at: number }> = this.#lost;
   connected = true;
   /** No node is considered lost before this time. Set after an election, a reconnect or a pause of this process. */
   graceUntil: number;
@@ -65,9 +65,13 @@ export class FailureDetector {
 
   /** Records why and when a node was lost. After several reports, the time of the first one counts. */
   recordLoss(node: NodeId, reason: string, now: number): void {
-    const at = this.lost.get(node)?.at ?? now;
-    this.lost.delete(node);
-    deleteOldest(this.lost.set(node, { reason, at }), limits.nodesMax);
+    const at = this.#lost.get(node)?.at ?? now;
+    this.#lost.delete(node);
+    deleteOldest(this.#lost.set(node, { reason, at }), limits.nodesMax);
+  }
+
+  recordHeartbeat(node: NodeId): void {
+    this.#lost.delete(node);
   }
 
   recordSlotless(node: NodeId, now: number): void {
@@ -79,7 +83,7 @@ export class FailureDetector {
   }
 
   /** Handles a tick. `now` is the time at which its timer fired. The call can be later, because ticks wait while a plan is being saved. */
-  findSilent(nodes: Nodes, now: number): LossReport[] {
+  findSilent(nodes: NodeTable, now: number): LossReport[] {
     const gapMs = now - this.lastTick;
     this.lagMs = Math.max(this.#slowestSaveMs, this.lagMs - Math.max(0, gapMs));
     [this.lastTick, this.#slowestSaveMs] = [now, 0];
@@ -105,7 +109,7 @@ export class FailureDetector {
   }
 
   /** Returns whether the heartbeats of most nodes are late. The likely cause is that the leader has not read them yet. */
-  #hasBacklog(nodes: Nodes, now: number): boolean {
+  #hasBacklog(nodes: NodeTable, now: number): boolean {
     const isLate = ({ reports: { heardAt } }: TrackedNode): boolean =>
       now - heardAt > backlog.lateMs && now - heardAt < backlog.timeouts * this.lostMs;
     return nodes.size >= backlog.nodesMin && [...nodes.values()].filter(isLate).length > nodes.size / 2;

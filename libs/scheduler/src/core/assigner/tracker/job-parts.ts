@@ -1,5 +1,6 @@
 import type { NewPart, OpenPart, PartKind, Pin } from '@das/contracts';
 import type { NodeId, PartId } from '@das/kernel';
+import { Table } from './table.js';
 import type { LiveAttempt } from './tracked-node.js';
 
 export interface TrackedPart {
@@ -32,7 +33,7 @@ export interface TrackedPart {
 export type PartFacts = Omit<NewPart, 'job' | 'generation'> & Partial<OpenPart>;
 
 /** The open parts of a job, and the counts that follow from them. */
-export class JobParts extends Map<PartId, TrackedPart> {
+export class JobParts extends Table<PartId, TrackedPart> {
   /** Number of parts with an item that is retried. */
   retrying = 0;
   /** For each node, the number of parts whose pin suspects it. */
@@ -59,16 +60,16 @@ export class JobParts extends Map<PartId, TrackedPart> {
       copy: open.copy,
       pin: open.pin,
     };
-    this.set(part.part, part);
+    this.rows.set(part.part, part);
     this.#count(part, 1);
     if (part.kind !== 'map') this.ensured.add(part.kind);
     return part;
   }
 
-  override delete(id: PartId): boolean {
+  remove(id: PartId): void {
     const part = this.get(id);
     if (part !== undefined) this.#count(part, -1);
-    return super.delete(id);
+    this.rows.delete(id);
   }
 
   /** Returns the change that the store must save. A plain pin does not replace a suspicion. */

@@ -15,17 +15,38 @@ export interface RangeRead {
 
 /** The reads in progress with which the leader corrects its version of a job. */
 export class JobReads {
-  /** Set during a reload of the job. `changed` contains the parts that have changed since its start. */
-  reload: { readonly cause: ReadCause; readonly changed: Set<PartId> } | undefined;
+  #reload: { readonly cause: ReadCause; readonly changed: Set<PartId> } | undefined;
   /** The latest read for each part that is under repair. */
-  readonly repairs = new Map<PartId, RangeRead>();
+  readonly #repairs = new Map<PartId, RangeRead>();
+  readonly repairs: ReadonlyMap<PartId, RangeRead> = this.#repairs;
+
+  /** Set during a reload of the job. `changed` contains the parts that have changed since its start. */
+  get reload(): { readonly cause: ReadCause; readonly changed: ReadonlySet<PartId> } | undefined {
+    return this.#reload;
+  }
 
   get isReloading(): boolean {
-    return this.reload !== undefined;
+    return this.#reload !== undefined;
   }
 
   beginReload(cause: ReadCause): void {
-    this.reload ??= { cause, changed: new Set(this.repairs.keys()) };
+    this.#reload ??= { cause, changed: new Set(this.repairs.keys()) };
+  }
+
+  abandonReload(): void {
+    this.#reload = undefined;
+  }
+
+  repairAfterReload(id: PartId): void {
+    this.#reload?.changed.add(id);
+  }
+
+  beginRepair(read: RangeRead): void {
+    this.#repairs.set(read.part, read);
+  }
+
+  endRepair(id: PartId): void {
+    this.#repairs.delete(id);
   }
 
   /** Returns false if a later read has replaced this one, or if its part has ended. */

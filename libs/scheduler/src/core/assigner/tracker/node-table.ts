@@ -1,10 +1,11 @@
 import { type ExecutorHeartbeat, toAttemptKey } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeQueue } from './node-queue.js';
+import { Table } from './table.js';
 import { type LiveAttempt, type NodeCapacity, TrackedNode } from './tracked-node.js';
 
 /** The nodes with slots or attempts, and the values that follow from them. */
-export class NodeTable extends Map<NodeId, TrackedNode> {
+export class NodeTable extends Table<NodeId, TrackedNode> {
   readonly rooms = new NodeQueue();
   /** Number of live attempts of all jobs. */
   liveAttempts = 0;
@@ -25,12 +26,12 @@ export class NodeTable extends Map<NodeId, TrackedNode> {
     // of its slots for a long time.
     const highest = Math.max(0, ...[...this.values()].map(({ level }) => level));
     const node = new TrackedNode(name, this.#added++, highest, now);
-    this.set(name, node);
+    this.rows.set(name, node);
     return node;
   }
 
   remove(node: TrackedNode): void {
-    this.delete(node.node);
+    this.rows.delete(node.node);
     this.rooms.delete(node);
   }
 

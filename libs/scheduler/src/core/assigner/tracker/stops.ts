@@ -1,6 +1,7 @@
 import { endlessGraceMs } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import type { Outbox } from './outbox.js';
+import { Table } from './table.js';
 import type { LiveAttempt } from './tracked-node.js';
 
 /** Interval at which the request to stop is repeated (ms). It can be lost, or arrive before its assignment. */
@@ -35,18 +36,22 @@ export class JobStop {
 }
 
 /** For each ended job, the nodes that have not confirmed yet that they stopped its attempts. */
-export class StopConfirmations extends Map<JobId, Set<NodeId>> {
+export class StopConfirmations extends Table<JobId, Set<NodeId>> {
   constructor(private readonly outbox: Outbox) {
     super();
+  }
+
+  recordStop(job: JobId, nodes: Set<NodeId>): void {
+    if (nodes.size > 0) this.rows.set(job, nodes);
   }
 
   /** Records that a node runs only these attempts. The clients of a job get a note after its last node. */
   confirm(node: NodeId, running: Iterable<{ readonly job: JobId }>): void {
     if (this.size === 0) return;
     const busy = new Set([...running].map(({ job }) => job));
-    for (const [job, nodes] of this) {
+    for (const [job, nodes] of this.rows) {
       if (busy.has(job) || !nodes.delete(node) || nodes.size > 0) continue;
-      this.delete(job);
+      this.rows.delete(job);
       this.outbox.notify(job, 'stop confirmed: no node runs a part of this job');
     }
   }

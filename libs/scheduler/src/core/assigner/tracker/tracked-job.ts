@@ -11,6 +11,7 @@ import { JobReads } from './job-reads.js';
 import { JobResults } from './job-results.js';
 import { JobStop } from './stops.js';
 import { StoreErrors } from './store-errors.js';
+import { Table } from './table.js';
 
 /** A job with its open parts. A reload replaces this object. */
 export class TrackedJob {
@@ -56,7 +57,7 @@ export class TrackedJob {
 }
 
 /** The unfinished jobs. */
-export class JobTable extends Map<JobId, TrackedJob> {
+export class JobTable extends Table<JobId, TrackedJob> {
   /** The jobs that an item of another job has submitted. */
   readonly nested = new Map<JobId, TrackedJob>();
   /** All unfinished jobs are loaded. */
@@ -67,12 +68,12 @@ export class JobTable extends Map<JobId, TrackedJob> {
   add(job: TrackedJob): void {
     const { job: id, options } = job.record.spec;
     job.order = this.get(id)?.order ?? this.#added++;
-    this.set(id, job);
+    this.rows.set(id, job);
     if (options.origin?.parent !== undefined) this.nested.set(id, job);
   }
 
-  override delete(id: JobId): boolean {
+  remove(id: JobId): void {
     this.nested.delete(id);
-    return super.delete(id);
+    this.rows.delete(id);
   }
 }
