@@ -9,7 +9,7 @@ import type { AttemptContext } from './attempt-context.js';
 import type { CopyAttempt } from './parts/copy-attempt.js';
 import { type Slot, throwIfStopped } from './runner.js';
 import type { DivisionListener } from './parts/part-recall.js';
-import type { AttemptProgress } from './progress-meter.js';
+import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
 import { AttemptStack } from './attempt-stack.js';
 import type { JobEnvironment } from '../environments/environment.js';
 import type { PartAttempt } from './parts/part-attempt.js';
@@ -18,6 +18,7 @@ import { checkJobLimits, isWidened } from './job-limits.js';
 /** Controls one attempt on this node, from reading its items to the reply of the store. */
 export class AttemptRun {
   readonly #stop = new AbortController();
+  readonly #progress = new ProgressMeter();
   readonly #stack: AttemptStack;
 
   constructor(
@@ -57,9 +58,8 @@ export class AttemptRun {
    * or WorkerExitedError if this machine cannot start workers.
    */
   async run(slot = 0, onDivided?: DivisionListener, held?: Slot): Promise<Commit> {
-    const { progress, copyAttempt } = this.#stack;
     const afterDivision: DivisionListener = (...division) => {
-      progress.restart(this.#attempt.beganMs);
+      this.#progress.restart(this.#attempt.beganMs);
       onDivided?.(...division);
     };
     this.#attempt.slot = slot;
@@ -67,7 +67,7 @@ export class AttemptRun {
     try {
       // Without a node in place, a part that misses the changes of the part before it could not go home.
       const running = this.#runSteps(afterDivision, this.assignment.copy === 'trial' ? held : undefined);
-      const commit = await this.#attempt.locks.guard(running).finally(() => copyAttempt.end());
+      const commit = await this.#attempt.locks.guard(running).finally(() => this.#stack.copyAttempt.end());
       return this.#attempt.addTiming(commit);
     } catch (thrown) {
       const error = this.#explain(thrown);
@@ -82,23 +82,25 @@ export class AttemptRun {
   async #runSteps(onDivided: DivisionListener, slot: Slot | undefined): Promise<Commit> {
     const { context, spec, assignment } = this;
     const { copyAttempt, items, journal, stopper, logging } = this.#stack;
+    const { signal } = this.#stop;
     checkJobLimits(spec, context);
     const environment = await copyAttempt.start();
     if (isWidened(spec, assignment, context)) context.pools.stopIdle();
     const [recovered] = await withSpan('items-read', {}, () =>
       Promise.all([
         copyAttempt.measure(Promise.resolve(environment.recover?.())),
-        waitUnlessStopped(this.#stop.signal, context.code.ensure(spec)),
+        waitUnlessStopped(signal, context.code.ensure(spec)),
         items.pages?.waitForFirst(),
         environment.copy === undefined && journal?.open(),
       ]),
     );
-    throwIfStopped(this.#stop.signal);
+    throwIfStopped(signal);
     if (recovered !== undefined) return this.#attempt.part.toRecoveredCommit(recovered);
     this.#attempt.enter('start');
     const worker = await this.#acquireWorker(environment);
     stopper.setWorker(worker);
-    const { commit, returning } = await logging.run({ environment, worker, slot, onDivided });
+    const onBegun = (): void => this.#progress.start(context.clock.monotonic());
+    const { commit, returning } = await logging.run({ environment, worker, slot, signal, onBegun, onDivided });
     if (returning !== undefined) slot?.free();
     await returning;
     return commit;
@@ -148,9 +150,8 @@ export class AttemptRun {
 
   /** Returns the progress of the attempt, for heartbeats. */
   getProgress(): AttemptProgress {
-    const { releasing, progress } = this.#stack;
     return {
-      ...progress.read(this.assignment, releasing.worker, this.context.clock.monotonic()),
+      ...this.#progress.read(this.assignment, this.#stack.releasing.worker, this.context.clock.monotonic()),
       ...(this.#attempt.locks.isUsed && { usesLocks: true }),
       ...this.describeCopy(),
     };

@@ -14,7 +14,6 @@ import { CopyAttempt } from './parts/copy-attempt.js';
 import { PartAttempt, type RunContext } from './parts/part-attempt.js';
 import { PartInput } from './parts/part-input.js';
 import { PartRecall } from './parts/part-recall.js';
-import { ProgressMeter } from './progress-meter.js';
 import { ReleasingRunner } from './releasing-runner.js';
 import type { Runner } from './runner.js';
 import { ScriptRunner } from './script-runner.js';
@@ -33,7 +32,6 @@ export class AttemptStack {
   readonly copyAttempt: CopyAttempt;
   readonly stopper: WorkerStopper;
   readonly early: EarlyFinish;
-  readonly progress = new ProgressMeter();
   /** Set if the attempt is a command that runs once. */
   readonly command: CommandRun | undefined;
   /** Set if the attempt runs the items of a command with a workspace. It stays unopened on a copy. */
@@ -70,31 +68,20 @@ export class AttemptStack {
     // The runners, from the outermost: logging, releasing, copy, tracing, script, work.
     // The order matters. The log stays open until the worker is released, because a command can print until it has ended. A copy begins
     // before the import, and returns its changes while the attempt still has the worker.
-    this.releasing = this.#addRelease(new CopyRunner(addTracing(this.#createScriptRunner()), this.recall.current));
+    const copying = new CopyRunner(addTracing(this.#createScriptRunner()), this.recall.current);
+    const release = { pools: context.pools, items: assignment, early: this.early, command: this.command };
+    this.releasing = new ReleasingRunner(copying, { ...release, inputReads: this.#inputReads });
     this.logging = this.#addLogs(this.releasing);
   }
 
   #createScriptRunner(): Runner {
-    const { spec, signal, recall, stopper, early, items, journal, command, progress } = this;
+    const { spec, recall, stopper, early, items, journal, command } = this;
     const { node, clock, code, store, objects } = this.context;
     const attempt = recall.current;
     const sources = { spec, items, journal, store, objects, signal: this.#inputReads.signal };
-    const parts = { clock, recall, stopper, early, items, journal, command, signal };
+    const parts = { clock, recall, stopper, early, items, journal, command };
     const work = new WorkRunner((request) => openWork(sources, attempt, request), parts);
-    const [bounds, { part }] = [this.#bounds, attempt];
-    return new ScriptRunner(work, { node, clock, code, spec, bounds, stopper, progress, part, signal });
-  }
-
-  #addRelease<Result>(inner: Runner<Result>): ReleasingRunner<Result> {
-    const { context, assignment: items, early, command, signal } = this;
-    return new ReleasingRunner(inner, {
-      pools: context.pools,
-      items,
-      early,
-      command,
-      signal,
-      inputReads: this.#inputReads,
-    });
+    return new ScriptRunner(work, { node, clock, code, spec, bounds: this.#bounds, stopper, part: attempt.part });
   }
 
   #addLogs<Result>(inner: Runner<Result>): LoggingRunner<Result> {
@@ -125,12 +112,10 @@ export class AttemptStack {
       journal: this.journal,
       getOutputs: () => this.logging.outputs!,
       hideSecrets: (failure) => copyAttempt.environment.mask.hideInFailure(failure),
-      onFinished: (item) => items.files?.removeFinished(item),
-      findFileName: (item) => items.files?.findName(item),
+      items,
       findItemText: (item) => (spec.command === undefined || items.hasFiles ? undefined : items.findText(item)),
-      readLimitHits: () => stopper.readLimitHits(),
+      stopper,
       readFetchedBytes: () => copyAttempt.environment.copy?.fetchedBytes,
-      onLimitReached: (limit) => stopper.stop(limit),
     };
   }
 

@@ -9,29 +9,21 @@ import {
   formatDroppedNotice,
   newLogBudget,
 } from '@das/workers';
-import type { Clock, NodeId } from '@das/kernel';
-import type { OutputStorage, WritePage } from '@das/objects';
 import type { MaskedStream, SecretMask } from '../script-variables.js';
 import { ItemOutputs } from '../commands/item-outputs.js';
 import { LiveOutput } from '../commands/live-output.js';
 import { Upload } from '../files/upload.js';
 import type { RunRequest, Runner } from './runner.js';
 import type { JobEnvironment } from '../environments/environment.js';
-import type { JobLogs } from './job-logs.js';
+import type { AttemptContext } from './attempt-context.js';
 
-interface LogContext {
-  readonly node: NodeId;
-  readonly clock: Clock;
-  readonly logs: JobLogs;
+interface LogContext extends Pick<AttemptContext, 'node' | 'clock' | 'logs'> {
   readonly assignment: Assignment;
   readonly bounds: LogBounds;
 }
 
-interface OutputContext extends LogContext {
+interface OutputContext extends LogContext, Pick<AttemptContext, 'createId' | 'outputStorage' | 'writePage'> {
   readonly command: JobSpec['command'];
-  readonly createId: () => string;
-  readonly outputStorage: OutputStorage;
-  readonly writePage: WritePage | undefined;
   readonly findItemText: (item: number) => string | undefined;
   /** Called if the output of an item cannot be kept. */
   readonly onLost: (item: number) => void;

@@ -10,7 +10,6 @@ interface ReleaseContext {
   readonly items: Range;
   readonly early: EarlyFinish;
   readonly command: CommandRun | undefined;
-  readonly signal: AbortSignal;
   /** Is aborted when the worker has finished. */
   readonly inputReads: AbortController;
 }
@@ -30,11 +29,11 @@ export class ReleasingRunner<Result> implements Runner<Result> {
   }
 
   async run(request: RunRequest): Promise<Result> {
-    const { pools, items, early, command, signal, inputReads } = this.context;
+    const { pools, items, early, command, inputReads } = this.context;
     const worker = (this.#worker = request.worker);
     worker.items = items;
     try {
-      throwIfStopped(signal);
+      throwIfStopped(request.signal);
       const result = await this.inner.run(request);
       await drainEventLoop();
       if (early.isRequested) await early.end(worker);
@@ -46,7 +45,7 @@ export class ReleasingRunner<Result> implements Runner<Result> {
       if (early.isRequested) await worker.cancel();
       else worker.kill();
       // The commit that reports the error waits for the end of the command. Otherwise, `stop` terminates it.
-      if (!signal.aborted) await command?.end();
+      if (!request.signal.aborted) await command?.end();
       throw error;
     } finally {
       this.#worker = undefined;

@@ -16,6 +16,9 @@ export interface RunRequest {
   readonly worker: PooledWorker;
   /** Set if the attempt may free its slot while its files return. */
   readonly slot: Slot | undefined;
+  readonly signal: AbortSignal;
+  /** Called when the worker begins with the import or the part. */
+  readonly onBegun: () => void;
   readonly onDivided: DivisionListener;
 }
 

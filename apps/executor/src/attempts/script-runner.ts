@@ -10,26 +10,20 @@ import {
   type EffectiveLimits,
 } from '@das/workers';
 import type { JobSpec } from '@das/contracts';
-import type { Clock, NodeId } from '@das/kernel';
 import { FolderWatch } from '../files/folder-watch.js';
-import type { LoadedCode, JobCode } from '../code/job-code.js';
+import type { LoadedCode } from '../code/job-code.js';
 import { outputFolder } from '../files/collect-files.js';
 import type { InputFiles } from '../files/input-files.js';
 import { throwIfStopped, type RunRequest, type Runner } from './runner.js';
 import type { WorkerStopper } from './worker-stopper.js';
-import type { ProgressMeter } from './progress-meter.js';
+import type { AttemptContext } from './attempt-context.js';
 import type { PartCommits } from './parts/part-commits.js';
 
-interface ScriptContext {
-  readonly node: NodeId;
-  readonly clock: Clock;
-  readonly code: JobCode;
+interface ScriptContext extends Pick<AttemptContext, 'node' | 'clock' | 'code'> {
   readonly spec: JobSpec;
   readonly bounds: EffectiveLimits;
   readonly stopper: WorkerStopper;
-  readonly progress: ProgressMeter;
   readonly part: Pick<PartCommits, 'toImportFailureCommit' | 'toImportCrashCommit'>;
-  readonly signal: AbortSignal;
 }
 
 /** Before the first part of a worker: applies the limits of the job, and imports the script. */
@@ -40,9 +34,9 @@ export class ScriptRunner implements Runner {
   ) {}
 
   async run(request: RunRequest): Promise<Commit> {
-    const { clock, bounds, progress } = this.context;
+    const { clock, bounds } = this.context;
     const { worker } = request;
-    progress.start(clock.monotonic());
+    request.onBegun();
     if (worker.loaded) return this.inner.run(request);
     void worker.gone.then(new FolderWatch(worker, bounds, clock).start());
     return (await loadScript(this.context, request)) ?? this.inner.run(request);
@@ -50,8 +44,9 @@ export class ScriptRunner implements Runner {
 }
 
 /** If the import fails, returns a commit that reports the failure. @throws StoppedError. */
-async function loadScript(context: ScriptContext, { worker, environment }: RunRequest): Promise<Commit | undefined> {
-  const { spec, bounds, stopper, part, signal } = context;
+async function loadScript(context: ScriptContext, request: RunRequest): Promise<Commit | undefined> {
+  const { worker, environment, signal } = request;
+  const { spec, bounds, stopper, part } = context;
   const taking = context.code.take(spec);
   // Release the code when the worker has exited. This is also necessary if the attempt is stopped before the code has arrived.
   taking.then(({ release }) => worker.gone.then(release)).catch(() => undefined);
@@ -87,7 +82,10 @@ async function bindScript(
   files: InputFiles | undefined,
 ): Promise<Omit<ScriptJob, 'node' | 'limits'>> {
   const { job, language, filename, params, exactParams, command } = spec;
-  const folders = await bindFolders(worker, code);
+  const folders = {
+    ...(code.folder !== undefined && { folder: await worker.process.bind(code.folder, 'code') }),
+    ...(code.packages !== undefined && { packages: await worker.process.bind(code.packages, 'packages') }),
+  };
   worker.codeFolder = folders.folder;
   return {
     job,
@@ -102,17 +100,6 @@ async function bindScript(
     ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
     ...folders,
     ...(files !== undefined && { files: await files.open(worker) }),
-  };
-}
-
-/** Returns the paths of the code directories inside the sandbox. @throws NotStartedError. */
-async function bindFolders(
-  { process }: PooledWorker,
-  { folder, packages }: Pick<LoadedCode, 'folder' | 'packages'>,
-): Promise<Pick<LoadedCode, 'folder' | 'packages'>> {
-  return {
-    ...(folder !== undefined && { folder: await process.bind(folder, 'code') }),
-    ...(packages !== undefined && { packages: await process.bind(packages, 'packages') }),
   };
 }
 

@@ -18,7 +18,6 @@ interface WorkContext {
   readonly items: Pick<PartInput, 'files'>;
   readonly journal: Pick<AttemptJournal, 'markReported'> | undefined;
   readonly command: Pick<CommandRun, 'start'> | undefined;
-  readonly signal: AbortSignal;
 }
 
 /** The innermost runner. Gives the part to a worker that has loaded its script, and converts the end of the run to a commit. */
@@ -50,8 +49,8 @@ export class WorkRunner implements Runner {
   }
 
   async #runWithinLimits(request: RunRequest): Promise<RunResult> {
-    const { recall, stopper, early, items, signal } = this.context;
-    const { worker, onDivided } = request;
+    const { recall, stopper, early, items } = this.context;
+    const { worker, signal, onDivided } = request;
     const work = await this.openWork(request);
     const cancel = stopper.watchRun(worker, work);
     recall.current.enter('run');

@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import { createAttemptTraceparent } from '@das/platform';
 import type { Overlap, Pages, Work, WorkerJournal } from '@das/workers';
-import type { ObjectClient } from '@das/objects';
+import type { AttemptContext } from './attempt-context.js';
 import { createObjectPages, createOutputPages } from './store-pages.js';
 import { startedItemsMax } from './parts/part-commits.js';
 import type { RunRequest } from './runner.js';
@@ -20,12 +20,10 @@ import type { AttemptJournal } from './parts/attempt-journal.js';
 import type { PartAttempt } from './parts/part-attempt.js';
 
 /** The sources of the work of one attempt. */
-interface WorkSources {
+interface WorkSources extends Pick<AttemptContext, 'store' | 'objects'> {
   readonly spec: JobSpec;
   readonly items: PartInput;
   readonly journal: AttemptJournal | undefined;
-  readonly store: StoreClient;
-  readonly objects: ObjectClient;
   /** Cancels the reads. */
   readonly signal: AbortSignal;
 }

@@ -1,8 +1,7 @@
 import type { Assignment, CopyProgress, JobSpec } from '@das/contracts';
-import type { Clock } from '@das/kernel';
-import type { FirstPage, JobEnvironment, Environments } from '../../environments/environment.js';
+import type { FirstPage, JobEnvironment } from '../../environments/environment.js';
 import { WaitMeter } from '../../copies/wait-meter.js';
-import type { Copies } from '../../environments/copies.js';
+import type { AttemptContext } from '../attempt-context.js';
 import { noMask } from '../../script-variables.js';
 
 /**
@@ -17,11 +16,7 @@ export class CopyAttempt {
 
   /** `hasOtherEffects` returns whether the attempt has used a lock, or has sent live output. */
   constructor(
-    private readonly context: {
-      readonly clock: Clock;
-      readonly environments: Environments;
-      readonly copies: Pick<Copies, 'prefetch'>;
-    },
+    private readonly context: Pick<AttemptContext, 'clock' | 'environments' | 'copies'>,
     private readonly spec: JobSpec,
     private readonly assignment: Assignment,
     private readonly signal: AbortSignal,

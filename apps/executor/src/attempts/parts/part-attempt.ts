@@ -2,8 +2,6 @@ import type { Assignment, JobSpec } from '@das/contracts';
 import { type AttemptPhase, type Commit, type CommitResult, type FilledRow, PhaseTimer } from '@das/execution';
 import { createAttemptTraceparent, findTraceId } from '@das/platform';
 import type { PooledWorker } from '@das/workers';
-import type { Clock } from '@das/kernel';
-import type { LockClient } from '@das/store-client';
 import { sendUntilReply } from '../../output/commit-sender.js';
 import type { FinishedAttempt, PendingCommit } from '../../output/pending-commit.js';
 import { AttemptLocks } from '../attempt-locks.js';
@@ -11,21 +9,13 @@ import type { AttemptJournal } from './attempt-journal.js';
 import type { PartContext } from './part-context.js';
 import { PartFiles } from './part-files.js';
 import { PartRun } from './part-run.js';
-import type { JobLogs } from '../job-logs.js';
-import type { FileSpool } from '../../files/file-spool.js';
+import type { AttemptContext } from '../attempt-context.js';
 
 /** The properties of a run that stay the same if its part is divided. */
 export interface RunContext extends Omit<PartContext, 'locks'> {
   /** Aborted when the worker no longer waits for replies. */
   readonly inputSignal: AbortSignal;
   readonly journal: AttemptJournal | undefined;
-}
-
-interface PartServices {
-  readonly clock: Clock;
-  readonly locks: LockClient;
-  readonly fileSpool: FileSpool;
-  readonly logs: JobLogs;
 }
 
 /** The state that belongs to one attempt in the store: its output, locks, durations and commit. */
@@ -38,7 +28,7 @@ export class PartAttempt {
   #phases: PhaseTimer;
 
   constructor(
-    private readonly context: PartServices,
+    private readonly context: Pick<AttemptContext, 'clock' | 'locks' | 'fileSpool' | 'logs'>,
     private readonly spec: JobSpec,
     readonly assignment: Assignment,
     private readonly run: RunContext,

@@ -62,7 +62,7 @@ export abstract class PartCommits {
     protected readonly context: PartContext,
   ) {
     this.next = part.from;
-    this.limit = new OutputLimit(context.bounds.stepOutputBytes, () => context.onLimitReached('stepOutput'));
+    this.limit = new OutputLimit(context.bounds.stepOutputBytes, () => context.stopper.stop('stepOutput'));
   }
 
   /** Returns the commit for the result of a run. @throws NothingFinishedError; RefusedError; StoppedError; Fault of the store. */
@@ -71,7 +71,8 @@ export abstract class PartCommits {
     switch (end.kind) {
       case 'ended': {
         const failure =
-          this.context.command && createCommandFailure(this.context.command, await this.context.readLimitHits());
+          this.context.command &&
+          createCommandFailure(this.context.command, await this.context.stopper.readLimitHits());
         if (failure !== undefined) return this.toFatalCommit(failure);
         // The worker exceeded the output limit, but finished before the executor could stop it. The output beyond the limit is missing, so
         // the part is treated as if the worker had been stopped.
@@ -273,7 +274,7 @@ export abstract class PartCommits {
 
   /** Shows a failed file by its name. The text of such an item would mainly show its encoded content. */
   #withFileName(failure: ItemFailure): ItemFailure {
-    const itemText = this.context.findFileName(failure.item);
+    const itemText = this.context.items.files?.findName(failure.item);
     return itemText === undefined ? failure : { ...failure, itemText };
   }
 

@@ -1,14 +1,15 @@
 import type { Failure, SandboxMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
-import type { EffectiveLimits, LimitKind } from '@das/workers';
+import type { EffectiveLimits } from '@das/workers';
 import type { CommandRun } from '../../commands/command-run.js';
 import type { ItemOutputs } from '../../commands/item-outputs.js';
 import type { ScriptObjects } from '../../files/script-objects.js';
 import type { OutputBudget } from '../../output/output.js';
 import type { StartPermits } from '../start-times.js';
 import type { AttemptLocks } from '../attempt-locks.js';
-import type { StopReason } from '../worker-stopper.js';
+import type { StopReason, WorkerStopper } from '../worker-stopper.js';
+import type { PartInput } from './part-input.js';
 
 /** The dependencies of the output and the commit of a part. */
 export interface PartContext {
@@ -30,16 +31,10 @@ export interface PartContext {
   readonly hasAllSlots: boolean;
   /** True if the part contains the kept items of a divided part. The worker still knows the range of the divided part. */
   readonly isKept?: boolean;
-  /** Returns which cgroup limits the worker has hit since the last call. */
-  readonly readLimitHits: () => Promise<{ readonly memory: boolean; readonly processes: boolean }>;
+  readonly stopper: Pick<WorkerStopper, 'readLimitHits' | 'stop'>;
   /** Returns how many bytes the node has fetched for the attempt. Returns undefined unless the attempt runs on a copy. */
   readonly readFetchedBytes: () => number | undefined;
-  /** Stops the worker. Called when the part has reached a limit. */
-  readonly onLimitReached: (limit: LimitKind) => void;
-  /** Called when all items before `item` are finished. */
-  readonly onFinished: (item: number) => void;
-  /** Returns the name of an item if the items are files. */
-  readonly findFileName: (item: number) => string | undefined;
+  readonly items: Pick<PartInput, 'files'>;
   /** Returns the beginning of an item of a command. */
   readonly findItemText?: (item: number) => string | undefined;
   readonly signal: AbortSignal;

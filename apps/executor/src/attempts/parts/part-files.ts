@@ -4,15 +4,14 @@ import type { EffectiveLimits, PooledWorker } from '@das/workers';
 import type { Commit } from '@das/execution';
 import { type DiscardReason, OutputFilesError, formatDiscarded } from '../../files/collect-files.js';
 import type { PartRun } from './part-run.js';
-import type { JobLogs } from '../job-logs.js';
-import type { FileSpool } from '../../files/file-spool.js';
+import type { AttemptContext } from '../attempt-context.js';
 
 /** Stores the files that the script has written in one part, and reports files that are not returned. */
 export class PartFiles {
   readonly #notes: Promise<void>[] = [];
 
   constructor(
-    private readonly context: { readonly fileSpool: FileSpool; readonly logs: JobLogs },
+    private readonly context: Pick<AttemptContext, 'fileSpool' | 'logs'>,
     private readonly spec: JobSpec,
     private readonly assignment: Assignment,
     private readonly part: PartRun,

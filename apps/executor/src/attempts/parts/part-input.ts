@@ -1,9 +1,8 @@
 import type { Assignment, JobSpec } from '@das/contracts';
 import type { Pages, PooledWorker } from '@das/workers';
-import type { StoreClient } from '@das/store-client';
 import type { FilePages } from '../../files/file-pages.js';
 import { ItemPages } from '../store-pages.js';
-import type { JobCode } from '../../code/job-code.js';
+import type { AttemptContext } from '../attempt-context.js';
 
 /** The items of one attempt, and their files. */
 export class PartInput {
@@ -15,7 +14,7 @@ export class PartInput {
 
   /** `signal` cancels the reads. */
   constructor(
-    private readonly context: { readonly store: StoreClient; readonly code: JobCode },
+    private readonly context: Pick<AttemptContext, 'store' | 'code'>,
     private readonly input: JobSpec['input'],
     private readonly assignment: Assignment,
     signal: AbortSignal,

@@ -136,7 +136,7 @@ export class PartRun extends PartCommits implements WorkSink {
 
   #advance(next: number): void {
     this.next = next;
-    this.context.onFinished(next);
+    this.context.items.files?.removeFinished(next);
   }
 
   /** Records an item whose outcome needs a wait. The part cannot be divided meanwhile. */
@@ -159,7 +159,7 @@ export class PartRun extends PartCommits implements WorkSink {
 
   /** Adds a reason that the worker cannot see, such as a limit of its cgroup. */
   async #explain(item: number, failure: ScriptFailure): Promise<ItemFailure> {
-    const limitHits = await this.context.readLimitHits();
+    const limitHits = await this.context.stopper.readLimitHits();
     const explained = explainFailure(item, failure, limitHits, this.context.bounds.words);
     const wasKilled = limitHits.memory || failure.retry === 'memory';
     return { ...this.withOrigin(this.withMemoryRetry(explained, wasKilled)), item };
