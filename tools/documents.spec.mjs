@@ -48,6 +48,23 @@ for (const document of documents) {
   });
 }
 
+it('a page for users links to no decision record and no source file', () => {
+  const pages = documents.filter((file) => /^docs\/(?:guides|tutorial|coming-from|reference|install)/.test(file));
+  const isInternal = (target) => /^(?:docs\/adr|apps|libs|e2e|tools|infra|sdk)\/(?!.*README\.md$)/.test(target);
+  const listTargets = (page) => [...read(page).matchAll(links)].map(([, target]) => join(dirname(page), target));
+  assert.deepEqual(pages.flatMap(listTargets).filter(isInternal), []);
+});
+
+it('the README has at most 100 lines, and at most 60 words in a paragraph', () => {
+  const text = read('README.md');
+  const paragraphs = text.replaceAll(/^```[^]*?^```$|^\|.*/gm, '').split(/\n\n|\n(?=- |\d\. )/);
+  assert.ok(text.trimEnd().split('\n').length <= 100, 'The README is too long. Move something into a guide.');
+  assert.deepEqual(
+    paragraphs.filter((one) => one.trim().split(/\s+/).length > 60),
+    [],
+  );
+});
+
 it('every document and section that a comment names exists', () => {
   const missing = sources.flatMap((file) =>
     (read(file).match(comments) ?? [])

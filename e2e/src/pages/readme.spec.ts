@@ -2,7 +2,7 @@
 // ssh/readme.spec.ts runs the commands that need files or further machines.
 import { needs } from '@das/testing/run';
 import { machineForTests } from './machine.js';
-import { followSteps, listSteps, readPage } from './page.js';
+import { followSteps, listBlocks, listSteps, readPage } from './page.js';
 
 needs('python');
 
@@ -13,8 +13,13 @@ describe('each page works alone in an empty folder (needs bubblewrap)', () => {
 
   it('README.md', async () => {
     const { folder, shell } = openTerminal();
-    await shell('ln -s $CLONE/examples $CLONE/node_modules .');
-    await followSteps(listSteps(text), folder, shell);
+    await followSteps(listSteps(readPage('README.md', 'How it works')), folder, shell);
+  });
+
+  it('shows lines of the example for NATS, which client/package.spec.ts runs', () => {
+    const { code } = listBlocks(text).find(({ language }) => language === 'ts')!;
+    const example = readPage('examples/nest-client/src/primes.controller.ts');
+    expect(example.replaceAll(/^ {4}/gm, '')).toContain(code);
   });
 
   it('the pages of the tutorial for one machine', async () => {

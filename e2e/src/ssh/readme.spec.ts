@@ -2,24 +2,24 @@
 // The commands of the README that need files or further machines. pages/readme.spec.ts runs the others.
 import type { Report } from '@das/contracts';
 import { needs } from '@das/testing/run';
-import { listBlocks, readPage } from '../pages/page.js';
+import { type Step, listSteps, readPage } from '../pages/page.js';
 import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';
 import { SshSite } from './site.js';
 
-needs('ffmpeg', 'imagemagick', 'r', 'python');
+needs('ffmpeg', 'python');
 const site = new SshSite({ servers: ['lab1', 'lab2'] });
 
-const listLines = (section: string): string[] =>
-  listBlocks(readPage('README.md', section)).flatMap(({ language, code }) =>
-    language === 'sh' ? code.trim().split('\n') : [],
-  );
 const digestFiles = (folder: string): Promise<string> =>
   site.laptop.run(`cd ${folder}; find . -type f -exec sha256sum {} + | sort`);
 
-describe('"From one machine to two"', () => {
-  const [alone, withHosts, ...others] = listLines('From one machine to two');
-  const mentioned = [...readPage('README.md', 'From one machine to two').matchAll(/`(das (?:job|node) [^`]*)`/g)];
+describe('"A second machine"', () => {
+  const text = readPage('README.md', 'A second machine');
+  const [{ command }] = listSteps(text) as [Step];
+  /** The command with the flags that the text mentions: two hosts, and no items on the laptop. */
+  const [withHosts, withoutLaptop] = [...text.matchAll(/`(-S [^`]*)`/g)].map(([, flag]) =>
+    command.replace('-S lab1', flag!),
+  );
 
   beforeAll(() =>
     site.laptop.run(`mkdir videos bin; cd videos
@@ -29,9 +29,14 @@ describe('"From one machine to two"', () => {
   );
 
   it('converts the videos like a serial loop', async () => {
-    await site.laptop.run(`cd videos; ${alone}`);
+    await site.laptop.run(`cd videos; ${command}`);
 
-    expect(others).toEqual([]);
+    expect(await digestFiles('videos')).toBe(await digestFiles('serial'));
+  });
+
+  it('converts them on the host alone', async () => {
+    await site.laptop.run(`cd videos; rm *.mp4; ${withoutLaptop}`);
+
     expect(await digestFiles('videos')).toBe(await digestFiles('serial'));
   });
 
@@ -39,7 +44,7 @@ describe('"From one machine to two"', () => {
     const { laptop } = site;
     const labs = ['lab1', 'lab2'].map((name) => site.getServer(name));
     // This ffmpeg waits for the test, so that the job cannot end before the hosts have started.
-    const waiting = `#!/bin/sh\n${hold.replace('{}', '${3%.mov}')} exec /usr/bin/ffmpeg "$@"`;
+    const waiting = `#!/bin/sh\n${hold.replace('{}', '${5%.mov}')} exec /usr/bin/ffmpeg "$@"`;
     await laptop.run(`echo '${waiting}' >bin/ffmpeg; chmod +x bin/ffmpeg`);
     const held = new HeldItems([laptop, ...labs]);
     const job = laptop.shell(`cd shared; PATH=~/bin:$PATH; ${withHosts}`);
@@ -58,34 +63,9 @@ describe('"From one machine to two"', () => {
     expect(await digestFiles('shared')).toBe(await digestFiles('serial'));
   }, 300_000);
 
-  it('shows who has converted them, saves a host and removes it', async () => {
-    const printed = [];
-    for (const [, command] of mentioned) printed.push(await site.laptop.run(command!));
+  it('removes the host', async () => {
+    const [, remove] = /`(das node remove [^`]*)`/.exec(text)!;
 
-    expect(printed).toEqual([
-      expect.stringMatching(/lab1[^]*lab2|lab2[^]*lab1/),
-      expect.stringContaining('for all jobs'),
-      'removed lab1, and its files on the host',
-    ]);
+    expect(await site.laptop.run(remove!)).toBe('removed lab1, and its files on the host');
   });
-});
-
-it('"Commands and scripts" gives the output and the files of serial loops', async () => {
-  const { laptop } = site;
-  await laptop.run(`mkdir -p work/in work/out; cd work; echo one >a.txt; echo two >'b c.txt'
-    convert -size 8x8 xc:red in/red.png; convert -size 8x8 xc:blue in/blue.png
-    echo 'cat(commandArgs(TRUE), "\\n")' >boot.R; printf 'name,age\\nAda,36\\nAlan,41\\n' >people.csv; cp -a . ../loops`);
-  const loops = [
-    'for text in *.txt; do gzip -k "$text"; done',
-    'for name in blue red; do convert in/$name.png out/$name.jpg; done',
-    'for size in 20 50; do for noise in 0 0.1; do Rscript boot.R $size $noise; done; done',
-    'tail -n +2 people.csv | while IFS=, read -r name age; do echo $name is $age; done',
-  ];
-  const runAll = async (folder: string, lines: readonly string[]): Promise<string[]> => {
-    const printed = [];
-    for (const line of lines) printed.push(await laptop.run(`cd ${folder}; ${line}`));
-    return [...printed, await digestFiles(folder)];
-  };
-
-  expect(await runAll('work', listLines('Commands and scripts'))).toEqual(await runAll('loops', loops));
 });
