@@ -336,6 +336,18 @@ it('asks for many items only if items have named files', async () => {
   expect(asked).toEqual([false, true]);
 });
 
+it('asks for the derived path of the first item in its first request, also in a large part', async () => {
+  const machines = await createMachines();
+  const job = createJob(machines);
+  const first = await startPart(machines, job);
+  await first.read('project/a.txt');
+  await first.part.source.stat(join(machines.folder, 'a.out'));
+  const [names, asked] = [Array.from({ length: 1_000 }, (_, at) => `${at}.txt`), [] as string[]];
+  machines.before = async (request) => void (request.ask === 'begin' && asked.push(...request.paths));
+  await startPart(machines, job, names);
+  expect(asked).toContain(join(machines.folder, '0.out'));
+});
+
 it('gets an input only once if several parts name it', async () => {
   const machines = await createMachines();
   const [job, wanted] = [createJob(machines), [] as number[]];

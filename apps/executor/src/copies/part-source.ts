@@ -117,7 +117,12 @@ export class PartSource implements ViewSource {
 
   #predict(items: readonly string[]): Questions {
     const predictions = this.#prefetchers.map((one) => one.predict?.(items));
-    const collect = (kind: keyof Questions): string[] => predictions.flatMap((one) => one?.[kind] ?? []);
+    const collect = (kind: keyof Questions): string[] =>
+      predictions
+        .flatMap((one) => [...(one?.[kind] ?? []).entries()])
+        // The first request has room for only a few paths. So the prefetchers take turns, and the first items get all of theirs.
+        .sort(([one], [other]) => one - other)
+        .map(([, path]) => path);
     const paths = new Set([...listAncestors(this.job.settings?.folder ?? '/'), ...collect('paths')]);
     return { paths: [...paths], inputs: collect('inputs'), folders: collect('folders') };
   }
