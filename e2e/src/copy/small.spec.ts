@@ -50,7 +50,7 @@ it('a first and a second job on a copy cost the recorded requests and bytes', as
       Object.fromEntries(
         Object.entries(counts).map(([name, value]) => [name, (timed.has(name) ? atMost : convert)(value as number)]),
       );
-    // In the first job, a part can begin before its predecessor has shown the habits.
+    // In the first job, a part can begin before its predecessor has shown which paths it uses.
     const ofWork = scenario.includes('first') ? atMost : exactly;
     expectCounts(`${scenario}, in ${parts} parts`, {
       ...toCounts({ ...Object.fromEntries([...timed].map((name) => [name, 0])), ...work }, ofWork),
