@@ -10,7 +10,7 @@ const { parse, stringify } = JSON;
 function isAboutWork({ ask, path, paths, extents }) {
   if (ask === 'begin') return true;
   const named = path ?? paths?.at(-1) ?? extents?.[0].path;
-  return named === undefined ? ask !== 'profile' : named.startsWith(`${process.cwd()}/`);
+  return named === undefined || named.startsWith(`${process.cwd()}/`);
 }
 
 const add = (group, name, value) => (group[name] = (group[name] ?? 0) + value);

@@ -8,7 +8,7 @@ import { FactBatcher } from './fact-batcher.js';
 import type { FileLink } from './file-link.js';
 import { LibraryPrefetcher } from './prefetch/libraries.js';
 import type { Prefetcher, SoftwareSource } from './prefetch/prefetcher.js';
-import { Profile, ProfilePrefetcher, type Profiles } from './prefetch/profiles.js';
+import { Profile, type Profiles } from './prefetch/profiles.js';
 import { PythonPrefetcher } from './prefetch/python-packages.js';
 import { SoftwareIndex } from './software-index.js';
 
@@ -41,7 +41,6 @@ export class CopyJob {
   /** The workers of an earlier edition have outdated answers, so they get no further part. */
   edition = 0;
   profile = new Profile();
-  readonly history = new ProfilePrefetcher(this);
   hasBegun = false;
   /** The monotonic time since which the job has had no part and no worker here (ms). */
   idleSince: number | undefined;
@@ -79,11 +78,10 @@ export class CopyJob {
     return (this.#settings ??= settings);
   }
 
-  /** Forgets the software if items have begun to change more of it. The first call asks for the paths of the profile. */
+  /** Forgets the software if items have begun to change more of it. */
   adoptEdition(edition: number): void {
     if (edition > this.edition) this.forgetSoftware();
     this.edition = Math.max(edition, this.edition);
-    if (!this.hasBegun) this.history.recall(this.software).catch(() => undefined);
     this.hasBegun = true;
   }
 
@@ -102,12 +100,8 @@ export class CopyJob {
     const source: SoftwareSource = {
       link: this.link,
       index: new SoftwareIndex(this.link, this.batcher),
-      prefetch: (extents, isUrgent) => {
-        // A view reads cached extents without a question, so this is the only place that sees them.
-        for (const { path, extent } of extents) this.profile.addExtent(path, extent);
-        this.extents.prefetch(extents, { isSoftware: true, isUrgent });
-      },
+      prefetch: (extents, isUrgent) => this.extents.prefetch(extents, { isSoftware: true, isUrgent }),
     };
-    return { ...source, prefetchers: [this.history, new LibraryPrefetcher(source), new PythonPrefetcher(source)] };
+    return { ...source, prefetchers: [new LibraryPrefetcher(source), new PythonPrefetcher(source)] };
   }
 }

@@ -255,54 +255,10 @@ it('fetches nothing for a second job', async () => {
   expect(await fetch(createJob(machines, 'bob'))).toBe(16);
 });
 
-describe('the paths that a program has used', () => {
-  /** Returns the software that arrives without a question of the view. */
-  async function waitForGuess(machines: Machines, job: CopyJob): Promise<string> {
-    const stored = new Promise<Uint8Array>((resolve) =>
-      jest.spyOn(machines.cache, 'store').mockImplementation(async (_, bytes) => resolve(bytes)),
-    );
-    await startPart(machines, job, ['none']);
-    return Buffer.from(await stored).toString();
-  }
-  async function runFirstJob(): Promise<Machines> {
-    const machines = await createMachines();
-    const { read, complete } = await startPart(machines);
-    for (const name of ['bin/a.py', 'bin/b.py']) await read(name);
-    await complete();
-    await flushPromises();
-    writeFileSync(join(machines.home, 'bin/b.py'), 'changed');
-    return machines;
-  }
-
-  it('are requested in the next job, so it gets the changed software', async () => {
-    const machines = await runFirstJob();
-    await machines.restart();
-    expect(await waitForGuess(machines, createJob(machines))).toBe('changed');
-  });
-
-  it('reach a cold node through the service', async () => {
-    const machines = await runFirstJob();
-    machines.profiles = new Profiles();
-    expect(await waitForGuess(machines, createJob(machines))).toBe('changed');
-  });
-
-  it('never serve another user', () => {
-    const profiles = new Profiles();
-    profiles.open('ann', 'p').addPath('/usr/bin/a');
-    expect([profiles.open('ann', 'p').list(), profiles.open('bob', 'p').list()]).toEqual([[['/usr/bin/a', []]], []]);
-  });
-
-  it('fetch no private file and no work, even if a hostile node has named them', async () => {
-    const machines = await createMachines();
-    const used = ['notes', 'project/a.txt', 'bin/a.py'].map((name): [string, number[]] => [
-      join(machines.home, name),
-      [0],
-    ]);
-    await machines.service.answer({ node: 'evil', request: { ask: 'profile', used } });
-    const reads: unknown[] = [];
-    machines.before = async (request) => void (request.ask === 'read' && reads.push(request.extents.length));
-    expect([await waitForGuess(machines, createJob(machines)), reads]).toEqual(['bin/a.py', [1]]);
-  });
+it('never gives the profile of a program to another user', () => {
+  const profiles = new Profiles();
+  profiles.open('ann', 'p').readsItems = true;
+  expect([profiles.open('ann', 'p').readsItems, profiles.open('bob', 'p').readsItems]).toEqual([true, false]);
 });
 
 it('needs two requests for a later part, and no guess about a private item counts', async () => {

@@ -219,7 +219,6 @@ export class CopyPart {
     if (changes.length > 0) await this.#return(changes, this.#encode(commit, await readRows()), onDetached);
     this.#isFinal = true;
     this.#hasReturned = changes.length > 0;
-    this.context.job.history.share();
     await this.#noteState(statePaths);
     // The next part may get this worker, and a late error of this one must not kill it.
     this.#process = undefined;

@@ -68,7 +68,7 @@ export class PartSource implements ViewSource {
 
   async stat(path: string): Promise<PathFacts> {
     const facts = this.#find(path) ?? (await this.line.guard(this.#learn(path)));
-    this.#report({ kind: 'stat', path, facts, isSoftware: this.#software.index.isSoftware(path) });
+    this.#report({ kind: 'stat', path, facts });
     return facts;
   }
 

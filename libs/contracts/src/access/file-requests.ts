@@ -158,12 +158,9 @@ export const fileChangeSchema = z.discriminatedUnion('kind', [
 ]);
 export type FileChange = z.infer<typeof fileChangeSchema>;
 
-/** A profile names at most this number of paths, and of extents for each. */
-export const profileLimits = { paths: 8_192, extents: 1_024 } as const;
-const extentIndexes = z.array(z.int().min(0)).max(profileLimits.extents);
-/** The software that a program has used, with the extents that it has read. */
-const usedPaths = z.array(z.tuple([path, extentIndexes])).max(profileLimits.paths);
-export type UsedPaths = z.infer<typeof usedPaths>;
+/** The hints for a program name at most this number of paths, and of extents for each. */
+export const hintLimits = { paths: 4_096, extents: 1_024 } as const;
+const extentIndexes = z.array(z.int().min(0)).max(hintLimits.extents);
 
 /** A part asks ahead for the attributes of at most this number of folders. */
 const guessedFoldersMax = 8;
@@ -183,8 +180,6 @@ const returned = {
 
 export const fileRequestSchema = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('describe'), arch: z.string().max(32) }),
-  /** Leaves the paths of this node for the nodes that start later. Without `used`, asks for them. */
-  z.object({ ask: z.literal('profile'), used: usedPaths.optional() }),
   /** Precedes each part (ADR 125). The last three fields are guesses, which the reply may omit. */
   z.object({
     ask: z.literal('begin'),
@@ -267,7 +262,6 @@ export type CopySettings = z.infer<typeof copySettingsSchema>;
 
 export const fileReplySchema = z.discriminatedUnion('answer', [
   z.object({ answer: z.literal('describe'), settings: copySettingsSchema }),
-  z.object({ answer: z.literal('profile'), used: usedPaths }),
   /** With `missing`, a name that the list lacks does not exist, and has this zone unless `hasOwnZone` applies to it. */
   z.object({
     answer: z.literal('names'),
@@ -280,7 +274,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   }),
   z.object({
     answer: z.literal('hints'),
-    paths: z.array(z.object({ path, facts: pathFactsSchema, extents: extentIndexes })).max(profileLimits.paths),
+    paths: z.array(z.object({ path, facts: pathFactsSchema, extents: extentIndexes })).max(hintLimits.paths),
   }),
   z.object({
     answer: z.literal('begin'),

@@ -1,5 +1,5 @@
 import process from 'node:process';
-import type { CopySettings, FileReply, FileRequest, JobAttempt, UsedPaths } from '@das/contracts';
+import type { CopySettings, FileReply, FileRequest, JobAttempt } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { Proof } from '../core/proof.js';
@@ -60,8 +60,6 @@ export class FileService {
   readonly #attempts: LiveAttempts;
   readonly #writer: Writer;
   readonly #clock: Clock;
-  /** A node has claimed these paths. The others ask for them with ordinary requests, so a false one costs only time. */
-  #used: UsedPaths = [];
   #hasBegun = false;
 
   private constructor(
@@ -114,9 +112,6 @@ export class FileService {
     switch (request.ask) {
       case 'describe':
         return describe(this.#settings, request.arch);
-      case 'profile':
-        this.#used = request.used ?? this.#used;
-        return request.used === undefined ? { answer: 'profile', used: this.#used } : { answer: 'done' };
       case 'begin':
         return this.#begin(node, attempt, request);
       case 'stat':

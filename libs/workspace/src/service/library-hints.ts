@@ -1,6 +1,6 @@
 import { constants, readFileSync, readSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import { type FileReply, type PathFacts, profileLimits } from '@das/contracts';
+import { type FileReply, type PathFacts, hintLimits } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { type ElfNeeds, readElfNeeds } from '../core/copies/elf.js';
@@ -11,7 +11,7 @@ type Hint = Extract<FileReply, { answer: 'hints' }>['paths'][number];
 
 /** A program up to this size travels as a whole (bytes), because it will probably run much of its code. */
 const wholeBytesMax = 40 * 1024 * 1024;
-const limits = { libraries: 1_024, links: 16, pathChars: 1_024, paths: profileLimits.paths / 2 };
+const limits = { libraries: 1_024, links: 16, pathChars: 1_024, paths: hintLimits.paths };
 
 /** Guesses the libraries of a program, as outrun does. It reads only software, and each path passes the inspector. */
 export class LibraryHints {

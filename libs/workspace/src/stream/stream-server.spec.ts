@@ -118,7 +118,7 @@ describe('a hostile node', () => {
   const request = (id: number): Buffer => Buffer.concat(encodeFrame({ id, ask: 'stat', paths: ['/'] }));
   const flood = Buffer.concat(Array.from({ length: 2_000 }, (_, id) => request(id)));
 
-  it.each([[{ id: 1, ask: 'stat', paths: ['/a/../b'] }], [{ ask: 'profile' }], [{ id: 1, ask: 'exec' }]])(
+  it.each([[{ id: 1, ask: 'stat', paths: ['/a/../b'] }], [{ ask: 'stat', paths: [] }], [{ id: 1, ask: 'exec' }]])(
     'learns why %j ends its stream',
     async (message) => {
       const [[near, far], clock] = [await connectPair(), new FakeClock()];

@@ -17,7 +17,7 @@ export interface Read {
 /** A step of a part. With `start`, its predicted questions have been sent. */
 export type Access =
   | { readonly kind: 'start' }
-  | { readonly kind: 'stat'; readonly path: string; readonly facts: PathFacts; readonly isSoftware: boolean }
+  | { readonly kind: 'stat'; readonly path: string; readonly facts: PathFacts }
   | { readonly kind: 'list'; readonly path: string; readonly listing: Listing }
   | { readonly kind: 'attributes'; readonly path: string; readonly facts: PathFacts | undefined }
   | Read;
