@@ -69,7 +69,7 @@ const measureNextToParallel = (site, job, expected) =>
     const first = await runDas(site, job, expected, '-S', `1/${login}`);
     await site.laptop.shell('touch in/*');
     const second = await runDas(site, job, expected, '-S', `1/${login}`);
-    const gnu = await runParallel(site, job, expected, `-S '1/:,1/${login}' --controlmaster`);
+    const gnu = await runParallel(site, job, expected, `-S '1/:,1/${login}'`);
     const [firstSeconds, secondSeconds, parallelSeconds] = [first, second, gnu].map(({ seconds }) => seconds);
     return { oneCoreSeconds: expected.seconds, firstSeconds, secondSeconds, parallelSeconds };
   });
