@@ -285,7 +285,7 @@ export const folders = {
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
     submission: ['body', 'cluster', 'jobs', 'objects', 'operations', 'shared'],
-    switchboard: ['cluster', 'operations', 'shared', 'submission'],
+    rendezvous: ['cluster', 'operations', 'shared', 'submission'],
   },
   'libs/home': { processes: [], files: ['processes'], client: ['files', 'processes'] },
   'libs/relay': { core: [] },

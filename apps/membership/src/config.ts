@@ -50,7 +50,7 @@ export const membershipConfig = z
       .default('')
       .describe('Label that separates clusters on the same network. Nodes reject messages with another label.'),
     DAS_GOSSIP_KEYRING_FILE: textSetting(
-      'File with the gossip keys (mode 0600): {"edition": 1, "keys": […]}, with base64 keys, the primary key first. Keys of other nodes never replace it. Default: gossip/<node>.keyring in DAS_HOME, created if missing.',
+      'File with the gossip keys (mode 0600): {"revision": 1, "keys": […]}, with base64 keys, the primary key first. Keys of other nodes never replace it. Default: gossip/<node>.keyring in DAS_HOME, created if missing.',
     ),
     DAS_GOSSIP_TIMINGS: timings.optional().describe('Timings for tests, in which a busy machine can stall a node.'),
     DAS_ROUTE_FILE: textSetting(

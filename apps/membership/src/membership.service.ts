@@ -105,7 +105,7 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
       by: this.node,
       address: gossip.address,
       label,
-      edition: keys.ring.edition,
+      revision: keys.ring.revision,
       keys: [...keys.ring.keys],
     };
   }

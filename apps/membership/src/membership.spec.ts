@@ -192,7 +192,7 @@ describe('the membership service', () => {
       address: '127.0.0.1:9',
       startedAt: 1,
       label: '',
-      edition: 0,
+      revision: 0,
     });
     await cluster.pass(1_000);
     expect(cluster.lines).toContainEqual(expect.stringMatching(/node unknown announced itself but cannot be joined/));

@@ -99,7 +99,7 @@ describe('the membership service', () => {
       address: '127.0.0.1:7',
       startedAt: clock.now(),
       label: '',
-      edition: 0,
+      revision: 0,
     });
     await cluster.pass(100);
     expect(findLines(a, /two processes run as node node-a: the other one is at 127\.0\.0\.1:7/)).toHaveLength(1);

@@ -73,7 +73,7 @@ describe('a node that gossips over the bus', () => {
     let replies = 0;
     await cluster.bus.handle(bootstrapGossip, async () => {
       await new Promise<void>((done) => cluster.clock.callAfter(delays[replies++ % delays.length] ?? 0, done));
-      return { by: a, address: '127.0.0.1:1', label: '', edition: 0, keys: [] };
+      return { by: a, address: '127.0.0.1:1', label: '', revision: 0, keys: [] };
     });
     await cluster.start(b, { ...overBus, ...env });
     await cluster.pass(100);
@@ -105,7 +105,7 @@ describe('a node of a loopback cluster', () => {
       [c, '192.168.1.1:631'],
       [d, 'printer.example:631'],
     ] as const)
-      cluster.bus.publish(memberPresence, { node, address, startedAt: 1, label: '', edition: 0 });
+      cluster.bus.publish(memberPresence, { node, address, startedAt: 1, label: '', revision: 0 });
     await cluster.pass(3_000);
     expect([reached, cluster.lookups]).toEqual([[], []]);
   });

@@ -52,7 +52,7 @@ describe('three nodes with gossip', () => {
     );
     const text = await readFile(join(running.home, 'gossip', 'node-3.keyring'), 'utf8');
     const ring = JSON.parse(text) as { keys: string[] };
-    expect(ring).toEqual({ edition: 3, keys: [expect.stringMatching(/^\S{44}$/)] });
+    expect(ring).toEqual({ revision: 3, keys: [expect.stringMatching(/^\S{44}$/)] });
     expect((await running.waitForEnd(job.id, 2)).state).toBe('succeeded');
     expect(await running.node(2).results(job.id)).toBe(expected);
     expect(await countDeaths()).toBe(before);

@@ -4,7 +4,7 @@ import type { Request } from 'express';
 import { AuthModule } from './auth/auth.module.js';
 import { CorsMiddleware } from './auth/cors.middleware.js';
 import { ClusterModule } from './cluster/cluster.module.js';
-import { SwitchboardModule } from './switchboard/switchboard.module.js';
+import { RendezvousModule } from './rendezvous/rendezvous.module.js';
 import { JobsModule } from './jobs/jobs.module.js';
 import { LocksModule } from './locks/locks.module.js';
 import { ObjectsModule } from './objects/objects.module.js';
@@ -26,7 +26,7 @@ const features = [
   AuthModule,
   SharedModule,
   SubmissionModule,
-  SwitchboardModule,
+  RendezvousModule,
 ];
 
 /** The API over REST and NATS. It exports its services, so that the host can offer them over gRPC too. */

@@ -126,16 +126,16 @@ export const gossipFrame: Announcement<GossipFrame> = {
 /* ── discovery ───────────────────────────────────────────────────────────────────────── */
 
 const gossipLabel = z.string().max(255).describe('label that separates clusters on the same network');
-/** Highest possible edition of a node's gossip keys. No cluster changes its keys so often. */
-export const keyEditionMax = 1_000_000_000;
+/** Highest possible revision of a node's gossip keys. No cluster changes its keys so often. */
+export const keyRevisionMax = 1_000_000_000;
 /**
- * Edition of a node's gossip keys. It increases when a key is removed or the primary key changes, so the higher edition is the newer one.
+ * Revision of a node's gossip keys. It increases when a key is removed or the primary key changes, so the higher revision is the newer one.
  */
-const keyEdition = z.int().min(0).max(keyEditionMax).default(0);
+const keyRevision = z.int().min(0).max(keyRevisionMax).default(0);
 
 /**
  * A node announces its gossip address when it starts. Five members repeat this every 10 s, and join each sender that they do not list as
- * `alive`. Nodes whose keys have a lower edition request the sender's keys.
+ * `alive`. Nodes whose keys have a lower revision request the sender's keys.
  */
 export const memberPresence = defineAnnouncement(
   'membership.presence',
@@ -144,7 +144,7 @@ export const memberPresence = defineAnnouncement(
     address: gossipAddress,
     startedAt: count,
     label: gossipLabel.default(''),
-    edition: keyEdition,
+    revision: keyRevision,
   }),
   { ...aboutSender, to: 'worker' },
 );
@@ -154,7 +154,7 @@ const welcome = z.object({
   by: nodeIdSchema,
   address: gossipAddress,
   label: gossipLabel,
-  edition: keyEdition,
+  revision: keyRevision,
   keys: z.array(z.base64().max(64)).max(32).describe('gossip keys, the primary key first'),
 });
 /**

@@ -101,7 +101,7 @@ export async function saveServerSecrets(home: string, self: ServerMember, secret
   for (const [name, jwt] of Object.entries(secrets.accounts)) await replaceFile(join(accounts, name), jwt);
   await replaceFile(getAuthorityFile(home, {}), secrets.authority);
   await replaceFile(getTokenFile(home), `${secrets.token}\n`);
-  const { edition, keys } = secrets.gossip;
-  if (keys.length > 0) await replaceKeyring(home, self.name, { edition, keys });
+  const { revision, keys } = secrets.gossip;
+  if (keys.length > 0) await replaceKeyring(home, self.name, { revision, keys });
   await writeServerRecord(home, { ...secrets.servers, ...self });
 }

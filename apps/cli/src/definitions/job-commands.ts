@@ -66,7 +66,7 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('../commands/serve-files.js')).serveFiles));
   program
     .command('keep-proofs', { hidden: true })
-    .description('write the proofs of a program, and serve its files; the Python client starts this command')
+    .description('write the workspace files of a program, and serve its files; the Python client starts this command')
     .action(bound(async () => (await import('../commands/keep-proofs.js')).keepProofs));
   addJobGroup(program, bound);
 }

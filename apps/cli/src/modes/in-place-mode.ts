@@ -130,7 +130,7 @@ export class InPlaceMode implements JobMode {
     } catch (thrown) {
       const { code, path } = thrown as NodeJS.ErrnoException;
       if (path === undefined && code !== 'ENOSPC' && code !== 'EDQUOT') throw thrown;
-      throw new UsageError(`the proof of the job cannot be written to ${proofs.path} (${code})`, {
+      throw new UsageError(`the workspace file of the job cannot be written to ${proofs.path} (${code})`, {
         hint: 'make this folder writable, or add --sandbox',
       });
     }

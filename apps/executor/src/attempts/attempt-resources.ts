@@ -23,7 +23,7 @@ import { CommandClaims } from '../commands/command-claims.js';
 import { ExecutorSettings, cacheBytesMax, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
 import { ExtentCache } from '../copies/extent-cache.js';
 import { FileLink } from '../copies/file-link.js';
-import { ApiRoutes, SwitchboardDialer } from '../copies/dialer.js';
+import { ApiRoutes, RendezvousDialer } from '../copies/dialer.js';
 import { Copies } from '../environments/copies.js';
 import { chooseEnvironments } from '../environments/choose-environment.js';
 import { ProofChecker } from '../environments/proof-checker.js';
@@ -161,7 +161,7 @@ export class AttemptResources {
       clock,
       folders,
       template: viewTemplate,
-      createLink: (spec) => new FileLink(new SwitchboardDialer(this.bus, routes, spec), clock),
+      createLink: (spec) => new FileLink(new RendezvousDialer(this.bus, routes, spec), clock),
       openCache: () => ExtentCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files, clock),
     });
     return { environments: chooseEnvironments({ node, sandboxes, workspaces, copies }), workspaces, copies };

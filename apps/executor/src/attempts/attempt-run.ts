@@ -65,7 +65,7 @@ export class AttemptRun {
     this.#attempt.slot = slot;
     this.#attempt.enter('fetch');
     try {
-      // Without a node in place, a part that misses the changes of the part before it could not go home.
+      // Without a node in place, a part that misses the changes of the part before it could not fall back.
       const running = this.#runSteps(afterDivision, this.assignment.copy === 'trial' ? held : undefined);
       const commit = await this.#attempt.locks.guard(running).finally(() => this.#stack.copyAttempt.end());
       return this.#attempt.addTiming(commit);

@@ -38,8 +38,8 @@ export class CopyJob {
   readonly inputs = new LRUCache<string, true>({ max: 4_096 });
   /** The software that items change in place, until the file service knows it. */
   readonly changing = new Set<string>();
-  /** The workers of an earlier edition have outdated answers, so they get no further part. */
-  edition = 0;
+  /** The workers of an earlier revision have outdated answers, so they get no further part. */
+  revision = 0;
   profile = new Profile();
   hasBegun = false;
   /** The monotonic time since which the job has had no part and no worker here (ms). */
@@ -79,9 +79,9 @@ export class CopyJob {
   }
 
   /** Forgets the software if items have begun to change more of it. */
-  adoptEdition(edition: number): void {
-    if (edition > this.edition) this.forgetSoftware();
-    this.edition = Math.max(edition, this.edition);
+  adoptRevision(revision: number): void {
+    if (revision > this.revision) this.forgetSoftware();
+    this.revision = Math.max(revision, this.revision);
     this.hasBegun = true;
   }
 

@@ -101,7 +101,7 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   });
   await part.readSettings();
   const raw = Buffer.from(items.map((path) => `${JSON.stringify({ path })}\n`).join(''));
-  const edition = await part.renew(Promise.resolve(raw));
+  const revision = await part.renew(Promise.resolve(raw));
   await part.recover();
   const changes: ViewChange[] = [];
   const locked: string[] = [];
@@ -131,7 +131,7 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   };
   return {
     part,
-    edition,
+    revision,
     signal,
     read,
     write,
@@ -205,12 +205,12 @@ it('keeps answers about software for the job, and about the project for one part
   expect(await readBoth()).toEqual(['new', 'bin/a.py']);
 });
 
-it('forgets a folder of software on all nodes when a part goes home to change it', async () => {
+it('forgets a folder of software on all nodes when a part falls back to change it', async () => {
   const machines = await createMachines();
   const [writer, other] = [createJob(machines), createJob(machines)];
   const read = async (job: CopyJob) => {
-    const { edition, read } = await startPart(machines, job);
-    return [edition, await read('bin/a.py')];
+    const { revision, read } = await startPart(machines, job);
+    return [revision, await read('bin/a.py')];
   };
   expect(await read(other)).toEqual([0, 'bin/a.py']);
   const { part } = await startPart(machines, writer);
@@ -417,7 +417,7 @@ it('leaves a failure to a node in place, unless the attempt is final', async () 
 });
 
 it.each(['memory', 'processes'] as const)(
-  'goes home after it has reached the limit of %s, although it succeeds',
+  'falls back after it has reached the limit of %s, although it succeeds',
   async (limit) => {
     const { hits, complete } = await startPart(await createMachines());
     hits[limit] = true;
@@ -425,7 +425,7 @@ it.each(['memory', 'processes'] as const)(
   },
 );
 
-it('goes home after a doubt, unless the attempt is final', async () => {
+it('falls back after a doubt, unless the attempt is final', async () => {
   const machines = await createMachines();
   const [trial, final] = [await startPart(machines), await startPart(machines, undefined, [], 'final')];
   for (const { part } of [trial, final]) part.doubt('prints');

@@ -104,7 +104,7 @@ export class CopyPart {
     this.#line.fail(new Error(spareReasons.takenBack));
   }
 
-  /** Sends the part home at its end, if a node is in place. `detail` completes "an item …". */
+  /** Makes the part fall back at its end, if a node is in place. `detail` completes "an item …". */
   doubt(detail: string): void {
     this.#doubt = detail;
   }
@@ -117,13 +117,13 @@ export class CopyPart {
     );
   }
 
-  /** Returns the edition for the worker. The same request brings the files of the first items. @throws like {@link readSettings}. */
+  /** Returns the revision for the worker. The same request brings the files of the first items. @throws like {@link readSettings}. */
   async renew(firstItems?: Promise<Uint8Array | undefined>): Promise<number> {
     const page = firstItems && (await this.#line.guard(firstItems.catch(() => undefined)));
     this.#hasPrefetched = page !== undefined;
-    const { edition, mustRecover } = await this.source.begin(page && this.#listPaths(page));
+    const { revision, mustRecover } = await this.source.begin(page && this.#listPaths(page));
     if (!mustRecover) this.#recovering = Promise.resolve(undefined);
-    return edition;
+    return revision;
   }
 
   /** Returns the launcher with which this part starts a worker if the job has no idle one. */

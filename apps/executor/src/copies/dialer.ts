@@ -7,7 +7,7 @@ import { type ServiceBus, listen } from '@das/messaging';
 import { dialUpgrade, getTunnelSocket } from '@das/platform/basics';
 import { StreamKey, acceptSession } from '@das/workspace';
 
-/** A switchboard that has lost its power never replies, but another one takes over (ms). */
+/** A rendezvous that has lost its power never replies, but another one takes over (ms). */
 const replyMs = 4_000;
 
 type Outcome = ReplyOf<typeof openFileStream>;
@@ -27,9 +27,9 @@ export class ApiRoutes {
     private readonly tunnelFolder: string | undefined,
   ) {}
 
-  /** Returns the address to try for a switchboard. */
-  choose(switchboardUrl: string): string {
-    const urls = [...new Set([switchboardUrl, ...this.joinedUrls])];
+  /** Returns the address to try for a rendezvous. */
+  choose(rendezvousUrl: string): string {
+    const urls = [...new Set([rendezvousUrl, ...this.joinedUrls])];
     return urls[this.#failures % urls.length]!;
   }
 
@@ -55,13 +55,13 @@ export class ApiRoutes {
 }
 
 /** Opens streams to the file service of one job, through the API node at which that service polls. Never throws. */
-export class SwitchboardDialer {
+export class RendezvousDialer {
   /** Whether the service has ever been there. */
   hasHeardService = false;
   readonly close: Cancel;
   /** A client usually stays with the node that has received its submission. */
-  #switchboard: NodeId;
-  /** The switchboard of the latest stream. */
+  #rendezvous: NodeId;
+  /** The rendezvous of the latest stream. */
   #opened: NodeId | undefined;
 
   constructor(
@@ -69,11 +69,11 @@ export class SwitchboardDialer {
     private readonly routes: ApiRoutes,
     { job, contact }: Pick<JobSpec, 'job' | 'contact'>,
   ) {
-    this.#switchboard = contact;
+    this.#rendezvous = contact;
     this.close = listen(
       bus,
       filesServed,
-      ({ node }) => void ([this.#switchboard, this.hasHeardService] = [node, true]),
+      ({ node }) => void ([this.#rendezvous, this.hasHeardService] = [node, true]),
       {
         key: job,
       },
@@ -87,8 +87,8 @@ export class SwitchboardDialer {
 
   /** `attempt` proves that this node runs the job. */
   async dial(attempt: AttemptRef): Promise<Dialing> {
-    const [key, switchboard] = [new StreamKey(), this.#switchboard];
-    const offer = await this.#ask(switchboard, attempt, key.publicKey);
+    const [key, rendezvous] = [new StreamKey(), this.#rendezvous];
+    const offer = await this.#ask(rendezvous, attempt, key.publicKey);
     if (offer.outcome !== 'offered') return offer;
     const url = this.routes.choose(offer.url);
     const socket = await this.routes.dial(`${url}${offer.target}`).catch(getErrorMessage);
@@ -98,14 +98,14 @@ export class SwitchboardDialer {
     }
     const secured = await key.secure(socket, offer.publicKey, 'node').catch(getErrorMessage);
     if (typeof secured === 'string')
-      return { outcome: 'failed', problem: `it did not dial ${switchboard} (${secured})` };
-    [this.hasHeardService, this.#opened] = [true, switchboard];
+      return { outcome: 'failed', problem: `it did not dial ${rendezvous} (${secured})` };
+    [this.hasHeardService, this.#opened] = [true, rendezvous];
     return { outcome: 'opened', socket: secured, session: this.routes.acceptSession(secured) };
   }
 
   /** Extends the lease of the open stream. */
   extend(attempt: AttemptRef): Promise<Outcome> {
-    return this.#ask(this.#opened ?? this.#switchboard, attempt);
+    return this.#ask(this.#opened ?? this.#rendezvous, attempt);
   }
 
   async #ask(node: NodeId, attempt: AttemptRef, publicKey?: string): Promise<Outcome> {

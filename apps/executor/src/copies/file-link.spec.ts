@@ -123,8 +123,8 @@ describe('without a stream, a node', () => {
   });
 });
 
-it('tries the address of the switchboard, and then the one of the invitation', () => {
+it('tries the address of the rendezvous, and then the one of the invitation', () => {
   const routes = new ApiRoutes(['https://joined'], undefined);
-  const tried = [1, 2, 3].map(() => [routes.choose('https://switchboard'), routes.reportFailure()][0]);
-  expect(tried).toEqual(['https://switchboard', 'https://joined', 'https://switchboard']);
+  const tried = [1, 2, 3].map(() => [routes.choose('https://rendezvous'), routes.reportFailure()][0]);
+  expect(tried).toEqual(['https://rendezvous', 'https://joined', 'https://rendezvous']);
 });

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { type AttemptRef, type FileReply, type FileRequest, switchboardLimits } from '@das/contracts';
+import { type AttemptRef, type FileReply, type FileRequest, rendezvousLimits } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { StoppedError } from '@das/store-client';
@@ -7,7 +7,7 @@ import { NodeIncompatibleError } from '@das/workers';
 import { FrameSocket, type LinkMeter, heartbeatMs } from '@das/workspace';
 import { RefusedError } from '../output/output.js';
 import { OpenRequests } from './open-requests.js';
-import type { SwitchboardDialer } from './dialer.js';
+import type { RendezvousDialer } from './dialer.js';
 
 /** Time without a stream after which the node returns its parts (ms). */
 const serviceWaitMs = 60_000;
@@ -17,14 +17,14 @@ const finalWaitMs = 5 * 60_000;
 const pauseMs = { least: 50, most: 1_000 };
 /** A stream without a byte for this time is broken (ms). */
 const silenceMs = 3 * heartbeatMs;
-const extendEveryMs = switchboardLimits.leaseMs / 4;
+const extendEveryMs = rendezvousLimits.leaseMs / 4;
 
 /** An attempt that uses the link. */
 export interface LinkUser {
   readonly attempt: AttemptRef;
   /** No node in place can take its part. */
   readonly isFinal: boolean;
-  /** The switchboard has found that the attempt is not live. */
+  /** The rendezvous has found that the attempt is not live. */
   readonly onStale: (error: Error) => void;
 }
 
@@ -38,7 +38,7 @@ export class FileLink {
   #isClosed = false;
 
   constructor(
-    private readonly dialer: Pick<SwitchboardDialer, 'dial' | 'extend' | 'close' | 'isCutOff' | 'hasHeardService'>,
+    private readonly dialer: Pick<RendezvousDialer, 'dial' | 'extend' | 'close' | 'isCutOff' | 'hasHeardService'>,
     private readonly clock: Clock,
   ) {
     this.#requests = new OpenRequests(clock);

@@ -146,7 +146,7 @@ export class PartSource implements ViewSource {
     const begun = await this.line.ask({ ask: 'begin', changing, committed, ...questions }, 'begin');
     this.clockOffsetMs = measureClockOffset(asked, begun.now, job.clock.now());
     for (const path of changing) job.changing.delete(path);
-    job.adoptEdition(begun.edition);
+    job.adoptRevision(begun.revision);
     return begun;
   }
 
@@ -157,7 +157,7 @@ export class PartSource implements ViewSource {
     if (kind === 'changed' && holdsForJob(facts?.zone)) this.job.forgetSoftware();
     if ((kind === 'write' || kind === 'changed') && facts?.zone === 'software') {
       this.job.changing.add(path);
-      // Other nodes learn it at once. The next part repeats the request, and gets the new edition.
+      // Other nodes learn it at once. The next part repeats the request, and gets the new revision.
       this.job.link.ask({ ask: 'begin', changing: [path], committed: [], ...noQuestions }).catch(() => undefined);
     }
     const isListing = kind === 'read' && facts?.entry?.kind === 'folder';

@@ -18,7 +18,7 @@ import { createInvalidError } from './file-link.js';
 
 type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
 
-/** A copy cannot run a part exactly, so the part goes home. */
+/** A copy cannot run a part exactly, so the part falls back. */
 export class CopyRefusedError extends NodeIncompatibleError {
   override readonly topic: RefusalTopic;
 
@@ -98,7 +98,7 @@ export class ServiceLine {
     throw reply.answer === 'refused' ? this.refuse(reply.refusal) : this.rejectReply();
   }
 
-  /** Stops the attempt because of a refusal, so that its part goes home. Returns {@link failure}. */
+  /** Stops the attempt because of a refusal, so that its part falls back. Returns {@link failure}. */
   refuse(refusal: CopyRefusal): Error {
     const { settings } = this.job;
     if (settings !== undefined) return this.fail(new CopyRefusedError(refusal, settings));

@@ -25,7 +25,7 @@ interface Folder {
   uses: number;
 }
 
-/** The answers that hold for the whole job, within one edition. It asks for whole folders of software, so that most searches end here. */
+/** The answers that hold for the whole job, within one revision. It asks for whole folders of software, so that most searches end here. */
 export class SoftwareIndex {
   readonly known = new KnownPaths();
   readonly #folders = new LRUCache<string, Folder>({

@@ -93,7 +93,7 @@ export class Copies implements Environments {
   async #openCopy(spec: JobSpec, copy: CopyPart, firstPage: FirstPage): Promise<JobEnvironment> {
     const { folders } = this.context;
     const settings = await copy.readSettings();
-    const edition = await copy.renew(firstPage?.then((page) => page?.raw));
+    const revision = await copy.renew(firstPage?.then((page) => page?.raw));
     // The namespace of a view counts its own processes, so this limit works without control groups.
     const processes = Math.min(this.context.limits.processes, spec.options.limits?.processes ?? Infinity);
     const own = await createOwnEnvironment(this.context, spec, settings);
@@ -101,7 +101,7 @@ export class Copies implements Environments {
     const binding: JobEnvironment['binding'] = {
       ...own.binding,
       // When the job stops sharing, its workers so far must get no further part.
-      edition: this.#software.beginPart(spec.job, edition) ? 0 : edition + 1,
+      revision: this.#software.beginPart(spec.job, revision) ? 0 : revision + 1,
       launcher: copy.createLauncher(this.#createLaunch(spec, settings)),
       isWaiting: () => copy.isWaiting,
       grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),

@@ -22,7 +22,7 @@ export function createSocketPair(canPass = (): boolean => true): [Duplex, Duplex
   return ends;
 }
 
-/** A switchboard in memory. Each stream leads to `answer`, unless `outcome` is set. */
+/** A rendezvous in memory. Each stream leads to `answer`, unless `outcome` is set. */
 export class FakeDialer {
   isCutOff = false;
   hasHeardService = false;

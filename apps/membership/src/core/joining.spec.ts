@@ -2,10 +2,10 @@ import { RoundTrips } from './round-trips.js';
 import { BackOff } from './back-off.js';
 import { isNewer } from './key-ring.js';
 
-it('adopts only keys of a higher edition, and none without encryption', () => {
-  const ring = { edition: 3, keys: ['k'] };
+it('adopts only keys of a higher revision, and none without encryption', () => {
+  const ring = { revision: 3, keys: ['k'] };
   expect([2, 3, 4].map((other) => isNewer(other, ring))).toEqual([false, false, true]);
-  expect(isNewer(4, { edition: 0, keys: [] })).toBe(false);
+  expect(isNewer(4, { revision: 0, keys: [] })).toBe(false);
 });
 
 it('doubles the pause after each failure, for a limited number of names', () => {

@@ -21,7 +21,7 @@ describe('discovery', () => {
 
   it('does not join nodes of another cluster on the same bus', async () => {
     await cluster.start(a);
-    const elsewhere = { node: parseNodeId('elsewhere'), address: '127.0.0.1:9', startedAt: 1, edition: 9 };
+    const elsewhere = { node: parseNodeId('elsewhere'), address: '127.0.0.1:9', startedAt: 1, revision: 9 };
     cluster.bus.publish(memberPresence, { ...elsewhere, label: 'other' });
     await cluster.pass(2_000);
     expect((await cluster.stats(a)).notes).toEqual({});

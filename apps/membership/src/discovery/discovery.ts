@@ -23,7 +23,7 @@ export class Discovery {
   readonly #queue: JoinQueue;
   readonly #adoption: KeyAdoption;
   /** The latest announcements of the nodes whose names come before the name of this node. */
-  readonly #earlier = new Map<string, { readonly at: number; readonly edition: number }>();
+  readonly #earlier = new Map<string, { readonly at: number; readonly revision: number }>();
   /** The result of the last check while the bus was connected. Otherwise, all nodes would announce themselves after an outage. */
   #wasAnnouncer = true;
   #stopped = false;
@@ -78,7 +78,7 @@ export class Discovery {
     const since = this.context.clock.monotonic() - membershipLimits.announcerSilentMs;
     const announcers = this.gossip.others.filter(({ name }) => {
       const heard = this.#earlier.get(name);
-      return heard !== undefined && heard.at >= since && heard.edition >= this.dependencies.keys.ring.edition;
+      return heard !== undefined && heard.at >= since && heard.revision >= this.dependencies.keys.ring.revision;
     });
     return announcers.length < membershipLimits.announcersMax;
   }
@@ -92,9 +92,9 @@ export class Discovery {
   #publishPresence(): void {
     const { address, facts } = this.gossip;
     const { keys, label } = this.dependencies;
-    const { edition } = keys.ring;
+    const { revision } = keys.ring;
     const { startedAt } = facts;
-    this.context.bus.publish(memberPresence, { node: this.context.node, address, startedAt, label, edition });
+    this.context.bus.publish(memberPresence, { node: this.context.node, address, startedAt, label, revision });
   }
 
   /** Requests the gossip address of any other node, so that this node need not wait until another node announces itself. */
@@ -102,8 +102,8 @@ export class Discovery {
     const { bus, node } = this.context;
     try {
       const { body } = await bus.request(bootstrapGossip, { node }, { timeoutMs: membershipLimits.bootstrapTimeoutMs });
-      const { by, address, edition, label } = body;
-      if (label === this.dependencies.label) this.#onFound({ node: by, address, edition, startedAt: undefined });
+      const { by, address, revision, label } = body;
+      if (label === this.dependencies.label) this.#onFound({ node: by, address, revision, startedAt: undefined });
     } catch {
       // No other node is running yet. Nodes that start later announce themselves.
     }
@@ -120,7 +120,7 @@ export class Discovery {
     // Ignore nodes with another label. They belong to another cluster on the same bus, and the two clusters reject each other's gossip.
     if (presence.label !== this.dependencies.label) return;
     if (presence.node < node)
-      this.#earlier.set(presence.node, { at: this.context.clock.monotonic(), edition: presence.edition });
+      this.#earlier.set(presence.node, { at: this.context.clock.monotonic(), revision: presence.revision });
     deleteOldest(this.#earlier, membershipLimits.joinsMax);
     this.#onFound(presence);
   }
@@ -149,7 +149,7 @@ export class Discovery {
   }
 
   async #join(found: FoundNode): Promise<boolean> {
-    const { node, address, edition } = found;
+    const { node, address, revision } = found;
     const { notes } = this.dependencies;
     try {
       await this.gossip.list.join([`${node}/${address}`]);
@@ -161,7 +161,7 @@ export class Discovery {
       if (differs)
         notes.note(
           'keysDiffer',
-          `node ${node} has different gossip keys of the same edition (${edition}): ${remedy}`,
+          `node ${node} has different gossip keys of the same revision (${revision}): ${remedy}`,
           node,
         );
       else

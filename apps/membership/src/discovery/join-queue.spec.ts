@@ -31,7 +31,7 @@ describe('the join queue', () => {
     node: parseNodeId(name),
     address: '10.0.0.1:1',
     startedAt,
-    edition: 0,
+    revision: 0,
   });
 
   it.each([

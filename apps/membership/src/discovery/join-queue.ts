@@ -11,8 +11,8 @@ export interface FoundNode {
    * its address.
    */
   readonly startedAt: number | undefined;
-  /** Edition of the keyring of that node. */
-  readonly edition: number;
+  /** Revision of the keyring of that node. */
+  readonly revision: number;
 }
 
 interface Joining {

@@ -10,8 +10,8 @@ import { KeyAdoption } from './key-adoption.js';
 /** Nodes that missed a key rotation adopt the newer keys. The order in which the nodes start does not matter. */
 describe('newer gossip keys', () => {
   const [a, b, c, d] = [parseNodeId('node-a'), parseNodeId('node-b'), parseNodeId('node-c'), parseNodeId('node-d')];
-  const old: KeyRing = { edition: 1, keys: [someKey(1)] };
-  const fresh: KeyRing = { edition: 3, keys: [someKey(2)] };
+  const old: KeyRing = { revision: 1, keys: [someKey(1)] };
+  const fresh: KeyRing = { revision: 3, keys: [someKey(2)] };
   let cluster: GossipCluster;
 
   beforeEach(async () => {
@@ -62,9 +62,9 @@ describe('newer gossip keys', () => {
   it('replace keys that nodes derived from the token because no other node was running', async () => {
     await Promise.all([cluster.start(c), cluster.start(d)]);
     await untilConverged(3_000, c, d);
-    await startWith({ ...fresh, edition: 1 }, a);
+    await startWith({ ...fresh, revision: 1 }, a);
     await untilConverged(30_000, a, c, d);
-    await allHave({ ...fresh, edition: 1 }, a, c, d);
+    await allHave({ ...fresh, revision: 1 }, a, c, d);
   });
 
   it('retire the old keys, which can then decrypt for a limited time', async () => {
@@ -87,7 +87,7 @@ describe('newer gossip keys', () => {
 
   it('are requested by a member that missed only the last step', async () => {
     const both = [someKey(2), someKey(1)];
-    await startWith({ edition: 2, keys: both }, a, b);
+    await startWith({ revision: 2, keys: both }, a, b);
     await untilConverged(3_000, a, b);
     await cluster.keys(a, 'remove', someKey(1));
     await cluster.until(async () => (await cluster.keys(b, 'list')).keys.length === 1, 15_000);
@@ -100,13 +100,13 @@ describe('newer gossip keys', () => {
     const file = await cluster.keyring('by hand', old.keys);
     await cluster.start(b, { DAS_GOSSIP_KEYRING_FILE: file });
     await cluster.pass(12_000);
-    expect(JSON.parse(await readFile(file, 'utf8'))).toEqual({ edition: 0, keys: old.keys });
+    expect(JSON.parse(await readFile(file, 'utf8'))).toEqual({ revision: 0, keys: old.keys });
     expect(await cluster.states(b)).toEqual({ [b]: 'alive' });
     expect(cluster.lines).toContainEqual(expect.stringMatching(/^node-b: node node-a has newer gossip keys .*by hand/));
     await allHave(fresh, a);
   });
 
-  it('are not adopted if the editions are equal, and the remedy in the log works', async () => {
+  it('are not adopted if the revisions are equal, and the remedy in the log works', async () => {
     await startWith(fresh, a);
     await startWith({ ...fresh, keys: [someKey(5)] }, b);
     await cluster.pass(12_000);
@@ -115,10 +115,10 @@ describe('newer gossip keys', () => {
     await cluster.keys(b, 'install', someKey(2));
     await cluster.keys(b, 'use', someKey(2));
     await untilConverged(30_000, a, b);
-    // Either node may reply to the request below, so wait until both have the new edition of the keys.
+    // Either node may reply to the request below, so wait until both have the new revision of the keys.
     for (const node of [a, b])
-      await cluster.until(async () => ((await readKeyring(node)) as KeyRing).edition === 4, 30_000);
-    expect((await cluster.bootstrap()).edition).toBe(4);
+      await cluster.until(async () => ((await readKeyring(node)) as KeyRing).revision === 4, 30_000);
+    expect((await cluster.bootstrap()).revision).toBe(4);
   });
 
   it('change nothing if they cannot be written, and the node reports it', async () => {
@@ -135,7 +135,7 @@ describe('newer gossip keys', () => {
 
 it('an offer of newer keys that arrives during a request is considered after that request', async () => {
   const [clock, asked, ended] = [new FakeClock(), [] as unknown[], [] as unknown[]];
-  const ring: KeyRing = { edition: 1, keys: [someKey(1)] };
+  const ring: KeyRing = { revision: 1, keys: [someKey(1)] };
   const request = ({ queue }: { queue: boolean }, _: unknown, { node }: { node: NodeId }) => (
     asked.push(queue ? 'any' : node),
     Promise.reject(new Error())
@@ -147,7 +147,7 @@ it('an offer of newer keys that arrives during a request is considered after tha
     >[1],
   );
   const offer = (name: string) =>
-    adoption.considerOffer({ node: parseNodeId(name), edition: 2 }, ({ node }, adopted) => ended.push([node, adopted]));
+    adoption.considerOffer({ node: parseNodeId(name), revision: 2 }, ({ node }, adopted) => ended.push([node, adopted]));
   expect(['a', 'b', 'c'].map(offer)).toEqual([true, true, true]);
   await clock.advanceAsync(membershipLimits.bootstrapTimeoutMs);
   // Workers give no keys, so any control node is asked after each failure.

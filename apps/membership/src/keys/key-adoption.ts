@@ -7,7 +7,7 @@ import type { Adoption, GossipKeys } from './keys.js';
 import { membershipLimits } from '../limits.js';
 import type { GossipNotes } from '../gossip-notes.js';
 
-type Offer = Pick<BodyOf<typeof memberPresence>, 'node' | 'edition'>;
+type Offer = Pick<BodyOf<typeof memberPresence>, 'node' | 'revision'>;
 
 /**
  * The name under which failures of this node itself are recorded, for example if its keyring file cannot be written. The keys of any other
@@ -17,8 +17,8 @@ const localFailure = '';
 
 /**
  * Replaces old keys on a node that was stopped or disconnected during a key rotation.
- * The node requests the newer keys from any node that has a higher edition. The request uses NATS, which the cluster token protects.
- * Keys of a lower edition are never adopted. So removed keys do not return, whichever node starts first.
+ * The node requests the newer keys from any node that has a higher revision. The request uses NATS, which the cluster token protects.
+ * Keys of a lower revision are never adopted. So removed keys do not return, whichever node starts first.
  */
 export class KeyAdoption {
   readonly #backOff = new BackOff(membershipLimits.joinAgainFirstMs, membershipLimits.joinsMax);
@@ -47,7 +47,7 @@ export class KeyAdoption {
    */
   considerOffer<O extends Offer>(offer: O, done: (offer: O, adopted: boolean) => void): boolean {
     const { clock } = this.context;
-    if (this.#stopped || !isNewer(offer.edition, this.dependencies.keys.ring)) return false;
+    if (this.#stopped || !isNewer(offer.revision, this.dependencies.keys.ring)) return false;
     if (this.#isRequesting) {
       this.#waiting.set(offer.node, () => void (this.considerOffer(offer, done) || done(offer, false)));
       deleteOldest(this.#waiting, membershipLimits.joinsMax);
@@ -64,11 +64,11 @@ export class KeyAdoption {
 
   /**
    * Returns whether an operator must choose between the keys of this node and of another node. This is necessary if both keyrings have the
-   * same edition, so that neither is newer, but this node does not have the primary key of the other node.
+   * same revision, so that neither is newer, but this node does not have the primary key of the other node.
    */
-  async hasDifferentKeys({ node, edition }: Offer): Promise<boolean> {
-    const { edition: own, keys } = this.dependencies.keys.ring;
-    if (keys.length === 0 || edition !== own) return false;
+  async hasDifferentKeys({ node, revision }: Offer): Promise<boolean> {
+    const { revision: own, keys } = this.dependencies.keys.ring;
+    if (keys.length === 0 || revision !== own) return false;
     const [theirs] = (await this.#requestKeys(node))?.keys ?? [];
     return theirs !== undefined && !keys.includes(theirs);
   }
@@ -82,7 +82,7 @@ export class KeyAdoption {
     const at = this.context.clock.monotonic();
     // The offer can come from a worker, which gives no keys. Any control node is asked then.
     const request = async () => (await this.#requestKeys(offer.node)) ?? this.#requestKeys(offer.node, bootstrapGossip);
-    const reply = isNewer(offer.edition, this.dependencies.keys.ring) ? await request() : undefined;
+    const reply = isNewer(offer.revision, this.dependencies.keys.ring) ? await request() : undefined;
     const outcome = reply === undefined || this.#stopped ? 'refused' : await this.dependencies.keys.adopt(reply);
     this.#isRequesting = false;
     if (this.#stopped) return;
@@ -96,12 +96,12 @@ export class KeyAdoption {
     for (const consider of waiting) consider();
   }
 
-  #report({ node, edition }: Offer, outcome: Adoption): void {
+  #report({ node, revision }: Offer, outcome: Adoption): void {
     const { notes, keys } = this.dependencies;
-    const newer = `node ${node} has newer gossip keys (edition ${edition})`;
+    const newer = `node ${node} has newer gossip keys (revision ${revision})`;
     switch (outcome) {
       case 'adopted':
-        return notes.note('keysAdopted', `adopted the newer gossip keys of ${node} (edition ${edition})`);
+        return notes.note('keysAdopted', `adopted the newer gossip keys of ${node} (revision ${revision})`);
       case 'named': {
         const remedy = `copy the keys into ${keys.namedFile ?? 'it'} and restart, or run das cluster rotate-keys gossip - with the primary key of the cluster`;
         return notes.note('keysStale', `${newer}, but the keyring file of this node is maintained by hand: ${remedy}`);

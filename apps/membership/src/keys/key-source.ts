@@ -19,7 +19,7 @@ const purpose = 'das-node gossip key 1';
 const keyBytes = 32;
 /** Matches loopback addresses in the format of memberlist, which writes IPv4-mapped addresses as IPv4. */
 const loopback = /^(127\.|(0:){7}1$)/;
-const none: KeyRing = { edition: 0, keys: [] };
+const none: KeyRing = { revision: 0, keys: [] };
 
 /** Finds the gossip keys with which this node starts. */
 @Injectable()
@@ -69,9 +69,9 @@ export class KeySource {
     const options = { timeoutMs: membershipLimits.bootstrapTimeoutMs };
     try {
       const { body } = await this.bus.request(bootstrapGossip, { node: this.common.DAS_NODE }, options);
-      const { edition, keys, label } = body;
+      const { revision, keys, label } = body;
       const fits = label === this.settings.DAS_GOSSIP_LABEL && keys.length > 0 && keys.every(isKeyText);
-      return fits ? { edition, keys: keys.slice(0, membershipLimits.keysMax) } : undefined;
+      return fits ? { revision, keys: keys.slice(0, membershipLimits.keysMax) } : undefined;
     } catch {
       // No other node is running yet.
       return undefined;
@@ -83,12 +83,12 @@ async function deriveFromToken(common: CommonSettings): Promise<KeyRing | undefi
   const { rest, nats } = loadTokens(common);
   const token = rest ?? nats;
   if (token === undefined) return undefined;
-  return { edition: 0, keys: [toKeyText(await derive(token, purpose, keyBytes))] };
+  return { revision: 0, keys: [toKeyText(await derive(token, purpose, keyBytes))] };
 }
 
 const createKeyringMissingError = (path: string): StartError =>
   new StartError(`the keyring file ${path} does not exist`, {
-    hint: 'create a key with `openssl rand -base64 32` and store it as {"edition": 1, "keys": [KEY]} with mode 600, or unset DAS_GOSSIP_KEYRING_FILE to create a keyring automatically',
+    hint: 'create a key with `openssl rand -base64 32` and store it as {"revision": 1, "keys": [KEY]} with mode 600, or unset DAS_GOSSIP_KEYRING_FILE to create a keyring automatically',
   });
 
 const createUnencryptedError = (bind: string): StartError =>

@@ -1,6 +1,6 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { keyEditionMax } from '@das/contracts';
+import { keyRevisionMax } from '@das/contracts';
 import { getErrorMessage, tryOr } from '@das/kernel';
 import { ConfigError, replaceFile } from '@das/platform';
 import { z } from 'zod';
@@ -14,10 +14,10 @@ const listSchema = z
   .min(1)
   .max(membershipLimits.keysMax);
 
-const ringSchema = z.strictObject({ edition: z.number().int().min(0).max(keyEditionMax), keys: listSchema });
+const ringSchema = z.strictObject({ revision: z.number().int().min(0).max(keyRevisionMax), keys: listSchema });
 
 /**
- * The file with the gossip keys. Only its owner can read it. It contains `{"edition": 3, "keys": [...]}`, with the keys in base64 and the
+ * The file with the gossip keys. Only its owner can read it. It contains `{"revision": 3, "keys": [...]}`, with the keys in base64 and the
  * primary key first.
  */
 export class KeyringFile {
@@ -54,9 +54,9 @@ export class KeyringFile {
    * Replaces the file atomically: after a crash, it contains either the old or the new keys.
    * @throws Error of the file system. The file then still contains the old keys.
    */
-  async write({ edition, keys }: KeyRing): Promise<void> {
+  async write({ revision, keys }: KeyRing): Promise<void> {
     await mkdir(dirname(this.path), { recursive: true, mode: 0o711 });
-    await replaceFile(this.path, `${JSON.stringify({ edition, keys }, undefined, 2)}\n`);
+    await replaceFile(this.path, `${JSON.stringify({ revision, keys }, undefined, 2)}\n`);
   }
 
   #parse(text: string): KeyRing {

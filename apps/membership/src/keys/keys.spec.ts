@@ -20,7 +20,7 @@ describe('the gossip keys', () => {
   const startWith = async (node: typeof a, keys: readonly string[]): Promise<void> => {
     await cluster.start(node, { DAS_GOSSIP_KEYRING_FILE: await cluster.keyring(`${node}.keyring`, keys) });
   };
-  const formatRing = (...keys: string[]): string => JSON.stringify({ edition: 0, keys });
+  const formatRing = (...keys: string[]): string => JSON.stringify({ revision: 0, keys });
   const readKeyring = async (file: string): Promise<unknown> => JSON.parse(await readFile(file, 'utf8')) as unknown;
   const meet = (one: typeof a, other: typeof a, withinMs = 3_000) =>
     cluster.until(async () => (await cluster.states(one))[other] === 'alive', withinMs);
@@ -39,7 +39,7 @@ describe('the gossip keys', () => {
     await cluster.start(b);
     await meet(a, b);
     expect(await readKeyring(join(cluster.home(b), 'gossip', `${b}.keyring`))).toEqual({
-      edition: 0,
+      revision: 0,
       keys: [second, first],
     });
     expect(cluster.lines.filter((line) => line.includes('does not have'))).toEqual([]);
@@ -80,7 +80,7 @@ describe('the gossip keys', () => {
     ['the file is not JSON', 0o600, 'secret', 'is not JSON'],
     ['the file contains no key', 0o600, formatRing(), 'is invalid'],
     ['a key has an invalid size', 0o600, formatRing(first, 'c2hvcnQ='), 'key 2: expected base64 of 16, 24 or 32 bytes'],
-    ['the file has no edition', 0o600, JSON.stringify({ keys: [first] }), 'is invalid'],
+    ['the file has no revision', 0o600, JSON.stringify({ keys: [first] }), 'is invalid'],
     ['the file is too large', 0o600, ' '.repeat(20_000), 'is larger than'],
   ])('are rejected if %s, and do not appear in the error', async (_reason, mode, content, words) => {
     const file = cluster.file('keys');
@@ -107,8 +107,8 @@ describe('the gossip keys', () => {
         await cluster.pass(2_000);
       }
     }
-    // `use` and `remove` each increase the edition by one. `install` does not change it.
-    expect(await readKeyring(cluster.file(`${a}.keyring`))).toEqual({ edition: 2, keys: [second] });
+    // `use` and `remove` each increase the revision by one. `install` does not change it.
+    expect(await readKeyring(cluster.file(`${a}.keyring`))).toEqual({ revision: 2, keys: [second] });
     expect((await stat(cluster.file(`${a}.keyring`))).mode & 0o777).toBe(0o600);
     await cluster.pass(5_000);
     expect(await cluster.states(b)).toEqual({ [a]: 'alive', [b]: 'alive' });
@@ -127,7 +127,7 @@ describe('the gossip keys', () => {
       outcome: 'refused',
       reason: expect.stringContaining('not a key'),
     });
-    expect(await readKeyring(cluster.file(`${a}.keyring`))).toEqual({ edition: 0, keys: [first] });
+    expect(await readKeyring(cluster.file(`${a}.keyring`))).toEqual({ revision: 0, keys: [first] });
   });
 
   it('are not changed in memory if the file cannot be written', async () => {

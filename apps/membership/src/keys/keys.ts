@@ -1,4 +1,4 @@
-import { type GossipKeysReply, type KeyAction, keyEditionMax } from '@das/contracts';
+import { type GossipKeysReply, type KeyAction, keyRevisionMax } from '@das/contracts';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import type { Keyring } from '@das/memberlist';
 import type { Logger } from '@das/platform';
@@ -12,7 +12,7 @@ const fingerprint = /^[0-9a-f]{8}$/;
 /**
  * The result when this node tries to adopt the keys of another node:
  * - `adopted`: this node now uses the keys of the other node.
- * - `same`: this node already has these keys. Only the edition of its keyring increases.
+ * - `same`: this node already has these keys. Only the revision of its keyring increases.
  * - `named`: nothing changes, because an operator maintains the keyring file of this node, and the file contains other keys.
  * - `refused`: nothing changes, because the offered keys are invalid, or not newer than the keys of this node.
  * - `failed`: nothing changes, because the keyring file cannot be written.
@@ -66,9 +66,9 @@ export class GossipKeys {
   }
 
   async #adoptNewer(ring: KeyRing): Promise<Adoption> {
-    const { edition, keys } = ring;
+    const { revision, keys } = ring;
     const fits = keys.length > 0 && keys.length <= membershipLimits.keysMax && keys.every(isKeyText);
-    if (!fits || !isNewer(edition, this.#ring)) return 'refused';
+    if (!fits || !isNewer(revision, this.#ring)) return 'refused';
     const isSame = keys.join() === this.#ring.keys.join();
     if (this.file.named && !isSame) return 'named';
     if (this.file.named) this.#ring = ring;
@@ -88,8 +88,8 @@ export class GossipKeys {
     if (plan.outcome === 'refused') return refuse(plan.reason);
     if (plan.outcome === 'done') {
       try {
-        const edition = Math.min(this.#ring.edition + (action === 'install' ? 0 : 1), keyEditionMax);
-        await this.#save(action, { edition, keys: plan.keys.map(({ text }) => text) });
+        const revision = Math.min(this.#ring.revision + (action === 'install' ? 0 : 1), keyRevisionMax);
+        await this.#save(action, { revision, keys: plan.keys.map(({ text }) => text) });
       } catch (error) {
         return refuse(`its keyring file cannot be written: ${getErrorMessage(error).slice(0, 200)}`);
       }
@@ -111,7 +111,7 @@ export class GossipKeys {
       );
     else this.#removeOldKeys();
     const keys = toKeyViews(ring.keys.map(toRingKey));
-    this.dependencies.log.info({ action, edition: ring.edition, keys }, `gossip keys changed: ${action}`);
+    this.dependencies.log.info({ action, revision: ring.revision, keys }, `gossip keys changed: ${action}`);
   }
 
   #removeOldKeys(): void {

@@ -169,7 +169,7 @@ export class GossipCluster implements GossipNetwork {
     return join(this.#folder, name);
   }
   async keyring(name: string, keys: readonly string[]): Promise<string> {
-    await writeFile(this.file(name), JSON.stringify({ edition: 0, keys }), { mode: 0o600 });
+    await writeFile(this.file(name), JSON.stringify({ revision: 0, keys }), { mode: 0o600 });
     return this.file(name);
   }
 

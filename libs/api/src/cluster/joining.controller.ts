@@ -136,7 +136,7 @@ export class JoiningController {
     const actor = { tokenId: request.invitation.split('_')[1], address: http.ip };
     writeAudit(this.log, actor, { action: 'node.join', object: request.name, detail: { role: credential.role } });
     const { body } = await this.bus.request(bootstrapGossipFrom, { node: this.node }, { node: this.node });
-    const gossip = { label: body.label, edition: body.edition, keys: body.keys };
+    const gossip = { label: body.label, revision: body.revision, keys: body.keys };
     return { credential, brokerUrl: this.#brokerUrl, urls: await this.#listAuthorityUrls(), gossip };
   }
 

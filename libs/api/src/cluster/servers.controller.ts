@@ -83,8 +83,8 @@ export class ServersController {
     const accounts: Record<string, string> = {};
     for (const name of await readdir(folder))
       if (name.endsWith('.jwt')) accounts[name] = await readFile(join(folder, name), 'utf8');
-    const { edition, keys } = (await this.bus.request(bootstrapGossipFrom, { node }, { node })).body;
+    const { revision, keys } = (await this.bus.request(bootstrapGossipFrom, { node }, { node })).body;
     const authority = await readFile(DAS_AUTHORITY!, 'utf8');
-    return { authority, token: loadTokens(this.common).rest!, accounts, gossip: { edition, keys } };
+    return { authority, token: loadTokens(this.common).rest!, accounts, gossip: { revision, keys } };
   }
 }

@@ -278,7 +278,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   }),
   z.object({
     answer: z.literal('begin'),
-    edition: z.int().min(0).describe('after a change, the node must forget the answers that hold for the whole job'),
+    revision: z.int().min(0).describe('after a change, the node must forget the answers that hold for the whole job'),
     now: z.number().min(0).max(9e12).describe('ms since 1970, clock of the submitter'),
     mustRecover: z.boolean().describe('the part can have run before, so `recover` must precede its items'),
     facts: several(pathFactsSchema),

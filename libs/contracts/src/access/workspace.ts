@@ -27,7 +27,7 @@ export const isUntrustedSchema = z
 
 /** A job with this field runs in the environment of its submitter. A job without it runs in a sandbox (ADR 82). */
 export const workspaceSchema = z.object({
-  id: digestSchema.describe('SHA-256 of the key, and the name of the proof on the machine of the submitter'),
+  id: digestSchema.describe('SHA-256 of the key, and the name of the workspace file on the machine of the submitter'),
   ownNodes: ownNodesSchema,
   isUntrusted: isUntrustedSchema,
   mayCopy: z

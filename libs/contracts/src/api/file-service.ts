@@ -4,7 +4,7 @@ import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
 import { nodeIdSchema } from '../values/ids.js';
 import { defineRoute } from './define.js';
 import { ofJob } from './fields.js';
-import { filePollReplySchema, filePollSchema } from './switchboard.js';
+import { filePollReplySchema, filePollSchema } from './rendezvous.js';
 
 export const pollFileStreams = defineRoute({
   summary:

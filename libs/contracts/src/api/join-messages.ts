@@ -24,7 +24,7 @@ export const joinReplySchema = z.object({
   credential: invitedCredentialSchema,
   brokerUrl: z.string().describe('URL of NATS or of the MQTT broker; several are separated by commas'),
   urls: z.array(z.string()).describe('REST addresses of the nodes with the authority'),
-  gossip: z.object({ label: z.string(), edition: z.int(), keys: z.array(z.string()) }),
+  gossip: z.object({ label: z.string(), revision: z.int(), keys: z.array(z.string()) }),
 });
 export type JoinReply = z.infer<typeof joinReplySchema>;
 

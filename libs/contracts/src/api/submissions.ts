@@ -117,7 +117,7 @@ export const getJobDefaults = defineRoute({
   reply: z.object({
     sandbox: z.boolean().describe('value of the policy `sandbox`'),
     user: text.describe('the caller, who owns the jobs that it submits'),
-    cluster: text.describe('identity of the cluster, for the proof of a workspace; it changes with its secrets'),
+    cluster: text.describe('identity of the cluster, for the workspace file; it changes with its secrets'),
   }),
 });
 

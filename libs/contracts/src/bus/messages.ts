@@ -13,6 +13,6 @@ export * from '../policy/messages.js';
 export * from '../running-item.js';
 export * from '../store/index.js';
 export * from '../telemetry.js';
-export * from '../api/switchboard.js';
+export * from '../api/rendezvous.js';
 export * from './renewal.js';
 export * from '../api/join-messages.js';

@@ -8,7 +8,7 @@ describe('ensureKeyrings', () => {
   let home: string;
   beforeEach(() => void (home = createTestFolder()));
   interface Ring {
-    readonly edition: number;
+    readonly revision: number;
     readonly keys: readonly string[];
   }
   const readKeyring = (node: string): Ring => JSON.parse(readFileSync(getKeyringFile(home, node), 'utf8')) as Ring;
@@ -20,8 +20,8 @@ describe('ensureKeyrings', () => {
     await ensureKeyrings(home, ['a', 'b']);
     expect(readKeyring('a')).toEqual(readKeyring('b'));
     expect(readKeyring('a').keys.map((one) => Buffer.from(one, 'base64').length)).toEqual([32]);
-    // A keyring with edition 1 replaces a keyring with edition 0, which other nodes may have derived from the token.
-    expect(readKeyring('a').edition).toBe(1);
+    // A keyring with revision 1 replaces a keyring with revision 0, which other nodes may have derived from the token.
+    expect(readKeyring('a').revision).toBe(1);
     expect(readdirSync(join(home, 'gossip')).sort()).toEqual(['a.keyring', 'b.keyring']);
     expect(['a', 'b'].map((node) => statSync(getKeyringFile(home, node)).mode & 0o777)).toEqual([0o600, 0o600]);
   });
@@ -35,7 +35,7 @@ describe('ensureKeyrings', () => {
 
   it('keeps existing keyrings, and copies the newest one for an additional node', async () => {
     await ensureKeyrings(home, ['a']);
-    const [derived, old, newest] = [0, 2, 5].map((edition) => ({ edition, keys: [key(edition)] }));
+    const [derived, old, newest] = [0, 2, 5].map((revision) => ({ revision, keys: [key(revision)] }));
     for (const [node, ring] of Object.entries({ a: derived, b: old, c: newest })) keep(node, ring);
     await ensureKeyrings(home, ['a', 'b', 'c', 'd']);
     expect(['a', 'b', 'c', 'd'].map(readKeyring)).toEqual([derived, old, newest, newest]);
@@ -43,11 +43,11 @@ describe('ensureKeyrings', () => {
 
   it.each([
     '',
-    '{"edition":1,"keys":["c2hvcnQ="]}',
-    '{"edition":1,"keys":[]}',
+    '{"revision":1,"keys":["c2hvcnQ="]}',
+    '{"revision":1,"keys":[]}',
     'null',
-    '{"edition":1}',
-    '{"edition":"1","keys":["AQEBAQEBAQEBAQEBAQEBAQ=="]}',
+    '{"revision":1}',
+    '{"revision":"1","keys":["AQEBAQEBAQEBAQEBAQEBAQ=="]}',
     '["AQEBAQEBAQEBAQEBAQEBAQ=="',
   ])('neither copies nor replaces the invalid keyring %j', async (content) => {
     await ensureKeyrings(home, ['a']);

@@ -10,7 +10,7 @@ const keyBytes = 32;
 export const getKeyringFile = (home: string, node: string): string => join(home, 'gossip', `${node}.keyring`);
 
 const keySchema = z.base64().refine((key) => [16, 24, 32].includes(Buffer.byteLength(key, 'base64')));
-const ringSchema = z.object({ edition: z.int(), keys: z.array(keySchema).min(1).readonly() });
+const ringSchema = z.object({ revision: z.int(), keys: z.array(keySchema).min(1).readonly() });
 type StoredKeyring = z.infer<typeof ringSchema>;
 
 /**
@@ -24,7 +24,7 @@ export async function ensureKeyrings(home: string, nodes: readonly string[]): Pr
   await mkdir(join(home, 'gossip'), { recursive: true, mode: 0o711 });
   const stored = await Promise.all(nodes.map((node) => readRing(getKeyringFile(home, node))));
   if (!stored.includes(undefined)) return;
-  const existing = stored.filter((ring) => ring !== undefined).sort((one, other) => other.edition - one.edition);
+  const existing = stored.filter((ring) => ring !== undefined).sort((one, other) => other.revision - one.revision);
   const ring = existing[0] ?? createRing();
   for (const [index, node] of nodes.entries())
     if (stored[index] === undefined) await writeRing(getKeyringFile(home, node), ring);
@@ -37,7 +37,7 @@ export async function replaceKeyring(home: string, node: string, ring: StoredKey
 }
 
 const createRing = (): StoredKeyring => ({
-  edition: 1,
+  revision: 1,
   keys: [Buffer.from(createRandomKey(keyBytes)).toString('base64')],
 });
 

@@ -16,8 +16,8 @@ import { isPermanentStartFailure } from './probe-worker.js';
 
 /** The job for which a worker is used. */
 export interface Binding extends WorkerUse {
-  /** A worker on a copy gets only parts of the edition of the software that it has seen. @default 0 */
-  readonly edition?: number | undefined;
+  /** A worker on a copy gets only parts of the revision of the software that it has seen. @default 0 */
+  readonly revision?: number | undefined;
   /** The worker may use the network. @default false */
   readonly network?: boolean;
   /** Returns the folders of the job before each start of a worker. If it is set, the job gets no worker that was started in advance. */
@@ -76,8 +76,8 @@ export class WorkerPool {
    */
   async acquire(binding: Binding): Promise<PooledWorker> {
     this.#startSweeps();
-    const { gpus = 0, edition = 0 } = binding;
-    const name = [binding.job, binding.generation, gpus, edition].join('/');
+    const { gpus = 0, revision = 0 } = binding;
+    const name = [binding.job, binding.generation, gpus, revision].join('/');
     const kind = this.#kinds[binding.network === true ? 1 : 0];
     const nowMs = this.options.clock.monotonic();
     if (binding.own === undefined) kind.jobMs = nowMs;

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import type { NodeIncompatibleError } from '../ports/errors.js';
 import { type VisiblePath, resolveVisiblePath } from '@das/sandbox';
-import { findCondaEdition, readVenvConfig } from './venv-config.js';
+import { findCondaRevision, readVenvConfig } from './venv-config.js';
 import {
   VenvClosedError,
   createOutsideLinkError,
@@ -34,19 +34,19 @@ export async function findVenv(folder: string, readable: readonly string[] | und
     createNotFoundError(folder),
     new VenvClosedError(`the virtual environment ${folder}`, folder),
   );
-  const conda = await findCondaEdition(folder, readable);
+  const conda = await findCondaRevision(folder, readable);
   if (conda !== undefined) return findConda(folder, at, conda, readable);
-  const { home, edition } = await readVenvConfig(folder, readable);
+  const { home, revision } = await readVenvConfig(folder, readable);
   const interpreter = await findInterpreter(folder, at, home, readable);
   requireBase(folder, home, await resolveVisiblePath(home, readable), home);
-  return { folder: at, interpreter: interpreter.path, key: JSON.stringify([at, interpreter.real, ...edition]) };
+  return { folder: at, interpreter: interpreter.path, key: JSON.stringify([at, interpreter.real, ...revision]) };
 }
 
-/** A conda environment contains its own installation of Python. `edition` changes with each installation of packages. */
+/** A conda environment contains its own installation of Python. `revision` changes with each installation of packages. */
 async function findConda(
   folder: string,
   at: string,
-  edition: readonly number[],
+  revision: readonly number[],
   readable: readonly string[] | undefined,
 ): Promise<Venv> {
   const [name = ''] = interpreters;
@@ -55,7 +55,7 @@ async function findConda(
     createIncompatibleError(`the conda environment ${folder} has no Python`, `run conda install -p ${folder} python`),
     createOutsideLinkError(`the Python of the conda environment ${folder}`),
   );
-  return { folder: at, interpreter: join(at, name), isConda: true, key: JSON.stringify([at, real, ...edition]) };
+  return { folder: at, interpreter: join(at, name), isConda: true, key: JSON.stringify([at, real, ...revision]) };
 }
 
 /**

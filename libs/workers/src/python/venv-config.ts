@@ -10,7 +10,7 @@ export interface VenvConfig {
   /** The folder of the Python installation from which the environment was created. */
   readonly home: string;
   /** Identifies this version of the file. It changes when the file is written again. */
-  readonly edition: readonly number[];
+  readonly revision: readonly number[];
 }
 
 const name = 'pyvenv.cfg';
@@ -50,13 +50,13 @@ export async function readVenvConfig(folder: string, readable: readonly string[]
 }
 
 /**
- * Returns the edition of a conda environment, or undefined if the folder is none. The folder conda-meta has a file for each package, so its
+ * Returns the revision of a conda environment, or undefined if the folder is none. The folder conda-meta has a file for each package, so its
  * time changes with the packages.
  */
-export async function findCondaEdition(
+export async function findCondaRevision(
   folder: string,
   readable: readonly string[] | undefined,
-): Promise<VenvConfig['edition'] | undefined> {
+): Promise<VenvConfig['revision'] | undefined> {
   const path = join(folder, 'conda-meta');
   if ((await resolveVisiblePath(path, readable)).kind !== 'shown') return undefined;
   const facts = await stat(path).catch(() => undefined);
@@ -76,7 +76,7 @@ async function read(handle: FileHandle, folder: string): Promise<VenvConfig> {
   const home = findHome(buffer.toString('utf8', 0, bytesRead)) ?? '/usr/bin';
   if (home.includes('\0') || Buffer.byteLength(home) >= pathBytesMax)
     throw createNotVenvError(folder, `the home in its ${name} is not a valid path`);
-  return { home, edition: [facts.ino, facts.mtimeMs] };
+  return { home, revision: [facts.ino, facts.mtimeMs] };
 }
 
 function findHome(text: string): string | undefined {

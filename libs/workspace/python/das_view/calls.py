@@ -1,5 +1,5 @@
 """Watches the system calls that would fail only on a copy, and that the daemon never sees (ADR 104; seccomp_unotify(2)).
-A program can hide such an error, so its part goes home."""
+A program can hide such an error, so its part falls back."""
 
 from __future__ import annotations
 

@@ -140,7 +140,7 @@ export class FileService {
     // Otherwise a retry would take this job for one that never started, and keep the results of an older one.
     if (!this.#hasBegun) this.rules.grants.append('begun', [node], true);
     this.#hasBegun = true;
-    const edition = this.rules.markChanging(request.changing);
+    const revision = this.rules.markChanging(request.changing);
     this.#writer.deleteRecords(node, request.committed);
     // A node that has restarted runs an attempt again. The first run must not make a record after this reply.
     if (attempt !== undefined) await this.#writer.forget(toCaller(node, attempt));
@@ -148,7 +148,7 @@ export class FileService {
     const [guessed, plain] = withWalker(
       () => [this.#reader.readGuesses(request, node), this.#attributes.selectPlain(request.folders)] as const,
     );
-    return { answer: 'begin', edition, mustRecover, ...guessed, plainFolders: await plain, now: this.#clock.now() };
+    return { answer: 'begin', revision, mustRecover, ...guessed, plainFolders: await plain, now: this.#clock.now() };
   }
 
   async #return(node: string, attempt: JobAttempt, request: Request<'recover' | 'stage' | 'end'>): Promise<FileReply> {

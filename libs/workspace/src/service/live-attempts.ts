@@ -9,7 +9,7 @@ export type FindNodes = (attempts: JobAttempt[]) => Promise<readonly (string | n
 const attemptsMax = 4_096;
 
 /**
- * A node only claims its attempt in a request, because the switchboard cannot read the stream. So the service asks the cluster. The attempts
+ * A node only claims its attempt in a request, because the rendezvous cannot read the stream. So the service asks the cluster. The attempts
  * that arrive during one question share the next.
  */
 export class LiveAttempts {

@@ -1,4 +1,4 @@
-/* The ends of a stream agree on a key with X25519, and use it as a pre-shared key of TLS 1.3 (RFC 8446, section 2.2). So the switchboard sees no content. */
+/* The ends of a stream agree on a key with X25519, and use it as a pre-shared key of TLS 1.3 (RFC 8446, section 2.2). So the rendezvous sees no content. */
 import { createPublicKey, diffieHellman, generateKeyPairSync, hkdfSync } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';

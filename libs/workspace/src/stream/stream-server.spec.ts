@@ -32,7 +32,7 @@ describe('the keys of a stream', () => {
   const secure = ([near, far]: Socket[], seenNode = node.publicKey) =>
     Promise.allSettled([node.secure(near!, service.publicKey, 'node'), service.secure(far!, seenNode, 'service')]);
 
-  it('hide the content from the switchboard', async () => {
+  it('hide the content from the rendezvous', async () => {
     const [[near, left], [right, far]] = [await connectPair(), await connectPair()];
     const seen: Buffer[] = [];
     left
@@ -105,7 +105,7 @@ describe('a session', () => {
     node.moveTo(session[0]);
     node.send({ id: 2, ask: 'stat', paths: ['/'] });
     server.moveTo(session[1]);
-    // The second request overtakes the first one, which still waits in the switchboard.
+    // The second request overtakes the first one, which still waits in the rendezvous.
     while (session[1].bytesRead === 0) await new Promise(setImmediate);
     left.pipe(right).pipe(left);
 

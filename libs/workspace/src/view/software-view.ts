@@ -125,7 +125,7 @@ export class SoftwareView {
     return parts.length > 0 || mayCome ? parts : undefined;
   }
 
-  /** The daemon does not know which worker has caused a refusal, so all their parts go home. */
+  /** The daemon does not know which worker has caused a refusal, so all their parts fall back. */
   #refuse(refusal: CopyRefusal): void {
     for (const user of this.#users.keys()) user.refuse(refusal);
     this.retire();

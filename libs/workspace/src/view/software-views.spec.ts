@@ -46,9 +46,9 @@ function write(name: string, text: string, mode = 0o644): void {
   writeFileSync(join(tools, name), text, { mode });
 }
 
-async function start(job: string, { owner = 'ann', profile = 'p', edition = 0 } = {}) {
+async function start(job: string, { owner = 'ann', profile = 'p', revision = 0 } = {}) {
   const [user, settings] = [new User(), { profile, sharedFolders: ['/usr', tools, '/missing'] }];
-  views.beginPart(job, edition);
+  views.beginPart(job, revision);
   const joinSoftware = (plan: Parameters<SoftwareViews['join']>[2]) => views.join({ job, owner, settings }, user, plan);
   const shell = await bench.startShell({ source: user, joinSoftware });
   const end = (): Promise<unknown> => (shell.worker.signal('SIGKILL'), shell.worker.exited);
@@ -175,7 +175,7 @@ describe('the workers of a job', () => {
     await until(() => listStores().length === 0);
   });
 
-  it('stop sharing in a new edition', async () => {
+  it('stop sharing in a new revision', async () => {
     await (await start('j')).end();
     expect(views.beginPart('j', 1)).toBe(false);
     await until(() => listStores().length === 0);
@@ -197,7 +197,7 @@ describe.each([false, true])('a shared view (after the first part: %s)', (isLate
     ['flock lib/a true', 'shared'],
     ['cat secret', 'read'],
     ['true > result', 'unsupported'],
-  ])('sends all parts home after %s', async (line, kind) => {
+  ])('makes all parts fall back after %s', async (line, kind) => {
     write('secret', 'x');
     zones = { secret: 'private', result: 'work' };
     const [one, other] = [await begin(), await start('j')];

@@ -49,12 +49,12 @@ export class SoftwareViews {
 
   /**
    * Must be called before each part. Returns whether the job shares its software. If not, the part needs a worker that was started after
-   * such a result. `edition`: above 0, items change software, so the job stops sharing.
+   * such a result. `revision`: above 0, items change software, so the job stops sharing.
    */
-  beginPart(job: string, edition: number): boolean {
+  beginPart(job: string, revision: number): boolean {
     const state = this.#jobs.get(job) ?? { views: new Set(), isSharing: true, turn: Promise.resolve() };
     this.#jobs.set(job, state);
-    if (edition > 0) stopSharing(state);
+    if (revision > 0) stopSharing(state);
     return state.isSharing;
   }
 

@@ -86,7 +86,7 @@ describe('a part stays on the copy', () => {
   ])('after %s', async (line) => expect(await runPart(line)).toBe(''));
 });
 
-describe('a part goes home instead of getting an error of the copy', () => {
+describe('a part falls back instead of getting an error of the copy', () => {
   const acl = 'struct.pack("<I" + "HHi" * 5, 2, 1,7,-1, 2,6,77, 4,0,-1, 16,7,-1, 32,0,-1)';
 
   it.each([

@@ -61,7 +61,7 @@ export function addViewVariables(variables: Command['env'], hasGpus: boolean, se
     DAS_WORKER_FOLDER: ownFolder,
     // The file service does not serve the excepted folders.
     TMPDIR: /^$|^\/(dev|run\/user)\//.test(TMPDIR) ? `${ownFolder}/${tempName}` : TMPDIR,
-    // Otherwise `git status` would rewrite the index, and each change in .git sends a part home.
+    // Otherwise `git status` would rewrite the index, and each change in .git makes a part fall back.
     GIT_OPTIONAL_LOCKS: '0',
     ...(hasGpus && { LD_LIBRARY_PATH: prependDriver('LD_LIBRARY_PATH') }),
     ...(hasGpus && variables['PATH'] !== undefined && { PATH: prependDriver('PATH') }),

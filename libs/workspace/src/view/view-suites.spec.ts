@@ -56,7 +56,7 @@ it.each([
   ['CPython', 700],
   ['stress-ng', 12],
 ])(
-  'each test of %s has the same outcome as in place, or goes home',
+  'each test of %s has the same outcome as in place, or falls back',
   async (suite, passedMin) => {
     const [inPlace, onCopy] = [await runInPlace(suite), [...(await runOnCopy(suite))]];
     const rows = onCopy.map(([name, outcome]) => ({ name, outcome, expected: inPlace.get(name) }));

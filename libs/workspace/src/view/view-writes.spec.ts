@@ -183,7 +183,7 @@ describe('a recorded replay', () => {
   });
 });
 
-describe('a part goes home', () => {
+describe('a part falls back', () => {
   it.each([
     ['ln a h', 'unsupported a'],
     ['mkfifo p', 'unsupported p'],

@@ -34,7 +34,7 @@ export class NodeStreams {
     return this.#key.publicKey;
   }
 
-  /** Dials the switchboard, and replaces the stream of the node. Never rejects: after a failure, the node retries. */
+  /** Dials the rendezvous, and replaces the stream of the node. Never rejects: after a failure, the node retries. */
   async open({ node, target, publicKey }: Offer): Promise<void> {
     const { client } = this.served;
     const dialing = new AbortController();

@@ -36,7 +36,7 @@ const refusals = {
   copy: { code: 'COPY_NEEDED', message: 'it does not share your files' },
   home: { code: 'COPY_REFUSED', message: 'an item reads a private file' },
 } as const;
-/** One of this many items of a command sends its part home. */
+/** One of this many items of a command makes its part fall back. */
 const privateItemGap = 97;
 
 /** Returns the reason for which the node of an attempt returns it at once. */
@@ -93,7 +93,7 @@ export class Copy {
     this.#ask(serve, () => this.run.runAfter(this.#factor * fetchMs, begin));
   }
 
-  /** Returns the changes of the finished items to the submitter, and then calls `commit`. A trial can go home instead. */
+  /** Returns the changes of the finished items to the submitter, and then calls `commit`. A trial can fall back instead. */
   complete(worked: Worked, commit: () => void): void {
     const { cluster, plan, assignment, executor } = this.run;
     const workspace = cluster.site.openWorkspace(plan);

@@ -369,7 +369,7 @@ describe('an exit code without standard error', () => {
   });
 });
 
-describe('a part that goes home', () => {
+describe('a part that falls back', () => {
   const sendHome = (): Plan => (cluster.wait(1), giveBack('lab', sentHome));
 
   it('runs in place, and the node gets the next one', () => {

@@ -93,7 +93,7 @@ describe('a job in place without a slot on its own node', () => {
     expect(findFailure()?.code).toBe('NODE_NONE_FITS');
   });
 
-  it('treats an item that must go home as a node without slots does', () => {
+  it('treats an item that must fall back as a node without slots does', () => {
     const run = (slots: number, hosts: Options['hosts']) => {
       cluster = new Scenario().wait(5_000);
       report('own', slots);

@@ -22,7 +22,7 @@ export class CopyScores {
   }
 
   /**
-   * Counts a part that has gone home, and returns whether the node must leave. The parts that ran at the same time probably had one
+   * Counts a part that has fallen back, and returns whether the node must leave. The parts that ran at the same time probably had one
    * cause, so only a part that has started after the previous strike counts.
    */
   addStrike(node: NodeId, startedAt: number, now: number): boolean {

@@ -31,7 +31,7 @@ export type FitEvent =
   | { readonly kind: 'blocked'; readonly cause: 'files' | 'storage' | 'client' | 'refusal'; readonly reason: Failure }
   /** The node has returned a part without a result, for example because its disk is full. */
   | { readonly kind: 'returned'; readonly attempt: string; readonly reason: Failure }
-  /** `struckOut`: three parts of the node in a row have gone home. */
+  /** `struckOut`: three parts of the node in a row have fallen back. */
   | { readonly kind: 'lackedWorkspace' | 'struckOut'; readonly reason: Failure };
 
 type EventOf<Kind> = FitEvent & { readonly kind: Kind };

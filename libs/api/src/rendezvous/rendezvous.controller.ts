@@ -3,21 +3,21 @@ import { parseJobId } from '@das/kernel';
 import { Controller, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { Serves, createHttpCall } from '../operations/serves.js';
-import { Switchboard } from './switchboard.js';
+import { Rendezvous } from './rendezvous.js';
 import { readWorkspaceId } from '../submission/workspace-header.js';
 
 /** The routes of the file service. */
 @Controller()
-export class SwitchboardController {
-  constructor(private readonly switchboard: Switchboard) {}
+export class RendezvousController {
+  constructor(private readonly rendezvous: Rendezvous) {}
 
   @Serves(api.pollFileStreams)
   poll({ job, ...poll }: RequestOf<typeof api.pollFileStreams>, @Req() request: Request) {
-    return this.switchboard.poll(parseJobId(job), readWorkspaceId(request), poll, createHttpCall(request.res!).signal);
+    return this.rendezvous.poll(parseJobId(job), readWorkspaceId(request), poll, createHttpCall(request.res!).signal);
   }
 
   @Serves(api.findAttemptNodes)
   findNodes({ job, attempts }: RequestOf<typeof api.findAttemptNodes>) {
-    return this.switchboard.findLiveNodes(parseJobId(job), attempts);
+    return this.rendezvous.findLiveNodes(parseJobId(job), attempts);
   }
 }

@@ -1,10 +1,10 @@
-import { type FilePoll, type FilePollReply, switchboardLimits } from '@das/contracts';
+import { type FilePoll, type FilePollReply, rendezvousLimits } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import type { Junction } from './junction.js';
 
 type Offer = FilePollReply['offers'][number];
 
-/** The file service of one job, as its switchboard knows it, and its streams. A node has at most one stream. */
+/** The file service of one job, as its rendezvous knows it, and its streams. A node has at most one stream. */
 export class ServedJob {
   readonly streams = new Map<NodeId, Junction>();
   /** The body of the latest poll. */
@@ -23,7 +23,7 @@ export class ServedJob {
 
   /** Whether the service has stopped polling. */
   get isSilent(): boolean {
-    return this.clock.monotonic() - this.#polledAt >= 2 * switchboardLimits.pollMs;
+    return this.clock.monotonic() - this.#polledAt >= 2 * rendezvousLimits.pollMs;
   }
 
   /**
@@ -59,7 +59,7 @@ export class ServedJob {
         this.#polls.delete(service);
         resolve();
       };
-      const cancel = this.clock.callAfter(switchboardLimits.pollMs, wake);
+      const cancel = this.clock.callAfter(rendezvousLimits.pollMs, wake);
       gone?.addEventListener('abort', wake);
       this.#polls.set(service, wake);
     });

@@ -15,7 +15,7 @@ const forwardingMax = 64;
 /** Marks a target that an API node has passed on. A load balancer could otherwise send it in a circle. */
 const forwardedMark = '?forwarded';
 
-/** Admits the connections of streams by their tickets. A tunnel or a load balancer leads to any API node, so each passes them on to their switchboard. */
+/** Admits the connections of streams by their tickets. A tunnel or a load balancer leads to any API node, so each passes them on to their rendezvous. */
 @Injectable()
 export class StreamGate implements OnModuleInit, OnModuleDestroy {
   readonly #junctions = new Map<string, Junction>();
@@ -49,21 +49,21 @@ export class StreamGate implements OnModuleInit, OnModuleDestroy {
   }
 
   async #accept(target: string, socket: Socket): Promise<void> {
-    const [, switchboard, ticket = '', mark] =
+    const [, rendezvous, ticket = '', mark] =
       /^([\w.-]+)\/([\da-f]{32})(\?.*)?$/.exec(target.slice(streamPath.length)) ?? [];
     if (this.#junctions.get(ticket)?.admit(ticket, socket) === true) return;
-    const mayForward = switchboard !== undefined && switchboard !== this.node && mark === undefined;
-    if (mayForward && (await this.#forward(switchboard, target, socket))) return;
+    const mayForward = rendezvous !== undefined && rendezvous !== this.node && mark === undefined;
+    if (mayForward && (await this.#forward(rendezvous, target, socket))) return;
     const text = 'The ticket of this stream is unknown, used or expired.\n';
     socket.write(`HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: ${text.length}\r\n\r\n${text}`);
     socket.destroySoon();
   }
 
-  /** Returns whether the switchboard has admitted the connection. */
-  async #forward(switchboard: string, target: string, socket: Socket): Promise<boolean> {
+  /** Returns whether the rendezvous has admitted the connection. */
+  async #forward(rendezvous: string, target: string, socket: Socket): Promise<boolean> {
     if (this.#forwarding >= forwardingMax) return false;
     this.#forwarding += 1;
-    const onward = await this.#dialSwitchboard(switchboard, target).catch(() => undefined);
+    const onward = await this.#dialRendezvous(rendezvous, target).catch(() => undefined);
     this.#forwarding -= 1;
     if (onward === undefined) return false;
     this.#forwarded.add(onward.once('close', () => this.#forwarded.delete(onward)));
@@ -72,8 +72,8 @@ export class StreamGate implements OnModuleInit, OnModuleDestroy {
     return true;
   }
 
-  async #dialSwitchboard(switchboard: string, target: string): Promise<Socket | undefined> {
-    const url = (await this.cluster.readNodes()).nodes.find(({ name }) => name === switchboard)?.restUrl;
+  async #dialRendezvous(rendezvous: string, target: string): Promise<Socket | undefined> {
+    const url = (await this.cluster.readNodes()).nodes.find(({ name }) => name === rendezvous)?.restUrl;
     return url === undefined ? undefined : dialUpgrade(`${url}${target}${forwardedMark}`);
   }
 }

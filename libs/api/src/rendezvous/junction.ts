@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { switchboardLimits } from '@das/contracts';
+import { rendezvousLimits } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { acceptUpgrade, createRandomKey, freeMemory } from '@das/platform/basics';
 
@@ -31,7 +31,7 @@ export class Junction {
     private readonly clock: Clock,
     private onClosed: (() => void) | undefined,
   ) {
-    this.#cancelExpiry = clock.callAfter(switchboardLimits.dialMs, () => this.close());
+    this.#cancelExpiry = clock.callAfter(rendezvousLimits.dialMs, () => this.close());
   }
 
   /** Returns false if the ticket was already used. */
@@ -52,7 +52,7 @@ export class Junction {
   extend(): void {
     if (this.#sockets.size < 2) return;
     this.#cancelExpiry();
-    this.#cancelExpiry = this.clock.callAfter(switchboardLimits.leaseMs, () => this.close());
+    this.#cancelExpiry = this.clock.callAfter(rendezvousLimits.leaseMs, () => this.close());
   }
 
   close(): void {

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import {
   type FilePollReply,
   type JobView,
-  switchboardLimits,
+  rendezvousLimits,
   checkedAttemptsMax,
   filesServed,
   findLiveAttempt,
@@ -24,7 +24,7 @@ const [key, otherKey] = ['1f'.repeat(32), '2e'.repeat(32)];
 const [ofService, ofNode] = [{ publicKey: 'c2VydmljZQ==' }, { publicKey: 'bm9kZQ==' }];
 const part = formatPartId('map', 0, 2, 0);
 
-describe('the switchboard of files', () => {
+describe('the rendezvous of files', () => {
   const api = testApi(natsServer());
   type Client = Pick<typeof api, 'rest'>;
   const post = (path: string, body: object, given: string | undefined, { rest }: Client = api) =>
@@ -45,7 +45,7 @@ describe('the switchboard of files', () => {
       })
     ).body;
 
-  /** Resolves when the poll waits at the switchboard. */
+  /** Resolves when the poll waits at the rendezvous. */
   async function startPoll(job: JobView['id'], body?: object) {
     let onServed!: () => void;
     const served = new Promise<void>((resolve) => (onServed = resolve));
@@ -82,13 +82,13 @@ describe('the switchboard of files', () => {
 
   it('closes a stream whose node no longer runs a part', async () => {
     const { job, node, service } = await openStream();
-    api.clock.advance(0.6 * switchboardLimits.leaseMs);
+    api.clock.advance(0.6 * rendezvousLimits.leaseMs);
     expect(await ask(job, {})).toEqual({ outcome: 'extended' });
-    api.clock.advance(0.6 * switchboardLimits.leaseMs);
+    api.clock.advance(0.6 * rendezvousLimits.leaseMs);
     expect(await ask(job, {}, 2)).toEqual({ outcome: 'staleAttempt' });
     node.write('still open');
     await once(service, 'data');
-    api.clock.advance(0.4 * switchboardLimits.leaseMs);
+    api.clock.advance(0.4 * rendezvousLimits.leaseMs);
     await once(node, 'close');
   });
 

@@ -32,7 +32,7 @@ type Outcome = ReplyOf<typeof openFileStream>;
 
 /** Gives the nodes of a job streams to the file service that polls at this node (ADR 108). */
 @Injectable()
-export class Switchboard implements OnModuleInit, OnModuleDestroy {
+export class Rendezvous implements OnModuleInit, OnModuleDestroy {
   readonly #jobs = new Map<JobId, { readonly served: ServedJob; readonly cancels: readonly Cancel[] }>();
   #isStopping = false;
 

@@ -6,12 +6,12 @@ import { attemptRefSchema } from '../store/attempt.js';
 import { jobIdSchema, nodeIdSchema } from '../values/ids.js';
 
 /*
- * The switchboard is the API node at which the file service of a job polls. A node and the service both dial it, and it joins their connections to
+ * The rendezvous is the API node at which the file service of a job polls. A node and the service both dial it, and it joins their connections to
  * one stream (ADR 108). It passes on their public keys, and cannot read the stream.
  */
 
-/** The limits on which a node, the switchboard and the file service must agree (ms). */
-export const switchboardLimits = {
+/** The limits on which a node, the rendezvous and the file service must agree (ms). */
+export const rendezvousLimits = {
   /** A poll waits for a node for at most this time. */
   pollMs: 5_000,
   /** Both ends must dial within this time after the offer. */
@@ -28,7 +28,7 @@ const streamOfferSchema = z.object({
   target: z
     .string()
     .regex(/^\/v1\/streams\/[\w.%-]{1,200}\/[\da-f]{32}$/)
-    .describe('names the switchboard and a ticket; any API node accepts one HTTP upgrade of this target'),
+    .describe('names the rendezvous and a ticket; any API node accepts one HTTP upgrade of this target'),
   publicKey,
 });
 /** The data with which one end dials. `publicKey` belongs to the other end. */
@@ -56,7 +56,7 @@ export const openFileStream = defineNodeOperation(
   z.discriminatedUnion('outcome', [
     streamOfferSchema.extend({
       outcome: z.literal('offered'),
-      url: z.string().max(300).describe('of the switchboard'),
+      url: z.string().max(300).describe('of the rendezvous'),
     }),
     z.object({ outcome: z.literal('refused'), refusal: copyRefusalSchema }),
     z.object({ outcome: z.enum(['extended', 'again', 'staleAttempt']) }),
@@ -64,7 +64,7 @@ export const openFileStream = defineNodeOperation(
   aboutSender,
 );
 
-/** The file service of a job polls at this node. The switchboard repeats the message with each poll. */
+/** The file service of a job polls at this node. The rendezvous repeats the message with each poll. */
 export const filesServed = defineKeyedAnnouncement(
   'copies.served',
   z.object({ job: jobIdSchema, node: nodeIdSchema }),
