@@ -14,7 +14,8 @@ const closeOnExec = 0o2_000_000;
 export function createDetachedStdio(stdout: Stream, stderr: Stream): StdioOptions {
   const stdio: Stream[] = ['ignore', stdout, stderr];
   const open = tryOr(() => readdirSync('/proc/self/fd'), []).map(Number);
-  for (const descriptor of open.filter((one) => one > 2 && isPassedOn(one))) stdio[descriptor] = openSync('/dev/null', 'r');
+  for (const descriptor of open.filter((one) => one > 2 && isPassedOn(one)))
+    stdio[descriptor] = openSync('/dev/null', 'r');
   return Array.from(stdio, (stream: Stream | undefined) => stream ?? 'ignore');
 }
 

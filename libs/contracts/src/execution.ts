@@ -105,7 +105,9 @@ export const inspectScript = defineNodeOperation(
     venv: venvSchema.optional(),
     python: pythonSchema.optional(),
     workspace: digestSchema.optional().describe('the interpreter of this workspace parses the script'),
-    submittedFrom: digestSchema.optional().describe('workspace of the job; a node with its workspace file needs no sandbox'),
+    submittedFrom: digestSchema
+      .optional()
+      .describe('workspace of the job; a node with its workspace file needs no sandbox'),
     entry: bundlePathSchema.optional().describe('entry of the bundle (default: detected)'),
   }),
   z.object({

@@ -147,7 +147,9 @@ it('an offer of newer keys that arrives during a request is considered after tha
     >[1],
   );
   const offer = (name: string) =>
-    adoption.considerOffer({ node: parseNodeId(name), revision: 2 }, ({ node }, adopted) => ended.push([node, adopted]));
+    adoption.considerOffer({ node: parseNodeId(name), revision: 2 }, ({ node }, adopted) =>
+      ended.push([node, adopted]),
+    );
   expect(['a', 'b', 'c'].map(offer)).toEqual([true, true, true]);
   await clock.advanceAsync(membershipLimits.bootstrapTimeoutMs);
   // Workers give no keys, so any control node is asked after each failure.

@@ -86,7 +86,9 @@ class _ProofWriter:
         reply = None if self.failure else self._send(number, line)
         answer = reply.result(patience) if reply else {'error': self.failure}
         if 'error' in answer:
-            raise DasError(f'`das` cannot keep the workspace file of the job: {answer["error"]}', hint='use sandbox=True')
+            raise DasError(
+                f'`das` cannot keep the workspace file of the job: {answer["error"]}', hint='use sandbox=True'
+            )
         return answer
 
     def _send(self, number: int, line: bytes) -> Future[dict[str, Any]] | None:
