@@ -64,6 +64,7 @@ function findSpans({ frames }) {
   });
 }
 
+/** @type {[RegExp, string][]} */
 const styles = [
   [/^\$/, 'command'],
   [/^note:/, 'note'],

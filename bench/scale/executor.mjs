@@ -162,7 +162,7 @@ export class SimulatedExecutor {
     this.#handle({ kind: 'returned', key });
   }
 
-  /** @param {Assignment} assignment */
+  /** @param {Assignment & { lines?: string }} assignment */
   async #readLines({ job, generation, from, to, lines }, signal) {
     let text = lines ?? '';
     for (let next = lines === undefined ? from : to; next < to;) {

@@ -49,7 +49,7 @@ const coreValues =
 
 /** Matches the values that the web page may import from `contracts` and `client`. Their files must not create schemas. */
 const pageValues =
-  '^(formatBytes|formatDuration|formatShellWords|tryOr|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|getMode|describeInterrupted|describeUncertain|NodeClient|ProblemError)$';
+  '^(formatBytes|formatDuration|formatShellWords|tryOr|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|getMode|hasAccount|describeInterrupted|describeUncertain|NodeClient|ProblemError)$';
 
 /** Returns the rule that permits only types and the values `names` from the packages that match `regex`. */
 const limitValues = (regex, names, message) => [

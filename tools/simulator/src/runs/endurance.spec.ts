@@ -9,11 +9,11 @@ const hours = 0.4;
 /** A defect: the scheduler never forgets an ended job, as if no node confirmed that it stopped the attempts of the job. */
 const leaking: Mutation = {
   wrapScheduler: (real) => {
-    const jobs = new Map<string, Set<never>>();
+    const jobs = new Set<string>();
     return (scheduler, event, now) => {
       const effects = real(scheduler, event, now);
-      for (const job of scheduler.assigner.jobs.keys()) jobs.set(job, new Set());
-      for (const job of jobs.keys()) scheduler.assigner.stopping.set(job as never, new Set());
+      for (const job of scheduler.assigner.jobs.keys()) jobs.add(job);
+      for (const job of jobs) scheduler.assigner.stopping.recordStop(job as never, new Set(['silent' as never]));
       return effects;
     };
   },
