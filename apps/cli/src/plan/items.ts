@@ -6,7 +6,7 @@ import type { TypedList } from '../core/syntax/lists.js';
 import type { ItemUse } from '../core/syntax/placeholders.js';
 import type { Complete } from './complete.js';
 
-/** What the flags and the plan have in common. */
+/** The fields that the flags and the plan share. */
 interface ItemSources {
   readonly input?: readonly string[] | undefined;
   readonly files?: readonly string[] | undefined;

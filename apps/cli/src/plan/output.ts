@@ -10,7 +10,7 @@ export interface Downloads {
   readonly overwrite?: boolean | undefined;
 }
 
-/** What is printed or written, and when. */
+/** The output of a job, its destination, and its timing. */
 export interface OutputPlan extends Downloads {
   readonly follow?: boolean | undefined;
   readonly unordered?: boolean | undefined;

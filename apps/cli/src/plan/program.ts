@@ -13,7 +13,7 @@ export interface ProgramFlags {
   readonly lineByLine?: boolean;
 }
 
-/** What runs: a script or a command, and its files. */
+/** The script or the command of a job, and its files. */
 export interface ProgramPlan extends Omit<ProgramFlags, 'lineByLine'> {
   /** The job options below `command`. */
   readonly commandOptions?: object | undefined;

@@ -45,7 +45,7 @@ function completeSpec(context: Context, plan: RunPlan): object {
   return { ...plan.spec, ...ownResume, input, sample, origin: createOrigin(context, plan) };
 }
 
-/** What the submissions of one command have in common. */
+/** The values that the submissions of one command share. */
 interface Request {
   readonly spec: object;
   readonly items: ItemPlan;
