@@ -1,4 +1,4 @@
-import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode, toAttemptKey } from '@das/contracts';
+import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toAttemptKey } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { recordCopyProgress } from './copies/take-backs.js';
 import type { AssignerState } from './state.js';
@@ -31,12 +31,8 @@ export function applyHeartbeat(state: AssignerState, heartbeat: AdmittedHeartbea
   if (heartbeat.slots === 0) return state.detector.recordSlotless(heartbeat.node, now);
   const node = state.nodes.track(heartbeat.node, now);
   if (node.epoch !== heartbeat.epoch) recordArrival(state, heartbeat.node, heartbeat.epoch, now);
-  const { epoch, slots, gpus = 0, workerMemoryBytes, draining, drained = false } = heartbeat;
-  state.nodes.setCapacity(node, { epoch, slots, gpus, workerMemoryBytes, draining, drained });
+  state.nodes.describe(node, heartbeat);
   setReserved(state, heartbeat.node, heartbeat.isReserved === true);
-  node.newOptions = heartbeat.newOptions;
-  node.isConfined = (heartbeat.sandbox ?? 'none') !== 'none' && heartbeat.sharesWritable !== true;
-  node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   const news = node.reports.add(heartbeat, now);
   if (news === undefined) return;
   for (const live of news.changed.flatMap((key) => node.live.get(key) ?? [])) live.isCompared = false;
@@ -68,7 +64,7 @@ function compareAttempts(
     // the node possibly lost the disk on which it records the commands that it has started.
     if (hasRestarted && found === undefined && runsOnce(state, live))
       endAttempt(state, live, 'it was restarted', now, { cause: 'attemptLost' });
-    else compareAttempt(state, node, live, found, now);
+    else compareAttempt(state, live, found, now);
   }
   findUnknownAttempts(state, node, now);
   state.stopping.confirm(node.node, node.reports.attempts.values());
@@ -82,17 +78,10 @@ function adoptAttempts(state: AssignerState, { reports }: TrackedNode, now: numb
   }
 }
 
-function compareAttempt(
-  state: AssignerState,
-  node: TrackedNode,
-  live: LiveAttempt,
-  reported: NodeAttempt | undefined,
-  now: number,
-): void {
+function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeAttempt | undefined, now: number): void {
   if (reported !== undefined) {
     live.absent = 0;
-    if (live.committing !== (reported.phase === 'committing')) state.nodes.rooms.markChanged(node);
-    live.committing = reported.phase === 'committing';
+    state.nodes.setCommitting(live, reported.phase === 'committing');
     live.slot = reported.slot;
     resizeAttempt(state, live, reported.slots ?? 1);
     useRunningAttempt(state, live, reported, now);

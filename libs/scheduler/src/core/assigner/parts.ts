@@ -96,8 +96,7 @@ export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: nu
   if (job === undefined) return;
   job.attempts.resize(live, slots);
   state.agenda.add(live.ref.job);
-  const node = state.nodes.get(live.node);
-  if (node !== undefined) state.nodes.rooms.markChanged(node);
+  state.nodes.recountSlots(live);
 }
 
 /** Adds a part that the store has assigned. Its attempt continues `before`, or is the only one of its job. */

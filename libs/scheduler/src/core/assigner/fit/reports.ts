@@ -87,8 +87,7 @@ type Run = Pick<CommittedAttempt, 'node' | 'attempt' | 'isOnCopy'>;
 
 /** Records that an attempt runs or was committed. */
 export function recordRun(state: AssignerState, job: TrackedJob, { node, attempt, isOnCopy }: Run, now: number): void {
-  job.fits.ranAt = now;
-  job.fits.newRefusals = 0;
+  job.fits.recordRun(now);
   if (isOnCopy === true && mayUseCopies(job)) {
     job.fits.scores.clearStrikes(node);
     applyFit(state, job, node, { kind: 'committedCopy', epoch: getEpoch(state, node) }, now);

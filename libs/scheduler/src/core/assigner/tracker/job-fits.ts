@@ -76,6 +76,12 @@ export class JobFits {
     else this.limited.set(node, fit);
   }
 
+  /** An attempt has run, so earlier refusals of new nodes no longer count. */
+  recordRun(now: number): void {
+    this.ranAt = now;
+    this.newRefusals = 0;
+  }
+
   /** Returns whether the node is known to have no real files. That stays true during a pause, and after it has left. */
   isCopy(node: NodeId): boolean {
     const { kind } = toStoredFit(this.get(node));

@@ -1,4 +1,4 @@
-import { type ExecutorHeartbeat, toAttemptKey } from '@das/contracts';
+import { type ExecutorHeartbeat, toAttemptKey, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeQueue } from './node-queue.js';
 import { Table } from './table.js';
@@ -35,6 +35,15 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
     this.rooms.delete(node);
   }
 
+  /** Stores what a node reports about itself. The sums also read its options and labels, but these change only with the epoch. */
+  describe(node: TrackedNode, heartbeat: ExecutorHeartbeat): void {
+    const { epoch, slots, gpus = 0, workerMemoryBytes, draining, drained = false } = heartbeat;
+    this.setCapacity(node, { epoch, slots, gpus, workerMemoryBytes, draining, drained });
+    node.newOptions = heartbeat.newOptions;
+    node.isConfined = (heartbeat.sandbox ?? 'none') !== 'none' && heartbeat.sharesWritable !== true;
+    node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
+  }
+
   setCapacity(node: TrackedNode, capacity: Partial<NodeCapacity>): void {
     if (Object.entries(capacity).every(([name, value]) => node[name as keyof NodeCapacity] === value)) return;
     Object.assign(node, capacity);
@@ -46,6 +55,18 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
     node.live.set(toAttemptKey(live.ref), live);
     this.rooms.markChanged(node);
     this.liveAttempts += 1;
+  }
+
+  setCommitting(live: LiveAttempt, isCommitting: boolean): void {
+    if (live.committing === isCommitting) return;
+    live.committing = isCommitting;
+    this.recountSlots(live);
+  }
+
+  /** Must be called when the number of slots that an attempt uses has changed. */
+  recountSlots(live: LiveAttempt): void {
+    const node = this.get(live.node);
+    if (node !== undefined) this.rooms.markChanged(node);
   }
 
   deleteAttempt(live: LiveAttempt): void {
