@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { FakeClock } from '@das/testing';
 import { SshUplink } from './host/ssh-uplink.js';
-import { type Report, pingEveryMs } from './link.js';
+import { type LinkPath, type Report, pingEveryMs } from './link.js';
 import { LinkServer } from './supervisor/serve-link.js';
 
 const ready: Report = { kind: 'ready', slots: 1, warnings: [] };
@@ -24,7 +24,7 @@ async function openSockets(): Promise<[Socket, Socket]> {
 function createLink() {
   const clock = new FakeClock();
   const [targets, reports, stopped] = [[] as string[], [] as Report[], new AbortController()];
-  const uplink = new SshUplink(clock, () => stopped.abort());
+  const uplink = new SshUplink(clock, { stop: () => stopped.abort() });
   const openTunnel = async (target: string) => (targets.push(target), new PassThrough());
   const attach = async (): Promise<LinkServer> => {
     const [near, far] = await openSockets();
@@ -38,7 +38,13 @@ function createLink() {
     return server;
   };
   const post = (path: string, body: unknown) =>
-    new Promise((resolve) => uplink.request(path).end(JSON.stringify(body)).resume().once('close', resolve));
+    new Promise((resolve) =>
+      uplink
+        .request(path as LinkPath)
+        .end(JSON.stringify(body))
+        .resume()
+        .once('close', resolve),
+    );
   return { clock, targets, reports, stopped, uplink, attach, post };
 }
 

@@ -8,6 +8,8 @@ import type { Readable } from 'node:stream';
 import { joinRequestSchema } from '@das/contracts';
 import { z } from 'zod';
 
+export type LinkPath = '/bus' | '/api' | '/enrol' | '/report' | '/order';
+
 /** A larger window of a stream would let a transfer of files delay the bus on a slow network. */
 export const linkSettings: Settings = { initialWindowSize: 1 << 20, maxConcurrentStreams: 256, enablePush: false };
 const sessionWindowBytes = 16 << 20;

@@ -44,7 +44,7 @@ export async function serveNode(options: NodeOptions): Promise<void> {
   const encoded = await readFile(join(runFolder, '../plan'), 'utf8');
   const plan = planSchema.parse(JSON.parse(Buffer.from(encoded, 'base64url').toString()));
   const home = join(runFolder, '../home');
-  const uplink = new SshUplink(clock, () => stop.abort());
+  const uplink = new SshUplink(clock, { stop: () => stop.abort() });
   let report: Report | undefined;
   const send = async (): Promise<unknown> =>
     once(uplink.request('/report').end(JSON.stringify(report)).resume(), 'close');

@@ -2,7 +2,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:h
 import type { Socket } from 'node:net';
 import type { Clock } from '@das/kernel';
 import type { Uplink } from '@das/relay';
-import { linkSettings, orderSchema, readBody, widenWindow } from '../link.js';
+import { type LinkPath, type Order, linkSettings, orderSchema, readBody, widenWindow } from '../link.js';
 
 /**
  * The host's end of the link. It outlives its connections. It has no rule for silence: behind a large transfer, a heartbeat would
@@ -16,7 +16,7 @@ export class SshUplink {
 
   constructor(
     private readonly clock: Clock,
-    private readonly onStop: () => void,
+    private readonly orders: Readonly<Record<Order['kind'], () => void>>,
   ) {
     this.heardAt = clock.monotonic();
   }
@@ -36,7 +36,7 @@ export class SshUplink {
   }
 
   /** Opens a stream. Its bytes need not wait for the reply. @throws Error without a connection. */
-  request(path: string): ClientHttp2Stream {
+  request(path: LinkPath): ClientHttp2Stream {
     if (!this.#isLinked) throw new Error('the connection of ssh has ended');
     return this.#session!.request({ ':method': 'POST', ':path': path }).on('error', () => undefined);
   }
@@ -61,8 +61,8 @@ export class SshUplink {
   }
 
   async #awaitOrder(): Promise<void> {
-    await readBody(this.request('/order').end(), orderSchema);
-    this.onStop();
+    const { kind } = await readBody(this.request('/order').end(), orderSchema);
+    this.orders[kind]();
   }
 
   get #isLinked(): boolean {

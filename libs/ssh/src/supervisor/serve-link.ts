@@ -16,7 +16,7 @@ export interface LinkHandlers {
 }
 
 /** Limits of one link, against a hostile host. Each enrolment is a row in the database, and each report can be a note. */
-const requestsMax = { '/enrol': 2, '/report': 4, '/order': 1 };
+const requestsMax = { '/bus': Infinity, '/api': Infinity, '/enrol': 2, '/report': 4, '/order': 1 };
 /** ssh notices a dead connection much earlier, unless it uses a master of the person. Any byte counts, so a full link stays. */
 const silentPingsMax = 12;
 const sessionOptions = { settings: link.linkSettings, maxSessionMemory: 64, maxHeaderListPairs: 8 };
@@ -26,7 +26,7 @@ export class LinkServer {
   /** Resolves when the host has closed the link, or has broken the protocol. */
   readonly closed: Promise<unknown>;
   #session!: ServerHttp2Session;
-  readonly #left: Record<string, number> = { ...requestsMax };
+  readonly #left: Record<link.LinkPath, number> = { ...requestsMax };
   readonly #cancelPings: Cancel;
   #giveOrder!: (order: link.Order) => void;
   readonly #order = new Promise<link.Order>((resolve) => (this.#giveOrder = resolve));
@@ -64,17 +64,18 @@ export class LinkServer {
   }
 
   async #serve(stream: ServerHttp2Stream, path: string): Promise<void> {
-    if (path === '/bus' || path === '/api') return this.#carry(stream, path === '/bus' ? 'bus' : 'api');
-    if (!Object.hasOwn(this.#left, path) || this.#left[path]!-- <= 0) throw new Error('not permitted');
-    if (path === '/report') {
-      this.handlers.onReport(await link.readBody(stream, link.reportSchema));
-      return stream.respond({ ':status': 204 }, { endStream: true });
-    }
-    const reply = await (path === '/order'
-      ? this.#order
-      : this.handlers.enrol(await link.readBody(stream, link.enrolmentSchema)));
-    stream.respond({ ':status': reply ? 200 : link.newKeyStatus });
-    stream.end(JSON.stringify(reply ?? {}));
+    if (!Object.hasOwn(requestsMax, path) || this.#left[path as link.LinkPath]-- <= 0) throw new Error('not permitted');
+    const routes: Record<link.LinkPath, () => Promise<void>> = {
+      '/bus': () => this.#carry(stream, 'bus'),
+      '/api': () => this.#carry(stream, 'api'),
+      '/enrol': async () => reply(stream, await this.handlers.enrol(await link.readBody(stream, link.enrolmentSchema))),
+      '/order': async () => reply(stream, await this.#order),
+      '/report': async () => {
+        this.handlers.onReport(await link.readBody(stream, link.reportSchema));
+        stream.respond({ ':status': 204 }, { endStream: true });
+      },
+    };
+    await routes[path as link.LinkPath]();
   }
 
   async #carry(stream: ServerHttp2Stream, target: 'bus' | 'api'): Promise<void> {
@@ -85,4 +86,9 @@ export class LinkServer {
     forward(stream, tunnel);
     forward(tunnel, stream);
   }
+}
+
+function reply(stream: ServerHttp2Stream, body: JoinReply | link.Order | undefined): void {
+  stream.respond({ ':status': body ? 200 : link.newKeyStatus });
+  stream.end(JSON.stringify(body ?? {}));
 }
