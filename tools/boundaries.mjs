@@ -289,7 +289,7 @@ export const folders = {
   },
   'libs/home': { processes: [], files: ['processes'], client: ['files', 'processes'] },
   'libs/relay': { core: [] },
-  'libs/servers': { core: [], processes: ['core'], nats: ['processes'], postgres: ['nats', 'processes'] },
+  'libs/servers': { core: [], processes: ['core'], nats: ['processes'], postgres: ['processes'] },
   'libs/replication': { core: [] },
   'libs/supervisor': { joined: [], machines: ['joined'], setup: [] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },

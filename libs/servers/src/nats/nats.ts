@@ -15,7 +15,8 @@ import {
 } from '@das/platform/basics';
 import { createServerEnvironment } from '../processes/server-environment.js';
 import type { Server } from '../processes/server-watch.js';
-import { findStablePort, readNatsInfo } from './probe.js';
+import { findStablePort } from '../processes/ports.js';
+import { readNatsInfo } from './probe.js';
 
 export interface NatsServerOptions {
   /** Folder for the configuration and the log. It is created if it is missing (mode 0700), and is not deleted when the server stops. */

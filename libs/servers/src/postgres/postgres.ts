@@ -8,7 +8,7 @@ import { moveIntoPlace } from '@das/durable';
 import { endProcess, hasExited } from '@das/home';
 import { getErrorMessage } from '@das/kernel';
 import { SystemClock, createId, readEnvironment, replaceFile, sleep } from '@das/platform/basics';
-import { freePort } from '../nats/probe.js';
+import { freePort } from '../processes/ports.js';
 import { appendLog } from '../processes/log-file.js';
 import { createServerEnvironment } from '../processes/server-environment.js';
 import type { Server } from '../processes/server-watch.js';
