@@ -82,6 +82,14 @@ export function planItems(flags: ItemFlags, { halt, resume }: JobOptions, isPipe
   };
 }
 
+/** Returns the field `input` of the submission. An upload replaces it. */
+export function describeInput({ range, grid, format }: ItemPlan): object | undefined {
+  if (range) return { range };
+  if (grid) return { grid };
+  // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
+  return format;
+}
+
 function checkOneSource({ input, files, range, grid, lists }: ItemFlags): void {
   const flags = { '--input': input, '--files': files, '--range': range, '--grid': grid, ':::': lists };
   const names = Object.entries(flags).flatMap(([name, value]) => (value ? [name] : []));

@@ -82,7 +82,6 @@ export class CopyJob {
   adoptRevision(revision: number): void {
     if (revision > this.revision) this.forgetSoftware();
     this.revision = Math.max(revision, this.revision);
-    this.hasBegun = true;
   }
 
   /** Running parts keep their answers. */

@@ -133,7 +133,8 @@ export class PartSource implements ViewSource {
   }
 
   #report(access: Access): void {
-    for (const prefetcher of [...this.#prefetchers, ...this.#software.prefetchers]) prefetcher.observe(access);
+    for (const prefetcher of this.#prefetchers) prefetcher.observe(access);
+    for (const prefetcher of this.#software.prefetchers) prefetcher.observe(access);
   }
 
   async #sendBegin(questions: Questions): Promise<Begun> {
@@ -147,6 +148,7 @@ export class PartSource implements ViewSource {
     this.clockOffsetMs = measureClockOffset(asked, begun.now, job.clock.now());
     for (const path of changing) job.changing.delete(path);
     job.adoptRevision(begun.revision);
+    job.hasBegun = true;
     return begun;
   }
 

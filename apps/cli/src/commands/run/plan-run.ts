@@ -25,14 +25,16 @@ interface SpecFlags extends VariableOptions, Pick<ModePlan, 'read' | 'write'> {
 export type JobFlags = GlobalOptions & SpecFlags & ProgramFlags & ModePlan & MachineFlags & OutputFlags;
 export type RunFlags = JobFlags & ItemFlags & { readonly gnu?: Translated['options'] };
 
+/** Fields of a submission that go to the cluster as they are. The cluster validates them. */
+export type SpecFields = Readonly<Record<string, unknown>>;
+
 /** The plan of a retry, whose items come from the old job. */
 export interface JobPlan {
   readonly program: ProgramPlan;
   readonly mode: ModePlan;
   readonly machines: MachinePlan;
   readonly output: OutputPlan;
-  /** The fields of the submission that go to the cluster as they are. */
-  readonly spec: Readonly<Record<string, unknown>>;
+  readonly spec: SpecFields;
 }
 
 export interface RunPlan extends JobPlan {
@@ -64,7 +66,7 @@ export const planJob = async (flags: JobFlags, io: Context['io']): Promise<JobPl
   spec: await createSpec(flags, io),
 });
 
-async function createSpec(flags: SpecFlags, io: Context['io']): Promise<JobPlan['spec']> {
+async function createSpec(flags: SpecFlags, io: Context['io']): Promise<SpecFields> {
   return {
     ...parseJobOptions(flags),
     ...resolveFolders(flags, io),

@@ -1,5 +1,5 @@
 import { ProblemError } from '@das/api-client';
-import { type JobOptions, jobDefaults } from '@das/contracts';
+import { jobDefaults } from '@das/contracts';
 import { type Context, withOneClient, withoutFlags } from '../../context.js';
 import type { Upload } from '../../input/input.js';
 import { createOrigin } from '../../input/origin.js';
@@ -9,11 +9,11 @@ import { checkProgram, chooseMode } from '../../modes/choose-mode.js';
 import type { Draft } from '../../modes/mode.js';
 import { checkOutput } from '../../output/destination/destination.js';
 import { checkOutputFolder } from '../../output/destination/output-folder.js';
-import type { ItemPlan } from '../../plan/items.js';
+import { type ItemPlan, describeInput } from '../../plan/items.js';
 import { openGnuOutput, requireCommand, withGnuOutput } from './open-gnu-output.js';
 import { openStandardInput } from './open-input.js';
 import { type NamedInput, openNamed, openWork } from './open-work.js';
-import { type RunFlags, type RunPlan, planRun } from './plan-run.js';
+import { type RunFlags, type RunPlan, type SpecFields, planRun } from './plan-run.js';
 import { type Submitted, JobRun } from './run-job.js';
 
 /** `das run`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
@@ -36,10 +36,8 @@ export async function run(given: Context<RunFlags>, _: string, typed: readonly s
 }
 
 /** Adds the fields of the submission that a retry does not have. */
-function completeSpec(context: Context, plan: RunPlan): object {
-  const { range, grid, format, sample } = plan.items;
-  // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
-  const input = range ? { range } : grid ? { grid } : format;
+function completeSpec(context: Context, plan: RunPlan): SpecFields {
+  const [input, { sample }] = [describeInput(plan.items), plan.items];
   // The mode learns from the joblog whether it is resumed.
   const ownResume = plan.output.gnu.joblog !== undefined && { resume: undefined };
   return { ...plan.spec, ...ownResume, input, sample, origin: createOrigin(context, plan) };
@@ -47,7 +45,7 @@ function completeSpec(context: Context, plan: RunPlan): object {
 
 /** The values that the submissions of one command share. */
 interface Request {
-  readonly spec: object;
+  readonly spec: SpecFields;
   readonly items: ItemPlan;
   readonly script: string | undefined;
 }
@@ -99,10 +97,10 @@ async function openCompleteWork(
   }
 }
 
-function createDraft(spec: object, program: Program, upload?: Upload): Draft {
+function createDraft(spec: SpecFields, program: Program, upload?: Upload): Draft {
   const isOpen = upload !== undefined && 'open' in upload.input;
   // An open job tolerates all failures by default. On the command line, they count as in every other job.
-  const { tolerate = jobDefaults.tolerate } = spec as JobOptions;
+  const { tolerate = jobDefaults.tolerate } = spec;
   const input = upload && { input: upload.input, ...(isOpen && { tolerate }) };
   const parts = { list: upload?.list, input: isOpen ? undefined : upload?.parts, close: upload?.close };
   const all = { ...spec, ...input, ...(program.isExecutable === true && { requiresMap: true }) };
