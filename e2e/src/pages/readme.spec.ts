@@ -16,6 +16,13 @@ describe('each page works alone in an empty folder (needs bubblewrap)', () => {
     await followSteps(listSteps(readPage('README.md', 'How it works')), folder, shell);
   });
 
+  it('runs only the missing item again', async () => {
+    const [{ shell }, [, retry]] = [openTerminal(), /`(das retry [^`]*)`/.exec(text)!];
+    await shell(`touch a c; das run 'echo {} >>runs; ls {}' ::: a b c; touch b`);
+
+    expect(await shell(`${retry} && sort runs | xargs`)).toMatchObject({ code: 0, stdout: 'a\nb\nc\na b b c\n' });
+  });
+
   it('shows lines of the example for NATS, which client/package.spec.ts runs', () => {
     const { code } = listBlocks(text).find(({ language }) => language === 'ts')!;
     const example = readPage('examples/nest-client/src/primes.controller.ts');
