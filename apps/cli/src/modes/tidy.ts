@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { api, isJobEnded } from '@das/contracts';
 import { type Clock, succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type JobNote, type ProofFolder, tidyProofs } from '@das/workspace';
+import { ClientWatch, type JobNote, type ProofFolder, tidyProofs } from '@das/workspace';
 import { findJob, stopAbandonedJobs, toEnding } from './series/abandoned-jobs.js';
 
 /** Time for which the proofs of other jobs may delay the end of a command (ms). */
@@ -21,12 +21,19 @@ export async function tidyJobs(
   except?: string,
 ): Promise<void> {
   const signal = AbortSignal.timeout(tidyMs);
-  const findState = async (job: string) => {
+  const findState = async (job: string, workspace: string) => {
     const view = await findJob({ client, signal }, job);
-    return view === undefined ? 'deleted' : isJobEnded(view.state) ? toEnding(view, client.clock.now()) : 'open';
+    if (view !== undefined) return isJobEnded(view.state) ? toEnding(view, client.clock.now()) : 'open';
+    // A restored cluster has the identity of the original, whose newer jobs it does not know.
+    return (await hasClient(proofs, workspace, client.clock)) ? 'open' : 'deleted';
   };
   await stopAbandonedJobs({ client, proofs, signal });
   await tidyProofs(proofs, { cluster, user, findState }, client.clock.now(), except);
+}
+
+async function hasClient(proofs: ProofFolder, workspace: string, clock: Clock): Promise<boolean> {
+  const proof = await proofs.readProof(workspace);
+  return proof !== undefined && (await new ClientWatch(proofs, clock).observe(proof)) === 'present';
 }
 
 /** Like {@link tidyJobs}, for a caller without a proof of its own. It sends no request unless a proof has variables. */

@@ -5,7 +5,7 @@ import { endProof } from './returns.js';
 
 /** The cluster with which a client works. */
 export interface JobSource extends Pick<JobNote, 'cluster' | 'user'> {
-  readonly findState: (job: string) => Promise<'open' | 'deleted' | Ending>;
+  readonly findState: (job: string, workspace: string) => Promise<'open' | 'deleted' | Ending>;
 }
 
 /**
@@ -32,7 +32,7 @@ export async function tidyProofs(proofs: ProofFolder, source: JobSource, now: nu
       const note = await proofs.readNote(id);
       if (note !== undefined && canAskFor(note, source)) {
         questions -= 1;
-        const state = await source.findState(note.job);
+        const state = await source.findState(note.job, id);
         if (state === 'deleted') await proofs.remove(id);
         else await (state !== 'open' && shelf === 'open' ? endProof(proofs, id, state) : proofs.touch(shelf, id, now));
       } else if (isAbandoned(note, now - touchedAt)) await proofs.remove(id);

@@ -4,12 +4,15 @@ import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { type Proof, ProofFolder, readPlace, toWorkspaceId } from '@das/workspace';
 import { view } from '../../testing/stub-cluster.js';
+import { tidyOpenJobs } from '../tidy.js';
 import { awaitAbandonedJob, stopAbandonedJobs } from './abandoned-jobs.js';
 
 interface Case {
   readonly proof?: Partial<Proof>;
   readonly job?: object;
   readonly hasClient?: boolean;
+  /** The cluster does not know the job. */
+  readonly isUnknown?: boolean;
   /** The job succeeds just before the cancellation. */
   readonly isLate?: boolean;
   /** The job outlives this many requests for its cancellation. */
@@ -20,10 +23,12 @@ const key = 'a'.repeat(64);
 const workspace = toWorkspaceId(key);
 
 /** Returns a client of a cluster with one job, and the changes that it has been asked for. */
-function createCluster({ job: fields, isLate, slowRequests = 0 }: Case) {
+function createCluster({ job: fields, isUnknown, isLate, slowRequests = 0 }: Case) {
   const [job, changes] = [view('running', { workspace, ...fields }), [] as string[]];
   async function call(operation: unknown, { concurrency }: { concurrency?: number }): Promise<object> {
     if (operation === api.getJobDefaults) return { cluster: 'c', user: 'ann' };
+    if (isUnknown === true)
+      throw new ProblemError({ type: 't', title: 't', status: 404, detail: 'd', code: 'JOB_NOT_FOUND' });
     if (operation === api.listJobs) return { jobs: [job] };
     if (operation === api.setJobOptions) changes.push(`concurrency ${concurrency}`);
     if (operation !== api.cancelJob) return job;
@@ -66,6 +71,15 @@ it.each<[string, Case, string[], string]>([
   const kind = isOpen ? 'proof of' : note?.ending?.isComplete === true ? 'complete' : 'note of';
   expect([changes, note === undefined ? 'nothing' : `${kind} ${note.job}`]).toEqual([expected, remains]);
 });
+
+it.each([true, false])(
+  'a job that a restored cluster does not know keeps its proof with a client: %s',
+  async (hasClient) => {
+    const { client, proofs, release } = await submit({ isUnknown: true, hasClient });
+    await tidyOpenJobs(client, proofs).finally(release);
+    expect((await proofs.readProof(workspace)) !== undefined).toBe(hasClient);
+  },
+);
 
 it.each<[string, Case, string]>([
   ['waits for a slow cancellation', { slowRequests: 2 }, 'cancelled'],
