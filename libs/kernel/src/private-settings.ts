@@ -46,3 +46,6 @@ export const isSecretSetting = (name: string, bytes: number, readText: () => str
 /** Returns whether a text contains a token of a user, an invitation, or one of `known`. The cluster's own token has no fixed form. */
 export const containsToken = (text: string, known: readonly (string | undefined)[]): boolean =>
   /das_[a-z2-7]{10}_[\w-]{43}/.test(text) || known.some((token) => token && text.includes(token));
+
+/** The first bytes of a backup with the keys of a cluster, as Latin-1: an empty member of gzip with a comment (RFC 1952). */
+export const secretBackupMark = `\x1f\x8b\x08\x10\0\0\0\0\0\x03keys of a DAS Node cluster\0\x03${'\0'.repeat(9)}`;

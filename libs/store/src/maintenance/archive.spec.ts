@@ -1,7 +1,9 @@
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { linkSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { secretBackupMark } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
 import { Header, type HeaderData } from 'tar';
 import { migrations } from '../database/migrations.js';
@@ -53,6 +55,19 @@ it('packs objects that are hard links of each other as files', async () => {
   for (const name of names) linkSync(join(folder, 'source'), join(folder, name));
   await packArchive(join(folder, 'backup'), { folder, names }, facts);
   expect((await readArchive(join(folder, 'backup'))).files).toEqual(names.map((name) => list(name)));
+});
+
+it.each([
+  ['home/token', true],
+  ['objects/a', false],
+])('marks a backup with %s as secret: %s, and tar reads it', async (name, isSecret) => {
+  const [folder, file] = [createTestFolder(), join(createTestFolder(), 'backup')];
+  mkdirSync(join(folder, dirname(name)));
+  writeFileSync(join(folder, name), 'dump');
+  await packArchive(file, { folder, names: [name] }, facts);
+  expect(readFileSync(file, 'latin1').startsWith(secretBackupMark)).toBe(isSecret);
+  expect(execFileSync('tar', ['xzOf', file, name], { encoding: 'utf8' })).toBe('dump');
+  expect((await readArchive(file)).files).toEqual([list(name)]);
 });
 
 it('refuses a file that is truncated at any place', async () => {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { softwareVersion } from '@das/contracts';
-import { getErrorMessage, tryOr } from '@das/kernel';
+import { getErrorMessage, secretBackupMark, tryOr } from '@das/kernel';
 import { Parser, type ReadEntry, create } from 'tar';
 import { migrations } from '../database/migrations.js';
 import { type Manifest, manifestName, manifestSchema, originSchema } from './manifest.js';
@@ -34,8 +34,10 @@ export async function packArchive(
   const filter = (_: string, stats: object): boolean => Boolean(Object.assign(stats, { nlink: 1 }));
   // Most data is compressed already, so a higher level gains little.
   const options = { cwd: folder, filter, gzip: { level: 1 }, portable: true, strict: true };
-  const pack = create(options, [manifestName, ...names]);
-  await pipeline(pack, createWriteStream(file, { flags: 'wx', mode: 0o600 }), { signal });
+  // By the mark, the file service recognizes a backup in a project, and keeps it from other machines.
+  const mark = names.some((name) => name.startsWith('home/')) ? secretBackupMark : '';
+  await writeFile(file, mark, { encoding: 'latin1', flag: 'wx', mode: 0o600 });
+  await pipeline(create(options, [manifestName, ...names]), createWriteStream(file, { flags: 'a' }), { signal });
 }
 
 /**

@@ -1,5 +1,6 @@
-import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { closeSync, openSync, readSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
+import { secretBackupMark } from '@das/kernel';
 import { type Env, getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import { credentialPlaces, isCredential, searchedBytesMax } from '../core/copies/credentials.js';
 import { findSystemFolder } from '../core/copies/zones.js';
@@ -45,7 +46,16 @@ function addTargets(given: readonly string[], home: string): string[] {
 /** Applies the test for credentials to a file of an upload. @throws file system errors. */
 export function isCredentialFile(path: string): boolean {
   const stats = tryRead(() => statSync(path));
-  const readHead = (): string => tryRead(() => readFileSync(path, 'latin1')) ?? '';
   if (stats?.isFile() !== true) return false;
-  return isCredential(path, { bytes: stats.size, readHead: stats.size > searchedBytesMax ? undefined : readHead });
+  const headBytes = stats.size > searchedBytesMax ? secretBackupMark.length : stats.size;
+  return isCredential(path, { bytes: stats.size, readHead: () => tryRead(() => readStart(path, headBytes)) ?? '' });
+}
+
+function readStart(path: string, bytes: number): string {
+  const [file, head] = [openSync(path, 'r'), Buffer.allocUnsafe(bytes)];
+  try {
+    return head.toString('latin1', 0, readSync(file, head));
+  } finally {
+    closeSync(file);
+  }
 }

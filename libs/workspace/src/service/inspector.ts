@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts } from '@das/contracts';
+import { secretBackupMark } from '@das/kernel';
 import { searchedBytesMax } from '../core/copies/credentials.js';
 import { decideAccess } from '../core/copies/zones.js';
 import { readUser } from '../machine/read-place.js';
@@ -145,8 +146,9 @@ function hasRight(address: Buffer, right: number): boolean {
   }
 }
 
-/** One zero byte suffices to show that a file is no text. */
-const toText = (head: Buffer): string => (head.includes(0) ? '\0' : head.toString('latin1'));
+/** One zero byte suffices to show that a file is no text. Only the first bytes of such a file count. */
+const toText = (head: Buffer): string =>
+  head.includes(0) ? `${head.toString('latin1', 0, secretBackupMark.length)}\0` : head.toString('latin1');
 
 /** A file that the submitter cannot read has no secret that the service could send. */
 function tryReadHead(walker: Walker, path: string, bytes: number): string {

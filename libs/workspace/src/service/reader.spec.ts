@@ -1,6 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { fileExtentBytes } from '@das/contracts';
+import { secretBackupMark } from '@das/kernel';
+import { isCredentialFile } from '../machine/find-credentials.js';
 import { ServedHome } from '../testing/served-home.js';
 
 let home: ServedHome;
@@ -120,6 +122,11 @@ describe('a hostile node', () => {
     expect(await home.read('p/link')).toBe('refused: unsupported');
     expect(await home.read('p/out/a.txt', { version: await home.getVersion('diary/a.txt') })).toBe('refused: changed');
     expect(await list('p/out')).toEqual({ answer: 'list', names: [], error: 'ENOTDIR' });
+  });
+
+  it.each([100, 2 * fileExtentBytes])('gives no backup of %d bytes to a copy or to a sandbox', async (bytes) => {
+    fs.writeFileSync(home.at('p/monday'), secretBackupMark.padEnd(bytes, 'A'), 'latin1');
+    expect([await home.read('p/monday'), isCredentialFile(home.at('p/monday'))]).toEqual(['refused: read', true]);
   });
 
   it.each([

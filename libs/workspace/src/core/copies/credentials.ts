@@ -1,5 +1,5 @@
 /* The one list and the one test for credentials. Copies and uploads to a sandbox share them (ADR 122). */
-import { containsToken, isSecretSetting } from '@das/kernel';
+import { containsToken, isSecretSetting, secretBackupMark } from '@das/kernel';
 import { getName } from '../path-names.js';
 import { parsePlaces } from './home-places.js';
 
@@ -42,7 +42,7 @@ export interface TestedFile {
   readonly readHead: (() => string) | undefined;
 }
 
-/** Returns whether a file contains a private key or a token of `das`. Outside installed packages, secret names and settings count too. */
+/** Returns whether a file contains a private key or a secret of `das`. Outside installed packages, secret names and settings count too. */
 export function isCredential(
   path: string,
   { bytes, readHead, tokens = [] }: TestedFile,
@@ -52,6 +52,7 @@ export function isCredential(
   const [name, isPackage] = [getName(path), isSoftware && packageFolder.test(path)];
   if (!isPackage && secretName.test(name) && !codeName.test(name)) return true;
   const head = readHead?.() ?? '';
+  if (head.startsWith(secretBackupMark)) return true;
   // Cryptographic libraries contain keys for their self-tests.
   if (head.includes('\0')) return false;
   if (privateKey.test(head) || containsToken(head, tokens)) return true;
