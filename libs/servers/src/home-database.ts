@@ -1,4 +1,5 @@
-import { mkdir, readFile, realpath } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { claimHome, findSupervisor, getTokenFile, identifySelf, removeState, serverKinds } from '@das/home';
 import type { Clock } from '@das/kernel';
@@ -35,6 +36,27 @@ export async function useHomeDatabase<T>(
     return work(`postgres://${nodeRole}:${password}@/postgres?host=${socketFolder}`);
   }
   return holdHome(home, clock, () => usePostgres({ dir, ...createPostgresSearch(env), ...options }, work));
+}
+
+/**
+ * Like {@link useHomeDatabase}, for a home without a database. If `work` fails, the new database is deleted.
+ * @throws Error if the home has a database, which stays unchanged.
+ */
+export function createHomeDatabase<T>(
+  { home, clock, env, ...options }: Options,
+  work: (url: string) => Promise<T>,
+): Promise<T> {
+  const dir = join(home, 'postgres');
+  return holdHome(home, clock, async () => {
+    if (existsSync(dir))
+      throw new Error(`another command has created a database in ${home}; choose a new folder with --home`);
+    try {
+      return await usePostgres({ dir, ...createPostgresSearch(env), ...options }, work);
+    } catch (thrown) {
+      await rm(dir, { recursive: true, force: true });
+      throw thrown;
+    }
+  });
 }
 
 /** Takes a stopped home while `work` runs. @throws HomeInUseError, HomeAccessError. */

@@ -1,5 +1,5 @@
 export { planRestart } from './core/backoff.js';
-export { useHomeDatabase } from './home-database.js';
+export { createHomeDatabase, useHomeDatabase } from './home-database.js';
 export { prepareNatsAccess } from './nats/access.js';
 export { AnnouncedServers } from './nats/announced-servers.js';
 export {

@@ -1,6 +1,15 @@
 // @tier ci
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createToolFinder } from '@das/servers';
 import { type TestPostgres, queryOnce, startTestPostgres } from '@das/testing';
@@ -200,6 +209,34 @@ it('lists the users and the joined nodes that still have access', async () => {
   expect(await useDatabase(url, listAccess)).toEqual({ users: ['ann'], nodes: ['joined'] });
 });
 
+it('replaces an object of which the storage has an incomplete copy', async () => {
+  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  mkdirSync(backup.storage);
+  writeFileSync(join(backup.storage, 'input'), large.subarray(0, 1_000), { mode: 0o444 });
+  await restore(url, backup);
+  expect(readFileSync(join(backup.storage, 'input')).equals(large)).toBe(true);
+});
+
+it('marks the database before it unpacks a file', async () => {
+  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  const seen: string[][] = [];
+  await useDatabase(url, (db) => {
+    const query = db.query.bind(db);
+    const look = (text: string, values?: unknown[]) => {
+      if (text.startsWith('create table')) seen.push(readdirSync(backup.home));
+      return query(text, values);
+    };
+    return restoreBackup(Object.assign(db, { query: look }), url, { ...backup, findTool });
+  });
+  expect(seen).toEqual([[]]);
+});
+
+it('does not replace a link without a target', async () => {
+  const file = join(createTestFolder(), 'link');
+  symlinkSync('missing', file);
+  await expect(backUp(source, () => ({ file }))).rejects.toThrow('exists already');
+});
+
 it('refuses a used database before it writes a file', async () => {
   const backup = await backUp();
   await expect(restore(source, backup)).rejects.toThrow('the database is in use');
@@ -244,6 +281,8 @@ it.each([
 });
 
 it('says that a file does not exist', () => expect(checkBackup('/no/file')).rejects.toThrow('there is no file'));
+
+it('refuses what it cannot read twice', () => expect(checkBackup('/dev/null')).rejects.toThrow('not a regular file'));
 
 it('copies every row and sequence unchanged, and accepts a database without tables', async () => {
   const [url, empty] = [await copySource(), await postgres.freshDatabase()];

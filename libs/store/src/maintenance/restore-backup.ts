@@ -1,4 +1,4 @@
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream, existsSync, statSync } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { natsKeySchema } from '@das/contracts';
@@ -17,8 +17,14 @@ const temporaryKeysMax = 5_000;
 
 /** Reads a whole backup, and writes nothing. @throws MaintenanceError if the file is damaged, or if this version cannot restore it. */
 export async function checkBackup(file: string): Promise<Manifest> {
-  if (existsSync(file)) return readArchive(file);
-  throw new MaintenanceError(`there is no file ${file}`, { hint: 'nothing was restored; check the path' });
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (stats === undefined)
+    throw new MaintenanceError(`there is no file ${file}`, { hint: 'nothing was restored; check the path' });
+  if (!stats.isFile())
+    throw new MaintenanceError(`${file} is not a regular file`, {
+      hint: 'nothing was restored; a backup is read twice, so name its file instead of a pipe or a folder',
+    });
+  return readArchive(file);
 }
 
 export interface RestoreOptions extends ToolOptions {
@@ -36,22 +42,32 @@ export interface RestoreOptions extends ToolOptions {
  * refuse the database.
  */
 export async function restoreBackup(db: pg.Client, url: string, options: RestoreOptions): Promise<{ lost: number }> {
-  const folder = await mkdtemp(join(options.home, 'restore-'));
+  await markDatabase(db);
+  const created = new Set<string>();
   try {
-    const manifest = await readArchive(options.file, folder, options.signal);
-    await checkTarget(db, manifest);
-    return await loadFiles(db, url, { ...options, folder, manifest });
-  } finally {
-    await rm(folder, { recursive: true, force: true });
+    const lost = await unpackAndLoad(db, url, options, created);
+    await db.query(`drop table ${unfinishedRestore.table}`);
+    return { lost };
+  } catch (thrown) {
+    for (const path of created) await rm(path, { recursive: true, force: true });
+    // The database had no table before. With one statement, the mark does not disappear before the other tables.
+    await db.query(`drop table ${(await listTables(db)).join()} cascade`);
+    throw thrown;
   }
 }
 
-async function checkTarget(db: pg.Client, source: Manifest): Promise<void> {
-  const [[used], { postgres, schema }] = [await listTables(db), await describeServer(db)];
+/** The mark keeps nodes and a second restore away. pg_restore commits on its own, even after a kill of this process. */
+async function markDatabase(db: pg.Client): Promise<void> {
+  const [used] = await listTables(db);
   if (used !== undefined)
     throw new MaintenanceError(`the database is in use: it has the table ${used}`, {
       hint: 'nothing was restored; set DAS_DATABASE_URL to an empty database, on which no node has started',
     });
+  await db.query(`create table ${unfinishedRestore.table} ()`);
+}
+
+async function checkServer(db: pg.Client, source: Manifest): Promise<void> {
+  const { postgres, schema } = await describeServer(db);
   if (postgres < source.postgres)
     throw new MaintenanceError(`the backup needs Postgres ${source.postgres} or newer, and this is ${postgres}`, {
       hint: 'nothing was restored; set DAS_PG_BIN to the programs of such a version, or DAS_DATABASE_URL to its server',
@@ -64,25 +80,20 @@ async function checkTarget(db: pg.Client, source: Manifest): Promise<void> {
 
 type Unpacked = RestoreOptions & { readonly folder: string; readonly manifest: Manifest };
 
-async function loadFiles(db: pg.Client, url: string, unpacked: Unpacked): Promise<{ lost: number }> {
-  const { folder, manifest, home, storage } = unpacked;
-  const created = new Set<string>();
-  // pg_restore commits on its own, even after a kill of this process. A second restore into this database fails here.
-  await db.query(`create table ${unfinishedRestore.table} ()`);
+/** Adds each new path to `created`, and returns the number of lost objects. */
+async function unpackAndLoad(db: pg.Client, url: string, options: RestoreOptions, created: Set<string>) {
+  const folder = await mkdtemp(join(options.home, 'restore-'));
   try {
-    await restoreDatabase(db, url, join(folder, dumpName), unpacked);
-    await placeFiles(unpacked, created);
+    const manifest = await readArchive(options.file, folder, options.signal);
+    await checkServer(db, manifest);
+    await restoreDatabase(db, url, join(folder, dumpName), options);
+    await placeFiles({ ...options, folder, manifest }, created);
     await raiseFences(db);
-    await restoreRevocations(db, home, created);
+    await restoreRevocations(db, options.home, created);
     await recordBackup(db, manifest.createdAt);
-    const lost = manifest.storage.startsWith('/') ? await forgetLostObjects(db, storage) : 0;
-    await db.query(`drop table ${unfinishedRestore.table}`);
-    return { lost };
-  } catch (thrown) {
-    for (const path of created) await rm(path, { recursive: true, force: true });
-    // The database had no table before. With one statement, the mark does not disappear before the other tables.
-    await db.query(`drop table ${(await listTables(db)).join()} cascade`);
-    throw thrown;
+    return manifest.storage.startsWith('/') ? await forgetLostObjects(db, options.storage) : 0;
+  } finally {
+    await rm(folder, { recursive: true, force: true });
   }
 }
 
@@ -92,9 +103,11 @@ async function placeFiles({ folder, manifest, home, storage, signal }: Unpacked,
     const [from, object] = [join(folder, name), join(storage, basename(name))];
     if (name.startsWith('home/'))
       await restoreFile(join(home, name.slice('home/'.length)), readLazily(from), 0o600, created);
-    // A key names one content forever, so a file that exists is the same object.
-    if (name.startsWith('objects/') && storage.startsWith('/') && !existsSync(object))
-      await restoreFile(object, readLazily(from), 0o444, created);
+    // A key names one content forever. So a file that exists is the same object, or an incomplete copy of it.
+    if (name.startsWith('objects/') && storage.startsWith('/'))
+      await (existsSync(object)
+        ? replaceFile(object, readLazily(from), 0o444)
+        : restoreFile(object, readLazily(from), 0o444, created));
     await rm(from);
   }
 }

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync } from 'node:fs';
 import { copyFile, link, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { softwareVersion, storageKeySchema } from '@das/contracts';
@@ -54,7 +54,8 @@ export async function writeBackup(db: pg.Client, url: string, options: BackupOpt
 }
 
 function checkIsNew(file: string): void {
-  if (existsSync(file)) throw new MaintenanceError(`${file} exists already`, { hint: 'choose another name' });
+  if (lstatSync(file, { throwIfNoEntry: false }))
+    throw new MaintenanceError(`${file} exists already`, { hint: 'choose another name' });
   if (!existsSync(dirname(file)))
     throw new MaintenanceError(`the folder ${dirname(file)} does not exist`, {
       hint: 'create it, or choose another path',

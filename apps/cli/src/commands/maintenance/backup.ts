@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
+import { mkdir, readFile, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import {
   type SavedStart,
-  checkHomeIsFree,
   createHome,
   findGivenUrl,
   findSupervisor,
@@ -13,7 +12,7 @@ import {
   updateHomeRecord,
 } from '@das/home';
 import { formatBytes, formatShellWords, toIsoString } from '@das/kernel';
-import { createToolFinder, readServerRecord } from '@das/servers';
+import { createHomeDatabase, createToolFinder, readServerRecord } from '@das/servers';
 import {
   type Reach,
   checkBackup,
@@ -37,6 +36,8 @@ import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
 
 /** `das cluster backup FILE`: saves the database, the objects and the keys of the cluster, whether it runs or not. */
 export async function backUp(given: Context<GlobalOptions & { secrets?: boolean }>, path: string): Promise<void> {
+  if (path === '-' || path.endsWith('/'))
+    throw new UsageError(`${path} is not the name of a file`, { hint: 'choose a name such as backup.tar.gz' });
   const context = await withSavedSettings(given);
   const { home, storage: ofOneMachine, url } = locateData(context);
   const servers = await readServerRecord(home);
@@ -77,39 +78,47 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
   if ((context.options.databaseOnly === true) === (path !== ''))
     throw new UsageError('expected either a file or --database-only');
   if (path === '') return prepareDatabase(await withSavedSettings(context));
-  const { home, storage, url } = locateData(context);
+  const { home, storage } = locateData(context);
   const file = resolve(context.io.cwd, path);
   await checkHomeIsEmpty(home);
   const manifest = await checkBackup(file);
   checkStorage(manifest.storage, storage);
   createHome(home);
-  const [objects, jobs] = await runOnDatabase(context, (urls, signal) =>
+  const fill = (urls: string, signal: AbortSignal) =>
     useDatabase(urls, async (db, url) => {
       const findTool = createToolFinder(context.io.env);
       const counts = await restoreBackup(db, url, { file, home, storage, findTool, signal });
       noteKeptJobs(context, await keepExpiredJobs(db));
       return [counts, await countStoredJobs(db)] as const;
-    }),
-  ).catch(async (thrown: unknown) => {
-    // If another command has taken the home, the folder is its database.
-    await checkHomeIsFree(home);
-    if (url === undefined) await rm(join(home, 'postgres'), { recursive: true, force: true });
-    throw thrown;
-  });
+    });
+  const [objects, jobs] = await runOnDatabase(context, fill, createHomeDatabase);
   if (storage.startsWith('/')) await mkdir(storage, { recursive: true, mode: 0o700 });
   const { natsPort, restPorts, reach } = manifest;
   const places = Object.entries(withNodeSettings(context).io.env).filter(([name]) => placeSettings.test(name));
   const settings = selectSettings({ ...reach?.settings, ...Object.fromEntries(places) });
   await updateHomeRecord(home, { natsPort, restPorts, up: { options: reach?.options ?? {}, settings } });
   if (objects.lost > 0) context.note(`objects that the backup lacks: ${objects.lost}`);
-  if (!existsSync(join(home, 'token')))
-    context.note('the backup has no token; jobs with --env need the old one, so set DAS_TOKEN for the first start');
-  context.note(
-    `tokens and nodes have the state of ${toIsoString(manifest.createdAt)}: repeat later revocations, and let later machines join again`,
-  );
-  context.note('stop the old cluster before the start; otherwise both clusters run the unfinished jobs');
+  noteOldCluster(context, manifest, { home, storage });
   const start = await suggestStart(context, home, reach);
   await context.print({ home, jobs, objects }, `restored ${formatCount(jobs, 'job')} in ${home}; ${start}`);
+}
+
+/** Says what the restored cluster lacks from the old one, and what it shares with it. */
+function noteOldCluster(
+  { note, warn }: Context,
+  old: { readonly createdAt: number; readonly storage: string },
+  { home, storage }: { readonly home: string; readonly storage: string },
+): void {
+  if (!existsSync(join(home, 'token')))
+    note('the backup has no token; jobs with --env need the old one, so set DAS_TOKEN for the first start');
+  note(
+    `tokens and nodes have the state of ${toIsoString(old.createdAt)}: repeat later revocations, and let later machines join again`,
+  );
+  note('stop the old cluster before the start; otherwise both clusters run the unfinished jobs');
+  if (storage === old.storage && storage !== 'postgres' && storage !== join(home, 'objects'))
+    warn(
+      `the old cluster also has its objects in ${storage}, and this one deletes them there; to keep the old cluster, restore with another DAS_OBJECTS`,
+    );
 }
 
 function noteKeptJobs({ note }: Context, kept: Awaited<ReturnType<typeof keepExpiredJobs>>): void {

@@ -16,11 +16,12 @@ export function locateData({ options, io }: Context): { home: string; storage: s
 export async function runOnDatabase<T>(
   context: Context,
   work: (url: string, signal: AbortSignal) => Promise<T>,
+  useOwnDatabase = useHomeDatabase,
 ): Promise<T> {
   const [{ io, clock }, { home, url }, abort] = [context, locateData(context), new AbortController()];
   const stopListening = io.onInterrupt(() => abort.abort());
   const run = (found: string) => work(found, abort.signal);
-  const running = url === undefined ? useHomeDatabase({ home, env: io.env, clock }, run) : run(url);
+  const running = url === undefined ? useOwnDatabase({ home, env: io.env, clock }, run) : run(url);
   return running.finally(stopListening);
 }
 
