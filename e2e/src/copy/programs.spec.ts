@@ -32,7 +32,7 @@ describe('a job on both machines equals the shell', () =>
   compareWithShell(() => site.terminal, writeTasks, onBoth(site)));
 
 it.each([
-  ['while it runs', 'cd; cat notes/a', /--include ~\/notes[^]*an item reads ~\/notes\/a/],
+  ['while it runs', 'cd; cat notes/a', /^error: [^]*an item reads ~\/notes\/a[^]*--include ~\/notes/m],
   ['after its end', 'mkfifo pipe', /an item leaves a pipe/],
 ])('das exec fails and returns no file if its command is refused %s', async (_, command, reason) => {
   await saveHome(site.terminal, { files: { 'notes/a': 'landscape\n' } });
