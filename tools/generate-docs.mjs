@@ -14,6 +14,7 @@ import { formatPythonHeads } from './reference/python-heads.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
 import { formatPython } from './reference/python.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
+import { formatVariables } from './reference/variables.mjs';
 
 const root = join(import.meta.dirname, '..');
 const parallelPage = 'docs/coming-from/gnu-parallel.md';
@@ -27,6 +28,7 @@ for (const [path, generate] of [
   ['docs/reference/options.md', () => addNotice(formatOptions())],
   ['docs/reference/errors.md', () => addNotice(formatErrors())],
   ['docs/reference/paths.md', () => addNotice(formatPaths())],
+  ['docs/reference/variables.md', () => addNotice(formatVariables())],
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],

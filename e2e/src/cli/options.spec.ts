@@ -182,6 +182,7 @@ const others = [
   '--sandbox',
   '--no-sandbox',
   '--resume',
+  '--yes',
   '--command',
   '--set language',
   '--dry-run',

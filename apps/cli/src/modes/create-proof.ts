@@ -20,6 +20,7 @@ import { resolveNodePath } from '../input/node-paths.js';
 import type { Program } from '../input/program.js';
 import type { ProcessIo } from '../process-io.js';
 import type { Draft } from './mode.js';
+import { toSeriesKey } from './series/other-series.js';
 
 /** All that a proof needs besides the job. */
 export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
@@ -27,6 +28,8 @@ export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
   /** The values of `--include`. */
   readonly include: readonly string[];
   readonly isDetached?: boolean | undefined;
+  /** `--yes`. */
+  readonly acceptsChanges?: boolean | undefined;
   /** For a retry: the note of the old job. Nothing in a proof comes from the cluster, which could otherwise choose what runs. */
   readonly earlier?: (JobNote & { readonly id: string }) | undefined;
 }
@@ -70,7 +73,7 @@ export async function createProof({ spec, program, joblog }: Draft, source: Proo
 /** A retry stays in the series of its job, even with other code. A job of Python has none, so its retries form one. */
 function findSeries(proof: Proof, earlier: ProofSource['earlier'], log: string | undefined): Proof['series'] {
   if (earlier !== undefined) return { key: earlier.series?.key ?? earlier.id, log: earlier.series?.log };
-  return { key: createHash('sha256').update(describeSeries(proof, log)).digest('hex'), log };
+  return { key: toSeriesKey(describeSeries(proof, log)), log };
 }
 
 /** Returns the variables that a program would get if the user had started it instead of `das`. */

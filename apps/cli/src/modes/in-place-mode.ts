@@ -4,7 +4,7 @@ import { type JobOptions, type JobView, isJobEnded, listWantedHosts, workspaceKe
 import { resolveHome } from '@das/home';
 import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { type Proof, ItemPaths, ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
+import { type Proof, ItemPaths, ProofFolder, endProof, listPlaces, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
 import { readAhead } from '../client/multipart.js';
@@ -12,6 +12,7 @@ import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
 import type { GlobalOptions } from '../context.js';
 import { UsageError } from '../core/parse.js';
+import { askIfTerminal } from '../input/ask-terminal.js';
 import { createCodeParts } from '../input/code.js';
 import type { Program } from '../input/program.js';
 import { readLogStamp } from '../output/items/log-stamp.js';
@@ -106,7 +107,7 @@ export class InPlaceMode implements JobMode {
   #serve(served: Omit<ServedJob, 'listTokens' | 'getHome'>): void {
     const { client, proof, proofs } = served;
     this.#binding = proofs.replace(proof);
-    const flushing = proof.series && proofs.getSeries(proof.series.key).flush();
+    const flushing = Promise.all(listPlaces(proof).map(({ key }) => proofs.getSeries(key).flush()));
     this.#housework = Promise.allSettled([
       this.#binding,
       flushing,
@@ -126,7 +127,8 @@ export class InPlaceMode implements JobMode {
       this.#itemPaths = new ItemPaths(proof, proofs.getGrants(id));
       if (hasJournals(proof)) await proofs.getJournals(id).create();
       const context = { client, proofs, signal, note: this.note, startedAt: io.startedAt ?? client.clock.now() };
-      return proof.series && (await joinSeries(context, proof, proof.series, draft, earlier?.id));
+      const consent = { acceptsChanges: this.source.acceptsChanges === true, ask: (question: string) => askIfTerminal(io, question, signal) };
+      return proof.series && (await joinSeries({ ...context, ...consent }, proof, proof.series, draft, earlier?.id));
     } catch (thrown) {
       const { code, path } = thrown as NodeJS.ErrnoException;
       if (path === undefined && code !== 'ENOSPC' && code !== 'EDQUOT') throw thrown;

@@ -8,11 +8,13 @@ export interface ModePlan {
   readonly each?: boolean | undefined;
   /** A job in place then needs another process as its client. */
   readonly detach?: boolean | undefined;
+  /** A continuation accepts changed variables. */
+  readonly yes?: boolean | undefined;
   readonly include?: readonly string[] | undefined;
   readonly read?: readonly string[] | undefined;
   readonly write?: readonly string[] | undefined;
 }
 
-export function planMode({ sandbox, each, detach, include, read, write }: ModePlan): Complete<ModePlan> {
-  return { sandbox, each, detach, include, read, write };
+export function planMode({ sandbox, each, detach, yes, include, read, write }: ModePlan): Complete<ModePlan> {
+  return { sandbox, each, detach, yes, include, read, write };
 }

@@ -5,6 +5,9 @@ import { count, digestSchema, jobIdSchema } from '../values/ids.js';
 /** Maximum length of each list. A submission with that many jobs stays below the size limit of a specification. */
 export const seriesEntriesMax = 10_000;
 
+/** Maximum length of the difference of one job, for the same reason. */
+export const differenceCharsMax = 50;
+
 const rangesSchema = z
   .array(z.strictObject({ from: count('first item'), to: count('end of the range (exclusive)') }))
   .max(seriesEntriesMax)
@@ -14,6 +17,7 @@ type Ranges = z.infer<typeof rangesSchema>;
 const seriesJobSchema = z.strictObject({
   job: jobIdSchema,
   isOpen: z.boolean().optional().describe('the job counts as open even if it has ended, because it ran a moment ago'),
+  difference: z.string().max(differenceCharsMax).optional().describe('how the environment has changed since this job; the new job is refused if it would keep one of its results'),
   finished: digestSchema
     .optional()
     .describe('object with results that only journals and records have, as lines of the partial results'),

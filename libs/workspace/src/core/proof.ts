@@ -26,6 +26,17 @@ export interface SeriesPlace {
   readonly log?: string | undefined;
   /** The job has begun its log, so earlier jobs decide nothing. */
   readonly isFirst?: boolean | undefined;
+  /** Its places among the jobs with the same text, and for a retry in the series of its new command. */
+  readonly others?: readonly { readonly key: string; readonly number: number }[] | undefined;
+}
+
+/** What a continuation compares with its job. */
+export interface Environment {
+  /** A salted digest for each variable, or the empty text for an empty variable. */
+  readonly digests: Readonly<Record<string, string>>;
+  readonly umask: number;
+  readonly interpreter?: string | undefined;
+  readonly folderInode: string;
 }
 
 /** The facts that a client has seen at the end of a job. */
@@ -45,7 +56,7 @@ interface Grants {
   readonly variables: readonly string[];
 }
 
-/** What the client remembers of a job, also after its end. It contains no variable and no key. */
+/** What the client remembers of a job, also after its end. It contains no value of a variable, and no key. */
 export interface JobNote {
   /** The identity of the cluster, from `GET /v1/job-defaults`. */
   readonly cluster: string;
@@ -68,6 +79,8 @@ export interface JobNote {
   readonly isDetached?: boolean | undefined;
   readonly ending?: Ending | undefined;
   readonly grants: Grants;
+  /** Takes the place of the variables when the job ends. */
+  readonly environment?: Environment | undefined;
 }
 
 /** A private file of the submitter. Only the submitter can have written it, so it proves to a node of the same user who wants the job. */

@@ -1,33 +1,31 @@
 /* Decides which jobs form a series, and which of them the cluster must compare with a new one (ADR 121). */
 import type { Variables } from '@das/contracts';
+import { findExpanded, listNamedVariables } from './environment/named-variables.js';
 import { type JobNote, type LogStamp, type SeriesPlace, toSortedJson } from './proof.js';
 
-/** Each shell sets these variables itself, so an item never gets the value of its submitter. */
-const ofShell: ReadonlySet<string> = new Set(['_', 'OLDPWD', 'PWD', 'SHLVL']);
-
-/** Returns the variables and the exported functions that a text names, also through these functions. */
-function findNamed(text: string, variables: Variables, found = new Map<string, string>()): Map<string, string> {
-  const functions = (text.match(/[\w.:-]+/g) ?? []).map((word) => `BASH_FUNC_${word}%%`);
-  const names = [...text.matchAll(/\$\{?[#!]?(\w+)/g)].map(([, name = '']) => name);
-  for (const name of [...names, ...functions]) {
-    if (!Object.hasOwn(variables, name) || found.has(name) || ofShell.has(name)) continue;
-    found.set(name, variables[name]!);
-    if (name.endsWith('%%')) findNamed(variables[name]!, variables, found);
-  }
-  return found;
+/** A program runs from its own file, so a correction keeps its series. The options that cut and group the items do not count either. */
+function describeCommand({ folder, codeFolder, code }: JobNote): unknown[] {
+  const { run, words = [] } = code.command ?? {};
+  const program = run === 'file' ? [codeFolder, code.filename] : run === 'words' ? [] : [code.language, code.digest];
+  return [folder, program, words];
 }
+
+/** Returns a text that is equal for the jobs with the same folder and command, whatever their parameters are. */
+export const describeText = (job: JobNote): string => JSON.stringify(describeCommand(job));
 
 /** Returns a text that is equal for the jobs of one series. It contains secrets, so only its digest is stored. `log` is the path of a job log. */
 export function describeSeries(job: JobNote & { readonly variables: Variables }, log?: string): string {
-  const { folder, codeFolder, code, params, shellText = '', grants, variables } = job;
+  const { folder, params, grants, variables } = job;
   if (log !== undefined) return JSON.stringify([folder, log]);
-  const { run, words = [] } = code.command ?? {};
-  // A program runs from its own file, so a correction keeps its series. The options that cut and group the items do not count either.
-  const program = run === 'file' ? [codeFolder, code.filename] : run === 'words' ? [] : [code.language, code.digest];
-  const named = findNamed([shellText, ...words].join(' '), variables);
-  for (const name of grants.variables) named.set(name, variables[name]!);
-  return toSortedJson([folder, program, words, params, Object.fromEntries(named)]);
+  // Further names would separate a job from the series that an older version has stored.
+  const names = [...listNamedVariables(job, findExpanded), ...grants.variables];
+  const named = Object.entries(variables).filter(([name]) => names.includes(name));
+  return toSortedJson([...describeCommand(job), params, Object.fromEntries(named)]);
 }
+
+/** Returns the places of a job in all series that list it. */
+export const listPlaces = ({ series }: Pick<JobNote, 'series'>): Pick<SeriesPlace, 'key' | 'number'>[] =>
+  series === undefined ? [] : [series, ...(series.others ?? [])];
 
 /** An earlier job of the series. */
 export interface Member extends Pick<SeriesPlace, 'isFirst'> {

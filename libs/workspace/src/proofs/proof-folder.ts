@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { createHash, createHmac } from 'node:crypto';
 import { type Stats, constants, existsSync, linkSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,7 +7,9 @@ import { createFile, createFileSync, replaceContendedFile, replaceFile } from '@
 import { type Cancel, type Clock, tryOr } from '@das/kernel';
 import { type Env, createId, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
-import type { Ending, JobNote, Proof } from '../core/proof.js';
+import { describeEnvironment } from '../core/environment/environment.js';
+import type { Ending, Environment, JobNote, Proof } from '../core/proof.js';
+import { listPlaces } from '../core/series.js';
 import { ClientSigns } from './client-signs.js';
 import { GrantFolder } from './grant-folder.js';
 import { JournalFolder, recordsFolder } from './journal-folder.js';
@@ -29,6 +31,9 @@ export interface ShelfEntry {
   readonly id: string;
   readonly touchedAt: number;
 }
+
+/** Length of the digest of a variable, in characters of Base64. */
+const digestChars = 16;
 
 const isId = (name: string): boolean => /^[\da-f]{64}$/.test(name);
 const isOwn = ({ uid, mode }: Stats, forbidden: number): boolean =>
@@ -80,11 +85,27 @@ export class ProofFolder {
     return (await this.#read('open', id, jobNoteSchema)) ?? this.#read('ended', id, jobNoteSchema);
   }
 
+  /** Describes the environment of a job with the salt of this user. */
+  describeEnvironment(proof: Proof): Environment {
+    const salt = readSalt(this);
+    // UTF-8 would give one digest to all values that differ only in invalid bytes.
+    return describeEnvironment(proof, (text) =>
+      createHmac('sha256', salt).update(text, 'utf16le').digest('base64').slice(0, digestChars),
+    );
+  }
+
+  /** Returns undefined if the job is unknown, or if version 0.1.0 has written its note. */
+  async readEnvironment(id: string): Promise<Environment | undefined> {
+    const proof = await this.readProof(id);
+    return proof === undefined ? (await this.readNote(id))?.environment : this.describeEnvironment(proof);
+  }
+
   /** Erases the key and the variables of a job that has ended, and keeps its note. Several processes may do this at once. */
   async end(id: string, ending?: Ending): Promise<void> {
     const note = await (ending?.log === undefined ? this.#read('open', id, jobNoteSchema) : this.readNote(id));
+    const environment = note && (await this.readEnvironment(id));
     if (note !== undefined)
-      await replaceContendedFile(this.#getFile('ended', id), JSON.stringify({ ...note, ending }), createId());
+      await replaceContendedFile(this.#getFile('ended', id), JSON.stringify({ ...note, ending, environment }), createId());
     await this.#delete('open', id);
     await this.getClientSigns(id).remove();
   }
@@ -116,7 +137,8 @@ export class ProofFolder {
   /** Deletes all that is stored about a workspace. Only a mark in the series of its job remains. */
   async remove(id: string): Promise<void> {
     const { job, series } = (await this.readNote(id)) ?? {};
-    if (job !== undefined && series?.number !== undefined) await this.getSeries(series.key).mark(series.number, job);
+    for (const { key, number } of listPlaces({ series }))
+      if (job !== undefined && number !== undefined) await this.getSeries(key).mark(number, job);
     await Promise.all([this.getJournals(id).remove(), this.getGrants(id).remove()]);
     await Promise.all([this.#delete('open', id), this.#delete('ended', id)]);
     await this.getClientSigns(id).remove();
@@ -173,7 +195,7 @@ export class ProofFolder {
 
 /**
  * Returns the secret from which this user's file services derive the versions of files. It stays the same for all jobs, so that nodes can keep
- * their caches. @throws file system errors.
+ * their caches. It also salts the digests of variables. @throws file system errors.
  */
 export function readSalt(proofs: ProofFolder): string {
   const file = join(proofs.path, 'salt');

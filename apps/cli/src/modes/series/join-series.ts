@@ -6,8 +6,10 @@ import { formatCount, formatNumber } from '../../core/format.js';
 import type { JoblogStart } from '../../output/items/log-stamp.js';
 import type { Draft } from '../mode.js';
 import { findJob } from './abandoned-jobs.js';
+import { type CheckContext, EnvironmentCheck } from './environment-check.js';
 import { listInterrupted, sendLeftovers } from './leftovers.js';
 import { type FoundMember, type MemberContext, SeriesMembers } from './members.js';
+import { type OtherSeries, addLaterJobs, joinOtherSeries } from './other-series.js';
 
 const uploadsAtOnce = 4;
 
@@ -17,23 +19,30 @@ export interface Joined {
   readonly fields: { readonly series?: Series; readonly resume?: true | undefined };
 }
 
-/** `retried` is the workspace of the job that a retry continues. @throws file system errors, and the errors of requests. */
+/** `retried` is the workspace of the job that a retry continues. @throws UsageError, file system errors, and the errors of requests. */
 export async function joinSeries(
-  context: MemberContext,
+  context: MemberContext & CheckContext,
   proof: Proof,
   given: SeriesPlace,
   draft: Draft,
   retried?: string,
 ): Promise<Joined> {
   const { number, earlier } = await context.proofs.getSeries(given.key).add(toWorkspaceId(proof.key));
-  const [members, place] = [new SeriesMembers(context, given.key, earlier), { ...given, number }];
+  const others = await joinOtherSeries(context.proofs, proof, given);
+  const members = new SeriesMembers(context, given.key, earlier);
+  const place = { ...given, number, others: others.places };
   const { spec, joblog } = draft;
-  if (retried !== undefined && spec['items'] !== 'all')
-    return { place, fields: { series: await continueJob(context, members, retried) } };
+  const check = new EnvironmentCheck(context, proof, draft);
+  if (retried !== undefined) await check.checkJob(draft.retryOf!, retried);
+  if (retried !== undefined && spec['items'] !== 'all') {
+    const memory = await readRetryMemory(members, retried, others);
+    return { place, fields: { series: { jobs: await check.markJobs(await describeJobs(context, memory), memory) } } };
+  }
   const isResumed = spec['resume'] === true || joblog?.isResumed === true;
   const found = isResumed ? await members.readAll() : await members.readCurrent();
   const isNewLog = retried === undefined && joblog !== undefined && isNew(joblog, found);
-  if (isResumed && !isNewLog) return resume(context, place, found, joblog);
+  if (isResumed) await check.checkSameText(others.withSameText, found.length === 0 && joblog === undefined);
+  if (isResumed && !isNewLog) return resume(context, check, place, found, joblog);
   if (isResumed) context.note('the joblog is missing or empty, so all items run');
   if (retried === undefined) await noteUnfinished(context, found[0]);
   const jobs = selectRivals(found).map((member) => toRival(member, draft));
@@ -52,16 +61,17 @@ function toRival({ job, isOpen, note }: FoundMember, { close }: Draft): SeriesJo
 
 async function resume(
   context: MemberContext,
+  check: EnvironmentCheck,
   place: SeriesPlace,
   found: readonly FoundMember[],
   joblog?: JoblogStart,
 ): Promise<Joined> {
   const [memory, keepsFailed] = [selectMemory(found), joblog?.keepsFailed];
-  if (joblog?.stamp === undefined || isOwnLog(joblog.stamp, memory))
-    return {
-      place,
-      fields: { resume: true, series: { jobs: await describeJobs(context, memory, joblog), keepsFailed } },
-    };
+  if (memory[0]?.workspace !== undefined) await check.checkJob(memory[0].job, memory[0].workspace);
+  if (joblog?.stamp === undefined || isOwnLog(joblog.stamp, memory)) {
+    const jobs = await check.markJobs(await describeJobs(context, memory, joblog), memory);
+    return { place, fields: { resume: true, series: { jobs, keepsFailed } } };
+  }
   context.note('another program has written the joblog, so its items are skipped by their numbers');
   const jobs = await describeJobs(
     context,
@@ -74,10 +84,10 @@ async function resume(
 }
 
 /** The retried job is missing in the series if Python has submitted it, or if its log has begun again. */
-async function continueJob(context: MemberContext, members: SeriesMembers, retried: string): Promise<Series> {
+async function readRetryMemory(members: SeriesMembers, retried: string, others: OtherSeries): Promise<FoundMember[]> {
   const memory = selectMemory(await members.readAll());
   const own = memory.some(({ workspace }) => workspace === retried) ? undefined : await members.read(retried);
-  return { jobs: await describeJobs(context, own ? [...memory, own] : memory) };
+  return addLaterJobs(own ? [...memory, own] : memory, retried, others.ofNewCommand, members);
 }
 
 /** `joblog` learns about the newest job, unless that has written all its lines. Each job adds the lost lines of its predecessor. */

@@ -1,7 +1,7 @@
 /* Reads the earlier jobs of a series from the private folder of the user (ADR 121). */
 import { isJobEnded, seriesEntriesMax } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
-import { ClientWatch, type JobNote, type Member, type Proof, endProof, toWorkspaceId } from '@das/workspace';
+import { ClientWatch, type JobNote, type Member, type Proof, endProof, listPlaces, toWorkspaceId } from '@das/workspace';
 import pMap from 'p-map';
 import { type OwnJobs, findJob, readOpenProofs, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
 
@@ -53,8 +53,9 @@ export class SeriesMembers {
     let newest: FoundMember | undefined;
     for (const number of this.numbers) if ((newest = await this.#readEntry(number)) !== undefined) break;
     if (newest === undefined) return [];
-    const isEarlier = ({ job, series }: Proof): boolean =>
-      series?.key === this.key && job !== undefined && job !== newest.job && (series.number ?? 0) <= this.numbers[0]!;
+    const isEarlier = (proof: Proof): boolean =>
+      proof.job !== undefined && proof.job !== newest.job &&
+      listPlaces(proof).some(({ key, number = 0 }) => key === this.key && number <= this.numbers[0]!);
     const open = (await readOpenProofs(this.context.proofs)).filter(isEarlier);
     const others = await pMap(open, ({ key }) => this.read(toWorkspaceId(key)), { concurrency: readsAtOnce });
     return [newest, ...others.filter((member) => member !== undefined)];

@@ -32,6 +32,13 @@ export function createRivalFault({ spec: { job }, state }: JobRecord): Fault {
 export const createDeletedFault = (spec: JobSpec, job: string): Fault =>
   createReuseFault(spec, `job ${job} has run this command, but it was deleted, so its finished items are unknown`);
 
+export const createDifferenceFault = (spec: JobSpec, job: string, difference: string): Fault =>
+  createReuseFault(
+    spec,
+    `job ${job} has finished some of these items, but since then ${difference}`,
+    `${spec.retry ? 'add --all' : 'omit --resume'} to run all items; --yes keeps these results`,
+  );
+
 export const createMovedFault = (spec: JobSpec, job: string, item: number): Fault =>
   createReuseFault(
     spec,

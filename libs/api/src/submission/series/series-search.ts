@@ -20,6 +20,7 @@ import { createSeriesKeys, usesPosition } from '../reuse/item-keys.js';
 import {
   checkFormat,
   createDeletedFault,
+  createDifferenceFault,
   createMovedFault,
   createRivalFault,
   hasOpaqueItems,
@@ -113,6 +114,8 @@ export class SeriesSearch {
         const item = result === undefined ? undefined : match.finish(found.item);
         if (item !== undefined) kept.push({ item, result: result! });
       }
+      const { job, difference } = source.entry;
+      if (kept.length > 0 && difference !== undefined) throw createDifferenceFault(this.#spec, job, difference);
       yield kept;
     }
     if (isRival(source) && match instanceof SeriesMatch && match.findUnfinished() !== undefined)

@@ -1,0 +1,36 @@
+/* Standard input may carry items, so questions use the terminal of the process. */
+import { closeSync, openSync, writeSync } from 'node:fs';
+import { Writable } from 'node:stream';
+import { ReadStream } from 'node:tty';
+import { tryOr } from '@das/kernel';
+import { toTerminalText } from '../core/format.js';
+import type { ProcessIo } from '../process-io.js';
+
+export const openTerminal = (): number | undefined => tryOr(() => openSync('/dev/tty', 'r+'), undefined);
+
+/** Like {@link askOnTerminal}, but returns undefined at once unless standard error is a terminal. */
+export async function askIfTerminal(io: ProcessIo, question: string, signal: AbortSignal): Promise<string | undefined> {
+  return io.terminal ? askOnTerminal(toTerminalText(question), true, signal) : undefined;
+}
+
+/** `isShown`: the terminal shows the answer. Returns undefined after Ctrl-C or Ctrl-D, and if the question is withdrawn. */
+export async function askOnTerminal(question: string, isShown: boolean, signal: AbortSignal): Promise<string | undefined> {
+  const { createInterface } = await import('node:readline/promises');
+  const [reading, writing] = [openTerminal(), openTerminal()];
+  if (reading === undefined || writing === undefined) return undefined;
+  const print = (output: string | Buffer): void => void tryOr(() => writeSync(writing, Buffer.from(output)), 0);
+  const input = new ReadStream(reading);
+  // In raw mode, readline does the echo, and here it goes nowhere.
+  const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({ input, output: nowhere, terminal: !isShown, historySize: 0, signal });
+  lines.on('SIGINT', () => (lines.close(), process.kill(process.pid, 'SIGINT'))).on('error', () => lines.close());
+  print(question);
+  const answer = await new Promise<string | undefined>((resolve) => {
+    lines.once('line', resolve).once('close', () => resolve(undefined));
+  });
+  lines.close();
+  input.destroy();
+  if (!isShown || answer === undefined) print('\n');
+  closeSync(writing);
+  return answer;
+}

@@ -1,0 +1,137 @@
+/* `das retry` and `--resume` compare their environment with that of the earlier jobs, before any item starts (ADR 121). */
+import { type SeriesJob, differenceCharsMax } from '@das/contracts';
+import {
+  type Continuation,
+  type Difference,
+  type Proof,
+  compareEnvironments,
+  isNotedVariable,
+  isSessionVariable,
+  listNamedVariables,
+  toFunctionName,
+} from '@das/workspace';
+import { UsageError } from '../../core/parse.js';
+import type { Draft } from '../mode.js';
+import type { FoundMember, MemberContext } from './members.js';
+import type { NotedJob } from './other-series.js';
+
+export interface CheckContext extends Pick<MemberContext, 'proofs' | 'note'> {
+  /** `--yes`. */
+  readonly acceptsChanges: boolean;
+  /** Resolves with the answer of the person, or with undefined if there is no terminal. */
+  readonly ask: (question: string) => Promise<string | undefined>;
+}
+
+const select = (all: readonly Difference[], severity: Difference['severity']): Difference[] =>
+  all.filter((one) => one.severity === severity);
+const joinTexts = (all: readonly Difference[]): string => all.map(({ text }) => text).join(', ');
+const describe = (job: string, all: readonly Difference[]): string => `since job ${job}, ${joinTexts(all)}`;
+
+/** The checks of one continuation. All methods throw UsageError, and file system errors. */
+export class EnvironmentCheck {
+  readonly #continuation: Continuation;
+  /** As in GNU parallel, a job log lets the person change anything. */
+  readonly #acceptsAll: boolean;
+  /** The texts of the differences that the person has accepted on the terminal. */
+  readonly #accepted = new Set<string>();
+
+  constructor(
+    private readonly context: CheckContext,
+    proof: Proof,
+    private readonly draft: Pick<Draft, 'spec' | 'retryOf' | 'joblog'>,
+  ) {
+    this.#acceptsAll = context.acceptsChanges || draft.joblog?.isResumed === true;
+    this.#continuation = {
+      environment: context.proofs.describeEnvironment(proof),
+      named: listNamedVariables(proof),
+      granted: proof.grants.variables,
+      given: Object.keys(draft.spec['env'] ?? {}),
+    };
+  }
+
+  /** Checks the job that is continued. */
+  async checkJob(job: string, workspace: string): Promise<void> {
+    const found = await this.#compare(workspace);
+    if (found === undefined) return this.context.note(`job ${job} has no record of its variables to compare`);
+    this.#refuseLost(job, found);
+    await this.#confirm(job, found);
+  }
+
+  /**
+   * Another value of a named variable begins another series, in which all items run. So `--resume` also checks the jobs with the same
+   * text, newest first. The search ends at a job that the person has run without the missing variables.
+   */
+  async checkSameText(jobs: AsyncIterable<NotedJob>, isNewSeries: boolean): Promise<void> {
+    for await (const { workspace, note } of jobs) {
+      const found = (await this.#compare(workspace)) ?? [];
+      if (note.ending?.isComplete !== true) {
+        this.#refuseLost(note.job, found);
+        if (isNewSeries) await this.#confirmNewSeries(note.job, found);
+      }
+      if (select(found, 'error').length === 0) return;
+    }
+  }
+
+  /** Only the cluster knows which further jobs give results. So each job gets its difference, unless the person has accepted it. */
+  async markJobs(jobs: readonly SeriesJob[], members: readonly FoundMember[]): Promise<SeriesJob[]> {
+    const marked = [...jobs];
+    for (const [at, { workspace, note }] of this.#acceptsAll ? [] : members.entries()) {
+      const found = workspace === undefined ? [] : await this.#compare(workspace, note?.environment);
+      const open = (found ?? []).filter(({ severity, text }) => severity !== 'note' && !this.#accepted.has(text));
+      if (open.length > 0) marked[at] = { ...jobs[at]!, difference: shorten(joinTexts(open)) };
+    }
+    return marked;
+  }
+
+  /** Returns undefined for a job of version 0.1.0. */
+  async #compare(workspace: string, known?: Continuation['environment']): Promise<Difference[] | undefined> {
+    const before = known ?? (await this.context.proofs.readEnvironment(workspace));
+    return before && compareEnvironments(before, this.#continuation);
+  }
+
+  #refuseLost(job: string, found: readonly Difference[]): void {
+    const lost = select(found, 'error');
+    if (lost.length === 0) return;
+    const { retryOf } = this.draft;
+    const line = retryOf === undefined ? 'das run --resume …' : `das retry ${retryOf}`;
+    const pronoun = lost.length === 1 ? 'it' : 'them';
+    throw new UsageError(`${describe(job, lost)}. The command uses ${pronoun}, so no item has started`, {
+      hint: `define ${pronoun} as before, and repeat your line: ${formatDefinitions(lost)} ${line}`,
+    });
+  }
+
+  /** A loop over the values of a parameter needs no question. But the person has not chosen the values of a session. */
+  async #confirmNewSeries(job: string, found: readonly Difference[]): Promise<void> {
+    const named = found.flatMap(({ variable = '', text }): Difference[] => {
+      const severity = isSessionVariable(variable) || isNotedVariable(variable) ? 'question' : 'note';
+      return this.#continuation.named.has(variable) ? [{ text, severity }] : [];
+    });
+    await this.#confirm(job, named, ', so its finished items run again');
+  }
+
+  async #confirm(job: string, found: readonly Difference[], consequence = ''): Promise<void> {
+    const asked = this.#acceptsAll ? [] : select(found, 'question');
+    const noted = found.filter((one) => !asked.includes(one));
+    if (noted.length > 0) this.context.note(describe(job, noted) + consequence);
+    if (asked.length === 0) return;
+    const message = describe(job, asked) + (consequence || ', so the results can differ');
+    const answer = await this.context.ask(`${message}. Continue? [y/N] `);
+    const restart = this.draft.retryOf === undefined ? 'omit --resume' : 'add --all --yes';
+    if (!/^y(es)?$/i.test(answer?.trim() ?? ''))
+      throw new UsageError(`${message}. No item has started`, {
+        hint: `undo the change, or ${restart} to run all items; --yes continues in spite of it`,
+      });
+    for (const { text } of asked) this.#accepted.add(text);
+  }
+}
+
+const shorten = (text: string): string =>
+  text.length <= differenceCharsMax ? text : `${text.slice(0, differenceCharsMax - 1)}…`;
+
+/** Returns the shell text that gives these functions and variables to the next command. */
+function formatDefinitions(lost: readonly Difference[]): string {
+  const names = lost.flatMap(({ variable }) => variable ?? []);
+  const exports = names.flatMap((name) => toFunctionName(name) ?? []).map((name) => `export -f ${name};`);
+  const assignments = names.filter((name) => toFunctionName(name) === undefined).map((name) => `${name}=…`);
+  return [...exports, ...assignments].join(' ');
+}

@@ -1,0 +1,77 @@
+/* Besides its own series, a job is listed under the text of its command, and a retry in the series of its new command (ADR 121). */
+import { createHash } from 'node:crypto';
+import {
+  type JobNote,
+  type Proof,
+  type ProofFolder,
+  type SeriesPlace,
+  describeSeries,
+  describeText,
+  toWorkspaceId,
+} from '@das/workspace';
+import type { FoundMember, SeriesMembers } from './members.js';
+
+/** A job that the cluster has accepted. */
+export interface NotedJob {
+  readonly workspace: string;
+  readonly note: JobNote & { readonly job: string };
+}
+
+/** The earlier jobs are read on demand, newest first. */
+export interface OtherSeries {
+  readonly places: NonNullable<SeriesPlace['others']>;
+  readonly withSameText: AsyncIterable<NotedJob>;
+  readonly ofNewCommand: AsyncIterable<NotedJob>;
+}
+
+export const toSeriesKey = (description: string): string => createHash('sha256').update(description).digest('hex');
+
+/** @throws file system errors. */
+export async function joinOtherSeries(proofs: ProofFolder, proof: Proof, own: SeriesPlace): Promise<OtherSeries> {
+  const places: OtherSeries['places'][number][] = [];
+  const join = async (key: string, isWanted: boolean): Promise<AsyncIterable<NotedJob>> => {
+    if (!isWanted) return readJobs(proofs, key, []);
+    const { number, earlier } = await proofs.getSeries(key).add(toWorkspaceId(proof.key));
+    places.push({ key, number });
+    return readJobs(proofs, key, earlier);
+  };
+  const newKey = toSeriesKey(describeSeries(proof, own.log));
+  const withSameText = await join(toSeriesKey(describeText(proof)), proof.code.command !== undefined);
+  const ofNewCommand = await join(newKey, newKey !== own.key);
+  return { places, withSameText, ofNewCommand };
+}
+
+/** Waits for no submission, because two jobs can have opposite orders in two series. */
+async function* readJobs(proofs: ProofFolder, key: string, numbers: readonly number[]): AsyncGenerator<NotedJob, void> {
+  for (const number of numbers) {
+    const entry = await proofs.getSeries(key).read(number);
+    if (entry === undefined || !('workspace' in entry)) continue;
+    const note = await proofs.readNote(entry.workspace);
+    if (note?.job !== undefined) yield { workspace: entry.workspace, note: { ...note, job: note.job } };
+  }
+}
+
+/** Returns the time at which a job has ended (ms since 1970), which is infinite for an open one. */
+const getEnd = ({ note, isOpen }: FoundMember): number => (isOpen ? Infinity : (note?.ending?.at ?? 0));
+
+/**
+ * Adds the jobs of the new command that have ended after the retried one, or are open. Two series have no common order, so the ends of
+ * their jobs decide. @throws file system errors, and the errors of requests.
+ */
+export async function addLaterJobs(
+  memory: readonly FoundMember[],
+  retried: string,
+  others: AsyncIterable<NotedJob>,
+  members: Pick<SeriesMembers, 'read'>,
+): Promise<FoundMember[]> {
+  const all = [...memory];
+  const since = memory.find(({ workspace }) => workspace === retried)?.note?.ending?.at ?? Infinity;
+  for await (const { workspace, note } of others) {
+    if ((note.ending?.at ?? Infinity) <= since || all.some(({ job }) => job === note.job)) continue;
+    const later = await members.read(workspace);
+    if (later === undefined || getEnd(later) <= since) continue;
+    const position = all.findIndex((member) => getEnd(member) < getEnd(later));
+    all.splice(position, 0, later);
+  }
+  return all;
+}

@@ -1,0 +1,35 @@
+import type { Variables } from '@das/contracts';
+import type { JobNote } from '../proof.js';
+
+/** Each shell sets these variables itself, so an item never gets the value of its submitter. */
+export const shellVariables: ReadonlySet<string> = new Set(['_', 'OLDPWD', 'PWD', 'SHLVL']);
+
+/** Returns the name of the function that bash has exported in a variable, or undefined for any other variable. */
+export const toFunctionName = (variable: string): string | undefined => /^BASH_FUNC_(.*)%%$/.exec(variable)?.[1];
+
+/** Returns the variables that a text expands with `$`, and for each word the variable of a function with that name. */
+export const findExpanded = (text: string): string[] => [
+  ...[...text.matchAll(/\$\{?[#!]?(\w+)/g)].map((match) => match[1]!),
+  ...(text.match(/[\w.:-]+/g) ?? []).map((word) => `BASH_FUNC_${word}%%`),
+];
+
+/** Arithmetic reads a variable without `$`. */
+const findRead = (text: string): string[] => [
+  ...findExpanded(text),
+  ...(text.match(/\(\(.*\)\)/g) ?? []).flatMap((expression) => expression.split(/\W+/)),
+];
+
+/** Returns the variables that the command of a job names, also through exported functions, whether they are set or not. */
+export function listNamedVariables(
+  { shellText = '', code, variables }: Pick<JobNote, 'shellText' | 'code'> & { readonly variables: Variables },
+  find = findRead,
+): Set<string> {
+  const names = new Set(find([shellText, ...(code.command?.words ?? [])].join(' ')));
+  // The loop also visits the names that it adds.
+  for (const name of names) {
+    const body = toFunctionName(name) === undefined ? undefined : variables[name];
+    for (const inner of find(body ?? '')) names.add(inner);
+  }
+  for (const name of shellVariables) names.delete(name);
+  return names;
+}
