@@ -15,7 +15,7 @@ import { UsageError } from '../core/parse.js';
 import { askIfTerminal } from '../input/ask-terminal.js';
 import { createCodeParts } from '../input/code.js';
 import type { Program } from '../input/program.js';
-import { readLogStamp } from '../output/items/log-stamp.js';
+import type { JoblogStart } from '../output/items/log-stamp.js';
 import type { ProgramPlan } from '../plan/program.js';
 import { type ProofSource, createProof } from './create-proof.js';
 import { grantItems, readPathItems } from './item-grants.js';
@@ -23,6 +23,7 @@ import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
 import { toEnding } from './series/abandoned-jobs.js';
 import { type Joined, joinSeries } from './series/join-series.js';
+import { endLog } from './series/log-memory.js';
 import { hasJournals } from './series/leftovers.js';
 import { startBackgroundService } from './serving/background.js';
 import { ForegroundService } from './serving/foreground.js';
@@ -34,6 +35,7 @@ export class InPlaceMode implements JobMode {
   readonly isInPlace = true;
   readonly #proofs: ProofFolder;
   #key = '';
+  #joblog: JoblogStart | undefined;
   #itemPaths: ItemPaths | undefined;
   /** After this call, this process is no longer the client of the job. */
   #release: Cancel | undefined;
@@ -73,6 +75,7 @@ export class InPlaceMode implements JobMode {
     const mayCopy = await isTrusted({ io: this.source.io, options: this.options }, client, proof.cluster);
     const [id, { signal }] = [toWorkspaceId(proof.key), submission];
     this.#key = proof.key;
+    this.#joblog = draft.joblog;
     let isSent = false;
     const onSent = (): void => ((isSent = true), submission.onSent());
     try {
@@ -152,14 +155,14 @@ export class InPlaceMode implements JobMode {
   }
 
   async #end(job: JobView, { client, proof }: ServedJob): Promise<void> {
-    const [id, ending, log] = [toWorkspaceId(proof.key), toEnding(job, client.clock.now()), proof.series?.log];
+    const [id, ending] = [toWorkspaceId(proof.key), toEnding(job, client.clock.now())];
     // A command of `das exec` that has succeeded is neither retried nor resumed, and make can run thousands of them.
     if (job.command !== undefined && ending.isComplete) return this.#proofs.remove(id);
     // A note without its job would hide the finished items, for example after a full disk.
     await this.#binding.catch(() => this.#proofs.replace(proof));
     // Journals that remain are deleted with the note.
     if (ending.isComplete) await succeeds(this.#proofs.getJournals(id).clear());
-    await endProof(this.#proofs, id, { ...ending, log: log === undefined ? undefined : await readLogStamp(log) });
+    await endProof(this.#proofs, id, { ...ending, log: await endLog(this.#proofs, proof, this.#joblog) });
   }
 
   async #send(client: ClusterClient, draft: Draft, submission: Submission) {

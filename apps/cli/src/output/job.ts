@@ -17,15 +17,19 @@ import { formatShares, listMachineLines, listShares, nameNode } from '../core/st
 import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. `isHere`: the job was submitted from this machine. `remark` describes its items. */
-export function formatOutcome(job: JobView, isHere = false, remark = ''): string[] {
-  const { committed, failed, total } = job.items;
+export function formatOutcome(job: JobView, isHere = false, remark = '', skippedFailures = 0): string[] {
+  const { failed, total } = job.items;
+  // For the cluster, a failed item that a job log has skipped is done.
+  const committed = job.items.committed - skippedFailures;
+  const skipped = skippedFailures === 0 ? '' : `; skipped ${formatCount(skippedFailures, 'failed item')}, which --resume-failed runs again`;
+  const state = job.state === 'succeeded' && skippedFailures > 0 ? 'ended' : job.state;
   const took = job.wallMs === undefined ? '' : ` in ${formatDuration(job.wallMs)}`;
   const shares = formatShares(job, isHere);
   const done =
     committed > 0 && listShares(job, isHere).length > 0 ? `; ${formatCount(committed, 'item')} succeeded${shares}` : '';
   if (job.state === 'failed')
     return [
-      `error: job ${job.id} failed${took}${done}`,
+      `error: job ${job.id} failed${took}${done}${skipped}`,
       ...formatFailure(job, isHere),
       ...formatSandboxHint(job),
       ...formatSandboxWarning(job),
@@ -36,7 +40,7 @@ export function formatOutcome(job: JobView, isHere = false, remark = ''): string
       ? `${formatNumber(committed)} of ${formatCount(total, 'item')}`
       : formatCount(committed, 'item');
   const items = hasItems(job) ? `: ${count}${lost}${remark}${shares}` : '';
-  return [`job ${job.id} ${job.state}${took}${items}`, ...formatSandboxWarning(job)];
+  return [`job ${job.id} ${state}${took}${items}${skipped}`, ...formatSandboxWarning(job)];
 }
 
 /** Returns the most likely next steps after a failed job, at most two. */

@@ -61,10 +61,10 @@ export class JobAnnouncer {
   }
 
   /** After a short job, the only line also says how the input was read. */
-  printOutcome(job: JobView): void {
+  printOutcome(job: JobView, skippedFailures = 0): void {
     const { input } = this.accepted;
     if (job.state !== 'succeeded') this.opening.show('job');
     const remark = this.opening.isShown || input === undefined ? '' : `: ${input}`;
-    this.context.report(job, ...formatOutcome(job, true, remark));
+    this.context.report(job, ...formatOutcome(job, true, remark, skippedFailures));
   }
 }

@@ -1,6 +1,7 @@
 /* A client lists the earlier jobs that have the same folder, command and parameters (ADR 121). */
 import { z } from 'zod';
 import { count, digestSchema, jobIdSchema } from '../values/ids.js';
+import type { ItemEnding } from '../values/output/item-output.js';
 
 /** Maximum length of each list. A submission with that many jobs stays below the size limit of a specification. */
 export const seriesEntriesMax = 10_000;
@@ -36,6 +37,7 @@ export const seriesSchema = z
   .strictObject({
     jobs: z.array(seriesJobSchema).max(seriesEntriesMax).readonly().describe('the earlier jobs, newest first'),
     keepsFailed: z.boolean().optional().describe('`resume` also skips the items that have failed'),
+    removedRuns: digestSchema.optional().describe('object with a line `startedAt runMs slot` for each result that does not count, because it was removed from the job log'),
     logged: z
       .strictObject({ succeeded: rangesSchema, ended: rangesSchema })
       .optional()
@@ -45,6 +47,10 @@ export const seriesSchema = z
     'for a job with a workspace: with `resume` and in a retry, the newest job that contains an item decides whether it is done. The job is refused if it would run an item of an open job',
   );
 export type Series = z.infer<typeof seriesSchema>;
+
+/** Returns a text that only one run of an item has, in each job that keeps its result. Undefined for a result without times. */
+export const identifyRun = ({ startedAt, runMs, slot }: ItemEnding): string | undefined =>
+  startedAt === undefined ? undefined : `${startedAt} ${runMs} ${slot}`;
 
 /** Names an item that has started, but not ended. `item` counts from 0. */
 export const describeInterrupted = (item: number, text: string, runsAgain: boolean): string =>

@@ -15,6 +15,8 @@ export interface ProvenCode {
 export interface LogStamp {
   readonly bytes: number;
   readonly head: string;
+  /** A finished item has no line, because its output or the log could not be written. */
+  readonly lacksLines?: boolean | undefined;
 }
 
 /** The place of a job in its series (ADR 121). */
@@ -26,6 +28,8 @@ export interface SeriesPlace {
   readonly log?: string | undefined;
   /** The job has begun its log, so earlier jobs decide nothing. */
   readonly isFirst?: boolean | undefined;
+  /** The job has kept the lines of its log, so the lines that earlier jobs have lost are still wanted. */
+  readonly continuesLog?: boolean | undefined;
   /** Its places among the jobs with the same text, and for a retry in the series of its new command. */
   readonly others?: readonly { readonly key: string; readonly number: number }[] | undefined;
 }

@@ -1,10 +1,11 @@
-import { mkdir, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
+import { mkdir, readFile, readdir, readlink, rename, rm, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { flushFolder } from '@das/durable';
+import { flushFolder, replaceContendedFile } from '@das/durable';
 import { ignoreMissing } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 
 const markPrefix = 'deleted:';
+const logIndexFile = 'log-index';
 
 /** The workspace of a job, or the ID of a job that was deleted. */
 export type SeriesEntry = { readonly workspace: string } | { readonly deleted: string };
@@ -42,6 +43,15 @@ export class SeriesFolder {
     return target.startsWith(markPrefix) ? { deleted: target.slice(markPrefix.length) } : { workspace: target };
   }
 
+  /** Returns the list of the lines that were flushed to the job log of this series, if there is one. */
+  readLogIndex(): Promise<string | undefined> {
+    return readFile(join(this.path, logIndexFile), 'utf8').catch(ignoreMissing);
+  }
+
+  writeLogIndex(text: string): Promise<void> {
+    return replaceContendedFile(join(this.path, logIndexFile), text, createId());
+  }
+
   /** Replaces a job by the mark that it was deleted. No search passes a mark, so the older marks go. */
   async mark(number: number, job: string): Promise<void> {
     const fresh = join(this.path, `new.${createId()}`);
@@ -49,7 +59,9 @@ export class SeriesFolder {
     await symlink(markPrefix + job, fresh);
     await rename(fresh, join(this.path, `${number}`));
     await flushFolder(this.path);
-    for (const older of (await this.#list()).filter((one) => one < number))
+    const numbers = await this.#list();
+    if (numbers[0] === number) await rm(join(this.path, logIndexFile), { force: true });
+    for (const older of numbers.filter((one) => one < number))
       if ('deleted' in ((await this.read(older)) ?? {})) await rm(join(this.path, `${older}`), { force: true });
   }
 

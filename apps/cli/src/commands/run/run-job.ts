@@ -152,7 +152,7 @@ export class JobRun {
     for (const message of await listInterrupted(new ProofFolder(context.io.env), ended)) context.note(message);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
-    this.#announcer?.printOutcome(ended);
+    this.#announcer?.printOutcome(ended, output.gnuOutput?.skippedFailures);
     await finish(context, client, ended, output, interrupt.cancelled, results);
     // The job succeeds if its last items were running, or if Ctrl-C has also ended its pipe. The person's script must stop all the same.
     if ((ended.open !== undefined || mode.isInPlace) && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);

@@ -15,18 +15,9 @@ export interface JoblogEntry {
   readonly command: string;
 }
 
-/** Returns the two columns that identify a run of an item, whatever its number and its command are now. */
+/** Returns the columns Starttime and JobRuntime. */
 export const formatTimes = (startedAt: number, runMs: number): string =>
   `${(startedAt / 1_000).toFixed(3)}\t${(runMs / 1_000).toFixed(3).padStart(10)}`;
-
-/** Returns the times in the whole lines of a joblog. */
-export const listLoggedTimes = (text: string): Set<string> =>
-  new Set(
-    text
-      .split('\n')
-      .slice(0, -1)
-      .map((line) => line.split('\t', 4).slice(2).join('\t')),
-  );
 
 export function formatJoblogLine({
   item,

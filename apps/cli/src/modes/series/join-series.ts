@@ -1,6 +1,6 @@
 /* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 121). */
 import { type Series, type SeriesJob, jobIdSchema } from '@das/contracts';
-import { type Proof, type SeriesPlace, isOwnLog, selectMemory, selectRivals, toWorkspaceId } from '@das/workspace';
+import { type Proof, type SeriesPlace, selectMemory, selectRivals, toWorkspaceId } from '@das/workspace';
 import pMap from 'p-map';
 import { formatCount, formatNumber } from '../../core/format.js';
 import type { JoblogStart } from '../../output/items/log-stamp.js';
@@ -8,6 +8,7 @@ import type { Draft } from '../mode.js';
 import { findJob } from './abandoned-jobs.js';
 import { type CheckContext, EnvironmentCheck } from './environment-check.js';
 import { listInterrupted, sendLeftovers } from './leftovers.js';
+import { type KnownLog, countLostJobs, countsByValue, recallLog, sendRemovedRuns } from './log-memory.js';
 import { type FoundMember, type MemberContext, SeriesMembers } from './members.js';
 import { type OtherSeries, addLaterJobs, joinOtherSeries } from './other-series.js';
 
@@ -31,7 +32,8 @@ export async function joinSeries(
   const others = await joinOtherSeries(context.proofs, proof, given);
   const members = new SeriesMembers(context, given.key, earlier);
   const place = { ...given, number, others: others.places };
-  const { spec, joblog } = draft;
+  const { spec } = draft;
+  const joblog = await recallLog(context.proofs, given, draft.joblog);
   const check = new EnvironmentCheck(context, proof, draft);
   if (retried !== undefined) await check.checkJob(draft.retryOf!, retried);
   if (retried !== undefined && spec['items'] !== 'all') {
@@ -64,13 +66,14 @@ async function resume(
   check: EnvironmentCheck,
   place: SeriesPlace,
   found: readonly FoundMember[],
-  joblog?: JoblogStart,
+  joblog?: KnownLog,
 ): Promise<Joined> {
   const [memory, keepsFailed] = [selectMemory(found), joblog?.keepsFailed];
   if (memory[0]?.workspace !== undefined) await check.checkJob(memory[0].job, memory[0].workspace);
-  if (joblog?.stamp === undefined || isOwnLog(joblog.stamp, memory)) {
+  if (joblog === undefined || countsByValue(joblog, memory)) {
     const jobs = await check.markJobs(await describeJobs(context, memory, joblog), memory);
-    return { place, fields: { resume: true, series: { jobs, keepsFailed } } };
+    const series = { jobs, keepsFailed, removedRuns: joblog && (await sendRemovedRuns(context, joblog)) };
+    return { place: { ...place, continuesLog: joblog !== undefined }, fields: { resume: true, series } };
   }
   context.note('another program has written the joblog, so its items are skipped by their numbers');
   const jobs = await describeJobs(
@@ -90,22 +93,25 @@ async function readRetryMemory(members: SeriesMembers, retried: string, others: 
   return addLaterJobs(own ? [...memory, own] : memory, retried, others.ofNewCommand, members);
 }
 
-/** `joblog` learns about the newest job, unless that has written all its lines. Each job adds the lost lines of its predecessor. */
-function describeJobs(
+/** `joblog` learns about the jobs whose lines it may lack. */
+async function describeJobs(
   context: MemberContext,
   members: readonly FoundMember[],
   joblog?: JoblogStart,
 ): Promise<SeriesJob[]> {
-  const describe = async ({ job, isOpen, workspace, note, log }: FoundMember, at: number): Promise<SeriesJob> => {
+  const results = new Map<string, readonly string[]>();
+  const describe = async ({ job, isOpen, workspace, note }: FoundMember): Promise<SeriesJob> => {
     const id = jobIdSchema.parse(job);
     if (isOpen || workspace === undefined || note === undefined) return { job: id, ...(isOpen && { isOpen }) };
     const { lines = [], ...fields } =
       note.ending?.isComplete === true ? {} : await sendLeftovers(context, workspace, note);
-    const isLogged = note.ending?.isComplete === true && (log?.bytes ?? Infinity) <= (joblog?.stamp?.bytes ?? 0);
-    if (at === 0 && !isLogged) joblog?.addLostJob(job, lines);
+    if (joblog !== undefined) results.set(job, lines);
     return { job: id, ...fields };
   };
-  return pMap(members, describe, { concurrency: uploadsAtOnce });
+  const jobs = await pMap(members, describe, { concurrency: uploadsAtOnce });
+  for (const { job } of members.slice(0, countLostJobs(members, joblog?.stamp)).reverse())
+    if (results.has(job) && (await findJob(context, job)) !== undefined) joblog?.addLostJob(job, results.get(job)!);
+  return jobs;
 }
 
 /** The person may have forgotten `--resume`, and can still press Ctrl-C. */

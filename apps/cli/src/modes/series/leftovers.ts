@@ -71,7 +71,8 @@ export async function sendLeftovers(
   };
 }
 
-async function upload({ client, signal = new AbortController().signal }: OwnJobs, content: Buffer): Promise<string> {
+/** Returns the digest of the new object. @throws the errors of requests. */
+export async function upload({ client, signal = new AbortController().signal }: OwnJobs, content: Buffer): Promise<string> {
   const sha256 = createHash('sha256').update(content).digest('hex');
   await uploadObject(client, { content, sha256, bytes: content.length }, signal);
   return sha256;

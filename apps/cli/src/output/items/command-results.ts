@@ -1,6 +1,6 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
 import { type ClusterClient, followCompletedLines, followJob } from '@das/api-client';
-import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome } from '@das/contracts';
+import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome, splitPages } from '@das/contracts';
 import { resolveOwnHome } from '@das/home';
 import { readWholeLines } from '../../client/read-whole-lines.js';
 import type { Context } from '../../context.js';
@@ -15,6 +15,7 @@ import {
   createItemReader,
 } from './item-printer.js';
 import { LivePrinter } from './live-printer.js';
+import { PrintProgress } from './print-progress.js';
 
 /** The effects of the options of GNU parallel. `json` is the JSON text of an item. */
 export interface GnuPrinting {
@@ -22,13 +23,25 @@ export interface GnuPrinting {
   readonly writesFiles: boolean;
   hideLogged(outcome: CommandOutcome): CommandOutcome;
   decorate(job: JobView, json: string, item: number, slot: number | undefined): Decoration;
-  writeFiles(job: JobView, readJob: (job: string) => JobReader, readObject: ReadObject): Promise<void>;
+  /** Completes the output and the joblog of earlier jobs. Further calls only wait for the first one. */
+  begin(job: JobView, source: OutputSource): Promise<void>;
+  writeFiles(job: JobView, source: OutputSource): Promise<void>;
+}
+
+/** The results from which the files of `--joblog` and `--results` are written. */
+export interface OutputSource {
+  readonly readJob: (job: string) => JobReader;
+  /** Reads the results that the current job has now. */
+  readonly readStored: () => AsyncIterable<CommandOutcome[]>;
+  readonly readObject: ReadObject;
+  readonly waitForOutput: PrintProgress['waitFor'];
 }
 
 /** The ended items of one job in their order, and their JSON texts. */
 export interface JobReader {
   readonly batches: AsyncIterable<CommandOutcome[]>;
   readonly readItem: (item: number) => Promise<string>;
+  readonly print: (outcomes: readonly CommandOutcome[]) => Promise<void>;
 }
 
 export type Printing = OutputPlan & { readonly gnuOutput?: GnuPrinting | undefined };
@@ -41,6 +54,8 @@ export type PrintListener = (count: number, outcomes: readonly CommandOutcome[])
 
 /** The results of one job. `isWatched`: this process has submitted the job, and a terminal shows its standard error while it runs. */
 export class CommandResults {
+  readonly #progress = new PrintProgress();
+
   constructor(
     private readonly context: Context,
     private readonly client: ClusterClient,
@@ -64,27 +79,67 @@ export class CommandResults {
 
   /** Prints each item as soon as it can. Resolves when the job has ended, whatever its state. @throws OutputClosedError, OutputError. */
   async follow(signal: AbortSignal, onPrinted?: PrintListener): Promise<void> {
-    const [{ io }, { gnu }] = [this.context, this.plan];
+    try {
+      await this.plan.gnuOutput?.begin(this.job, this.#createSource(signal));
+      await this.#printAll(signal, (count, outcomes) => {
+        this.#progress.add(count);
+        onPrinted?.(count, outcomes);
+      });
+    } finally {
+      this.#progress.end();
+    }
+  }
+
+  #chooseStreams(): BatchWriter['into'] {
+    // As in GNU parallel, the files of `--results` take the place of the output.
+    if (this.plan.gnu.resultsDir !== undefined) return {};
+    const { io } = this.context;
     // The output of strangers must not control a terminal.
     const isTrusted = this.isWatched && getMode(this.job) === 'inPlace';
-    const stderr: Write | undefined = this.printsErrors ? (bytes) => io.write('stderr', bytes, isTrusted) : undefined;
-    const stdout: Write | undefined = this.isStreamed ? (bytes) => io.write('stdout', bytes, isTrusted) : undefined;
+    return {
+      stderr: this.printsErrors ? (bytes) => io.write('stderr', bytes, isTrusted) : undefined,
+      stdout: this.isStreamed ? (bytes) => io.write('stdout', bytes, isTrusted) : undefined,
+    };
+  }
+
+  async #printAll(signal: AbortSignal, onPrinted: PrintListener): Promise<void> {
+    const [{ io }, { gnu }] = [this.context, this.plan];
+    const { stdout, stderr } = this.#chooseStreams();
     const lines = stdout && this.#readJson(signal);
-    // As in GNU parallel, the files of `--results` take the place of the output.
-    if (gnu.resultsDir !== undefined) return this.#printBytes({}, signal, onPrinted);
     if (gnu.lineBuffer === true) return this.#printLive({ stdout, stderr }, signal, onPrinted);
     if (lines === undefined) return this.#printBytes({ stdout, stderr }, signal, onPrinted);
     await Promise.all([this.#printLines(lines, io.out, onPrinted), stderr && this.#printBytes({ stderr }, signal)]);
   }
 
-  /** Writes the files of `--joblog` and `--results`. They have their own reader, so they are complete even if the output fails. */
+  /** Writes the files of `--joblog` and `--results`. It waits for {@link follow}, which must run at the same time. */
   async writeFiles(signal: AbortSignal): Promise<void> {
-    const { client, job, plan } = this;
-    const readJob = (id: string) => ({
-      batches: this.#readOutcomes(signal, id),
-      readItem: createItemReader(client, id, signal),
-    });
-    if (plan.gnuOutput?.writesFiles === true) await plan.gnuOutput.writeFiles(job, readJob, this.#readObjects(signal));
+    const { gnuOutput } = this.plan;
+    if (gnuOutput?.writesFiles === true) await gnuOutput.writeFiles(this.job, this.#createSource(signal));
+  }
+
+  #createSource(signal: AbortSignal): OutputSource {
+    const { withItems, unordered } = this.plan;
+    // The forms with JSON have all items of the current job, whatever the joblog says.
+    const isJson = withItems === true || unordered === true || !this.context.allowsBytes;
+    const readJob = (job: string): JobReader => {
+      const printer = this.#createPrinter(isJson ? {} : this.#chooseStreams(), signal, job);
+      return {
+        batches: this.#readOutcomes(signal, job),
+        readItem: createItemReader(this.client, job, signal),
+        print: (outcomes) => printer.print(outcomes),
+      };
+    };
+    return {
+      readJob,
+      readStored: () => this.#readStored(signal),
+      readObject: this.#readObjects(signal),
+      waitForOutput: async (count) => (isJson ? count : this.#progress.waitFor(count)),
+    };
+  }
+
+  async *#readStored(signal: AbortSignal): AsyncGenerator<CommandOutcome[], void> {
+    const body = readWholeLines(this.client, api.getResults, { job: this.job.id, partial: true }, { signal });
+    for await (const lines of splitPages(body)) yield lines.map(parseCommandOutcome);
   }
 
   /** Writes the results of the ended job, in the form that the name of the file requests. */
@@ -106,9 +161,9 @@ export class CommandResults {
     };
   }
 
-  #createPrinter(into: BatchWriter['into'], signal: AbortSignal): ItemPrinter {
+  #createPrinter(into: BatchWriter['into'], signal: AbortSignal, job: string = this.job.id): ItemPrinter {
     const { gnuOutput, gnu } = this.plan;
-    const readItem = createItemReader(this.client, this.job.id, signal);
+    const readItem = createItemReader(this.client, job, signal);
     const isDecorated = (gnu.tagString ?? gnu.verbose ?? gnu.traces) !== undefined;
     const decorate = isDecorated
       ? gnuOutput &&

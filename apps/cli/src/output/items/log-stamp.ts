@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
 import type { Series } from '@das/contracts';
 import type { LogStamp } from '@das/workspace';
+import type { LogChanges } from '../../core/gnu-options/logged-runs.js';
 
 /** The file of `--joblog` before a job. */
 export interface JoblogStart {
@@ -13,6 +14,10 @@ export interface JoblogStart {
   readNumbers(): Series['logged'];
   /** Receives an earlier job whose lines may be missing, with the results that only its journals have. */
   addLostJob(job: string, results: readonly string[]): void;
+  /** Receives the index that an earlier job has left, and compares the file with it. */
+  useIndex(index: string | undefined): LogChanges;
+  /** Returns the index after the job, and whether a finished item has got no line. */
+  describeEnd(): { readonly index: string; readonly lacksLines: boolean };
 }
 
 /** The header and the times of the first entry lie within this many bytes. */

@@ -6,6 +6,7 @@ import {
   type JobSpec,
   type Range,
   hasOutput,
+  identifyRun,
   isJobEnded,
 } from '@das/contracts';
 import { formatDuration, tryOr } from '@das/kernel';
@@ -77,6 +78,13 @@ export function toKeptResult(
   if (isFailure !== true) return keepsFailed || !findOutputWith('skipped', spec, result)?.exitCode ? result : undefined;
   const output = tryOr(() => (JSON.parse(result) as { output?: ItemOutput }).output, undefined);
   return keepsFailed ? formatSkipped(spec, { ...output, exitCode: output?.exitCode || 1 }) : undefined;
+}
+
+/** Returns whether a result or a failure comes from one of these runs. */
+export function isOfRuns(runs: ReadonlySet<string | undefined>, { result, isFailure }: ItemResult): boolean {
+  if (runs.size === 0) return false;
+  const value = JSON.parse(result) as (ItemOutput & { output?: ItemOutput }) | null;
+  return runs.has(identifyRun((isFailure === true ? value?.output : value) ?? {}));
 }
 
 /** Yields each item below `end` that is in one of the ranges, once and in order. */

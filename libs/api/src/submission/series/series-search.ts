@@ -15,7 +15,7 @@ import type { StoreClient } from '@das/store-client';
 import type { StoredItems } from '../../jobs/item-texts.js';
 import { type ItemResult, type PartialResults, parseResultLine } from '../../jobs/results/partial-results.js';
 import type { NewJob } from '../job-creator.js';
-import type { EarlierResults } from '../reuse/earlier-results.js';
+import { type EarlierResults, checkSize } from '../reuse/earlier-results.js';
 import { createSeriesKeys, usesPosition } from '../reuse/item-keys.js';
 import {
   checkFormat,
@@ -24,6 +24,7 @@ import {
   createMovedFault,
   createRivalFault,
   hasOpaqueItems,
+  isOfRuns,
   toKeptResult,
 } from './series-rules.js';
 
@@ -51,6 +52,7 @@ export class SeriesSearch {
   /** The deleted job at which the search has stopped. */
   stoppedAt: string | undefined;
   readonly #spec: JobSpec;
+  #removedRuns: Promise<Set<string>> | undefined;
 
   constructor(
     private readonly context: SearchContext,
@@ -107,9 +109,11 @@ export class SeriesSearch {
    */
   async *finish(match: ItemMatch, source: Source): AsyncGenerator<ItemResult[], void> {
     const { keepsFailed = false } = this.series;
+    const removed = await (this.#removedRuns ??= this.#readRemovedRuns());
     for await (const page of this.#readResults(source)) {
       const kept: ItemResult[] = [];
       for (const found of page) {
+        if (isOfRuns(removed, found)) continue;
         const result = toKeptResult(source.record.spec, found, keepsFailed);
         const item = result === undefined ? undefined : match.finish(found.item);
         if (item !== undefined) kept.push({ item, result: result! });
@@ -123,12 +127,26 @@ export class SeriesSearch {
   }
 
   async *#readResults({ record, entry: { finished } }: Source): AsyncGenerator<ItemResult[], void> {
-    const { results, objects } = this.context;
-    yield* results.readAll(record, this.series.keepsFailed);
-    if (finished === undefined) return;
-    const object = await objects.get(finished);
+    yield* this.context.results.readAll(record, this.series.keepsFailed);
+    for await (const lines of this.#readLines(finished)) yield lines.map(parseJournalLine);
+  }
+
+  async #readRemovedRuns(): Promise<Set<string>> {
+    const runs = new Set<string>();
+    for await (const lines of this.#readLines(this.series.removedRuns)) {
+      for (const line of lines) runs.add(line);
+      checkSize(this.#spec, runs.size);
+    }
+    return runs;
+  }
+
+  /** Reads an object that the client has uploaded. */
+  async *#readLines(digest: string | undefined): AsyncGenerator<string[], void> {
+    if (digest === undefined) return;
+    const { objects } = this.context;
+    const object = await objects.get(digest);
     if (object.bytes > finishedBytesMax) throw createJournalFault(`at most ${finishedBytesMax} bytes`);
-    for await (const lines of splitPages(objects.read(object))) yield lines.map(parseJournalLine);
+    yield* splitPages(objects.read(object));
   }
 
   /** For a job that runs all its items. @throws Fault JOB_UNFINISHED if an open job has one of them. */
