@@ -16,9 +16,9 @@ const command = `'echo {} >> ran; [ ! -e {}.bad ] && echo {}'`;
 const [run, resume] = [`das run ${command}`, `das run --resume ${command}`];
 
 /** Runs a line that ends in a call of `das`, and returns the items that have started. */
-async function trace(line: string) {
+async function trace(line: string, env = {}) {
   rmSync(join(folder, 'ran'), { force: true });
-  const ended = await runDasLine(running, folder, line);
+  const ended = await runDasLine(running, folder, line, env);
   return { ...ended, ran: readLines(join(folder, 'ran')).sort().join(' ') };
 }
 
@@ -46,6 +46,29 @@ describe('--resume in place', () => {
     await trace(`touch b.bad; ${run} ::: a b`);
     await trace(`das retry last --command 'echo fixed {}'`);
     expect(await trace(`${resume} ::: a b`)).toMatchObject({ ran: '', stdout: 'a\nfixed b\n' });
+  });
+
+  it('shares the finished items between a retry and the series of its new command', async () => {
+    const fixed = `'echo {} >> ran; echo fixed {}'`;
+    const first = await trace(`touch b.bad c.bad; ${run} ::: a b c`);
+    await trace(`das run ${fixed} ::: c`);
+    expect((await trace(`das retry ${readJobId(first)} --command ${fixed}`)).ran).toBe('b');
+    expect(await trace(`das run --resume ${fixed} ::: a b c d`)).toMatchObject({
+      ran: 'd',
+      stdout: 'a\nfixed b\nfixed c\nfixed d\n',
+    });
+  });
+
+  it('keeps results of other variables only with --yes, also those of an older job', async () => {
+    const line = 'printenv ::: LR';
+    await trace(`das run --resume ${line}`, { LR: '1' });
+    expect(await trace(`das run --resume ${line}`, { LR: '2' })).toMatchObject(toRefusal('LR has changed'));
+    expect((await trace(`das run ${line}`, { LR: '2' })).stdout).toBe('2\n');
+    expect((await trace(`das run --resume ${line}`, { LR: '2' })).stdout).toBe('2\n');
+
+    await trace('das run printenv ::: HOME', { LR: '3' });
+    expect(await trace(`das run --resume ${line}`, { LR: '3' })).toMatchObject(toRefusal('LR has changed'));
+    expect((await trace(`das run --yes --resume ${line}`, { LR: '3' })).stdout).toBe('2\n');
   });
 
   it('begins a new series for another value of a variable that the command names', async () => {

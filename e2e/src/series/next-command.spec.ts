@@ -17,12 +17,14 @@ it('Ctrl-C lets the running item finish, and a retry keeps what the same line ha
   person.expectOnce(pack);
 });
 
-it('a second Ctrl-C names its item, and --resume keeps the others after a new file, a variable and a smaller run', async () => {
+it('a second Ctrl-C names its item, and --resume keeps the others after a new file, a new session and a smaller run', async () => {
   using person = await HeldSeries.create(openTerminal());
   const stopped = await person.pressCtrlCTwice(await person.hold(toLine(edit)));
   expect(stopped).toMatchObject({ code: 130, stderr: expect.stringContaining(interrupted) });
 
-  expect(await person.run(toLine(edit, '--resume', 'e.txt'), 'touch new; export NEW=1')).toMatchObject({ code: 0 });
+  expect(await person.run(toLine(edit, '--resume', 'e.txt'), 'touch new; export TMUX_PANE=1')).toMatchObject({
+    code: 0,
+  });
   const { code, stderr } = await person.finish(toLine(edit, '--resume'));
 
   expect([code, stderr, stderr]).toEqual([
@@ -31,6 +33,17 @@ it('a second Ctrl-C names its item, and --resume keeps the others after a new fi
     expect.stringMatching(runsAgain),
   ]);
   person.expectOnce(edit, [held]);
+});
+
+it('a retry starts no item without a variable of its command, and its hint gives the files of a loop', async () => {
+  const { shell } = openTerminal();
+  await shell(`echo a > a; echo b > b; EXT=.up das run '[ {} = a -o -e go ] && tr a-z A-Z < {} > {}$EXT' ::: a b`);
+  const refused = await shell('touch go; das retry last --yes');
+  expect(refused).toMatchObject({ code: 2, stderr: expect.not.stringContaining('.up') });
+
+  const hint = /EXT=… das retry \S+/.exec(refused.stderr)![0].replace('…', '.up');
+
+  expect((await shell(`${hint} && cat a b a.up b.up`)).stdout).toBe('a\nb\nA\nB\n');
 });
 
 it('a job ends with its terminal, so the same line packs the rest', async () => {

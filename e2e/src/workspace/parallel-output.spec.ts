@@ -18,9 +18,34 @@ RUN --results r/ --header : echo ::: n 1 ::: k 2
 RUN --results 'r/{/}' gzip -cn ::: in/x.csv; RUN --results 's/{#}/' -n 2 echo ::: a b c
 RUN --joblog log 'echo {}; kill -{} $$' ::: 0 15; RUN --joblog +log echo ::: 'a b'; ${showLog}
 RUN --joblog log 'exit {}' ::: 0 1; RUN --resume --joblog log 'echo {#}; exit {}' ::: 0 1 0; ${showLog}
+RUN --joblog log echo ::: a b c d; sed -i 4d log; for n in 1 2; do RUN --resume --joblog log echo $n ::: a b c d; done; ${showLog}
+RUN --joblog log 'exit {}' ::: 0 0 1 2; sed -i 5d log; RUN --resume --joblog log echo ::: 0 0 1 2; ${showLog}
 PARALLEL_HOME=$(echo ~/work-1) parallel --will-cite -k --joblog log 'exit {}' ::: 0 1 0; RUN --resume-failed --joblog log echo {#} {} ::: 0 1 0 0; ${showLog}`;
 
 it.each(listLines(lines))('%s', (line) => compare(line, true));
+
+it.each([
+  ['stay', ':'],
+  ['leave the input', 'rm'],
+])('--resume prints what a closed output has lost, if the items %s', async (_, action) => {
+  const command = `'until [ {} = 1.in -o -e closed ]; do sleep 0.02; done; echo {} | tee -a ran; ${action} {}; [ {} != 2.in ]'`;
+  const line = `das run -j 1 --joblog log --resume ${command} ::: *.in`;
+  const { stdout } = await run(`touch {1..4}.in; ${line} | { head -n 1; exec <&-; touch closed; }
+touch 5.in; ${line} > /dev/full; touch 6.in; ${line}; cat ran; wc -l < log; rm log`);
+  expect(stdout).toBe(`${'1.in\n2.in\n3.in\n4.in\n5.in\n6.in\n'.repeat(2)}7\n`);
+});
+
+it('a removed line of a joblog stands for its item, whatever its number is now', async () => {
+  const line = 'das run --joblog log --resume echo :::';
+  const { stdout } = await run(`${line} a b c > /dev/null; sed -i 2d log; ${line} d; ${line} d c b a; rm log`);
+  expect(stdout).toBe('d\na\n');
+});
+
+it.each(['', '--sandbox'])('the last line counts the failures that a joblog skips %s', async (flag) => {
+  const line = `das run ${flag} --joblog log --resume 'exit {}' ::: 0 1 2`;
+  const { stdout } = await run(`${line}; ${line} 2>&1 | tail -n 1; rm log`);
+  expect(stdout).toMatch(/ ended in .*: 1 item.*; skipped 2 failed items, which --resume-failed runs again/);
+});
 
 it('a retry has the tags, the joblog and the folder of its job', async () => {
   const command = `'echo {}; test {} = a -o -e fixed' ::: a b`;

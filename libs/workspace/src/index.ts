@@ -29,7 +29,15 @@ export { type Include, explainRefusal, includeFile } from './core/copies/refusal
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';
-export { type Member, describeSeries, describeText, isOwnLog, listPlaces, selectMemory, selectRivals } from './core/series.js';
+export {
+  type Member,
+  describeSeries,
+  describeText,
+  isOwnLog,
+  listPlaces,
+  selectMemory,
+  selectRivals,
+} from './core/series.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
 export { listNamedVariables, toFunctionName } from './core/environment/named-variables.js';
 export { isNotedVariable, isSessionVariable } from './core/environment/session-variables.js';

@@ -14,7 +14,11 @@ export async function askIfTerminal(io: ProcessIo, question: string, signal: Abo
 }
 
 /** `isShown`: the terminal shows the answer. Returns undefined after Ctrl-C or Ctrl-D, and if the question is withdrawn. */
-export async function askOnTerminal(question: string, isShown: boolean, signal: AbortSignal): Promise<string | undefined> {
+export async function askOnTerminal(
+  question: string,
+  isShown: boolean,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const { createInterface } = await import('node:readline/promises');
   const [reading, writing] = [openTerminal(), openTerminal()];
   if (reading === undefined || writing === undefined) return undefined;

@@ -82,4 +82,8 @@ const createInPlaceMode = (
   { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
   earlier?: ProofSource['earlier'],
 ): JobMode =>
-  new InPlaceMode({ io, cluster, user, include: plan.include ?? [], isDetached: plan.detach, acceptsChanges: plan.yes, earlier }, options, note);
+  new InPlaceMode(
+    { io, cluster, user, include: plan.include ?? [], isDetached: plan.detach, acceptsChanges: plan.yes, earlier },
+    options,
+    note,
+  );

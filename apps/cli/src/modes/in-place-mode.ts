@@ -130,7 +130,10 @@ export class InPlaceMode implements JobMode {
       this.#itemPaths = new ItemPaths(proof, proofs.getGrants(id));
       if (hasJournals(proof)) await proofs.getJournals(id).create();
       const context = { client, proofs, signal, note: this.note, startedAt: io.startedAt ?? client.clock.now() };
-      const consent = { acceptsChanges: this.source.acceptsChanges === true, ask: (question: string) => askIfTerminal(io, question, signal) };
+      const consent = {
+        acceptsChanges: this.source.acceptsChanges === true,
+        ask: (question: string) => askIfTerminal(io, question, signal),
+      };
       return proof.series && (await joinSeries({ ...context, ...consent }, proof, proof.series, draft, earlier?.id));
     } catch (thrown) {
       const { code, path } = thrown as NodeJS.ErrnoException;

@@ -21,7 +21,10 @@ export function formatOutcome(job: JobView, isHere = false, remark = '', skipped
   const { failed, total } = job.items;
   // For the cluster, a failed item that a job log has skipped is done.
   const committed = job.items.committed - skippedFailures;
-  const skipped = skippedFailures === 0 ? '' : `; skipped ${formatCount(skippedFailures, 'failed item')}, which --resume-failed runs again`;
+  const skipped =
+    skippedFailures === 0
+      ? ''
+      : `; skipped ${formatCount(skippedFailures, 'failed item')}, which --resume-failed runs again`;
   const state = job.state === 'succeeded' && skippedFailures > 0 ? 'ended' : job.state;
   const took = job.wallMs === undefined ? '' : ` in ${formatDuration(job.wallMs)}`;
   const shares = formatShares(job, isHere);

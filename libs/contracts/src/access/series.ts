@@ -18,7 +18,13 @@ type Ranges = z.infer<typeof rangesSchema>;
 const seriesJobSchema = z.strictObject({
   job: jobIdSchema,
   isOpen: z.boolean().optional().describe('the job counts as open even if it has ended, because it ran a moment ago'),
-  difference: z.string().max(differenceCharsMax).optional().describe('how the environment has changed since this job; the new job is refused if it would keep one of its results'),
+  difference: z
+    .string()
+    .max(differenceCharsMax)
+    .optional()
+    .describe(
+      'how the environment has changed since this job; the new job is refused if it would keep one of its results',
+    ),
   finished: digestSchema
     .optional()
     .describe('object with results that only journals and records have, as lines of the partial results'),
@@ -37,7 +43,11 @@ export const seriesSchema = z
   .strictObject({
     jobs: z.array(seriesJobSchema).max(seriesEntriesMax).readonly().describe('the earlier jobs, newest first'),
     keepsFailed: z.boolean().optional().describe('`resume` also skips the items that have failed'),
-    removedRuns: digestSchema.optional().describe('object with a line `startedAt runMs slot` for each result that does not count, because it was removed from the job log'),
+    removedRuns: digestSchema
+      .optional()
+      .describe(
+        'object with a line `startedAt runMs slot` for each result that does not count, because it was removed from the job log',
+      ),
     logged: z
       .strictObject({ succeeded: rangesSchema, ended: rangesSchema })
       .optional()

@@ -105,7 +105,11 @@ export class ProofFolder {
     const note = await (ending?.log === undefined ? this.#read('open', id, jobNoteSchema) : this.readNote(id));
     const environment = note && (await this.readEnvironment(id));
     if (note !== undefined)
-      await replaceContendedFile(this.#getFile('ended', id), JSON.stringify({ ...note, ending, environment }), createId());
+      await replaceContendedFile(
+        this.#getFile('ended', id),
+        JSON.stringify({ ...note, ending, environment }),
+        createId(),
+      );
     await this.#delete('open', id);
     await this.getClientSigns(id).remove();
   }

@@ -23,14 +23,32 @@ export const jobNoteSchema = z.object({
   params: z.record(z.string(), z.unknown()),
   shellText: z.string().optional(),
   series: z
-    .object({ key: digestSchema, number: z.int().optional(), log: path.optional(), isFirst: z.boolean().optional(), continuesLog: z.boolean().optional(), others: z.array(z.object({ key: digestSchema, number: z.int() })).optional() })
+    .object({
+      key: digestSchema,
+      number: z.int().optional(),
+      log: path.optional(),
+      isFirst: z.boolean().optional(),
+      continuesLog: z.boolean().optional(),
+      others: z.array(z.object({ key: digestSchema, number: z.int() })).optional(),
+    })
     .optional(),
   isDetached: z.boolean().optional(),
   ending: z
-    .object({ at: z.number(), isComplete: z.boolean(), log: z.object({ bytes: z.int(), head: z.string(), lacksLines: z.boolean().optional() }).optional() })
+    .object({
+      at: z.number(),
+      isComplete: z.boolean(),
+      log: z.object({ bytes: z.int(), head: z.string(), lacksLines: z.boolean().optional() }).optional(),
+    })
     .optional(),
   grants: z.object({ include: z.array(path), variables: z.array(z.string()) }),
-  environment: z.object({ digests: z.record(z.string(), z.string()), umask: z.int(), interpreter: path.optional(), folderInode: z.string() }).optional(),
+  environment: z
+    .object({
+      digests: z.record(z.string(), z.string()),
+      umask: z.int(),
+      interpreter: path.optional(),
+      folderInode: z.string(),
+    })
+    .optional(),
 }) satisfies z.ZodType<JobNote>;
 
 export const proofSchema = jobNoteSchema.extend({

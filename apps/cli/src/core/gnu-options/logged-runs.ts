@@ -45,7 +45,10 @@ export class LoggedRuns {
     this.#index.delete(lines.pop()!);
     const keys = new Set(lines.filter((key) => !ignoredKeys.includes(key)));
     const missing = [...this.#index].filter(([key]) => !keys.has(key));
-    this.changes = { removed: missing.map(([, run]) => run), hasNewLines: [...keys].some((key) => !this.#index.has(key)) };
+    this.changes = {
+      removed: missing.map(([, run]) => run),
+      hasNewLines: [...keys].some((key) => !this.#index.has(key)),
+    };
     this.#earlier = new Set(this.#index.values());
     // Only the next job can act on a removed line without a known run.
     for (const [key, run] of missing) if (run === '' || run === untimedRun) this.#index.delete(key);

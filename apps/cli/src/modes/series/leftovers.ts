@@ -72,7 +72,10 @@ export async function sendLeftovers(
 }
 
 /** Returns the digest of the new object. @throws the errors of requests. */
-export async function upload({ client, signal = new AbortController().signal }: OwnJobs, content: Buffer): Promise<string> {
+export async function upload(
+  { client, signal = new AbortController().signal }: OwnJobs,
+  content: Buffer,
+): Promise<string> {
   const sha256 = createHash('sha256').update(content).digest('hex');
   await uploadObject(client, { content, sha256, bytes: content.length }, signal);
   return sha256;

@@ -9,12 +9,20 @@ import type { FoundMember, MemberContext } from './members.js';
 export type KnownLog = JoblogStart & LogChanges;
 
 /** Compares a job log with the index that its series has stored. @throws file system errors. */
-export async function recallLog(proofs: ProofFolder, { key }: SeriesPlace, joblog: JoblogStart | undefined): Promise<KnownLog | undefined> {
+export async function recallLog(
+  proofs: ProofFolder,
+  { key }: SeriesPlace,
+  joblog: JoblogStart | undefined,
+): Promise<KnownLog | undefined> {
   return joblog && { ...joblog, ...joblog.useIndex(await proofs.getSeries(key).readLogIndex()) };
 }
 
 /** Flushes the log of a job that has ended, stores its index, and describes it. */
-export async function endLog(proofs: ProofFolder, { series }: JobNote, joblog: JoblogStart | undefined): Promise<LogStamp | undefined> {
+export async function endLog(
+  proofs: ProofFolder,
+  { series }: JobNote,
+  joblog: JoblogStart | undefined,
+): Promise<LogStamp | undefined> {
   if (series?.log === undefined) return undefined;
   const stamp = await readLogStamp(series.log);
   if (stamp === undefined || joblog === undefined) return stamp;
@@ -35,9 +43,14 @@ export function countsByValue(
 }
 
 /** Uploads the runs whose lines the person has removed, and returns their object. @throws the errors of requests. */
-export async function sendRemovedRuns(context: MemberContext, { removed, keepsFailed }: KnownLog): Promise<string | undefined> {
+export async function sendRemovedRuns(
+  context: MemberContext,
+  { removed, keepsFailed }: KnownLog,
+): Promise<string | undefined> {
   if (keepsFailed && removed.includes(untimedRun))
-    context.note('a removed line of the joblog belongs to an item without an exit code; only --resume-failed runs it again');
+    context.note(
+      'a removed line of the joblog belongs to an item without an exit code; only --resume-failed runs it again',
+    );
   return removed.length === 0 ? undefined : upload(context, Buffer.from(`${removed.join('\n')}\n`));
 }
 

@@ -1,7 +1,15 @@
 /* Reads the earlier jobs of a series from the private folder of the user (ADR 121). */
 import { isJobEnded, seriesEntriesMax } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
-import { ClientWatch, type JobNote, type Member, type Proof, endProof, listPlaces, toWorkspaceId } from '@das/workspace';
+import {
+  ClientWatch,
+  type JobNote,
+  type Member,
+  type Proof,
+  endProof,
+  listPlaces,
+  toWorkspaceId,
+} from '@das/workspace';
 import pMap from 'p-map';
 import { type OwnJobs, findJob, readOpenProofs, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
 
@@ -54,7 +62,8 @@ export class SeriesMembers {
     for (const number of this.numbers) if ((newest = await this.#readEntry(number)) !== undefined) break;
     if (newest === undefined) return [];
     const isEarlier = (proof: Proof): boolean =>
-      proof.job !== undefined && proof.job !== newest.job &&
+      proof.job !== undefined &&
+      proof.job !== newest.job &&
       listPlaces(proof).some(({ key, number = 0 }) => key === this.key && number <= this.numbers[0]!);
     const open = (await readOpenProofs(this.context.proofs)).filter(isEarlier);
     const others = await pMap(open, ({ key }) => this.read(toWorkspaceId(key)), { concurrency: readsAtOnce });

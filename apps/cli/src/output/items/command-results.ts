@@ -1,6 +1,14 @@
 /* Prints the results of a command with items, in the form that the options request (ADR 97). */
 import { type ClusterClient, followCompletedLines, followJob } from '@das/api-client';
-import { type CommandOutcome, type JobEvent, type JobView, api, getMode, parseCommandOutcome, splitPages } from '@das/contracts';
+import {
+  type CommandOutcome,
+  type JobEvent,
+  type JobView,
+  api,
+  getMode,
+  parseCommandOutcome,
+  splitPages,
+} from '@das/contracts';
 import { resolveOwnHome } from '@das/home';
 import { readWholeLines } from '../../client/read-whole-lines.js';
 import type { Context } from '../../context.js';

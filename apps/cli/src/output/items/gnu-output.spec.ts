@@ -12,6 +12,8 @@ import { GnuOutput } from './gnu-output.js';
 type Job = readonly [items: string, finished: string];
 
 let cwd: string;
+/** The items of the job before that the last job has printed ahead of its own. */
+let printedFirst: string;
 beforeEach(() => void (cwd = createTestFolder()));
 
 const toOutput = (letter: string) => ({
@@ -22,28 +24,46 @@ const toOutput = (letter: string) => ({
   runMs: 1,
 });
 
-function createReader([items, finished]: Job): JobReader {
-  const outcomes = [...finished].map((one): CommandOutcome => ({ item: items.indexOf(one), output: toOutput(one) }));
-  return { batches: Readable.from([outcomes]), readItem: async (item) => JSON.stringify(items[item]) };
-}
+const listOutcomes = ([items, finished]: Job): CommandOutcome[] =>
+  [...finished].map((one) => ({ item: items.indexOf(one), output: toOutput(one) }));
 
-/** Runs a job with `--resume`. `inJournal` are the items of the job before whose results the cluster lacks. Returns the logged items. */
-async function resume(own: Job, before?: Job, inJournal = ''): Promise<string> {
+const createReader = (job: Job): JobReader => ({
+  batches: Readable.from([listOutcomes(job)]),
+  readItem: async (item) => JSON.stringify(job[0][item]),
+  print: async (outcomes) => void (printedFirst += outcomes.map(({ item }) => job[0][item]).join('')),
+});
+
+/**
+ * Runs a job with `--resume`, whose output fails after `printedMax` items. `inJournal` are the items of the job before whose results the
+ * cluster lacks. Returns the logged items.
+ */
+async function resume(own: Job, before?: Job, inJournal = '', printedMax = Infinity): Promise<string> {
   const context = { io: { cwd }, clock: new FakeClock() };
   const gnuOutput = await GnuOutput.open(context as never, { gnu: { joblog: 'log' }, resume: true }, false);
   gnuOutput.prepare({ run: 'shell', text: 'pack {}' }, true);
+  gnuOutput.joblogStart!.useIndex(undefined);
   const results = [...inJournal].map((one) => JSON.stringify({ item: before![0].indexOf(one), value: toOutput(one) }));
   if (before !== undefined) gnuOutput.joblogStart!.addLostJob('j-0', results);
-  const readJob = (job: string) => createReader(job === 'j-0' ? before! : own);
-  await gnuOutput.writeFiles(view('running') as unknown as JobView, readJob, () => Readable.from([]));
+  printedFirst = '';
+  await gnuOutput.writeFiles(view('running') as unknown as JobView, {
+    readJob: (job) => createReader(job === 'j-0' ? before! : own),
+    readStored: () => Readable.from([listOutcomes(own)]),
+    readObject: () => Readable.from([]),
+    waitForOutput: async (count) => Math.min(count, printedMax),
+  });
   const lines = readFileSync(join(cwd, 'log'), 'utf8').split('\n').slice(1, -1);
   return lines.map((line) => line.replace(/\t.*\tpack /, '')).join(' ');
 }
 
+it('logs an item only after its output, which the next job prints even if the item has left the input', async () => {
+  expect(await resume(['abc', 'abc'], undefined, '', 1)).toBe('1a');
+  expect([await resume(['cd', 'cd'], ['abc', 'abc']), printedFirst]).toEqual(['1a 2b 1c 2d', 'b']);
+});
+
 describe('a job log that a crash has shortened', () => {
   it('gets the lost lines once, also of items that have left the input, and from journals', async () => {
     await resume(['abcde', 'a']);
-    expect(await resume(['cde', 'cde'], ['abcde', 'abc'], 'cd')).toBe('1a 2b 3c 4d 3e');
+    expect(await resume(['e', 'e'], ['abcde', 'abc'], 'cd')).toBe('1a 2b 3c 4d 1e');
   });
 
   it('gets a half-written line again', async () => {

@@ -2,11 +2,7 @@
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { CommandOutcome, CommandSpec, JobView } from '@das/contracts';
 import type { Context } from '../../context.js';
-import {
-  type ResultPaths,
-  nameResultFiles,
-  nameResultFolder,
-} from '../../core/gnu-options/output-files.js';
+import { type ResultPaths, nameResultFiles, nameResultFolder } from '../../core/gnu-options/output-files.js';
 import { unescapeText } from '../../core/gnu-options/item-options.js';
 import { createTagger } from '../../core/gnu-options/tag-lines.js';
 import { type ItemCommand, type ItemRenderer, createItemRenderer } from '../../core/items/render-item.js';
@@ -118,7 +114,12 @@ export class GnuOutput implements GnuPrinting {
     }
   }
 
-  async #saveResults(job: JobView, outcomes: readonly CommandOutcome[], { readItem }: JobReader, readObject: ReadObject): Promise<void> {
+  async #saveResults(
+    job: JobView,
+    outcomes: readonly CommandOutcome[],
+    { readItem }: JobReader,
+    readObject: ReadObject,
+  ): Promise<void> {
     const { resultsDir } = this.settings;
     if (resultsDir === undefined) return;
     const renderer = this.#getRenderer(job.inputFiles);
