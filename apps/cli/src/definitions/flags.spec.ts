@@ -77,6 +77,7 @@ describe('a flag of several commands', () => {
     '--sshlogin': 'machines to use over SSH',
     '--state': 'list only what is in this state',
     '--time-limit': 'the time after which a node stops',
+    '--yes': 'confirm without a question',
   };
 
   /** Returns the flags for which `show` has several results. */

@@ -140,7 +140,7 @@ describe('the retry of a job in place', () => {
     await das('run', '--command', 'echo {}', '--range', '0:3', '--param', 'a=1');
     const forged = { code: { language: 'command', text: 'evil' }, command: { run: 'shell' } };
     stub.routes['GET /v1/jobs/j-1/submission'] = (_, response) => response.end(JSON.stringify(forged));
-    await stub.das(['retry', 'j-1', '--param', 'b=2'], { ...getEnv(), SECRET: 'new' });
+    await stub.das(['retry', 'j-1', '--param', 'b=2', '--yes'], { ...getEnv(), SECRET: 'new' });
     expect(proofs[1]).toMatchObject({ code: proofs[0]!.code, params: { a: 1, b: 2 }, variables: { SECRET: 'new' } });
     expect(proofs[1]?.key).not.toBe(proofs[0]?.key);
   });

@@ -46,7 +46,7 @@ describe('a proof', () => {
     await Promise.all([proofs.end(id), proofs.end(id)]);
     expect(await proofs.readProof(id)).toBeUndefined();
     expect(await proofs.readNote(id)).toMatchObject({ job: 'j-1', code: proof.code });
-    expect(readdirSync(proofs.path)).toEqual(['ended']);
+    expect(readdirSync(proofs.path)).toEqual(['ended', 'salt']);
     expect(readFileSync(join(proofs.path, 'ended', id), 'utf8')).not.toMatch(new RegExp(`${proof.key}|sesame`));
   });
 

@@ -165,6 +165,7 @@ export class JobRun {
     this.#stop.abort();
     await this.hosts?.close();
     if (this.#job !== undefined) await this.mode.leave(this.#job);
+    await this.output.gnuOutput?.close();
   }
 
   #handleSignal(received: NodeJS.Signals | undefined): void {

@@ -1,13 +1,14 @@
 /* Plays random sequences of what people do against the pure rules of a series, and compares them with a plain set of finished items. */
-import type { JobState } from '@das/contracts';
+import type { JobState, Variables } from '@das/contracts';
 import { type JournalRecord, findLeftovers, formatJournal, parseJournal } from '@das/execution';
 import { type EarlierFacts, SeriesMatch, decideSearch, isRival } from '@das/store';
-import { type Member, selectMemory, selectRivals } from '@das/workspace';
+import { type Member, compareEnvironments, selectMemory, selectRivals } from '@das/workspace';
 import fc from 'fast-check';
 
 interface Job extends Member {
   readonly items: readonly string[];
   readonly isDetached: boolean;
+  readonly variables: Variables;
   isOpen: boolean;
   hasClient: boolean;
   isDeleted?: boolean;
@@ -46,6 +47,17 @@ function createMatch(items: readonly string[], earlier?: Job, match = new Series
   return match;
 }
 
+/** The command names `EXT`, and reads `LR`. */
+function differs(job: Job | undefined, variables: Variables): boolean {
+  const environment = { digests: variables, umask: 0, folderInode: '' };
+  const continuation = { environment, named: new Set(['EXT']), granted: [], given: [] };
+  const found = job && compareEnvironments({ ...environment, digests: job.variables }, continuation);
+  return found?.some(({ severity }) => severity !== 'note') === true;
+}
+
+const usual = { EXT: '.up', LR: '1' };
+const listUsed = ({ EXT, LR }: Variables): string => `${EXT} ${LR}`;
+
 /** One folder with one command. The reference knows no jobs, only the newest run of each item. */
 class World {
   /** Newest first. */
@@ -54,6 +66,9 @@ class World {
   /** The interrupted items that no command has named yet. */
   readonly unnamed = new Set<string>();
   hasLog = true;
+  variables: Variables = usual;
+  /** The values that each run has used. */
+  readonly #used = new Map<number, string>();
   #runs = 0;
 
   /** Every command first stops the jobs whose client has exited. */
@@ -78,6 +93,8 @@ class World {
     if (retried?.isOpen === true) return void (retried.hasClient = true);
     if (!this.hasLog) return this.run(items, false);
     const found = this.#search(items, retried);
+    if (found === 'changed')
+      return expect(this.jobs.some((job) => listUsed(job.variables) !== listUsed(this.variables))).toBe(true);
     if (found === 'deleted') return expect(this.jobs.some(({ isDeleted }) => isDeleted)).toBe(true);
     const isTaken = (job: Job) =>
       job.isOpen && job.items.some((item, at) => items.includes(item) && !job.results.has(at));
@@ -88,17 +105,21 @@ class World {
         expect([item, found.kept.get(at)]).toEqual([item, this.done.get(item)]);
       if (found.isStopped && !found.kept.has(at)) [this.done, this.unnamed].forEach((known) => known.delete(item));
     }
+    for (const run of found.kept.values()) expect(this.#used.get(run)).toBe(listUsed(this.variables));
     this.#add(items, found.kept, false, false);
   }
 
   #search(items: readonly string[], retried: Job | undefined) {
+    if (differs(retried ?? this.jobs[0], this.variables)) return 'changed';
     const [match, kept] = [createMatch(items), new Map<number, number>()];
     let search = { hasSource: false, awaitsRetried: retried !== undefined };
     for (const job of selectMemory(this.jobs)) {
       const step = decideSearch(job.isDeleted ? undefined : toFacts(job), search);
       if (step === 'refuse') return 'deleted';
       if (step === 'stop') return { kept, isStopped: true };
+      const before = kept.size;
       if (step === 'read') this.#read(createMatch(items, job, match), job, kept);
+      if (kept.size > before && differs(job, this.variables)) return 'changed';
       if (step === 'read' && isRival(toFacts(job)) && match.findUnfinished() !== undefined) return 'rival';
       search = {
         hasSource: search.hasSource || step === 'read',
@@ -122,7 +143,14 @@ class World {
 
   #add(items: readonly string[], results: Map<number, number>, isDetached: boolean, isFirst: boolean): void {
     const facts = { isOpen: results.size < items.length, hasClient: true, hasJustRun: false, isDetached, isFirst };
-    this.jobs.unshift({ ...facts, job: `j-${this.jobs.length}`, items, results, journal: [] });
+    this.jobs.unshift({
+      ...facts,
+      job: `j-${this.jobs.length}`,
+      items,
+      results,
+      journal: [],
+      variables: this.variables,
+    });
   }
 
   /** Starts the next item of a job, or completes the running item. */
@@ -140,6 +168,7 @@ class World {
 
   #finish(job: Job, at: number, isCommitted: boolean): void {
     this.done.set(job.items[at]!, ++this.#runs);
+    this.#used.set(this.#runs, listUsed(job.variables));
     job.running = undefined;
     job.journal.push(isCommitted ? { unstarted: at } : { end: at, result: { stdout: `${this.#runs}` } });
     if (isCommitted) job.results.set(at, this.#runs);
@@ -184,6 +213,15 @@ const action = fc.oneof(
   withJob('delete', (_, job) => (job.isDeleted = job.isDeleted === true || (!job.isOpen && job.results.size > 2))),
   always('reboot', (world) => world.loseClients(true)),
   always('down', (world) => world.loseClients(false)),
+  fc
+    .constantFrom<Variables>(
+      usual,
+      { ...usual, TMUX: '1' },
+      { ...usual, PATH: '/' },
+      { ...usual, LR: '2' },
+      { LR: '1' },
+    )
+    .chain((variables) => always(JSON.stringify(variables), (world) => (world.variables = variables))),
   always('jobs or results', (world) => world.look()),
   always('remove the log', (world) => (world.hasLog &&= world.jobs.some(({ isOpen }) => isOpen))),
 );

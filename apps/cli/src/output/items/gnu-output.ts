@@ -96,7 +96,6 @@ export class GnuOutput implements GnuPrinting {
   }
 
   async writeFiles(job: JobView, source: OutputSource): Promise<void> {
-    let hasAllLines = false;
     try {
       await this.begin(job, source);
       const reader = source.readJob(job.id);
@@ -108,10 +107,15 @@ export class GnuOutput implements GnuPrinting {
         await this.joblog?.append(outcomes.slice(0, printed), reader, this.#createEntryMaker(job));
         count += outcomes.length;
       }
-      hasAllLines = (await source.waitForOutput(count)) === count;
+      if ((await source.waitForOutput(count)) === count) this.joblog?.markComplete();
     } finally {
-      await this.joblog?.close(hasAllLines);
+      await this.close();
     }
+  }
+
+  /** Must also be called if the job is refused. */
+  async close(): Promise<void> {
+    await this.joblog?.close();
   }
 
   async #saveResults(

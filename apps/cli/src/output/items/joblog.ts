@@ -125,8 +125,12 @@ export class Joblog {
     for (const [at, outcome] of missing.entries()) this.#runs.add(outcome, entries[at]!.startedAt);
   }
 
-  async close(hasAllLines: boolean): Promise<void> {
-    this.#hasAllLines = hasAllLines;
+  /** Records that each finished item has its line. */
+  markComplete(): void {
+    this.#hasAllLines = true;
+  }
+
+  async close(): Promise<void> {
     await this.file?.close();
   }
 

@@ -156,6 +156,22 @@ it('skips failed items and logged numbers only as a job log asks', async () => {
   expect(found[1]!.kept[1]).toBe('{"stdout":"","stderr":"","exitCode":3,"skipped":true}');
 });
 
+it('refuses only the results that it would keep from a job with another environment', async () => {
+  const other = { items: 'a+ b+', entry: { difference: 'LR has changed' } };
+  expect((await submit({ items: 'a c' }, [{ items: 'a+' }, other])).runs).toBe('c');
+  await expect(submit({ items: 'b' }, [{ items: 'a+' }, other])).rejects.toThrow(/j-1 .* LR has changed/);
+});
+
+it('runs an item whose line was removed from the job log', async () => {
+  const finished = [1, 2].map((slot, item) => `${JSON.stringify({ item, value: { startedAt: 5, runMs: 7, slot } })}\n`);
+  // The second job only holds the object with the removed runs.
+  const earlier = [
+    { items: 'a b', finished: finished.join('') },
+    { items: 'x', finished: '5 7 2\n' },
+  ];
+  expect((await submit({ items: 'b a' }, earlier, { series: { removedRuns: 'j-1' } })).runs).toBe('b');
+});
+
 it('runs beside an open job that has other items, or has finished the shared ones', async () => {
   const open = { items: 'a+ b', state: 'running' };
   expect((await submit({ items: 'c' }, [open], { spec: { options: {} } })).runs).toBe('c');

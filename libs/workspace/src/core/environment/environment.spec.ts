@@ -1,0 +1,71 @@
+import { createProof, place } from '../../testing/proofs.js';
+import type { Proof } from '../proof.js';
+import { compareEnvironments, describeEnvironment } from './environment.js';
+import { listNamedVariables } from './named-variables.js';
+
+const parse = (text: string) => Object.fromEntries(text.match(/\S+/g)?.map((word) => word.split(/=(.*)/)) ?? []);
+
+function compare(before: Partial<Proof>, now: Partial<Proof>, given: string[] = []): string {
+  const proof = createProof(now);
+  const environment = describeEnvironment(proof, btoa);
+  const continuation = { environment, named: listNamedVariables(proof), granted: proof.grants.variables, given };
+  return compareEnvironments(describeEnvironment(createProof(before), btoa), continuation)
+    .map(({ severity, text }) => `${severity}: ${text}`)
+    .join(', ');
+}
+
+it.each([
+  ['cp {} {}$EXT', 'EXT=.up', '', 'error: EXT is no longer set'],
+  ['cp {} {}${EXT}', 'EXT=.up', 'EXT=', 'error: EXT is now empty'],
+  ['head -n $((2 * N))', 'N=1', '', 'error: N is no longer set'],
+  ['f {}', 'BASH_FUNC_f%%=a', '', 'error: the function f is no longer set'],
+  ['f {}', 'BASH_FUNC_f%%=$A A=1', 'BASH_FUNC_f%%=$A', 'error: A is no longer set'],
+  ['cp {} $TMPDIR/', 'TMPDIR=a', '', 'error: TMPDIR is no longer set'],
+  ['cp {} $TMPDIR/', 'TMPDIR=a', 'TMPDIR=b', 'question: TMPDIR has changed'],
+  ['echo $A', 'A=', '', 'question: A is no longer set'],
+  ['train', 'LR=1', 'LR=2', 'question: LR has changed'],
+  ['train', 'DAS_EXT=1', '', 'question: DAS_EXT is no longer set'],
+  ['train', '', 'constructor=1', 'question: constructor is new'],
+  ['PATH=bin:$PATH train', 'PATH=a', 'PATH=b', 'note: PATH has changed'],
+  ['sort', 'LC_ALL=C', '', 'note: LC_ALL is no longer set'],
+  ['echo $DAS_JOB $OLDPWD', 'DAS_JOB=j-1 OLDPWD=/', '', ''],
+])('%j with %j continues with %j: %j', (shellText, before, now, expected) =>
+  expect(compare({ variables: parse(before) }, { shellText, variables: parse(now) })).toBe(expected),
+);
+
+it.each([
+  ['', 'TERM=b', ['TERM'], ''],
+  ['', 'TERM=b', [], 'question: TERM has changed'],
+  ['', 'TERM=', [], 'error: TERM is now empty'],
+  ['echo $TERM', 'TERM=', ['TERM'], 'error: TERM is now empty'],
+])('%j with --env TERM=a continues with %j and --env %j: %j', (shellText, now, given, expected) => {
+  const grants = { include: [], variables: ['TERM'] };
+  expect(compare({ variables: { TERM: 'a' } }, { shellText, grants, variables: parse(now) }, given)).toBe(expected);
+});
+
+it.each<[string, Partial<Proof>]>([
+  ['note: the umask has changed', { umask: 0o77 }],
+  ['note: the interpreter is /b instead of /a', { interpreter: '/b' }],
+  ['question: the folder was replaced', { place: { ...place, folder: { ...place.folder, inode: '1' } } }],
+  ['', { place: { ...place, boot: 'next', folder: { ...place.folder, device: '9' } } }],
+])('reports %j for %j', (expected, now) => expect(compare({ interpreter: '/a' }, now)).toBe(expected));
+
+describe('the sessions of one user, as recorded on Debian 12,', () => {
+  const cron = 'LOGNAME PATH PWD SHELL';
+  const ssh = `${cron} LANG MOTD_SHOWN SHLVL SSH_CLIENT SSH_CONNECTION USER _`;
+  const sessions = {
+    cron,
+    'a command over SSH': ssh,
+    'a login over SSH': `${ssh} LS_COLORS SSH_TTY TERM`,
+    'a local login': `${cron} LS_COLORS MAIL SHLVL TERM USER _`,
+    tmux: `${ssh} LS_COLORS TERM TERM_PROGRAM TERM_PROGRAM_VERSION TMUX TMUX_PANE`,
+  };
+  const open = (names: string, value: string) => ({
+    variables: { HOME: '/home/ann', ...Object.fromEntries(names.split(' ').map((name) => [name, value])) },
+  });
+
+  it.each(Object.entries(sessions))('continue a job of %s without a question', (_, before) => {
+    for (const now of Object.values(sessions))
+      expect(compare(open(before, 'old'), open(now, 'new'))).not.toMatch(/question|error/);
+  });
+});
