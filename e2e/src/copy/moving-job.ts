@@ -12,9 +12,9 @@ const fraction = `.30${process.pid}`;
 /** The last items take 6 s longer. So items wait for minutes, until the test lets them hurry. */
 const slowItems = 200;
 
-/** Only the logs judge a repeat, so an item succeeds even if its input has moved. */
+/** Only the logs judge a repeat, so an item succeeds even if its input has moved. It names another file, or it would be in doubt. */
 const createCommand = (quickItems: number): string =>
-  `echo $DAS_NODE >> {}; [ -e hurry ] || sleep $(({/} > ${quickItems} ? 6 : 0))${fraction}; mv in/{/} out/ 2> /dev/null; echo {/}`;
+  `echo $DAS_NODE >> log/{/}; [ -e hurry ] || sleep $(({/} > ${quickItems} ? 6 : 0))${fraction}; mv in/{/} out/ 2> /dev/null; echo {/}`;
 
 export class MovingJob {
   /** The process ID of the `das` that follows the job. */
@@ -34,9 +34,9 @@ export class MovingJob {
 
   async submit(): Promise<void> {
     const list = `seq ${this.#numbers.length}`;
-    await this.site.run(`rm -rf ~/project; mkdir -p ~/project/{in,out,log}; cd ~/project
-      ${list} | sed 's,.*,in/& log/&,' | xargs touch`);
-    await this.#startJob(`run '${createCommand(this.quickItems)}' ::: $(${list} | sed s,^,log/,)`);
+    await this.site.run(`rm -rf ~/project; mkdir -p ~/project/{item,in,out,log}; cd ~/project
+      ${list} | sed 's,.*,item/& in/& log/&,' | xargs touch`);
+    await this.#startJob(`run '${createCommand(this.quickItems)}' ::: $(${list} | sed s,^,item/,)`);
   }
 
   /** Terminates the client with a signal, and retries its job. */

@@ -23,17 +23,20 @@ export interface MachineOptions {
   readonly network?: Namespace;
   /** A path below /home at which the user sees the home. The test still finds it above each {@link Terminal.folder}. */
   readonly home?: string;
+  /** A file with the boot ID that the machine shows. */
+  readonly bootId?: string;
   /** The timeouts after which the cluster considers a node lost. @default patient ones */
   readonly detectors?: NodeJS.ProcessEnv | undefined;
 }
 
 /** Returns the words that run a program as an ordinary user with two GPUs. The user can read the clone and Node.js, even in /root. */
-const enterMachine = (root: string, { network, home }: MachineOptions): string[] => [
+const enterMachine = (root: string, { network, home, bootId }: MachineOptions): string[] => [
   ...(network?.enter() ?? []),
   ...['bwrap', '--dev-bind', '/', '/', '--dev', '/dev', '--bind', '/dev/shm', '/dev/shm'],
   ...['nvidia0', 'nvidia1', 'nvidiactl', 'nvidia-uvm'].flatMap((name) => ['--dev-bind', '/dev/null', `/dev/${name}`]),
   ...['--ro-bind', repository, join(root, 'clone'), '--ro-bind', process.execPath, join(root, 'bin/node')],
   ...(home === undefined ? [] : ['--tmpfs', '/home', '--bind', join(root, 'home'), home]),
+  ...(bootId === undefined ? [] : ['--ro-bind', bootId, '/proc/sys/kernel/random/boot_id']),
   ...(isRoot ? ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups'] : []),
 ];
 

@@ -46,6 +46,22 @@ it('a retry starts no item without a variable of its command, and its hint gives
   expect((await shell(`${hint} && cat a b a.up b.up`)).stdout).toBe('a\nb\nA\nB\n');
 });
 
+it('no retry runs an interrupted item whose input has changed, and the printed lines give the result of a loop', async () => {
+  using person = await HeldSeries.create(openTerminal());
+  await person.pressCtrlCTwice(await person.hold(toLine(edit)));
+  await person.terminal.shell(`echo a.txt > a.txt; echo half > ${held}`);
+
+  const first = await person.run('das retry last');
+  const second = await person.run(toLine(edit, '--resume'));
+  expect([first.code, second.code, person.readFiles()[held]]).toEqual([1, 1, 'half']);
+
+  person.open();
+  const lines = second.stderr.match(/(?<= run: ).*das run.*/g) ?? [];
+  await person.terminal.shell(`echo ${held} > ${held}; ${lines.join('; ')}`);
+  expect(await person.run(`das retry ${person.firstJob}`)).toMatchObject({ code: 0 });
+  person.expectOnce(edit, ['a.txt', held]);
+});
+
 it('a job ends with its terminal, so the same line packs the rest', async () => {
   using person = await HeldSeries.create(openTerminal());
   const first = await person.hold(toLine(pack));

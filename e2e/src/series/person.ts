@@ -62,9 +62,22 @@ export class Person {
     return (await this.start(command, prelude)).ended;
   }
 
+  #listProcesses(): number[] {
+    return listDescendants(...findProcesses('environ', `HOME=${dirname(this.terminal.folder)}\0`));
+  }
+
+  /** Sends SIGTERM to all processes of the machine, and waits for their end. */
+  async shutDown(): Promise<void> {
+    const all = this.#listProcesses();
+    for (const signal of ['SIGSTOP', 'SIGTERM', 'SIGCONT'] as const) signalAll(all, signal);
+    // The client waits for its cluster, which has ended.
+    const client = Number(readLines(join(this.terminal.folder, 'pid'))[0]);
+    await until('all processes have ended', async () => all.every((pid) => pid === client || hasExited(pid)));
+  }
+
   /** Kills all processes of the machine at once. */
   async reboot(): Promise<void> {
-    const list = () => listDescendants(...findProcesses('environ', `HOME=${dirname(this.terminal.folder)}\0`));
+    const list = () => this.#listProcesses();
     // No process may see the end of another one, or start a child that survives.
     const stopped = new Set<number>();
     for (let found = list(); found.length > 0; found = list().filter((pid) => !stopped.has(pid))) {

@@ -6,14 +6,15 @@ import { type Terminal, machineForTests } from '../pages/machine.js';
 
 /*
  * Each start of an item adds a line to its log. An item waits while its gate exists, and then tells the ID of its worker. So each fault
- * meets a part with finished items that no commit contains.
+ * meets a part with finished items that no commit contains. A gate opens only after the end of its first item, which would
+ * otherwise move its input.
  */
 const item = `echo x >> log/{}
-if [ -e ~/gates/{} ]; then echo $PPID > ~/held/{}; while [ -e ~/gates/{} ]; do sleep 0.05; done; fi
+n={}; if [ -e ~/gates/$n ]; then [ -e ~/held/$n.item ] || echo $$ > ~/held/$n.item; echo $PPID > ~/held/{}; while [ -e ~/gates/$n ]; do sleep 0.05; done; fi
 mv in/{} out/{} || [ -e out/{} ]; echo {}`;
 const tools = `wait_for() { until eval "$1"; do sleep 0.05; done; }
 held() { wait_for "[ -s ~/held/$1 ]"; }
-open() { rm ~/gates/$1; }
+open() { wait_for "! ps -o stat= $(cat ~/held/$1.item) | grep -qv Z"; rm ~/gates/$1; }
 open_after_stop() { wait_for_end $(cat ~/held/$1); open $1; }
 node_of() { local pid=$(cat ~/held/$1); until [[ $(readlink /proc/$pid/exe) = */node ]]; do pid=$(ps -o ppid= $pid | tr -d ' '); done; echo $pid; }
 kill_worker() { local worker=$(cat ~/held/$1); kill -KILL $worker; wait_for_end $worker; }
@@ -73,6 +74,14 @@ held 10; cancel_with_node 10; wait $!; tac ~/items > ~/reversed; ${run} --resume
     const { stdout, stderr } = await terminal.shell(`${run} --items-per-slot 4 :::: ~/items &
 held 3; wait_for '[ $(cat $(journals)/* | grep -c "{.end") = 19 ]'; kill_worker 3; open 3; wait $!`);
     expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(20), [3], [3]]);
+  });
+
+  it('does not repeat the item of a killed worker if its input is gone', async () => {
+    const terminal = await prepare(openTerminal(), 5, [3]);
+    const { code, stdout, stderr } = await terminal.shell(`${run} :::: ~/items &
+held 3; mv in/3 out; kill_worker 3; open 3; wait $!`);
+    expect([code, stdout, listRepeated(terminal)]).toEqual([1, '1\n2\n4\n5\n', []]);
+    expect(stderr).toContain('check item 3');
   });
 
   it('keeps the finished items of a job that ends because its first items have failed', async () => {

@@ -36,6 +36,7 @@ export * from './values/variables.js';
 export * from './access/file-requests.js';
 export * from './access/workspace.js';
 export * from './access/series.js';
+export * from './values/ranges.js';
 export * from './job-options.js';
 export * from './job.js';
 export * from './values/machine-load.js';

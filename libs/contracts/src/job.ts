@@ -6,6 +6,7 @@ import { copyUseSchema, pinSchema } from './values/copies/stored-fit.js';
 import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
+import { rangesSchema } from './values/ranges.js';
 import { weakSandboxesSchema } from './values/sandbox.js';
 import { workspaceSchema } from './access/workspace.js';
 
@@ -170,6 +171,9 @@ export const jobSpecSchema = z.object({
   sealedEnv: z.string().optional().describe('encrypted values of the option `env`, which contains only their names'),
   contact: nodeIdSchema.describe('node that received the submission; steps run there if possible'),
   retry: retrySchema.optional(),
+  inDoubt: rangesSchema
+    .optional()
+    .describe('items that fail without a run, because an earlier job may have finished them'),
   notes: notesSchema.optional(),
   traceparent: z.string().max(100).optional(),
 });

@@ -35,6 +35,7 @@ export {
   findKeptAttempt,
   retryOnlyCrash,
   toCrashOutcome,
+  toInDoubtOutcome,
   toPartOutcome,
   toRecallOutcome,
   toSharedCrashOutcome,
@@ -85,7 +86,6 @@ export {
   concernsPart,
   findLeftovers,
   planRecovery,
-  subtractRanges,
 } from './core/journal/recovery.js';
 export { readRecordedItems, takeOverJournals } from './finished-work.js';
 export type { RecordedPart } from './core/journal/recorded-part.js';

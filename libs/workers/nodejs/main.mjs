@@ -70,6 +70,7 @@ class NodeWorker {
     try {
       for (const folder of [head.folder, head.files, head.output]) if (folder !== undefined) checkAccess(folder);
       if (head.output !== undefined) this.state.output = new OutputFolder(head.output, head.folder);
+      this.state.exitsInShutdown = head.workspace !== undefined;
       this.state.limitMessages = head.limits?.words;
       Object.assign(process.env, head.env);
       if (head.umask !== undefined) process.umask(head.umask);

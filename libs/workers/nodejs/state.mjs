@@ -19,6 +19,8 @@ const two32 = 2 ** 32;
 export class State {
   path = resolve(file);
   fd = openSync(file, 'r+');
+  /** Set in place. A shutdown also ends the programs that the functions call, so no later result may count. */
+  exitsInShutdown = false;
   /** The folder for files that the script writes, if the job returns them. */
   output;
   /** The locks of the running part. They are set when the channel to the executor is open. */
@@ -83,5 +85,6 @@ export class State {
   /** Handles SIGTERM. Slurm also sends it, and the executor would then commit the outcome of an aborted item. */
   cancel() {
     if (this.cancelled) this.#controller.abort();
+    else if (this.exitsInShutdown) process.removeAllListeners('SIGTERM').kill(process.pid, 'SIGTERM');
   }
 }

@@ -51,6 +51,10 @@ export {
   type ViewSource,
   noWrites,
 } from './view/ports.js';
+export { type InputFile, type Intent, findInDoubt, findUnflushed } from './core/intents.js';
+export { type NamedFile, NamedFiles, readInputStamp, toInputStamp } from './machine/named-files.js';
+export { IntentFolder } from './proofs/intent-folder.js';
+export { Flusher } from './service/flusher.js';
 export { JournalFolder } from './proofs/journal-folder.js';
 export { type ProofRequest, proofRequestSchema } from './proofs/schema.js';
 export { ItemPaths } from './proofs/item-paths.js';

@@ -1,6 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/api-client';
-import { type JobOptions, type JobView, isJobEnded, listWantedHosts, workspaceKeyHeader } from '@das/contracts';
+import {
+  type JobOptions,
+  type JobView,
+  type SeriesJob,
+  isJobEnded,
+  listWantedHosts,
+  workspaceKeyHeader,
+} from '@das/contracts';
 import { resolveHome } from '@das/home';
 import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
@@ -21,7 +28,8 @@ import { type ProofSource, createProof } from './create-proof.js';
 import { grantItems, readPathItems } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
-import { toEnding } from './series/abandoned-jobs.js';
+import { hasKeptItems, toEnding } from './series/abandoned-jobs.js';
+import type { FileNotes } from './series/file-notes.js';
 import { type Joined, joinSeries } from './series/join-series.js';
 import { endLog } from './series/log-memory.js';
 import { hasJournals } from './series/leftovers.js';
@@ -36,6 +44,7 @@ export class InPlaceMode implements JobMode {
   readonly #proofs: ProofFolder;
   #key = '';
   #joblog: JoblogStart | undefined;
+  #earlierJobs: readonly SeriesJob[] = [];
   #itemPaths: ItemPaths | undefined;
   /** After this call, this process is no longer the client of the job. */
   #release: Cancel | undefined;
@@ -80,6 +89,7 @@ export class InPlaceMode implements JobMode {
     const onSent = (): void => ((isSent = true), submission.onSent());
     try {
       const joined = await this.#store(client, proof, draft, signal);
+      if (draft.spec['items'] !== 'all') this.#earlierJobs = joined?.fields.series?.jobs ?? [];
       // A retry runs in the folder of the old job, so it belongs to that folder.
       const origin = { ...(draft.spec as JobOptions).origin, folder: proof.folder };
       const ownNodes: string[] =
@@ -142,6 +152,23 @@ export class InPlaceMode implements JobMode {
         hint: 'make this folder writable, or add --sandbox',
       });
     }
+  }
+
+  async listChanges(job: JobView): Promise<string[]> {
+    return hasKeptItems(job) ? this.#listFileNotes(job, (notes) => notes.listChanges()) : [];
+  }
+
+  async listInDoubt(job: JobView): Promise<string[]> {
+    return job.items.failed > 0 ? this.#listFileNotes(job, (notes) => notes.listInDoubt()) : [];
+  }
+
+  async #listFileNotes(job: JobView, list: (notes: FileNotes) => Promise<string[]>): Promise<string[]> {
+    if (this.#service === undefined) return [];
+    const { FileNotes } = await import('./series/file-notes.js');
+    const context = { ...this.#service.served, earlier: this.#earlierJobs, cwd: this.source.io.cwd };
+    return list(new FileNotes(context, job)).catch((error: unknown) => [
+      `the files of the items of job ${job.id} could not be checked: ${getErrorMessage(error)}`,
+    ]);
   }
 
   /** A job that has not ended is cancelled after this call, unless it is detached. */

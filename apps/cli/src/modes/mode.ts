@@ -36,6 +36,10 @@ export interface JobMode {
   readonly headers: Readonly<Record<string, string>>;
   /** Must be called with the JSON text of each item that the client adds, before it is sent. @throws file system errors. */
   grantItem?(json: string): void;
+  /** Names the files that have changed after the results that the submitted job has kept. Never throws. */
+  listChanges?(job: JobView): Promise<string[]>;
+  /** Names the items of the ended job that the person must check. Never throws. */
+  listInDoubt?(job: JobView): Promise<string[]>;
   /** Must be called when the client leaves the submitted job, with its last known state. Never throws. */
   leave(job: JobView): Promise<void>;
 }

@@ -2,6 +2,7 @@ import type { LockClient, StoreClient } from '@das/store-client';
 import type { SandboxMode } from '@das/contracts';
 import type { NodeLimits } from '@das/sandbox';
 import type { WorkerPools } from '@das/workers';
+import type { Flusher } from '@das/workspace';
 import type { Clock, NodeId } from '@das/kernel';
 import type { OutputBudget } from '../output/output.js';
 import type { FileSpool } from '../files/file-spool.js';
@@ -39,6 +40,7 @@ export interface AttemptContext {
   /** Chooses between a sandbox and the workspace of a job. */
   readonly environments: Environments;
   readonly workspaces: Workspaces;
+  readonly flusher: Flusher;
   readonly copies: Copies;
   readonly claims: CommandClaims;
   readonly objects: ObjectClient;

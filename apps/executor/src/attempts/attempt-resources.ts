@@ -1,6 +1,6 @@
 import { isAbsolute } from 'node:path';
 import { getJob, isJobEnded } from '@das/contracts';
-import type { Cancel, Clock, JobId, NodeId } from '@das/kernel';
+import { type Cancel, type Clock, type JobId, type NodeId, withTimeout } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import {
   BUS,
@@ -15,7 +15,7 @@ import {
   NODE_ID,
 } from '@das/platform';
 import { LockClient, StoreClient } from '@das/store-client';
-import { ProofFolder } from '@das/workspace';
+import { Flusher, ProofFolder } from '@das/workspace';
 import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
 import { type AskStore, DirectPages, FolderObjectStorage, ObjectClient, OutputStorage } from '@das/objects';
@@ -41,6 +41,8 @@ import { ScriptVariables } from '../script-variables.js';
 
 /** Interval at which old claims of commands are deleted (ms). See {@link CommandClaims}. */
 const claimsEveryMs = 3_600_000;
+/** Time for which a stop waits for the last flush (ms). A slower flush continues without this process. */
+const lastFlushMs = 3_000;
 
 /** Opens and closes the resources that all attempts of this node share, mainly the workers and the code cache. */
 @Injectable()
@@ -132,6 +134,9 @@ export class AttemptResources {
       fileSpool: this.fileSpool,
       ...this.#createEnvironments(this.#workers, variables, limits, box?.clusterId),
       claims,
+      flusher: new Flusher((error) =>
+        log.warn({ error }, 'files were not flushed; after a reboot, their items count as interrupted'),
+      ),
       ...this.#connectStorage(),
     };
     return this.#context;
@@ -203,5 +208,6 @@ export class AttemptResources {
     const closing = this.#context?.copies.close();
     await this.logs.flush();
     await Promise.all([this.#workers?.close(), closing]);
+    await withTimeout(this.clock, lastFlushMs, Promise.resolve(this.#context?.flusher.close()), () => undefined);
   }
 }

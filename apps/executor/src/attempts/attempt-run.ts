@@ -1,4 +1,4 @@
-import { type Assignment, Fault, type JobSpec, graceMsDefault, getOpenInput } from '@das/contracts';
+import { type Assignment, Fault, type JobSpec, graceMsDefault, getOpenInput, listRangeItems } from '@das/contracts';
 import type { Commit } from '@das/execution';
 import { waitUnlessStopped } from '@das/store-client';
 import { NodeIncompatibleError, type PooledWorker } from '@das/workers';
@@ -42,12 +42,13 @@ export class AttemptRun {
     return this.#attempt.assignment;
   }
 
-  /** Fetches the code and the first items, and opens the journal, in advance. */
+  /** Fetches the code and the first items, and writes the journal and the intent, in advance. */
   prepare(): void {
-    const { journal, items, copyAttempt } = this.#stack;
+    const { journal, intent, items, copyAttempt } = this.#stack;
     journal?.open().catch(() => undefined);
     this.context.code.ensure(this.spec).catch(() => undefined);
     items.prepare();
+    intent?.write().catch(() => undefined);
     copyAttempt.prepare(items.pages?.first);
   }
 
@@ -60,6 +61,7 @@ export class AttemptRun {
   async run(slot = 0, onDivided?: DivisionListener, held?: Slot): Promise<Commit> {
     const afterDivision: DivisionListener = (...division) => {
       this.#progress.restart(this.#attempt.beganMs);
+      this.#stack.intent?.narrow(this.assignment);
       onDivided?.(...division);
     };
     this.#attempt.slot = slot;
@@ -75,16 +77,19 @@ export class AttemptRun {
       const commit = this.#stop.signal.aborted ? undefined : this.#attempt.part.toErrorCommit(error);
       if (commit !== undefined) return this.#attempt.addTiming(commit);
       throw error;
+    } finally {
+      this.#stack.intent?.close();
     }
   }
 
   /** Opens the environment and the input, and runs the stack in a worker. Needs no worker if an earlier attempt has left the results. */
   async #runSteps(onDivided: DivisionListener, slot: Slot | undefined): Promise<Commit> {
     const { context, spec, assignment } = this;
-    const { copyAttempt, items, journal, stopper, logging } = this.#stack;
+    const { copyAttempt, items, journal } = this.#stack;
     const { signal } = this.#stop;
     checkJobLimits(spec, context);
     const environment = await copyAttempt.start();
+    const intent = environment.copy === undefined ? this.#stack.intent : undefined;
     if (isWidened(spec, assignment, context)) context.pools.stopIdle();
     const [recovered] = await withSpan('items-read', {}, () =>
       Promise.all([
@@ -92,14 +97,28 @@ export class AttemptRun {
         waitUnlessStopped(signal, context.code.ensure(spec)),
         items.pages?.waitForFirst(),
         environment.copy === undefined && journal?.open(),
+        intent?.write(),
       ]),
     );
     throwIfStopped(signal);
     if (recovered !== undefined) return this.#attempt.part.toRecoveredCommit(recovered);
+    const doubts = [...(spec.inDoubt ?? []), ...((await intent?.findInDoubt()) ?? [])];
+    const inDoubt = assignment.kind === 'map' ? [...listRangeItems(doubts, assignment.to, assignment.from)] : [];
+    if (inDoubt.length > 0) return this.#attempt.part.toInDoubtCommit(inDoubt);
+    return this.#runInWorker(environment, onDivided, slot);
+  }
+
+  async #runInWorker(
+    environment: JobEnvironment,
+    onDivided: DivisionListener,
+    slot: Slot | undefined,
+  ): Promise<Commit> {
+    const { stopper, logging } = this.#stack;
+    const { signal } = this.#stop;
     this.#attempt.enter('start');
     const worker = await this.#acquireWorker(environment);
     stopper.setWorker(worker);
-    const onBegun = (): void => this.#progress.start(context.clock.monotonic());
+    const onBegun = (): void => this.#progress.start(this.context.clock.monotonic());
     const { commit, returning } = await logging.run({ environment, worker, slot, signal, onBegun, onDivided });
     if (returning !== undefined) slot?.free();
     await returning;
@@ -171,12 +190,13 @@ export class AttemptRun {
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */
   async stop(): Promise<void> {
-    const { releasing, command, journal } = this.#stack;
+    const { releasing, command, journal, intent } = this.#stack;
     const { worker } = releasing;
     this.#stop.abort();
     this.#attempt.part.output.drop();
     if (command === undefined) {
       await worker?.cancel();
+      intent?.close();
       return journal?.close(false);
     }
     await worker?.cancel(this.spec.command?.graceMs ?? graceMsDefault);

@@ -9,6 +9,7 @@ import { CopyRunner, type ReturningCommit } from './copy-runner.js';
 import { EarlyFinish } from './early-finish.js';
 import { competesForMemory } from './job-limits.js';
 import { LoggingRunner } from './logging-runner.js';
+import { AttemptIntent, needsIntent } from './parts/attempt-intent.js';
 import { type AttemptJournal, createJournal } from './parts/attempt-journal.js';
 import { CopyAttempt } from './parts/copy-attempt.js';
 import { PartAttempt, type RunContext } from './parts/part-attempt.js';
@@ -36,6 +37,8 @@ export class AttemptStack {
   readonly command: CommandRun | undefined;
   /** Set if the attempt runs the items of a command with a workspace. It stays unopened on a copy. */
   readonly journal: AttemptJournal | undefined;
+  /** Like the journal, but also for functions. */
+  readonly intent: AttemptIntent | undefined;
   readonly releasing: ReleasingRunner<ReturningCommit>;
   /** The outermost runner. */
   readonly logging: LoggingRunner<ReturningCommit>;
@@ -60,6 +63,8 @@ export class AttemptStack {
     this.copyAttempt = new CopyAttempt(context, spec, assignment, signal, hasOtherEffects);
     this.early = new EarlyFinish(context.clock, halt?.startsWith('soon'));
     this.items = new PartInput(context, spec.input, assignment, this.#inputReads.signal);
+    if (needsIntent(spec, assignment))
+      this.intent = new AttemptIntent(context, spec, assignment, this.items, this.journal);
     this.recall = new PartRecall(
       new PartAttempt(context, spec, assignment, this.#createRunContext()),
       context.clock,

@@ -103,6 +103,7 @@ export class ExecutorShell {
     this.#handle(toJobEndedEvent(ended));
     this.attemptContext.pools.endJob(ended.job, ended.belowGeneration, ended.state === 'cancelled');
     this.attemptContext.copies.forget(ended.job);
+    this.attemptContext.flusher.flushSoon();
   }
 
   setBufferFull(full: boolean): void {

@@ -48,6 +48,18 @@ export class ItemPages {
     return page;
   };
 
+  /** Yields the pages that {@link next} will return. Must be called before it. @throws its errors. */
+  async *preview(): AsyncGenerator<Page, void> {
+    this.fetchFirst();
+    let page = await this.#first;
+    const rest = new ItemPages(
+      this.store,
+      { ...this.part, from: this.#at, lines: undefined } as Assignment,
+      this.signal,
+    );
+    for (; page !== undefined; page = await rest.next()) yield page;
+  }
+
   async #read(): Promise<Page | undefined> {
     const { job, generation, to } = this.part;
     const from = this.#at;

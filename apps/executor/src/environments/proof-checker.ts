@@ -11,6 +11,7 @@ export interface CheckedProof {
   readonly shares: 'machine' | 'files';
   /** The boot ID of this node. */
   readonly boot: string;
+  readonly host: string;
 }
 
 /** The parts of a job follow each other quickly, so they share one check for this time (ms). */
@@ -67,6 +68,6 @@ export class ProofChecker {
     });
     const sharing = comparePlaces(proof.place, place);
     if ('refusal' in sharing) throw new NotSharedError(sharing.refusal);
-    return { proof, shares: sharing.shares, boot: place.boot };
+    return { proof, shares: sharing.shares, boot: place.boot, host: place.host };
   }
 }

@@ -3,7 +3,14 @@ import { decodeResults } from '@das/execution';
 import { type Clock, succeeds } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
-import { ClientWatch, type JournalFolder, type ProofFolder, Returns, findForgery } from '@das/workspace';
+import {
+  ClientWatch,
+  type IntentFolder,
+  type JournalFolder,
+  type ProofFolder,
+  Returns,
+  findForgery,
+} from '@das/workspace';
 import type { Environments, JobEnvironment } from './environment.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedProof, type ProofChecker, createRefusal } from './proof-checker.js';
@@ -21,10 +28,14 @@ export interface JournalPlace {
   readonly boot: string;
 }
 
+export interface JobPlace extends JournalPlace, CheckedProof {
+  readonly intents: IntentFolder;
+}
+
 /** Runs jobs in place: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
 export class Workspaces implements Environments {
   readonly #clients: ClientWatch;
-  readonly #journals = new WeakMap<CheckedProof, JournalFolder>();
+  readonly #places = new WeakMap<CheckedProof, JobPlace>();
 
   constructor(private readonly context: WorkspacesContext) {
     this.#clients = new ClientWatch(context.proofs, context.clock);
@@ -49,11 +60,17 @@ export class Workspaces implements Environments {
   }
 
   /** @throws NodeIncompatibleError if this node does not run the job in place. */
-  async findJournals(spec: JobSpec): Promise<JournalPlace> {
+  async findJournals(spec: JobSpec): Promise<JobPlace> {
+    const { proofs } = this.context;
     const checked = await this.#check(spec);
-    const folder = this.#journals.get(checked) ?? this.context.proofs.getJournals(spec.workspace?.id ?? '');
-    this.#journals.set(checked, folder);
-    return { folder, boot: checked.boot };
+    const id = spec.workspace?.id ?? '';
+    const place = this.#places.get(checked) ?? {
+      ...checked,
+      folder: proofs.getJournals(id),
+      intents: proofs.getIntents(id),
+    };
+    this.#places.set(checked, place);
+    return place;
   }
 
   async #check(spec: JobSpec): Promise<CheckedProof> {

@@ -21,6 +21,7 @@ import {
   type RecordRow,
   findRecord,
   lockJob,
+  requireRow,
   createStateEvent,
   recordColumns,
   toJobRecord,
@@ -114,7 +115,7 @@ async function referToObjects(query: Query, { no }: FactsRow, objects: readonly 
 }
 
 export const keepResults: StoreOperation<'keepResults'> = async (db, request, bytes) => {
-  const { rows = [], gaps = [], totals } = request;
+  const { rows = [], gaps = [], totals, inDoubt } = request;
   const data = await Promise.all(sliceRows(rows, bytes).map(compress));
   return db.runTransaction(async (query) => {
     const job = await lockJob(query, request.job, 'no key update');
@@ -125,6 +126,10 @@ export const keepResults: StoreOperation<'keepResults'> = async (db, request, by
     const open = parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
     if (open.length > 0) await query(createOpenInsert(open));
     await referToObjects(query, job, request.objects);
+    if (inDoubt !== undefined) {
+      const { spec } = requireRow(request.job, await findRecord(query, request.job));
+      await query(sql`update jobs set spec = ${JSON.stringify({ ...spec, inDoubt })} where no = ${job.no}`);
+    }
     const { cut, kept } = totals ?? job;
     await query(sql`update jobs set cut = ${cut}, kept = ${kept}, touched_at = ${nowMs} where no = ${job.no}`);
     return {};

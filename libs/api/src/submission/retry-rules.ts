@@ -1,5 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import { Fault, type Functions, type JobSpec, type RetryRequest, type Submission, isJobEnded } from '@das/contracts';
+import {
+  Fault,
+  type Functions,
+  type JobSpec,
+  type RetryRequest,
+  type Series,
+  type Submission,
+  isJobEnded,
+} from '@das/contracts';
 import type { JobWithCounts } from '@das/store-client';
 
 type Retry = NonNullable<JobSpec['retry']>;
@@ -53,7 +61,7 @@ function replaceCode(old: Submission, { code, command }: Changes, hasArchive: bo
 const formatAllHint = (job: string): string => `to run all items again, use das retry ${job} --all`;
 
 /** @throws Fault JOB_UNFINISHED, RETRY_NO_INPUT or RETRY_NOTHING if the items of the job cannot run again. */
-export function checkEarlierJob({ record: { spec, state, sealed }, counts, items }: EarlierJob): void {
+export function checkEarlierJob({ record: { spec, state, sealed }, counts, items }: EarlierJob, series?: Series): void {
   const { job, filename } = spec;
   if (!isJobEnded(state))
     throw new Fault('JOB_UNFINISHED', `job ${job} is ${state}`, { hint: `wait for its end, or run das cancel ${job}` });
@@ -61,7 +69,8 @@ export function checkEarlierJob({ record: { spec, state, sealed }, counts, items
     throw new Fault('RETRY_NO_INPUT', `job ${job} ended before all of its items were known`, {
       hint: `submit it again: das run ${filename}`,
     });
-  if (items === 'failed' && state === 'succeeded' && (counts?.failed ?? 0) === 0)
+  const hasLostFiles = series?.jobs.some(({ unflushed }) => unflushed !== undefined) === true;
+  if (items === 'failed' && state === 'succeeded' && !hasLostFiles && (counts?.failed ?? 0) === 0)
     throw new Fault('RETRY_NOTHING', `all items of job ${job} have succeeded`, { hint: formatAllHint(job) });
 }
 

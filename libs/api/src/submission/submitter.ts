@@ -214,11 +214,11 @@ export class Submitter {
   }
 
   /** Returns the ended job whose items the submission uses. @throws Fault JOB_NOT_FOUND; the faults of {@link checkEarlierJob}. */
-  private async readEarlierJob({ input, workspace }: CheckedSubmission): Promise<EarlierJob | undefined> {
+  private async readEarlierJob({ input, workspace, series }: CheckedSubmission): Promise<EarlierJob | undefined> {
     if (input === undefined || !('job' in input)) return undefined;
     const earlier = { ...(await this.store.readJob(input.job)), items: input.retry };
     checkRetryMode(earlier.record.spec, workspace?.id);
-    checkEarlierJob(earlier);
+    checkEarlierJob(earlier, series);
     return earlier;
   }
 

@@ -2,18 +2,13 @@
 import { z } from 'zod';
 import { count, digestSchema, jobIdSchema } from '../values/ids.js';
 import type { ItemEnding } from '../values/output/item-output.js';
+import { type Ranges, formatRanges, rangesSchema } from '../values/ranges.js';
 
 /** Maximum length of each list. A submission with that many jobs stays below the size limit of a specification. */
 export const seriesEntriesMax = 10_000;
 
 /** Maximum length of the difference of one job, for the same reason. */
 export const differenceCharsMax = 50;
-
-const rangesSchema = z
-  .array(z.strictObject({ from: count('first item'), to: count('end of the range (exclusive)') }))
-  .max(seriesEntriesMax)
-  .readonly();
-type Ranges = z.infer<typeof rangesSchema>;
 
 const seriesJobSchema = z.strictObject({
   job: jobIdSchema,
@@ -35,6 +30,12 @@ const seriesJobSchema = z.strictObject({
     .optional()
     .describe('items that have started, but not ended'),
   uncertain: rangesSchema.optional().describe('items whose journal is incomplete'),
+  unflushed: rangesSchema
+    .optional()
+    .describe('items whose results do not count, because a power cut can have lost their files'),
+  inDoubt: rangesSchema
+    .optional()
+    .describe('interrupted items whose input file is gone or has changed; they fail instead of running'),
   hasBegunOnCopy: z.boolean().optional().describe('a part has begun on a copy, which keeps no journal'),
 });
 export type SeriesJob = z.infer<typeof seriesJobSchema>;
@@ -66,14 +67,22 @@ export const identifyRun = ({ startedAt, runMs, slot }: ItemEnding): string | un
 export const describeInterrupted = (item: number, text: string, runsAgain: boolean): string =>
   `item ${item + 1} was interrupted${runsAgain ? ' and runs again' : ''}: ${text.replace(/\p{Cc}/gu, ' ')}`;
 
-/** Maximum number of ranges in one note. The last one covers all further ones. */
-const shownRangesMax = 50;
+/** Names the items whose journal is incomplete. */
+export const describeUncertain = (items: Ranges, runsAgain: boolean): string =>
+  `items ${formatRanges(items)} may have run${runsAgain ? ' before and run again' : ''}, because their journal is incomplete`;
 
-/** Names the items whose journal is incomplete. The text counts from 1, and its ranges include both ends. */
-export function describeUncertain(all: Ranges, runsAgain: boolean): string {
-  const numbers = all.slice(0, shownRangesMax).map(({ from, to: end }, at) => {
-    const to = at === shownRangesMax - 1 ? all.at(-1)!.to : end;
-    return to - from === 1 ? `${to}` : `${from + 1}-${to}`;
-  });
-  return `items ${numbers.join(', ')} may have run${runsAgain ? ' before and run again' : ''}, because their journal is incomplete`;
-}
+/** Names the items whose files a power cut can have lost. */
+export const describeUnflushed = (items: Ranges, runsAgain: boolean): string =>
+  `items ${formatRanges(items)} count as interrupted${runsAgain ? ' and run again' : ''}, because the machine stopped before their files were on its disk`;
+
+/** Names the interrupted items that the person must check. */
+export const describeInDoubt = (items: Ranges): string =>
+  `the input of interrupted items is gone or has changed, so check their files: ${formatRanges(items)}`;
+
+/** The failure of an interrupted item that must not run again (ADR 131). */
+export const inDoubtFailure = {
+  code: 'ITEM_IN_DOUBT',
+  message:
+    'the item was interrupted, and its input file is gone or has changed. It may have finished, so it did not run again',
+  hint: 'check its files; only a new `das run` without --resume runs it',
+} as const;

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { count, digestSchema, jobIdSchema, nodeIdSchema } from '../values/ids.js';
 import { failureSchema, jobStateSchema, openPartSchema } from '../job.js';
 import { limits } from '../values/limits.js';
+import { rangesSchema } from '../values/ranges.js';
 import { packPlaceSchema } from '../objects.js';
 import { defineKeyedAnnouncement, defineOperation } from '../operation.js';
 import { itemOutputSchema } from '../values/output/item-output.js';
@@ -110,6 +111,7 @@ export const keepResults = defineOperation(
     rows: z.array(outputRowSchema).max(1024).optional(),
     objects: z.array(digestSchema).max(limits.objectsPerRequestMax).optional().describe('objects of the kept files'),
     gaps: z.array(rangeSchema).max(1000).optional().describe('items without a result; each range becomes a part'),
+    inDoubt: rangesSchema.optional().describe('becomes a field of the specification'),
     totals: z
       .object({ kept: count('items with a result'), cut: count('end of the last kept item (exclusive)') })
       .optional(),

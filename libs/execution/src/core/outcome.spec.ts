@@ -17,6 +17,7 @@ import {
   findKeptAttempt,
   retryOnlyCrash,
   toCrashOutcome,
+  toInDoubtOutcome,
   toPartOutcome,
   toRecallOutcome,
   toSharedCrashOutcome,
@@ -235,4 +236,14 @@ describe('the attempt of the kept items', () => {
     expect(divide(kept, [divided, kept], end(kept))).toEqual(['stop map:0-9']);
     expect(divide(kept, [divided], end(divided))).toEqual([]);
   });
+});
+
+it('fails the items in doubt without a retry, and returns all that do not fit into the commit', () => {
+  const items = Array.from({ length: 300 }, (_, at) => at + 1);
+  const { failures, unfinished } = toInDoubtOutcome({ from: 0, to: 400 }, items);
+  expect(failures[0]).toMatchObject({ item: 1, code: 'ITEM_IN_DOUBT', retry: false });
+  expect(unfinished).toEqual([
+    { from: 0, to: 1 },
+    { from: 221, to: 400 },
+  ]);
 });

@@ -1,4 +1,12 @@
-import { type Assignment, type Failure, type ItemFailure, type Range, formatPartId, limits } from '@das/contracts';
+import {
+  type Assignment,
+  type Failure,
+  type ItemFailure,
+  type Range,
+  formatPartId,
+  inDoubtFailure,
+  limits,
+} from '@das/contracts';
 import type { CommitResult } from './commit.js';
 
 /**
@@ -70,6 +78,16 @@ export function toSharedCrashOutcome(
     toRanges({ from: running.to, to: range.to }),
   ];
   return { ...toPartOutcome(range, keptUpTo, failures), unfinished: [...before, ...alone, ...after] };
+}
+
+/** Returns the outcome of a part that runs no item, because these ascending items are in doubt. The others become new parts. */
+export function toInDoubtOutcome(range: Range, items: readonly number[]): PartOutcome {
+  const failed = items.slice(0, limits.failuresPerCommitMax);
+  return {
+    done: [],
+    failures: failed.map((item) => ({ ...inDoubtFailure, item, retry: false })),
+    unfinished: excludeItems(range, failed),
+  };
 }
 
 /** Maximum number of parts into which the remaining items of a part are divided. */

@@ -11,6 +11,7 @@ from .encode import check_result
 from .failures import Limit
 from .items import Refused
 from .reporting import Full
+from .shutdown import wait_for_shutdown
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -103,6 +104,8 @@ class Batch:
             run = mapper.command.start(self._source, self._on_output, items=self._limit - self._first)
             run.tick, run.tick_ms = mapper.tick, TICK_MS
             mapper.command.finish(run)
+            wait_for_shutdown(mapper.state, run)
+            mapper.exit_if_cancelled()
             if run.exit != 0:
                 return mapper.command.failure_of(run)
             if self._rest:

@@ -9,7 +9,7 @@ from contextlib import ExitStack
 from functools import partial
 from time import monotonic
 
-from .channel import Channel, Message
+from .channel import Channel, Closed, Message
 from .command import Command, Hopeless, failed
 from .encode import check_result
 from .failures import Limit
@@ -19,6 +19,7 @@ from .items import Items, NotAResult, Refused, result_of
 from .output_forwarder import OutputForwarder
 from .piping import Run
 from .reporting import FLUSH_BYTES, FLUSH_S, Full, Reporter
+from .shutdown import is_terminated, wait_for_shutdown
 from .started import Outcome
 
 TYPE_CHECKING = False
@@ -109,6 +110,12 @@ class CommandMapper(Reporter):
             self.flush()
             raise Full
 
+    def exit_if_cancelled(self) -> None:
+        """Raises Closed after SIGTERM. A program that gets this signal can exit with any code, and leave half a file."""
+        if self.state.cancelled:
+            self.flush()
+            raise Closed
+
     def tick(self) -> None:
         if self.lines and monotonic() - self.flushed_at >= FLUSH_S:
             self.flush()
@@ -131,7 +138,8 @@ class CommandMapper(Reporter):
 
     def start_item(self, number: int, item: bytes) -> Callable[[], Outcome] | None:
         """Starts the command for an item. Returns a function that waits for its end, which any thread may call. Returns
-        None if the journal does not let the item start."""
+        None if the journal does not let the item start. Raises Closed after SIGTERM."""
+        self.exit_if_cancelled()
         journal = self.state.journal
         if journal and not journal.start(number, item):
             return None
@@ -153,6 +161,7 @@ class CommandMapper(Reporter):
         with cleanup:
             self.command.finish(run)
         ending = out.describe(run)
+        wait_for_shutdown(self.state, run)
         if run.exit == 0:
             return {'ending': ending}
         return {'failure': {**self.command.failure_of(run, out.tail), 'ending': ending}}
@@ -166,7 +175,10 @@ class CommandMapper(Reporter):
             outcome = self._to_outcome(result, out)
         output, journal = out.take_held(), self.state.journal
         # A command that a stop or the kernel has killed has not ended, but is interrupted.
-        was_killed = self.state.cancelled or 'retry' in result.get('failure', ())
+        if self.state.cancelled:
+            return Outcome(self.exit_if_cancelled, True)
+        failure = result.get('failure', {})
+        was_killed = 'retry' in failure or is_terminated(failure.get('ending', {}))
         if journal and output is not None and not was_killed:
             journal.end(number, {**result, **output}, outcome.is_failure)
         return outcome

@@ -89,6 +89,7 @@ class Worker:
             os.environ.update(env)
             time.tzset()
         if head['language'] != 'command':
+            self.state.exits_in_shutdown = 'workspace' in head
             self.watcher.start()
         self.left_files = LeftFiles()
         self.script, failure = load(head, self.state)

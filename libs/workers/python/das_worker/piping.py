@@ -7,6 +7,7 @@ import contextlib
 import os
 import select
 import signal
+from time import monotonic
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -52,6 +53,7 @@ class Run:
     ) -> None:
         self.source, self.on_output, self.log = source, on_output, log
         self.state, self.env = state, env
+        self.began = monotonic()
         self.tail = b''
         self.tick: Callable[[], None] | None = None
         self.tick_ms: int | None = None

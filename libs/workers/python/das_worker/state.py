@@ -38,6 +38,8 @@ class State:
         self.view = memoryview(self._map).cast('Q')
         self.view[0] = NO_ITEM
         self.cancelled = False
+        # Set for functions in place. A shutdown also ends the programs that they call, so no later result may count.
+        self.exits_in_shutdown = False
         # The limit of CPU time for each item (ms).
         self.cpu_ms: float | None = None
         # The process groups of the commands that run at the moment.
@@ -75,6 +77,9 @@ class State:
 
     def cancel(self, *_: object) -> None:
         self.cancelled = True
+        if self.exits_in_shutdown and not self.are_results_discarded:
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+            signal.raise_signal(signal.SIGTERM)
         for group in list(self.commands):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(group, signal.SIGTERM)

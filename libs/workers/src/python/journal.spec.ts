@@ -97,10 +97,16 @@ describe('the journal of a worker', () => {
     expect(listSteps()).toEqual(['start 0', 'start 1', 'end 1', 'start 2']);
   });
 
-  it('has no end for an item that a stop has ended', async () => {
-    await run('trap "exit 0" TERM; while kill -TERM $PPID; do sleep 0.01; done', {
-      range: { from: 0, to: 1 },
-    });
+  it.each([0, 255])(
+    'has no end for an item that exits with %d after SIGTERM, and the worker reports none',
+    async (code) => {
+      const { received, failures } = await run(`trap "exit ${code}" TERM; while kill -TERM $PPID; do sleep 0.01; done`);
+      expect([received, failures, listSteps()]).toEqual([0, [], ['start 0']]);
+    },
+  );
+
+  it('has no end for an item that gets SIGTERM before its worker', async () => {
+    await run('kill -TERM $$', { range: { from: 0, to: 1 } });
     expect(listSteps()).toEqual(['start 0']);
   });
 

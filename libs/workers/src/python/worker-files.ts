@@ -52,6 +52,7 @@ const modules = [
   'items',
   'started',
   'output_forwarder',
+  'shutdown',
   'command_mapper',
   'batches',
   'overlap',

@@ -24,6 +24,12 @@ export function splitShellWords(text: string): string[] {
   return (code.replace(/[)`](?=["']?\/)/g, ' ?').match(shellWord) ?? []).map((word) => word.replace(quoting, '$1$2$3'));
 }
 
+const outputRedirection = new RegExp(`(${literal.source})|(?<!<)>[>|&]?[ \\t]*${shellWord.source}`, 'gs');
+
+/** Returns shell text without `> FILE` and `>> FILE`. */
+export const removeOutputRedirections = (text: string): string =>
+  text.replace(outputRedirection, (_, quoted?: string) => quoted ?? ' ');
+
 /** Returns the texts in a word that can be paths: `--out=x` and `sh -c 'cat x'` name `x`. Replaces `~` and the known variables. */
 export function listPathTexts(word: string, variables: Readonly<Record<string, string>>): string[] {
   const expand = (text: string): string =>

@@ -12,6 +12,7 @@ import type { Ending, Environment, JobNote, Proof } from '../core/proof.js';
 import { listPlaces } from '../core/series.js';
 import { ClientSigns } from './client-signs.js';
 import { GrantFolder } from './grant-folder.js';
+import { IntentFolder } from './intent-folder.js';
 import { JournalFolder, recordsFolder } from './journal-folder.js';
 import { PartRecords } from './part-record.js';
 import { jobNoteSchema, proofSchema } from './schema.js';
@@ -127,6 +128,10 @@ export class ProofFolder {
     return new JournalFolder(this.#getFile('ended', id, '.journals'));
   }
 
+  getIntents(id: string): IntentFolder {
+    return new IntentFolder(this.#getFile('ended', id, '.intents'));
+  }
+
   /** The grants also stay as long as the note. */
   getGrants(id: string): GrantFolder {
     return new GrantFolder(this.#getFile('ended', id, '.grants'));
@@ -143,7 +148,7 @@ export class ProofFolder {
     const { job, series } = (await this.readNote(id)) ?? {};
     for (const { key, number } of listPlaces({ series }))
       if (job !== undefined && number !== undefined) await this.getSeries(key).mark(number, job);
-    await Promise.all([this.getJournals(id).remove(), this.getGrants(id).remove()]);
+    await Promise.all([this.getJournals(id).remove(), this.getIntents(id).remove(), this.getGrants(id).remove()]);
     await Promise.all([this.#delete('open', id), this.#delete('ended', id)]);
     await this.getClientSigns(id).remove();
   }

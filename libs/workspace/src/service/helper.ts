@@ -54,6 +54,14 @@ export class HelperEndedError extends RefusalError {
   }
 }
 
+/** Returns the program and the arguments that run a script of this library. `role` is a part of the title of the process. */
+export function createHelperCommand(script: string, role: string): [program: string, args: string[]] {
+  // The PATH can begin with an environment that lies in a project, which nodes may change.
+  const python = findProgram('python3', `/usr/bin:${readEnvironment()['PATH'] ?? ''}`) ?? 'python3';
+  const path = locateFile(`libs/workspace/python/${script}`);
+  return [python, ['-I', '-S', '-B', '-X', 'utf8', path, formatProcessTitle(role)]];
+}
+
 /** A Python process for the calls that Node.js lacks. It starts with the first request, and answers in order. */
 export class Helper {
   #running: Running | undefined;
@@ -76,17 +84,7 @@ export class Helper {
   }
 
   #start(): Running {
-    // The PATH can begin with an environment that lies in a project, which nodes may change.
-    const python = findProgram('python3', `/usr/bin:${readEnvironment()['PATH'] ?? ''}`) ?? 'python3';
-    const args = [
-      '-I',
-      '-S',
-      '-B',
-      '-X',
-      'utf8',
-      locateFile('libs/workspace/python/replay.py'),
-      formatProcessTitle('file helper'),
-    ];
+    const [python, args] = createHelperCommand('replay.py', 'file helper');
     // Ctrl-C must not interrupt a replay.
     const child = spawn(python, args, { cwd: '/', detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
     const waiting: Running['waiting'] = [];

@@ -108,6 +108,7 @@ export class JobRun {
       this.#job = job;
       interrupt.onAccepted(job.id);
       for (const note of listNotes(job, output)) context.note(note);
+      for (const note of (await mode.listChanges?.(job)) ?? []) context.note(note);
       if (output.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
       else await withJobHint(job.id, this.#follow(job, upload), formatNext(job.id, output));
     } catch (thrown) {
@@ -153,6 +154,7 @@ export class JobRun {
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
     this.#announcer?.printOutcome(ended, output.gnuOutput?.skippedFailures);
+    for (const note of (await mode.listInDoubt?.(ended)) ?? []) context.note(note);
     await finish(context, client, ended, output, interrupt.cancelled, results);
     // The job succeeds if its last items were running, or if Ctrl-C has also ended its pipe. The person's script must stop all the same.
     if ((ended.open !== undefined || mode.isInPlace) && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);

@@ -3,6 +3,7 @@ import { type ClusterClient, ProblemError } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import { ClientWatch, type Ending, type Proof, type ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
 import { hasCode } from '../../errors.js';
+import { readUnflushed } from './unflushed.js';
 
 /** A client that was killed during its submission has not stored the ID of its job. It is searched among this many new jobs. */
 const searchedJobsMax = 200;
@@ -21,6 +22,9 @@ export const toEnding = ({ state, items }: JobView, now: number): Ending => ({
   isComplete: state === 'succeeded' && items.failed === 0,
 });
 
+/** Returns whether a job can have results of earlier ones. A retry only refers to them, so it does not count them. */
+export const hasKeptItems = ({ keptItems = 0, retryOf }: JobView): boolean => keptItems > 0 || retryOf !== undefined;
+
 /** Returns undefined if the job was deleted, or belongs to another cluster or user. @throws the errors of requests. */
 export const findJob = ({ client, signal }: Omit<OwnJobs, 'proofs'>, job: string): Promise<JobView | undefined> =>
   client.call(api.getJob, { job }, { signal }).catch((thrown: unknown) => {
@@ -32,6 +36,11 @@ export const findJob = ({ client, signal }: Omit<OwnJobs, 'proofs'>, job: string
 export async function readOpenProofs(proofs: ProofFolder): Promise<Proof[]> {
   const found = await Promise.all((await proofs.list('open')).map(({ id }) => proofs.readProof(id)));
   return found.filter((proof) => proof !== undefined);
+}
+
+/** Returns whether a job can continue without a retry. Only a new job can run the items whose files a power cut has lost. */
+async function mayWait(proofs: ProofFolder, { isDetached, key }: Proof): Promise<boolean> {
+  return isDetached === true && (await readUnflushed(proofs, toWorkspaceId(key))).length === 0;
 }
 
 /** Stops each job whose client has exited. Sends no request unless there is one. @throws file system errors, and the errors of requests. */
@@ -48,8 +57,9 @@ export async function stopAbandonedJob(own: OwnJobs, proof: Proof): Promise<void
   let view = proof.job === undefined ? await bindProof(own, proof) : await findJob(own, proof.job);
   if (view?.workspace !== id) return;
   const job = view.id;
-  if (!isJobEnded(view.state) && !(proof.isDetached === true && view.waiting?.code === 'paused')) {
-    const stopping = proof.isDetached
+  const waits = await mayWait(proofs, proof);
+  if (!isJobEnded(view.state) && !(waits && view.waiting?.code === 'paused')) {
+    const stopping = waits
       ? client.call(api.setJobOptions, { job, concurrency: 0 }, { signal })
       : client.call(api.cancelJob, { job }, { signal });
     // The job can have ended in the meantime, and a job without items has no pause. Its node starts nothing in either case.
@@ -68,7 +78,7 @@ export async function stopAbandonedJob(own: OwnJobs, proof: Proof): Promise<void
 export async function awaitAbandonedJob(own: OwnJobs, given: JobView): Promise<JobView> {
   const proof =
     given.workspace === undefined || isJobEnded(given.state) ? undefined : await own.proofs.readProof(given.workspace);
-  if (proof?.job !== given.id || proof.isDetached === true) return given;
+  if (proof?.job !== given.id || (await mayWait(own.proofs, proof))) return given;
   if ((await new ClientWatch(own.proofs, own.client.clock).observe(proof)) !== 'gone') return given;
   own.client.note(`waiting until job ${given.id} is cancelled; another machine can need a minute to give up its items`);
   let view = given;

@@ -1,5 +1,5 @@
 /* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 121). */
-import { type Series, type SeriesJob, jobIdSchema } from '@das/contracts';
+import { type Series, type SeriesJob, describeInDoubt, jobIdSchema } from '@das/contracts';
 import { type Proof, type SeriesPlace, selectMemory, selectRivals, toWorkspaceId } from '@das/workspace';
 import pMap from 'p-map';
 import { formatCount, formatNumber } from '../../core/format.js';
@@ -103,8 +103,10 @@ async function describeJobs(
   const describe = async ({ job, isOpen, workspace, note }: FoundMember): Promise<SeriesJob> => {
     const id = jobIdSchema.parse(job);
     if (isOpen || workspace === undefined || note === undefined) return { job: id, ...(isOpen && { isOpen }) };
-    const { lines = [], ...fields } =
-      note.ending?.isComplete === true ? {} : await sendLeftovers(context, workspace, note);
+    const { lines, ...fields } = await sendLeftovers(context, workspace, note);
+    // A glob no longer finds an input that is gone, so the new job may lack these items.
+    if (job === members[0]?.job && fields.inDoubt !== undefined)
+      context.note(`in job ${job}, ${describeInDoubt(fields.inDoubt)}`);
     if (joblog !== undefined) results.set(job, lines);
     return { job: id, ...fields };
   };

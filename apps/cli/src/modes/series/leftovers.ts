@@ -7,39 +7,44 @@ import {
   type SeriesJob,
   describeInterrupted,
   describeUncertain,
+  describeUnflushed,
   isJobEnded,
+  mergeRanges,
   seriesEntriesMax,
 } from '@das/contracts';
-import { type EndRecord, findLeftovers, readRecordedItems, takeOverJournals } from '@das/execution';
-import { type JobNote, type ProofFolder, readPlace } from '@das/workspace';
+import { type EndRecord, readRecordedItems, takeOverJournals } from '@das/execution';
+import { type JobNote, type ProofFolder, readInputStamp, readPlace } from '@das/workspace';
 import { uploadObject } from '../../client/upload-object.js';
 import { type OwnJobs, findJob } from './abandoned-jobs.js';
+import { findInterruptions } from './interruptions.js';
+import { completeFlush, readUnflushed } from './unflushed.js';
 
 /** Returns whether the nodes write journals for a job. */
 export const hasJournals = ({ code }: JobNote): boolean => code.command !== undefined && code.command.once !== true;
 
-async function readJournals(proofs: ProofFolder, id: string, items: number) {
-  const found = await takeOverJournals(proofs.getJournals(id), (await readPlace('/')).boot);
-  const { finished, interrupted, uncertain } = findLeftovers(found, items);
-  return {
-    finished,
-    interrupted: [...new Map(interrupted.map(({ item, text }) => [item, { item, text }])).values()].sort(
-      (one, other) => one.item - other.item,
-    ),
-    uncertain: uncertain.flatMap((found) => found.items).sort((one, other) => one.from - other.from),
-  };
+/** Reads what the journals and the intents of an ended job add to its stored results. */
+async function readLeftovers(proofs: ProofFolder, id: string, note: JobNote, items: number) {
+  const intents = await proofs.getIntents(id).readAll();
+  const place = await readPlace('/');
+  const isNeeded = hasJournals(note) && note.ending?.isComplete !== true;
+  const none = { journals: [], boot: place.boot, isLost: false };
+  const findings = isNeeded ? await takeOverJournals(proofs.getJournals(id), place.boot) : none;
+  return findInterruptions({ findings, intents, place, items }, readInputStamp);
 }
 
 /** Returns a note for each interrupted item of an ended job of this user. @throws file system errors. */
 export async function listInterrupted(proofs: ProofFolder, { workspace, state, items }: JobView): Promise<string[]> {
-  const note =
-    workspace !== undefined && isJobEnded(state) && state !== 'succeeded'
-      ? await proofs.readNote(workspace)
-      : undefined;
-  if (note === undefined || !hasJournals(note)) return [];
-  const { interrupted, uncertain } = await readJournals(proofs, workspace!, items.total);
-  const named = interrupted.map(({ item, text }) => describeInterrupted(item, text, false));
-  return uncertain.length === 0 ? named : [...named, describeUncertain(uncertain, false)];
+  const note = workspace !== undefined && isJobEnded(state) ? await proofs.readNote(workspace) : undefined;
+  if (note === undefined) return [];
+  const { interrupted, uncertain, unflushed } =
+    state === 'succeeded'
+      ? { interrupted: [], uncertain: [], unflushed: await readUnflushed(proofs, workspace!) }
+      : await readLeftovers(proofs, workspace!, note, items.total);
+  return [
+    ...interrupted.map(({ item, text }) => describeInterrupted(item, text, false)),
+    ...(uncertain.length === 0 ? [] : [describeUncertain(uncertain, false)]),
+    ...(unflushed.length === 0 ? [] : [describeUnflushed(unflushed, false)]),
+  ];
 }
 
 /**
@@ -51,15 +56,21 @@ export async function sendLeftovers(
   id: string,
   note: JobNote & { readonly job: string },
 ): Promise<Omit<SeriesJob, 'job'> & { readonly lines: readonly string[] }> {
-  const found = hasJournals(note) ? await readJournals(own.proofs, id, Number.MAX_SAFE_INTEGER) : undefined;
-  const { finished = [], interrupted = [], uncertain = [] } = found ?? {};
+  await completeFlush(own.proofs, id, (message) => own.client.note(message));
+  if (note.ending?.isComplete === true && (await readUnflushed(own.proofs, id)).length === 0) return { lines: [] };
+  const { finished, interrupted, uncertain, unflushed, inDoubt } = await readLeftovers(
+    own.proofs,
+    id,
+    note,
+    Number.MAX_SAFE_INTEGER,
+  );
   const isJson = finished.length > 0 && (await findJob(own, note.job))?.outputFormat === 'json';
   const recorded = await readRecordedItems(await own.proofs.getRecords(id).list());
   const lines = [
     ...recorded.results.map(({ item, json }) => `{"item":${item},"value":${json}}`),
     ...finished.flatMap((record) => formatEnd(record, isJson, note.grants.variables.length > 0)),
   ];
-  const ranges = [...uncertain, ...recorded.uncertain].slice(0, seriesEntriesMax);
+  const ranges = mergeRanges([...uncertain, ...recorded.uncertain]);
   return {
     lines,
     ...(lines.length > 0 && {
@@ -67,6 +78,8 @@ export async function sendLeftovers(
     }),
     ...(interrupted.length > 0 && { interrupted: interrupted.slice(0, seriesEntriesMax) }),
     ...(ranges.length > 0 && { uncertain: ranges }),
+    ...(unflushed.length > 0 && { unflushed }),
+    ...(inDoubt.length > 0 && { inDoubt }),
     ...(own.proofs.getGrants(id).read('begun').values.length > 0 && { hasBegunOnCopy: true }),
   };
 }

@@ -1,9 +1,10 @@
 /* Plays random sequences of what people do against the pure rules of a series, and compares them with a plain set of finished items. */
-import type { JobState, Variables } from '@das/contracts';
-import { type JournalRecord, findLeftovers, formatJournal, parseJournal } from '@das/execution';
+import { type JobState, type Variables, includesItem, listRangeItems } from '@das/contracts';
+import { type JournalRecord, formatJournal, parseJournal } from '@das/execution';
 import { type EarlierFacts, SeriesMatch, decideSearch, isRival } from '@das/store';
-import { type Member, compareEnvironments, selectMemory, selectRivals } from '@das/workspace';
+import { type Intent, type Member, compareEnvironments, selectMemory, selectRivals } from '@das/workspace';
 import fc from 'fast-check';
+import { findInterruptions } from './interruptions.js';
 
 interface Job extends Member {
   readonly items: readonly string[];
@@ -16,25 +17,49 @@ interface Job extends Member {
   /** The results in the store, and the records that only the journal has. A result is the number of its run. */
   readonly results: Map<number, number>;
   readonly journal: JournalRecord[];
+  readonly machine: Machine;
+  intents: Intent[];
+  inDoubt: readonly number[];
   running?: number | undefined;
 }
 
-function readLeftovers({ journal, items }: Job) {
-  const found = {
-    ...parseJournal(formatJournal([{ head: { tries: 0 } }, ...journal])),
-    name: '',
-    from: 0,
-    to: items.length,
+/** The items `d` and `e` edit their input, so a second run would do harm. */
+class Machine {
+  boot = 0;
+  readonly #edits = new Map<string, number>();
+  readonly readStamp = (item: string): string => `${this.#edits.get(item) ?? 0}`;
+
+  edit(item: string): void {
+    if (item >= 'd') this.#edits.set(item, Number(this.readStamp(item)) + 1);
+  }
+
+  createIntent(at: number, item: string): Intent {
+    const range = { from: at, to: at + 1 };
+    return { ...range, boot: `${this.boot}`, paths: [], inputs: [[at, item, this.readStamp(item)]], pending: [range] };
+  }
+}
+
+function readLeftovers({ journal, items, intents, machine }: Job) {
+  const text = formatJournal([{ head: { tries: 0 } }, ...journal]);
+  const place = { boot: `${machine.boot}`, host: '' };
+  const findings = {
+    ...place,
+    journals: [{ ...parseJournal(text), name: '', from: 0, to: items.length }],
+    isLost: false,
   };
-  return findLeftovers({ journals: [found], boot: '', isLost: false }, items.length);
+  return findInterruptions({ findings, intents, place, items: items.length }, machine.readStamp);
 }
 
 function toFacts(job: Job): EarlierFacts {
-  const { finished, interrupted } = readLeftovers(job);
+  const { finished, interrupted, unflushed } = readLeftovers(job);
   const state: JobState = job.isOpen ? 'running' : 'cancelled';
   const spec = { input: { kind: 'blocks' }, command: { perItem: true }, options: {} } as EarlierFacts['record']['spec'];
   return {
-    entry: { ...(finished.length > 0 && { finished: 'object' }), ...(interrupted.length > 0 && { interrupted }) },
+    entry: {
+      ...(finished.length > 0 && { finished: 'object' }),
+      ...(interrupted.length > 0 && { interrupted }),
+      ...(unflushed.length > 0 && { unflushed }),
+    },
     record: { state, cut: job.items.length, spec },
     counts: { committed: job.results.size, failed: 0 },
   };
@@ -65,6 +90,10 @@ class World {
   readonly done = new Map<string, number>();
   /** The interrupted items that no command has named yet. */
   readonly unnamed = new Set<string>();
+  /** The items that have edited their input, and those whose files are only in the page cache. */
+  readonly #edited = new Set<string>();
+  readonly #cached = new Set<string>();
+  readonly #machine = new Machine();
   hasLog = true;
   variables: Variables = usual;
   /** The values that each run has used. */
@@ -83,7 +112,7 @@ class World {
     if (isRefused) return;
     // The person has asked for these items, and a missing log forgets all others.
     for (const item of items) this.unnamed.delete(item);
-    if (!this.hasLog) [this.done, this.unnamed].forEach((known) => known.clear());
+    if (!this.hasLog) [this.done, this.unnamed, this.#edited, this.#cached].forEach((known) => known.clear());
     this.#add(items, new Map(), isDetached, !this.hasLog);
     this.hasLog = true;
   }
@@ -92,6 +121,7 @@ class World {
     this.look();
     if (retried?.isOpen === true) return void (retried.hasClient = true);
     if (!this.hasLog) return this.run(items, false);
+    this.flush();
     const found = this.#search(items, retried);
     if (found === 'changed')
       return expect(this.jobs.some((job) => listUsed(job.variables) !== listUsed(this.variables))).toBe(true);
@@ -103,10 +133,14 @@ class World {
     for (const [at, item] of items.entries()) {
       if (found.kept.has(at) || !found.isStopped)
         expect([item, found.kept.get(at)]).toEqual([item, this.done.get(item)]);
-      if (found.isStopped && !found.kept.has(at)) [this.done, this.unnamed].forEach((known) => known.delete(item));
+      const isInDoubt = found.inDoubt.includes(at);
+      if (!found.isStopped) expect([item, isInDoubt]).toEqual([item, this.#edited.has(item) && !this.done.has(item)]);
+      if (found.isStopped && !found.kept.has(at) && !isInDoubt)
+        [this.done, this.unnamed, this.#edited].forEach((known) => known.delete(item));
     }
     for (const run of found.kept.values()) expect(this.#used.get(run)).toBe(listUsed(this.variables));
     this.#add(items, found.kept, false, false);
+    this.jobs[0]!.inDoubt = found.inDoubt;
   }
 
   #search(items: readonly string[], retried: Job | undefined) {
@@ -116,7 +150,7 @@ class World {
     for (const job of selectMemory(this.jobs)) {
       const step = decideSearch(job.isDeleted ? undefined : toFacts(job), search);
       if (step === 'refuse') return 'deleted';
-      if (step === 'stop') return { kept, isStopped: true };
+      if (step === 'stop') return { kept, inDoubt: match.listInDoubt(), isStopped: true };
       const before = kept.size;
       if (step === 'read') this.#read(createMatch(items, job, match), job, kept);
       if (kept.size > before && differs(job, this.variables)) return 'changed';
@@ -126,19 +160,20 @@ class World {
         awaitsRetried: search.awaitsRetried && job !== retried,
       };
     }
-    return { kept, isStopped: false };
+    return { kept, inDoubt: match.listInDoubt(), isStopped: false };
   }
 
   #read(match: SeriesMatch, job: Job, kept: Map<number, number>): void {
-    const { finished, interrupted } = job.isOpen ? { finished: [], interrupted: [] } : readLeftovers(job);
-    for (const [at, result] of [
-      ...job.results,
-      ...finished.map(({ end, result }) => [end, Number(result.stdout)] as const),
-    ]) {
+    const { finished, interrupted, unflushed, inDoubt } = readLeftovers(job.isOpen ? { ...job, journal: [] } : job);
+    const results = [...job.results, ...finished.map(({ end, result }) => [end, Number(result.stdout)] as const)];
+    const valid = new Map(results.filter(([at]) => !includesItem(unflushed, at)));
+    for (const [at, result] of valid) {
       const item = match.finish(at);
       if (item !== undefined) kept.set(item, result);
     }
-    for (const { item, text } of interrupted) if (match.findRepeat(item) !== undefined) this.unnamed.delete(text);
+    for (const at of [...job.inDoubt, ...listRangeItems(inDoubt, Infinity)]) if (!valid.has(at)) match.doubt(at);
+    for (const at of [...interrupted.map(({ item }) => item), ...listRangeItems(unflushed, Infinity)])
+      if (match.findRepeat(at) !== undefined) this.unnamed.delete(job.items[at]!);
   }
 
   #add(items: readonly string[], results: Map<number, number>, isDetached: boolean, isFirst: boolean): void {
@@ -149,6 +184,9 @@ class World {
       items,
       results,
       journal: [],
+      machine: this.#machine,
+      intents: [],
+      inDoubt: [],
       variables: this.variables,
     });
   }
@@ -158,16 +196,22 @@ class World {
     if (!job.isOpen || !job.hasClient) return;
     if (job.running !== undefined) return this.#finish(job, job.running, isCommitted);
     const ended = new Set(readLeftovers(job).finished.map(({ end }) => end));
-    const next = job.items.findIndex((_, at) => !job.results.has(at) && !ended.has(at));
+    const runs = (at: number): boolean => !job.results.has(at) && !job.inDoubt.includes(at);
+    const next = job.items.findIndex((_, at) => runs(at) && !ended.has(at));
     if (next < 0) return this.stop(job, true);
-    if (job.hasStarted !== true) job.items.forEach((item, at) => job.results.has(at) || this.done.delete(item));
+    if (job.hasStarted !== true)
+      for (const item of job.items.filter((_, at) => runs(at)))
+        [this.done, this.#edited, this.#cached].forEach((known) => known.delete(item));
     expect([job.items[next], this.unnamed.has(job.items[next]!)]).toEqual([job.items[next], false]);
     [job.hasStarted, job.running] = [true, next];
+    job.intents.push(this.#machine.createIntent(next, job.items[next]!));
     job.journal.push({ start: next, text: job.items[next]! });
   }
 
   #finish(job: Job, at: number, isCommitted: boolean): void {
     this.done.set(job.items[at]!, ++this.#runs);
+    this.#edit(job.items[at]!);
+    this.#cached.add(job.items[at]!);
     this.#used.set(this.#runs, listUsed(job.variables));
     job.running = undefined;
     job.journal.push(isCommitted ? { unstarted: at } : { end: at, result: { stdout: `${this.#runs}` } });
@@ -178,6 +222,36 @@ class World {
     if (job.running !== undefined && isPatient) this.#finish(job, job.running, true);
     if (job.running !== undefined) this.unnamed.add(job.items[job.running]!);
     [job.isOpen, job.running] = [false, undefined];
+  }
+
+  #edit(item: string): void {
+    this.#machine.edit(item);
+    if (item >= 'd') this.#edited.add(item);
+  }
+
+  flush(): void {
+    this.#cached.clear();
+    for (const job of this.jobs) {
+      const hasEnded = ({ boot, from }: Intent): boolean => boot === `${this.#machine.boot}` && from !== job.running;
+      job.intents = job.intents.map((intent) => (hasEnded(intent) ? { ...intent, pending: [] } : intent));
+    }
+  }
+
+  /** With `hasEdited`, the signal meets the running items after their edit. */
+  shutDown(hasEdited: boolean): void {
+    this.loseClients(true);
+    for (const { items, running } of this.jobs) if (running !== undefined && hasEdited) this.#edit(items[running]!);
+    this.look();
+    this.flush();
+    this.#machine.boot += 1;
+  }
+
+  cutPower(): void {
+    for (const item of this.#cached) this.done.delete(item);
+    this.#cached.clear();
+    this.#machine.boot += 1;
+    for (const job of this.jobs) if (readLeftovers(job).unflushed.length > 0) this.stop(job, false);
+    this.loseClients(true);
   }
 
   /** A detached job names its interrupted item itself when it continues. */
@@ -211,7 +285,10 @@ const action = fc.oneof(
   withJob('hangup', (world, job) => job.isOpen && world.stop(job, false)),
   withJob('kill', (_, job) => (job.hasClient &&= job.isDetached)),
   withJob('delete', (_, job) => (job.isDeleted = job.isDeleted === true || (!job.isOpen && job.results.size > 2))),
-  always('reboot', (world) => world.loseClients(true)),
+  always('kill of all processes', (world) => world.loseClients(true)),
+  fc.boolean().chain((hasEdited) => always(`shutdown ${hasEdited}`, (world) => world.shutDown(hasEdited))),
+  always('power cut', (world) => world.cutPower()),
+  always('flush', (world) => world.flush()),
   always('down', (world) => world.loseClients(false)),
   fc
     .constantFrom<Variables>(
@@ -226,7 +303,7 @@ const action = fc.oneof(
   always('remove the log', (world) => (world.hasLog &&= world.jobs.some(({ isOpen }) => isOpen))),
 );
 
-it('keeps exactly the finished items, with their newest results, and names each interrupted one before it runs again', () =>
+it('keeps exactly the finished items, with their newest results, and repeats an interrupted one only with a note and an unchanged input', () =>
   fc.assert(
     fc.property(fc.array(action, { minLength: 20, maxLength: 80 }), (actions) => {
       const world = new World();

@@ -2,13 +2,15 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import process from 'node:process';
 import type { ClusterClient } from '@das/api-client';
-import { type JobView, api, isJobEnded } from '@das/contracts';
+import { type JobView, api, describeUnflushed, isJobEnded } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
 import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/workspace';
 import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
 import { createDetachedStdio } from '../../detached-stdio.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
+import { readUnflushed } from '../series/unflushed.js';
 import { type ServedJob, takeServiceLock } from './served-job.js';
 
 type Starter = Pick<Context, 'io' | 'options'>;
@@ -44,6 +46,11 @@ export async function startBackgroundService(
 /** Resumes an open job that waits. If this machine has submitted the job, its background process starts again. */
 export async function continueOpenJob(context: Context, client: ClusterClient, view: JobView): Promise<JobView> {
   const { id: job, workspace, state, options, functions } = view;
+  const unflushed = workspace === undefined ? [] : await readUnflushed(new ProofFolder(context.io.env), workspace);
+  if (unflushed.length > 0)
+    throw new UsageError(`job ${job} cannot continue: ${describeUnflushed(unflushed, false)}`, {
+      hint: `das retry ${job}`,
+    });
   if (workspace !== undefined && !isJobEnded(state))
     await restartService(context, client, job, workspace).catch((error: unknown) =>
       context.note(formatStartFailure(job, error)),

@@ -31,7 +31,7 @@ interface Opened {
 
 /** The journal of one attempt of a command in place. libs/execution/src/core/journal/recovery.ts explains the order of its steps. */
 export class AttemptJournal {
-  readonly #name: string;
+  readonly name: string;
   readonly #commits: Pick<CommitRequest, 'done' | 'failures'>[] = [];
   /** Set as soon as files of this attempt can exist. */
   #folder: JournalFolder | undefined;
@@ -48,7 +48,7 @@ export class AttemptJournal {
     private readonly findPlace: () => Promise<JournalPlace>,
     private readonly signal: AbortSignal,
   ) {
-    this.#name = `${assignment.from}-${assignment.to}.${context.createId()}`;
+    this.name = `${assignment.from}-${assignment.to}.${context.createId()}`;
   }
 
   /**
@@ -73,11 +73,11 @@ export class AttemptJournal {
   async #takeOver({ folder, boot }: JournalPlace): Promise<Opened> {
     const { tries } = this.assignment;
     const { isShared } = await (this.#folder = folder).prepare();
-    await folder.add(this.#name, formatJournal([{ head: { tries, boot: isShared ? undefined : boot } }]));
+    await folder.add(this.name, formatJournal([{ head: { tries, boot: isShared ? undefined : boot } }]));
     const found = await takeOverJournals(
       folder,
       boot,
-      (one) => one.name !== this.#name && concernsPart(one, this.assignment),
+      (one) => one.name !== this.name && concernsPart(one, this.assignment),
     );
     return { recovery: planRecovery(this.assignment, found), isShared };
   }
@@ -90,7 +90,7 @@ export class AttemptJournal {
     this.#writer = gone;
     this.#continuesOthers = finished.length + notes.length > 0;
     const [folder, json] = [this.#folder!, finished.length === 0 ? undefined : JSON.stringify(finished)];
-    const paths = await folder.handOver(this.#name, json).catch((error: unknown) => refuseFolder(folder, error));
+    const paths = await folder.handOver(this.name, json).catch((error: unknown) => refuseFolder(folder, error));
     return { ...paths, isShared };
   }
 
@@ -118,12 +118,12 @@ export class AttemptJournal {
     const failed = commits.flatMap(({ failures }) => failures.map(({ item }) => item));
     // This is the usual case, in which reading the journal would only cost time.
     if (done.length > 0 && this.#writer === undefined && failed.length === 0 && !this.#continuesOthers)
-      return folder.delete(this.#name);
+      return folder.delete(this.name);
     await this.#writer;
-    const records = listRemainingRecords(parseJournal(await folder.read(this.#name)), { done, failed });
+    const records = listRemainingRecords(parseJournal(await folder.read(this.name)), { done, failed });
     if (records === undefined) return;
-    if (records.length === 1 && !this.#continuesOthers) await folder.delete(this.#name);
-    else await folder.replace(this.#name, formatJournal(records));
+    if (records.length === 1 && !this.#continuesOthers) await folder.delete(this.name);
+    else await folder.replace(this.name, formatJournal(records));
   }
 }
 
@@ -141,7 +141,8 @@ export function createJournal(
   return new AttemptJournal(context, assignment, () => context.workspaces.findJournals(spec), signal);
 }
 
-function refuseFolder({ path }: JournalFolder, error: unknown): never {
+/** @throws NodeIncompatibleError for the file system error. */
+export function refuseFolder({ path }: { readonly path: string }, error: unknown): never {
   const { code = 'unknown error' } = error as NodeJS.ErrnoException;
   throw createRefusal(`it cannot keep the journal of the job in ${path} (${code})`, 'Make room in this folder');
 }

@@ -28,6 +28,7 @@ import {
   toSharedCrashOutcome,
   countDoneItems,
   divideRest,
+  toInDoubtOutcome,
   toPartOutcome,
   toRecallOutcome,
   toStoppedOutcome,
@@ -108,6 +109,15 @@ export abstract class PartCommits {
   /** Fails the whole part without a retry, because the script would fail on every node. */
   toImportFailureCommit(failure: ScriptFailure): Commit {
     return this.toFatalCommit(createImportFailure(failure));
+  }
+
+  /** Fails these ascending items without a run, and returns the others to the leader. */
+  toInDoubtCommit(items: readonly number[]): Commit {
+    const outcome = toInDoubtOutcome(this.part, items);
+    const failures = outcome.failures.map((one) =>
+      this.withOrigin({ ...one, itemText: this.context.findItemText?.(one.item) }),
+    );
+    return this.commit({ ...outcome, failures }, 0);
   }
 
   /** Fails the job, because its command may have started in an earlier run and must not run a second time. */

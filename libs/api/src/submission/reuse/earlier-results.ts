@@ -3,6 +3,7 @@ import {
   type ItemOutput,
   type JobRecord,
   type JobSpec,
+  type Ranges,
   hasOutput,
   itemOutputSchema,
   keepResults,
@@ -89,6 +90,11 @@ export class EarlierResults {
     }
     // If the earlier job was deleted in the meantime, the objects of its results may be lost.
     await this.store.readJob(source.spec.job);
+  }
+
+  /** Makes these items fail without a run. */
+  async markInDoubt(job: JobId, inDoubt: Ranges): Promise<void> {
+    if (inDoubt.length > 0) await this.#patient.ask(keepResults, { job, inDoubt });
   }
 
   /** Makes parts of the items that were not kept. Returns the number of the kept ones. */

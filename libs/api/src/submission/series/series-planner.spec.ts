@@ -1,4 +1,4 @@
-import { type JobSpec, getJob, keepResults, readItems } from '@das/contracts';
+import { type JobSpec, type Ranges, formatRanges, getJob, keepResults, readItems } from '@das/contracts';
 import { inlineBlocks } from '../cut-blocks.js';
 import type { NewJob } from '../job-creator.js';
 import { EarlierResults } from '../reuse/earlier-results.js';
@@ -10,6 +10,7 @@ interface Stored {
   readonly state?: string;
   readonly values?: object;
   readonly entry?: object;
+  readonly spec?: object;
   readonly finished?: string;
 }
 
@@ -39,12 +40,12 @@ async function submit(own: Stored, earlier: (Stored | undefined)[], { codeText =
   const find = (id: string) => earlier[Number(id.slice(2))];
   const ask = async (
     operation: unknown,
-    { job, rows = [] }: { job: string; rows?: { from: number; to: number }[] },
+    { job, rows = [], inDoubt }: { job: string; inDoubt?: Ranges; rows?: { from: number; to: number }[] },
     raw = '',
   ) => {
     const [stored, items] = [find(job), texts.get(job)?.length];
     const record = stored && {
-      spec: toSpec(job, stored.values),
+      spec: toSpec(job, stored.values, stored.spec),
       state: stored.state ?? 'cancelled',
       items,
       createdAt: 0,
@@ -52,6 +53,7 @@ async function submit(own: Stored, earlier: (Stored | undefined)[], { codeText =
     if (operation === getJob)
       return { body: { job: record, counts: { committed: Number(/[+-]/.test(stored?.items ?? '')), failed: 0 } } };
     if (operation === readItems) return { body: { to: items }, raw: Buffer.from(`${texts.get(job)!.join('\n')}\n`) };
+    if (inDoubt !== undefined) notes.push(`in doubt: ${formatRanges(inDoubt)}`);
     const lines = operation === keepResults ? String(raw).split('\n') : [];
     for (const { from, to } of rows) for (let item = from; item < to; item++) kept.set(item, lines.shift()!);
     return { body: {} };
@@ -129,6 +131,42 @@ it('takes results from the journals, and names the interrupted items by their ne
     'c d',
     ['item 2 was interrupted and runs again: c', expect.stringMatching(/^items 2-3 may have run/)],
   ]);
+});
+
+describe('after an interruption', () => {
+  const first = (count: number) => [{ from: 0, to: count }];
+
+  it.each([{}, retryOf('j-0')])(
+    'keeps no unflushed result, and names only the items that run again: %j',
+    async (how) => {
+      const earlier = { items: 'a+ b+ c+', entry: { unflushed: first(2), inDoubt: first(1) } };
+      const { kept, notes } = await submit({ items: 'a b c' }, [earlier], how);
+      expect(kept).toEqual(['"j-0 c+"']);
+      expect(notes.slice(-2)).toEqual(['in doubt: 1', expect.stringMatching(/^items 2 count as interrupted/)]);
+    },
+  );
+
+  it.each([{}, retryOf('j-0'), { series: { keepsFailed: true } }])(
+    'passes a doubt on, unless the item has succeeded: %j',
+    async (how) => {
+      const { notes } = await submit({ items: 'a b c' }, [{ items: 'a- b+ c', spec: { inDoubt: first(3) } }], how);
+      expect(notes).toContain('in doubt: 1, 3');
+    },
+  );
+
+  it('forgets a doubt if a newer job has run the item', async () => {
+    const { notes } = await submit({ items: 'b a' }, [
+      { items: 'a-' },
+      { items: 'a- b-', spec: { inDoubt: first(2) } },
+    ]);
+    expect(notes).toContain('in doubt: 1');
+  });
+
+  it('gives the lines in doubt their own group', async () => {
+    const earlier = { items: 'a,b c-', values: grouped, entry: { inDoubt: first(1) } };
+    const { runs, notes } = await submit({ items: 'x,a b,c', values: grouped }, [earlier]);
+    expect([runs, notes.at(-1)]).toEqual(['x a,b c', 'in doubt: 2']);
+  });
 });
 
 it('lets a later job decide the items of a retry', async () =>

@@ -79,8 +79,8 @@ export class SeriesPlanner {
     if (spec.retry?.items !== 'failed' || !hasItemsAtStart(spec) || spec.functions.reduce || newest === undefined)
       return false;
     if (newest.job !== spec.retry.of || hasLeftovers(newest)) return true;
-    const source = jobs.length === 1 ? undefined : await search.read(newest);
-    return source !== undefined && !hasBegun(source);
+    const source = await search.read(newest);
+    return source !== undefined && (source.record.spec.inDoubt !== undefined || (jobs.length > 1 && !hasBegun(source)));
   }
 }
 

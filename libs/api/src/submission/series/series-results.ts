@@ -1,10 +1,13 @@
 import {
   type JobRecord,
   type JobSpec,
-  type Range,
+  type Ranges,
   type Series,
   describeInterrupted,
   describeUncertain,
+  describeUnflushed,
+  listRangeItems,
+  toItemRanges,
 } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
@@ -13,11 +16,8 @@ import type { StoredItems } from '../../jobs/item-texts.js';
 import { type EarlierResults, checkSize } from '../reuse/earlier-results.js';
 import { createSeriesKeys } from '../reuse/item-keys.js';
 import { reuseItemsMax } from '../reuse/reuse-rules.js';
-import { createMixedFault, describeKept, formatSkipped, listItems, toRanges } from './series-rules.js';
+import { createMixedFault, describeKept, formatSkipped, numberedItemsMax } from './series-rules.js';
 import type { SeriesSearch, Source } from './series-search.js';
-
-/** Maximum number of items that are compared by their numbers. The node keeps a few bytes for each. */
-const numberedItemsMax = 100_000_000;
 
 interface ResultsContext {
   readonly earlier: EarlierResults;
@@ -52,6 +52,7 @@ export class SeriesResults {
     const { isDone, mixed } = match.listDone();
     if (mixed !== undefined) throw createMixedFault(spec, mixed);
     const silent = await this.#skip(isDone, (item) => this.#hasResult[item] === 0);
+    await context.earlier.markInDoubt(spec.job, toItemRanges(match.listInDoubt()));
     const kept = await context.earlier.cutGaps(spec, isDone);
     for (const [at, message] of [...this.#repeats].entries()) {
       const note = { event: 'note', job: spec.job, at: context.clock.now(), message, namesRepeats: true } as const;
@@ -72,9 +73,9 @@ export class SeriesResults {
   async #keepLogged(own: StoredItems, logged: NonNullable<Series['logged']>): Promise<ItemMatch> {
     await this.context.search.checkRivals(own);
     const match = new NumberMatch(own.items);
-    const skip = async (ranges: readonly Range[], exitCode?: number): Promise<void> => {
+    const skip = async (ranges: Ranges, exitCode?: number): Promise<void> => {
       const isLogged = new Uint8Array(own.items);
-      for (const item of listItems(ranges, own.items)) isLogged[item] = 1;
+      for (const item of listRangeItems(ranges, own.items)) isLogged[item] = 1;
       await this.#skip(isLogged, (item) => match.finish(item) !== undefined, exitCode);
     };
     await skip(logged.succeeded);
@@ -117,16 +118,18 @@ export class SeriesResults {
 
   async #copy(match: ItemMatch, source: Source): Promise<ItemMatch> {
     await this.context.earlier.copy(source.record, this.spec.job, this.#readKept(match, source));
-    const { interrupted = [], uncertain = [] } = source.entry;
+    const { interrupted = [], uncertain = [], unflushed = [] } = source.entry;
     for (const { item: earlier, text } of interrupted) {
       const item = match.findRepeat(earlier);
       if (item !== undefined) this.#repeats.add(describeInterrupted(item, text, true));
     }
-    const items = new Set<number | undefined>();
-    for (const earlier of listItems(uncertain, Math.min(source.record.items, numberedItemsMax)))
-      items.add(match.findRepeat(earlier));
-    const ranges = toRanges([...items].filter((item) => item !== undefined).sort((one, other) => one - other));
-    if (ranges.length > 0) this.#repeats.add(describeUncertain(ranges, true));
+    const nameRepeats = (earlier: Ranges, describe: typeof describeUncertain): void => {
+      const all = listRangeItems(earlier, Math.min(source.record.items, numberedItemsMax));
+      const repeated = toItemRanges([...all].flatMap((item) => match.findRepeat(item) ?? []));
+      if (repeated.length > 0) this.#repeats.add(describe(repeated, true));
+    };
+    nameRepeats(uncertain, describeUncertain);
+    nameRepeats(unflushed, describeUnflushed);
     return match;
   }
 

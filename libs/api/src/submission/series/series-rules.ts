@@ -4,7 +4,6 @@ import {
   type ItemOutput,
   type JobRecord,
   type JobSpec,
-  type Range,
   hasOutput,
   identifyRun,
   isJobEnded,
@@ -13,6 +12,9 @@ import { formatDuration, tryOr } from '@das/kernel';
 import type { ItemResult } from '../../jobs/results/partial-results.js';
 import { findOutputWith } from '../reuse/earlier-results.js';
 import { createReuseFault } from '../reuse/reuse-rules.js';
+
+/** Maximum number of items that are compared by their numbers. The node keeps a few bytes for each. */
+export const numberedItemsMax = 100_000_000;
 
 /** The error for a job that would run an item of `rival`. */
 export function createRivalFault({ spec: { job }, state }: JobRecord): Fault {
@@ -87,24 +89,6 @@ export function isOfRuns(runs: ReadonlySet<string | undefined>, { result, isFail
   return runs.has(identifyRun((isFailure === true ? value?.output : value) ?? {}));
 }
 
-/** Yields each item below `end` that is in one of the ranges, once and in order. */
-export function* listItems(ranges: readonly Range[], end: number): Generator<number, void> {
-  let item = 0;
-  for (const { from, to } of ranges.toSorted((one, other) => one.from - other.from))
-    for (item = Math.max(item, from); item < Math.min(to, end); item++) yield item;
-}
-
-/** Joins ascending numbers. */
-export function toRanges(items: readonly number[]): Range[] {
-  const ranges: { from: number; to: number }[] = [];
-  for (const item of items) {
-    const last = ranges.at(-1);
-    if (last?.to === item) last.to += 1;
-    else ranges.push({ from: item, to: item + 1 });
-  }
-  return ranges;
-}
-
 /** Says what a job has kept. `sources` are the jobs with results for it, newest first, and `now` is in ms since 1970. */
 export function describeKept(kept: number, items: number, sources: readonly JobRecord[], now: number): string {
   const counts = `resumed ${kept} of ${items} ${items === 1 ? 'item' : 'items'}`;
@@ -112,5 +96,5 @@ export function describeKept(kept: number, items: number, sources: readonly JobR
   if (oldest === undefined) return counts;
   const jobs = sources.length === 1 ? `job ${oldest.spec.job},` : `${sources.length} jobs, the oldest`;
   const age = formatDuration(Math.max(0, now - oldest.createdAt));
-  return `${counts} from ${jobs} started ${age} ago. Only the items were compared, not your files`;
+  return `${counts} from ${jobs} started ${age} ago`;
 }

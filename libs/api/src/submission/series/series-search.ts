@@ -6,6 +6,8 @@ import {
   type SeriesJob,
   getJob,
   getOwner,
+  includesItem,
+  listRangeItems,
   splitPages,
 } from '@das/contracts';
 import { tryOr } from '@das/kernel';
@@ -25,6 +27,7 @@ import {
   createRivalFault,
   hasOpaqueItems,
   isOfRuns,
+  numberedItemsMax,
   toKeptResult,
 } from './series-rules.js';
 
@@ -110,18 +113,26 @@ export class SeriesSearch {
   async *finish(match: ItemMatch, source: Source): AsyncGenerator<ItemResult[], void> {
     const { keepsFailed = false } = this.series;
     const removed = await (this.#removedRuns ??= this.#readRemovedRuns());
+    const { entry, record } = source;
+    const doubts = [...(entry.inDoubt ?? []), ...(record.spec.inDoubt ?? [])];
+    const inDoubt = new Set(listRangeItems(doubts, Math.min(record.items, numberedItemsMax)));
     for await (const page of this.#readResults(source)) {
       const kept: ItemResult[] = [];
       for (const found of page) {
+        if (entry.unflushed !== undefined && includesItem(entry.unflushed, found.item)) continue;
+        // Only a success ends a doubt. A skipped failure passes it on to the next job.
+        if (inDoubt.has(found.item) && toKeptResult(record.spec, found, false) !== undefined)
+          inDoubt.delete(found.item);
         if (isOfRuns(removed, found)) continue;
-        const result = toKeptResult(source.record.spec, found, keepsFailed);
+        const result = toKeptResult(record.spec, found, keepsFailed);
         const item = result === undefined ? undefined : match.finish(found.item);
         if (item !== undefined) kept.push({ item, result: result! });
       }
-      const { job, difference } = source.entry;
+      const { job, difference } = entry;
       if (kept.length > 0 && difference !== undefined) throw createDifferenceFault(this.#spec, job, difference);
       yield kept;
     }
+    for (const item of inDoubt) match.doubt(item);
     if (isRival(source) && match instanceof SeriesMatch && match.findUnfinished() !== undefined)
       throw createRivalFault(source.record);
   }

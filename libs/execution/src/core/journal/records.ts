@@ -4,7 +4,7 @@
  * Each line has a CRC-32, a space and a record as ASCII JSON. The last line is a dot, which the next record overwrites. So a reader also
  * notices a file that was truncated between two records.
  */
-import type { ItemEnding, Range } from '@das/contracts';
+import { type ItemEnding, type Range, includesItem } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 
 /** The first record. The executor writes it. */
@@ -94,9 +94,6 @@ export function parseJournal(text: string): Journal {
   return { head, started, ended, isIntact: isIntact && head !== undefined };
 }
 
-const isInside = (ranges: readonly Range[], item: number): boolean =>
-  ranges.some(({ from, to }) => item >= from && item < to);
-
 /** What the store has accepted from one attempt. */
 export interface Accepted {
   readonly done: readonly Range[];
@@ -112,10 +109,10 @@ export function listRemainingRecords(journal: Journal, { done, failed }: Accepte
   if (head === undefined || !isIntact) return undefined;
   // An item that has succeeded can still fail in the commit, for example if its worker was killed before the report.
   const isAccepted = ({ end, isFailure }: EndRecord): boolean =>
-    isInside(done, end) || (isFailure === true && failed.includes(end));
+    includesItem(done, end) || (isFailure === true && failed.includes(end));
   return [
     { head: { tries: head.tries, committed: done } },
-    ...[...started].flatMap(([start, text]) => (isInside(done, start) ? [] : { start, text })),
+    ...[...started].flatMap(([start, text]) => (includesItem(done, start) ? [] : { start, text })),
     ...[...ended.values()].filter((record) => !isAccepted(record)),
   ];
 }

@@ -10,7 +10,14 @@
  * A successor begins only after step 3 has stopped succeeding, so it finds the journal of step 1. Either it reads the start of an item, or
  * the worker finds the fence. A journal is deleted only after a commit, and step 3 then fails for every other attempt of that part.
  */
-import { type Assignment, type Range, describeInterrupted, describeUncertain } from '@das/contracts';
+import {
+  type Assignment,
+  type Range,
+  describeInterrupted,
+  describeUncertain,
+  includesItem,
+  subtractRanges,
+} from '@das/contracts';
 import type { EndRecord, Journal } from './records.js';
 
 /** The journal of another attempt, with the items that its part had. */
@@ -82,7 +89,7 @@ export function findLeftovers(
   countsFailures: (journal: Journal) => boolean = () => true,
 ): Leftovers {
   const committed = journals.flatMap(({ head }) => head?.committed ?? []);
-  const isOpen = (item: number): boolean => !committed.some(({ from, to }) => item >= from && item < to);
+  const isOpen = (item: number): boolean => !includesItem(committed, item);
   const isRepeated = ({ head }: Journal, item: number): boolean =>
     journals.some((later) => later.started.has(item) && (later.head?.tries ?? 0) > (head?.tries ?? 0));
   const ends = journals.flatMap((journal) =>
@@ -107,15 +114,4 @@ export function findLeftovers(
     interrupted,
     uncertain: uncertain.filter((found) => found.items.length > 0),
   };
-}
-
-/** Returns the items of a range that are in none of the others. */
-export function subtractRanges(range: Range, others: readonly Range[]): Range[] {
-  const rest: Range[] = [];
-  let { from } = range;
-  for (const other of [...others, toRange(range.to)].sort((one, next) => one.from - next.from)) {
-    if (from < other.from && from < range.to) rest.push({ from, to: other.from });
-    from = Math.max(from, other.to);
-  }
-  return rest;
 }

@@ -17,8 +17,8 @@ export const isRival = ({ entry, record }: EarlierFacts): boolean =>
   (entry.isOpen === true || !isJobEnded(record.state)) && getOpenInput(record.spec) === undefined;
 
 /** Returns whether the client has found items in the journals or the records of a job. */
-export const hasLeftovers = ({ finished, interrupted, uncertain }: EarlierFacts['entry']): boolean =>
-  (finished ?? interrupted ?? uncertain) !== undefined;
+export const hasLeftovers = ({ finished, interrupted, uncertain, unflushed }: EarlierFacts['entry']): boolean =>
+  (finished ?? interrupted ?? uncertain ?? unflushed) !== undefined;
 
 /** Returns whether a job has started or kept an item. Without journals, each part that the leader has cut may have started. */
 export function hasBegun({ entry, record: { spec, cut }, counts }: EarlierFacts): boolean {

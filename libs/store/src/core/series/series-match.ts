@@ -8,6 +8,10 @@ const [different, equal, done] = [0, 1, 2];
 export interface ItemMatch {
   /** Records that an earlier item is done. Returns the new item that gets its result, if any. */
   finish(earlier: number): number | undefined;
+  /** Records that an earlier item may have finished, so that none of its lines must run. */
+  doubt(earlier: number): void;
+  /** Returns the new items that have such a line. */
+  listInDoubt(): Iterable<number>;
   /** Returns the new item that runs an earlier item again, if any. */
   findRepeat(earlier: number): number | undefined;
   /** Returns 1 for each new item that is done. `mixed` is an item of which only some lines are done. */
@@ -29,6 +33,7 @@ export class SeriesMatch implements ItemMatch {
   readonly #claimOfLine: number[] = [];
   /** For each claim: the earlier item, the new item with its first line, and its state. */
   readonly #claims = { earlier: [] as number[], item: [] as number[], state: [] as number[] };
+  readonly #claimsInDoubt = new Set<number>();
   #decided = 0;
   /** The first claim of the current job, and the line that it has last matched for the first line of each repeated key. */
   #firstClaim = 0;
@@ -102,16 +107,35 @@ export class SeriesMatch implements ItemMatch {
     return line;
   }
 
-  /** Returns the claim of an item of the current job, unless it is done. The claims are in the order of their items. */
-  #findOpenClaim(item: number): number | undefined {
-    const { earlier, state } = this.#claims;
+  /** Returns the claim of an item of the current job. The claims are in the order of their items. */
+  #findClaim(item: number): number | undefined {
+    const { earlier } = this.#claims;
     let [low, high] = [this.#firstClaim, earlier.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (earlier[middle]! < item) low = middle + 1;
       else high = middle;
     }
-    return earlier[low] === item && state[low] !== done ? low : undefined;
+    return earlier[low] === item ? low : undefined;
+  }
+
+  #findOpenClaim(item: number): number | undefined {
+    const claim = this.#findClaim(item);
+    return claim === undefined || this.#isSettled(claim) ? undefined : claim;
+  }
+
+  /** Returns whether the lines of a claim do not run. */
+  #isSettled(claim: number): boolean {
+    return claim >= 0 && (this.#claims.state[claim] === done || this.#claimsInDoubt.has(claim));
+  }
+
+  doubt(earlier: number): void {
+    const claim = this.#findClaim(earlier);
+    if (claim !== undefined) this.#claimsInDoubt.add(claim);
+  }
+
+  listInDoubt(): number[] {
+    return this.#itemOfLine.filter((_, line) => this.#claimsInDoubt.has(this.#claimOfLine[line]!));
   }
 
   /** Returns whether the new job has this item, and no job has decided its first line. */
@@ -155,11 +179,11 @@ export class SeriesMatch implements ItemMatch {
 
   /**
    * Returns the first line of each group, if the new job is cut so that no group mixes done lines with others. The done lines get the groups
-   * that they had, so these keep their output.
+   * that they had, so these keep their output. The same holds for lines in doubt.
    */
   regroup(): number[] {
     const getGroup = (line: number): number =>
-      this.#isDone(line) ? -1 - this.#claimOfLine[line]! : this.#itemOfLine[line]!;
+      this.#isSettled(this.#claimOfLine[line]!) ? -1 - this.#claimOfLine[line]! : this.#itemOfLine[line]!;
     return [...this.#itemOfLine.keys()].filter((line) => line === 0 || getGroup(line) !== getGroup(line - 1));
   }
 }
@@ -167,6 +191,7 @@ export class SeriesMatch implements ItemMatch {
 /** Compares items by their numbers. This needs only one byte for each item, so a retry can have any size. */
 export class NumberMatch implements ItemMatch {
   readonly #isDone: Uint8Array;
+  readonly #inDoubt = new Set<number>();
 
   constructor(items: number) {
     this.#isDone = new Uint8Array(items);
@@ -179,7 +204,15 @@ export class NumberMatch implements ItemMatch {
   }
 
   findRepeat(earlier: number): number | undefined {
-    return this.#isDone[earlier] === 0 ? earlier : undefined;
+    return this.#isDone[earlier] === 0 && !this.#inDoubt.has(earlier) ? earlier : undefined;
+  }
+
+  doubt(earlier: number): void {
+    this.#inDoubt.add(earlier);
+  }
+
+  listInDoubt(): Iterable<number> {
+    return this.#inDoubt;
   }
 
   listDone(): ReturnType<ItemMatch['listDone']> {

@@ -28,10 +28,15 @@ export function retryRules(given: NewScenario): void {
       const { job } = spec;
       expect((await s.store.createJob({ spec, codeText: code, awaitsSeal: true }, none)).job.state).toBe('submitted');
       const rows = [0, 3].map((from) => ({ kind: 'map' as const, bucket: 0, from, to: from + 1, seq: 0, bytes: 2 }));
-      const request = { job, rows, gaps: [{ from: 1, to: 3 }], totals: { kept: 2, cut: 4 } };
+      const inDoubt = [{ from: 5, to: 6 }];
+      const request = { job, rows, inDoubt, gaps: [{ from: 1, to: 3 }], totals: { kept: 2, cut: 4 } };
       const keep = () => s.store.keepResults(request, Buffer.from('0\n3\n'));
       await Promise.all([keep(), keep()]);
-      expect((await s.store.sealJob({ job, generation: 1, items: 6 })).job).toMatchObject({ cut: 4, kept: 2 });
+      expect((await s.store.sealJob({ job, generation: 1, items: 6 })).job).toMatchObject({
+        cut: 4,
+        kept: 2,
+        spec: { job, inDoubt },
+      });
       expect(await s.readCounts(job)).toMatchObject({ committed: 2, failed: 0, open: 1 });
       await run(s, job, 'map:1-3');
       expect(await s.readOutput(job, { contiguousFrom: 0 })).toBe(createLines(0, 4));

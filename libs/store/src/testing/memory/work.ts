@@ -98,13 +98,13 @@ function toMemoryRows(rows: readonly OutputRow[], raw: Uint8Array): MemoryRow[] 
 }
 
 export const keepResults: MemoryOperation<'keepResults'> = (context, request, raw) => {
-  const { rows = [], objects = [], gaps = [], totals } = request;
+  const { rows = [], objects = [], gaps = [], totals, inDoubt } = request;
   const job = requireJob(context, request.job);
   checkKeptResults(job);
   for (const row of toMemoryRows(rows, raw)) job.outputs.set(toOutputKey(row), row);
   for (const sha256 of objects) job.objects.add(sha256);
   for (const part of gaps.map(({ from, to }) => createPart('map', from, to, 0))) job.parts.set(part.part, part);
-  Object.assign(job, totals);
+  Object.assign(job, totals, inDoubt && { spec: { ...job.spec, inDoubt } });
   return {};
 };
 

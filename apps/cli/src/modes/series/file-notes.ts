@@ -1,0 +1,131 @@
+/* Names the items whose files the person must look at, with the line that runs them (ADR 131). */
+import { relative } from 'node:path';
+import { type ClusterClient, readWithFailover } from '@das/api-client';
+import { type JobView, type SeriesJob, api, inDoubtFailure, splitPages } from '@das/contracts';
+import { parseTime } from '@das/kernel';
+import { type NamedFile, NamedFiles, type Proof, type ProofFolder, readInputStamp } from '@das/workspace';
+import { formatCount } from '../../core/format.js';
+import { findJob, hasKeptItems } from './abandoned-jobs.js';
+import { formatRerunLine } from './rerun-line.js';
+import { type EarlierRun, readItems, readResultTimes, readRuns } from './result-times.js';
+
+/** A larger comparison would delay the output for seconds. */
+const compared = { itemsMax: 100_000, jobsMax: 200 };
+const namedMax = 10;
+
+export interface FileNotesContext {
+  readonly client: ClusterClient;
+  readonly proofs: ProofFolder;
+  readonly proof: Proof;
+  /** The earlier jobs of the series, newest first. */
+  readonly earlier: readonly SeriesJob[];
+  /** The folder of the person. */
+  readonly cwd: string;
+}
+
+const getChangeTime = ({ stats }: NamedFile): number => (stats.isFile() ? Number(stats.ctimeMs) : 0);
+const showItem = (item: unknown): string =>
+  (typeof item === 'string' ? item : JSON.stringify(item)).slice(0, 200).replace(/\p{Cc}/gu, ' ');
+
+/** All methods throw file system errors, and the errors of requests. */
+export class FileNotes {
+  readonly #files: NamedFiles;
+
+  constructor(
+    private readonly context: FileNotesContext,
+    private readonly job: JobView,
+  ) {
+    this.#files = new NamedFiles(context.proof, job.inputFiles === true);
+  }
+
+  /** Names the files that have changed after the results that the job has kept. */
+  async listChanges(): Promise<string[]> {
+    const { earlier, proof } = this.context;
+    const runs = await readRuns(this.context, earlier.slice(0, compared.jobsMax));
+    if (!runs.some(({ view }) => view.items.committed > 0)) return [];
+    const scripts = this.#listChangedScripts(runs);
+    if (proof.code.command?.values?.blocks !== undefined) return scripts;
+    if (runs.reduce((sum, { view }) => sum + view.items.total, this.job.items.total) > compared.itemsMax)
+      return [...scripts, 'these jobs have too many items to look for files that have changed after their result'];
+    const older = `changed files are only found for the results of the newest ${compared.jobsMax} jobs`;
+    return [...scripts, ...(await this.#listChangedItems(runs)), ...(earlier.length > compared.jobsMax ? [older] : [])];
+  }
+
+  #listChangedScripts(runs: readonly EarlierRun[]): string[] {
+    // No result is older than the last job that has started over with at least as many items.
+    const fresh = runs.findIndex(({ view }) => !hasKeptItems(view) && view.items.total >= (this.job.keptItems ?? 0));
+    const since = runs.at(fresh)?.startedAt ?? Infinity;
+    // The items themselves can write to a file that their command names, such as a database.
+    const isBetweenJobs = (at: number): boolean =>
+      at > since &&
+      at < parseTime(this.job.createdAt) &&
+      !runs.some(({ startedAt, endedAt }) => startedAt <= at && at <= endedAt);
+    const changed = this.#files.findFixedInputs().filter((file) => isBetweenJobs(getChangeTime(file)));
+    const names = new Set(changed.map(({ path }) => relative(this.context.proof.folder, path)));
+    return [...names].map(
+      (name) => `${name} has changed after kept items ran; to run all items again: das retry ${this.job.id} --all`,
+    );
+  }
+
+  async #listChangedItems(runs: readonly EarlierRun[]): Promise<string[]> {
+    const { client } = this.context;
+    const since = Math.min(...runs.map(({ startedAt }) => startedAt));
+    const changeTimes = new Map<string, number>();
+    for (const [item, text] of (await readItems(client, this.job)).entries()) {
+      const at = this.#files.findInputs(text, item).reduce((latest, file) => Math.max(latest, getChangeTime(file)), 0);
+      if (at > since && at < parseTime(this.job.createdAt)) changeTimes.set(text, at);
+    }
+    const lagMs = client.clock.now() - parseTime(this.job.createdAt);
+    const resultTimes = await readResultTimes(client, runs, [...changeTimes.keys()], lagMs);
+    const changed = [...changeTimes].filter(([text, at]) => at > (resultTimes.get(text) ?? Infinity));
+    const items = changed.map(([text]) => this.#files.parse(text));
+    if (items.length === 0) return [];
+    const names = [...items.slice(0, namedMax).map(showItem), ...(items.length > namedMax ? ['…'] : [])];
+    return [
+      `the input of ${formatCount(items.length, 'kept item')} has changed after the result: ${names.join(', ')}`,
+      `to get new results, ${this.#formatAdvice(items)}`,
+    ];
+  }
+
+  /** Names the items of the ended job that have failed without a run. */
+  async listInDoubt(): Promise<string[]> {
+    const { client } = this.context;
+    const job = this.job.id;
+    const { groups } = await client.call(api.listFailures, { job });
+    const group = groups.find(({ code }) => code === inDoubtFailure.code);
+    if (group === undefined) return [];
+    const gone = await this.#listGoneInputs();
+    const notes: string[] = [];
+    for await (const lines of splitPages(readWithFailover(client, api.listFailures, { job, group: group.id })))
+      for (const line of lines.slice(0, namedMax - notes.length))
+        notes.push(await this.#describeDoubt((JSON.parse(line) as { item: number }).item, gone));
+    const rest = `${formatCount(group.items - notes.length, 'more item')} may have finished; to list all: das failures ${job} --json`;
+    return group.items > notes.length ? [...notes, rest] : notes;
+  }
+
+  async #describeDoubt(number: number, gone: ReadonlySet<string>): Promise<string> {
+    const [text = ''] = await readItems(this.context.client, this.job, { from: number, to: number + 1 });
+    const item = this.#files.parse(text);
+    const missing = this.#files.listPossibleInputs(text, number).filter((path) => gone.has(path));
+    const required = missing.map((path) => path.replace(`${this.context.proof.folder}/`, './'));
+    return `check item ${number + 1}, ${showItem(item)}. If it has not finished, restore its input and ${this.#formatAdvice([item], required)}`;
+  }
+
+  async #listGoneInputs(): Promise<Set<string>> {
+    const { proofs, earlier } = this.context;
+    const gone = new Set<string>();
+    for (const job of [this.job.id, ...earlier.map((one) => one.job)]) {
+      const workspace = (await findJob(this.context, job))?.workspace;
+      const intents = workspace === undefined ? [] : await proofs.getIntents(workspace).readAll();
+      for (const [, path] of intents.flatMap(({ inputs }) => inputs))
+        if (readInputStamp(path) === undefined) gone.add(path);
+    }
+    return gone;
+  }
+
+  #formatAdvice(items: readonly unknown[], required?: readonly string[]): string {
+    const line = formatRerunLine(this.context.proof, items, this.context.cwd, required);
+    const only = items.length === 1 ? 'this item' : 'these items';
+    return line === undefined ? `run your line with only ${only}, and without --resume` : `run: ${line}`;
+  }
+}

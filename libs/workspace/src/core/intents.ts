@@ -1,0 +1,61 @@
+/*
+ * An intent is the write-ahead record of an attempt in place (ADR 131). It is on the disk before the first item starts. It stays at least
+ * until the files of all its items are on the disk too.
+ *
+ * Each line is JSON: first the head, and then the input files. python/flush.py appends the ranges that it has flushed.
+ */
+import { type Range, type Ranges, includesItem, mergeRanges, subtractRanges, toItemRanges } from '@das/contracts';
+import { tryOr } from '@das/kernel';
+import type { Place } from './places.js';
+
+/** An existing file that an item names, and its state before the item has started. */
+export type InputFile = readonly [item: number, path: string, stamp: string];
+
+export interface IntentHead extends Range {
+  /** The boot ID of the kernel whose page cache gets the files of the items. */
+  readonly boot: string;
+  /** Set if other hosts share the folder of the intent. */
+  readonly host?: string | undefined;
+  /** The path of the attempt's journal. Functions have none. */
+  readonly journal?: string | undefined;
+  /** The file systems of these paths are flushed. */
+  readonly paths: readonly string[];
+}
+
+export interface Intent extends IntentHead {
+  readonly inputs: readonly InputFile[];
+  /** The items whose files can be only in the page cache. */
+  readonly pending: Ranges;
+}
+
+export const formatIntent = (head: IntentHead, inputs: readonly InputFile[]): string =>
+  `${JSON.stringify(head)}\n${JSON.stringify(inputs)}\n`;
+
+/** Returns undefined for an incomplete intent, whose attempt has started no item. Only the submitter can write the file. */
+export function parseIntent(text: string): Intent | undefined {
+  const lines = text.split('\n').map((line) => tryOr(() => JSON.parse(line) as unknown, undefined));
+  const [head, inputs, ...flushes] = lines as [IntentHead?, InputFile[]?, ...(Ranges | undefined)[]];
+  if (head === undefined || inputs === undefined) return undefined;
+  const flushed = flushes.flatMap((ranges) => ranges ?? []);
+  return { ...head, inputs, pending: subtractRanges(head, flushed) };
+}
+
+/** Returns the items whose files a power cut can have lost, because their machine has booted again before the flush. */
+export function findUnflushed(intents: readonly Intent[], reader: Pick<Place, 'boot' | 'host'>): Ranges {
+  const hasRebooted = ({ boot, host = reader.host }: Intent): boolean => host === reader.host && boot !== reader.boot;
+  return mergeRanges(intents.filter(hasRebooted).flatMap(({ pending }) => pending));
+}
+
+/**
+ * Returns the interrupted items that must not run again, because an input file is gone or has changed. Such an item may have finished.
+ * `readStamp` returns the present state of a file.
+ */
+export function findInDoubt(
+  intents: readonly Intent[],
+  interrupted: Ranges,
+  readStamp: (path: string) => string | undefined,
+): Ranges {
+  const inputs = intents.flatMap((intent) => intent.inputs).filter(([item]) => includesItem(interrupted, item));
+  const changed = inputs.filter(([, path, stamp]) => readStamp(path) !== stamp);
+  return toItemRanges(changed.map(([item]) => item));
+}

@@ -1,0 +1,46 @@
+import { execSync } from 'node:child_process';
+import { relative } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { createProof } from '../testing/proofs.js';
+import { NamedFiles, readInputStamp } from './named-files.js';
+
+const folder = createTestFolder();
+const run = (line: string): unknown => execSync(line, { cwd: folder, shell: 'bash' });
+beforeAll(() => void run(String.raw`mkdir in out; touch a.txt a.gz b.txt in/7 out/7 job.sh log $'\xff'`));
+
+function open(shellText: string, count = 1): NamedFiles {
+  const command = { run: 'shell' as const, words: [], values: { count } };
+  const code = { language: 'command' as const, filename: 'a.sh', digest: '', command };
+  return new NamedFiles(createProof({ folder, code, shellText }), false);
+}
+const show = (files: readonly { path: string }[]): string => files.map(({ path }) => relative(folder, path)).join(' ');
+
+it.each([
+  ['pack {} {.}.gz', 'a.txt', 'a.txt'],
+  ['diff {1} {2}', ['a.txt', 'b.txt'], 'a.txt b.txt'],
+  ['sort in/{} > out/{} 2>>"out/{}"', 7, 'in/7'],
+  [`grep '>' in/{} > tmp; cat tmp > in/{}`, '7', 'in/7'],
+  ['sed -i 1d {}/7', 'in', 'in in/7'],
+  ['{}', 'gzip -c a.txt > a.gz', 'a.txt'],
+  ['cat {}', '\udcff', '\udcff'],
+  ['cat {}', '/dev/null', ''],
+  ['cat {}', 'no\0name', ''],
+])('finds the inputs of %s for %j', (text, item, expected) => {
+  const files = open(text, Array.isArray(item) ? item.length : 1);
+  expect(show(files.findInputs(JSON.stringify(item), 0))).toBe(expected);
+});
+
+it('finds the script of a command, and the places of its outputs', () => {
+  const files = open('sh job.sh {} -d /mnt/one > /mnt/two/{}.out 2>> log');
+  expect(show(files.findFixedInputs())).toBe('job.sh');
+  expect([...files.listFixedPaths(), ...files.listFolders('"a"', 0)]).toEqual(
+    expect.arrayContaining([folder, '/mnt/one', '/mnt/two']),
+  );
+});
+
+it('notices a change of a file, but not a new file in a folder', () => {
+  const read = () => ['b.txt', 'out'].map((name) => readInputStamp(`${folder}/${name}`));
+  const before = read();
+  run('echo >> b.txt; touch out/new');
+  expect(read().map((stamp, at) => stamp === before[at])).toEqual([false, true]);
+});

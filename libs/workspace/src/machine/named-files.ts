@@ -1,0 +1,103 @@
+/* Finds the files that a job and its items name (ADR 131). */
+import { type BigIntStats, statSync } from 'node:fs';
+import { dirname, isAbsolute } from 'node:path';
+import { encodeExactly } from '@das/bundles';
+import { type FileItem, runsItems } from '@das/contracts';
+import { tryOr } from '@das/kernel';
+import { removeOutputRedirections } from '../core/command-words.js';
+import { toStamp } from '../core/paths.js';
+import type { Proof } from '../core/proof.js';
+import { JobWords, type Words } from './job-words.js';
+
+/** PATH_MAX of Linux. */
+const pathCharsMax = 4_096;
+
+export interface NamedFile {
+  readonly path: string;
+  readonly stats: BigIntStats;
+}
+
+/** Returns undefined unless the path leads to a regular file or to a folder. */
+function findFile(path: string): NamedFile | undefined {
+  const stats = tryOr(() => statSync(encodeExactly(path), { bigint: true, throwIfNoEntry: false }), undefined);
+  return stats !== undefined && (stats.isFile() || stats.isDirectory()) ? { path, stats } : undefined;
+}
+
+const findFiles = (paths: readonly string[]): NamedFile[] => paths.flatMap((path) => findFile(path) ?? []);
+const flatten = (words: readonly Words[]): string[] => words.flatMap((kinds) => Object.values(kinds).flat());
+
+/** Items write their results into the folders that they name, so only the existence of a folder counts. */
+export const toInputStamp = ({ stats }: NamedFile): string => (stats.isFile() ? toStamp(stats) : 'folder');
+
+/** Returns undefined if the file is gone. */
+export function readInputStamp(path: string): string | undefined {
+  const file = findFile(path);
+  return file && toInputStamp(file);
+}
+
+/** An item is its JSON text, and its number counts from 0. All paths are absolute. No method throws. */
+export class NamedFiles {
+  readonly #words: JobWords;
+  /** The words without the targets of `>` and `>>`, which are outputs. */
+  readonly #inputWords: JobWords;
+
+  /** With `hasFileItems`, the items come from `--files`. */
+  constructor(
+    private readonly job: Pick<Proof, 'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'variables'>,
+    private readonly hasFileItems: boolean,
+  ) {
+    this.#words = new JobWords(job);
+    this.#inputWords = new JobWords({ ...job, shellText: removeOutputRedirections(job.shellText ?? '') });
+  }
+
+  /** Returns the folder of the job, and the paths that are equal for all items. */
+  listFixedPaths(): string[] {
+    return [this.job.folder, ...this.#toPaths(this.#words.fixed)];
+  }
+
+  /** Returns the regular files that the command names for all items, such as its script. */
+  findFixedInputs(): NamedFile[] {
+    const { code, codeFolder } = this.job;
+    const program = code.command?.run === 'file' ? [`${codeFolder}/${code.filename}`] : [];
+    return findFiles(this.#toPaths([...program, ...this.#inputWords.fixed])).filter(({ stats }) => stats.isFile());
+  }
+
+  /** Returns the folders of all paths that an item names. They need not exist. */
+  listFolders(json: string, number: number): string[] {
+    const item = this.parse(json);
+    const words = this.#toPaths(flatten(this.#words.fill(item, number + 1)));
+    return [...this.#listValues(item), ...words].map((path) => dirname(path));
+  }
+
+  /** Returns the existing files among the values of an item. If no value is a regular file, words such as `in/{}.txt` count too. */
+  findInputs(json: string, number: number): NamedFile[] {
+    const named = findFiles(this.#listValues(this.parse(json)));
+    return named.some(({ stats }) => stats.isFile()) ? named : findFiles(this.listPossibleInputs(json, number));
+  }
+
+  listPossibleInputs(json: string, number: number): string[] {
+    const item = this.parse(json);
+    const isShellText = typeof item === 'string' && runsItems(this.job.shellText ?? '', this.job.code.command?.values);
+    const words = flatten(this.#inputWords.fill(isShellText ? removeOutputRedirections(item) : item, number + 1));
+    return [...new Set([...this.#listValues(item), ...this.#toPaths(words)])];
+  }
+
+  /** Returns the value of an item. A file of `--files` is its path. */
+  parse(json: string): unknown {
+    const item = tryOr(() => JSON.parse(json) as unknown, json);
+    return this.hasFileItems ? ((item as FileItem).path ?? '') : item;
+  }
+
+  #listValues(item: unknown): string[] {
+    const values: unknown[] = typeof item === 'object' ? Object.values(item ?? {}) : [item];
+    const isText = (value: unknown): boolean =>
+      typeof value === 'string' || (typeof value === 'number' && this.job.code.command !== undefined);
+    return this.#toPaths(values.filter(isText).map(String));
+  }
+
+  /** The paths are not normalized, because `link/..` need not be the folder of the link. */
+  #toPaths(texts: readonly string[]): string[] {
+    const possible = texts.filter((text) => text !== '' && text.length <= pathCharsMax);
+    return possible.map((text) => (isAbsolute(text) ? text : `${this.job.folder}/${text}`));
+  }
+}
