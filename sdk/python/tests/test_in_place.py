@@ -134,7 +134,7 @@ def test_the_cluster_does_not_know_the_variables_and_the_proof_ends_with_the_ses
 
 
 def list_proofs():
-    return {path for path in PROOFS.glob('*') if path.is_file()}
+    return {path for path in PROOFS.glob('*') if path.is_file() and path.name != 'salt'}
 
 
 def test_no_proof_remains_after_the_exit(run_python):

@@ -97,7 +97,7 @@ class InPlace(ClientTest):
         _writers.leave()
 
     def list_proofs(self):
-        return [path for path in self.proofs.glob('*') if path.is_file() and not path.suffix]
+        return list(self.proofs.glob('[0-9a-f]' * 64))
 
     def test_last_is_the_newest_job_of_the_current_folder_or_else_of_all(self):
         for sandbox in (False, True):
@@ -142,7 +142,8 @@ class InPlace(ClientTest):
         self.view['state'] = 'succeeded'
         job.wait()
         note = json.loads((self.proofs / 'ended' / self.view['workspace']).read_text())
-        self.assertEqual(set(note), {'cluster', 'user', 'job', 'folder', 'codeFolder', 'code', 'params', 'grants'})
+        fields = {'cluster', 'user', 'job', 'folder', 'codeFolder', 'code', 'params', 'grants', 'environment'}
+        self.assertEqual(set(note), fields)
         self.assertEqual(self.list_proofs(), [])
 
     def leave_job(self):
