@@ -111,8 +111,9 @@ async function describeJobs(
     return { job: id, ...fields };
   };
   const jobs = await pMap(members, describe, { concurrency: uploadsAtOnce });
-  for (const { job } of members.slice(0, countLostJobs(members, joblog?.stamp)).reverse())
-    if (results.has(job) && (await findJob(context, job)) !== undefined) joblog?.addLostJob(job, results.get(job)!);
+  for (const { job, unflushed } of jobs.slice(0, countLostJobs(members, joblog?.stamp)).reverse())
+    if (results.has(job) && (await findJob(context, job)) !== undefined)
+      joblog?.addLostJob(job, results.get(job)!, unflushed);
   return jobs;
 }
 

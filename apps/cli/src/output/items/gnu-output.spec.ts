@@ -1,7 +1,7 @@
 import { readFileSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import type { CommandOutcome, JobView } from '@das/contracts';
+import type { CommandOutcome, JobView, Ranges } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { view } from '../../testing/stub-cluster.js';
@@ -9,7 +9,7 @@ import type { JobReader } from './command-results.js';
 import { GnuOutput } from './gnu-output.js';
 
 /** The items of a job are letters. An item has the same times in each job that has kept it. */
-type Job = readonly [items: string, finished: string];
+type Job = readonly [items: string, finished: string, unflushed?: Ranges];
 
 let cwd: string;
 /** The items of the job before that the last job has printed ahead of its own. */
@@ -43,7 +43,7 @@ async function resume(own: Job, before?: Job, inJournal = '', printedMax = Infin
   gnuOutput.prepare({ run: 'shell', text: 'pack {}' }, true);
   gnuOutput.joblogStart!.useIndex(undefined);
   const results = [...inJournal].map((one) => JSON.stringify({ item: before![0].indexOf(one), value: toOutput(one) }));
-  if (before !== undefined) gnuOutput.joblogStart!.addLostJob('j-0', results);
+  if (before !== undefined) gnuOutput.joblogStart!.addLostJob('j-0', results, before[2]);
   printedFirst = '';
   await gnuOutput.writeFiles(view('running') as unknown as JobView, {
     readJob: (job) => createReader(job === 'j-0' ? before! : own),
@@ -65,6 +65,9 @@ describe('a job log that a crash has shortened', () => {
     await resume(['abcde', 'a']);
     expect(await resume(['e', 'e'], ['abcde', 'abc'], 'cd')).toBe('1a 2b 3c 4d 1e');
   });
+
+  it('gets neither the line nor the output of an unflushed item, which runs again', async () =>
+    expect([await resume(['b', ''], ['ab', 'ab', [{ from: 1, to: 2 }]]), printedFirst]).toEqual(['1a', 'a']));
 
   it('gets a half-written line again', async () => {
     await resume(['abc', 'ab']);

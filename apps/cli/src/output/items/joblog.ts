@@ -3,8 +3,10 @@ import { resolve } from 'node:path';
 import {
   type CommandOutcome,
   type CommandSpec,
+  type Ranges,
   type Series,
   identifyRun,
+  includesItem,
   parseCommandOutcome,
   skippedRangesMax,
 } from '@das/contracts';
@@ -39,7 +41,7 @@ export class Joblog {
   #succeeded: CommandSpec['skip'];
   #hasAllLines = false;
   /** The earlier jobs whose lines may be missing, oldest first, with the results that only their journals have. */
-  readonly #lostJobs = new Map<string, readonly string[]>();
+  readonly #lostJobs = new Map<string, { readonly results: readonly string[]; readonly unflushed: Ranges }>();
 
   private constructor(
     private readonly file: JoblogFile | undefined,
@@ -65,7 +67,7 @@ export class Joblog {
     return {
       ...this.opened,
       readNumbers: () => this.#readNumbers(),
-      addLostJob: (job, results) => this.#lostJobs.set(job, results),
+      addLostJob: (job, results, unflushed = []) => this.#lostJobs.set(job, { results, unflushed }),
       useIndex: (index) => this.#useIndex(index),
       describeEnd: () => ({ index: this.#runs.formatIndex(), lacksLines: !this.#hasAllLines }),
     };
@@ -101,13 +103,15 @@ export class Joblog {
   async begin(source: OutputSource, toEntry: ToEntry): Promise<void> {
     await this.file?.begin();
     let kept: ReadonlySet<string | undefined> | undefined;
-    for (const [job, results] of this.#lostJobs) {
+    for (const [job, { results, unflushed }] of this.#lostJobs) {
       const reader = source.readJob(job);
       const add = async (outcomes: readonly CommandOutcome[]): Promise<void> => {
         const lost = outcomes.filter((outcome) => outcome.output.startedAt !== undefined && this.#needsLine(outcome));
         if (lost.length === 0) return;
         kept ??= await listPrintedRuns(source);
-        const others = lost.filter(({ output }) => !kept!.has(identifyRun(output)));
+        const others = lost.filter(
+          ({ item, output }) => !kept!.has(identifyRun(output)) && !includesItem(unflushed, item),
+        );
         await reader.print(others);
         await this.append(others, reader, toEntry);
       };

@@ -1,5 +1,5 @@
 import { open } from 'node:fs/promises';
-import type { Series } from '@das/contracts';
+import type { Ranges, Series } from '@das/contracts';
 import type { LogStamp } from '@das/workspace';
 import type { LogChanges } from '../../core/gnu-options/logged-runs.js';
 
@@ -12,8 +12,8 @@ export interface JoblogStart {
   readonly keepsFailed: boolean;
   /** Returns the items in its lines. @throws UsageError. */
   readNumbers(): Series['logged'];
-  /** Receives an earlier job whose lines may be missing, with the results that only its journals have. */
-  addLostJob(job: string, results: readonly string[]): void;
+  /** Receives an earlier job whose lines may be missing, with the results that only its journals have. Unflushed results do not count. */
+  addLostJob(job: string, results: readonly string[], unflushed?: Ranges): void;
   /** Receives the index that an earlier job has left, and compares the file with it. */
   useIndex(index: string | undefined): LogChanges;
   /** Returns the index after the job, and whether a finished item has got no line. */
