@@ -16,7 +16,10 @@ export const findExpanded = (text: string): string[] => [
 /** Arithmetic reads a variable without `$`. */
 const findRead = (text: string): string[] => [
   ...findExpanded(text),
-  ...(text.match(/\(\(.*\)\)/g) ?? []).flatMap((expression) => expression.split(/\W+/)),
+  ...text
+    .split('((')
+    .slice(1)
+    .flatMap((rest) => rest.split('))', 1)[0]!.split(/\W+/)),
 ];
 
 /** Returns the variables that the command of a job names, also through exported functions, whether they are set or not. */
