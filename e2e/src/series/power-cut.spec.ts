@@ -58,11 +58,12 @@ it.each([
   expect(stderr).toMatch(/items 1-\d count as interrupted and run again/);
 });
 
-it('repeats the items of a function', async () => {
+it.each(['a power cut', 'a shutdown'])('repeats the items of a function after %s', async (event) => {
   using person = await createPerson();
   const script = `import os\ndef map(name):\n    os.system(${archive}.replace('{}', name))\n`;
   writeFileSync(join(person.terminal.folder, 'job.py'), script, { flush: true });
   await person.hold(toLine('job.py'));
+  if (event === 'a shutdown') await person.shutDown();
   await cutPower(person);
 
   expect([(await person.run('das retry last')).code, person.readFiles()]).toEqual([0, archived]);
