@@ -45,7 +45,7 @@ const environment = {
 
 /** Matches the values that the code in `src/core` may import from `contracts`. The code gets all other values as arguments. */
 const coreValues =
-  '^(?:limits|timelineLimits|accountLimits|hasAccount|backlogMsMin|file(?:Extent|Message)(?:Bytes|Paths)|filePathCharsMax|\\w+AwayPeriods|\\w+Transitions|formatPartId|nameItem|describePart|parsePartId|stopGraceMs|endlessGraceMs|createCancelFailure|isFinalStep|isJobEnded|isPermitted|isWithheld|getHostSlots|listWantedHosts|isAvailable|mayOverlap|countNeededSlots|fitsAnySlot|getMode|describeInterrupted|describeUncertain|getOpenInput|getOwner|isLargeEnough|explainNoneFits|appendHint|formatList|shortenList|temporaryLabel|explainPause|lacksNodes|calculateStartGapMs|namesNodes|nodeLimitNames|spareReasons|toLabelledNode|waitingJobsMax|knowsOptions|listNewOptions|toAttemptKey|AttemptLister)$';
+  '^(?:limits|timelineLimits|accountLimits|hasAccount|backlogMsMin|file(?:Extent|Message)(?:Bytes|Paths)|filePathCharsMax|\\w+AwayPeriods|\\w+Transitions|formatPartId|nameItem|describePart|parsePartId|stopGraceMs|endlessGraceMs|createCancelFailure|isFinalStep|isJobEnded|isPermitted|isWithheld|getHostSlots|listWantedHosts|isAvailable|mayOverlap|countNeededSlots|fitsAnySlot|getMode|describeInterrupted|describeUncertain|inDoubtFailure|includesItem|(?:merge|subtract|toItem)Ranges|getOpenInput|getOwner|isLargeEnough|explainNoneFits|appendHint|formatList|shortenList|temporaryLabel|explainPause|lacksNodes|calculateStartGapMs|namesNodes|nodeLimitNames|spareReasons|toLabelledNode|waitingJobsMax|knowsOptions|listNewOptions|toAttemptKey|AttemptLister)$';
 
 /** Matches the values that the web page may import from `contracts` and `client`. Their files must not create schemas. */
 const pageValues =
