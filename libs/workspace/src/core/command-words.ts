@@ -24,11 +24,11 @@ export function splitShellWords(text: string): string[] {
   return (code.replace(/[)`](?=["']?\/)/g, ' ?').match(shellWord) ?? []).map((word) => word.replace(quoting, '$1$2$3'));
 }
 
-const outputRedirection = new RegExp(`(${literal.source})|(?<!<)>[>|&]?[ \\t]*${shellWord.source}`, 'gs');
-
-/** Returns shell text without `> FILE` and `>> FILE`. */
-export const removeOutputRedirections = (text: string): string =>
-  text.replace(outputRedirection, (_, quoted?: string) => quoted ?? ' ');
+/** Returns shell text without the files of `> FILE` and `>> FILE`. */
+export function removeOutputRedirections(text: string): string {
+  const isOutput = (at: number): boolean => /(?<!<)>[|&]?$/.test(text.slice(0, at).trimEnd().slice(-3));
+  return text.replace(shellWord, (word, at: number) => (isOutput(at) ? '' : word));
+}
 
 /** Returns the texts in a word that can be paths: `--out=x` and `sh -c 'cat x'` name `x`. Replaces `~` and the known variables. */
 export function listPathTexts(word: string, variables: Readonly<Record<string, string>>): string[] {
