@@ -214,3 +214,38 @@ describe('a job continues', () => {
     person.expectOnce(edit);
   });
 });
+
+describe('after a restore', () => {
+  const backUp = 'das cluster backup backup.tar.gz';
+  const restore = `home=$(das env --for-client | sed -E 's/.*"home":"([^"]+)".*/\\1/')
+    das down && mv "$home" "$(mktemp -d)" && das cluster restore backup.tar.gz && ${startCluster}`;
+
+  it('nothing continues a job that ran during the backup, and the advice completes its work', async () => {
+    using person = await createPerson();
+    const client = await person.hold(toLine(pack));
+    await person.terminal.shell(backUp);
+    await person.pressCtrlC(client);
+    expect(await person.terminal.shell(restore)).toMatchObject({ code: 0 });
+
+    for (const line of ['das retry last', toLine(pack, '--resume', inputs.join(' '))])
+      expect((await person.run(line)).stderr).toMatch(/error: .*backup.*\n.*hint: .*without --resume/);
+    expect((await person.run(`das job resume ${person.firstJob}`)).code).not.toBe(0);
+
+    expect(await person.run(toLine(pack))).toMatchObject({ code: 0 });
+    person.expectOnce(pack);
+  });
+
+  it.each([false, true])('a job that had ended has one retry, even if the backup lacks it: %s', async (isLost) => {
+    using person = await createPerson();
+    await person.pressCtrlC(await person.hold(toLine(edit)));
+    await person.terminal.shell(backUp);
+    if (isLost) await person.run('das retry last');
+    expect(await person.terminal.shell(restore)).toMatchObject({ code: 0 });
+
+    expect(await person.run('das retry last')).toMatchObject(
+      isLost ? { stderr: expect.stringContaining('its finished items are unknown') } : { code: 0 },
+    );
+
+    person.expectOnce(edit);
+  });
+});

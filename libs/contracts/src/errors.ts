@@ -54,6 +54,7 @@ export const errorCodes = {
   JOB_CLOSED: { status: 409, retryable: false, title: 'The job accepts no more items' },
   ITEMS_CONFLICT: { status: 409, retryable: false, title: 'The numbers of the items do not fit the stored items' },
   JOB_UNFINISHED: { status: 409, retryable: true, title: 'The job has not ended yet' },
+  JOB_OUTDATED: { status: 409, retryable: false, title: 'The job was restored from a backup that lacks its end' },
   JOB_IN_USE: { status: 409, retryable: false, title: 'A retry uses the items or results of the job' },
   JOB_UNREADABLE: { status: 409, retryable: false, title: 'This version cannot read the stored job' },
   JOB_RESTARTED: { status: 409, retryable: false, title: 'The job restarted with different items' },

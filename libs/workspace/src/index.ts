@@ -15,6 +15,7 @@ export { hasOwnZone } from './core/copies/zones.js';
 export { comparePlaces, isSameMachine } from './core/places.js';
 export {
   type Ending,
+  type JobAccount,
   type JobNote,
   type LogStamp,
   type Proof,

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import process from 'node:process';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, getMode } from '@das/contracts';
-import { type JobNote, ProofFolder } from '@das/workspace';
+import { type JobAccount, ProofFolder } from '@das/workspace';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
@@ -79,11 +79,11 @@ const readDefaults = (client: ClusterClient) => withWaitNotes({ client }, client
 const createInPlaceMode = (
   { io, options, note }: Context,
   plan: ModePlan,
-  { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
+  { cluster, database, user }: JobAccount,
   earlier?: ProofSource['earlier'],
 ): JobMode =>
   new InPlaceMode(
-    { io, cluster, user, include: plan.include ?? [], isDetached: plan.detach, acceptsChanges: plan.yes, earlier },
+    { io, cluster, database, user, include: plan.include ?? [], isDetached: plan.detach, acceptsChanges: plan.yes, earlier },
     options,
     note,
   );

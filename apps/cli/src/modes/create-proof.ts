@@ -5,6 +5,7 @@ import { type CommandSpec, type Language, type Variables, withUnixLines } from '
 import { toPlainJson } from '@das/input';
 import { findShellProgram, getUserFolder } from '@das/platform/basics';
 import {
+  type JobAccount,
   type JobNote,
   type Proof,
   type ProvenCode,
@@ -23,7 +24,7 @@ import type { Draft } from './mode.js';
 import { toSeriesKey } from './series/other-series.js';
 
 /** All that a proof needs besides the job. */
-export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
+export interface ProofSource extends JobAccount {
   readonly io: ProcessIo;
   /** The values of `--include`. */
   readonly include: readonly string[];
@@ -52,6 +53,7 @@ export async function createProof({ spec, program, joblog }: Draft, source: Proo
   const proof = {
     key: createWorkspaceKey(),
     cluster,
+    database: source.database,
     user,
     folder,
     codeFolder,

@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { api, isJobEnded } from '@das/contracts';
 import { type Clock, succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { ClientWatch, type JobNote, type ProofFolder, tidyProofs } from '@das/workspace';
+import { type JobAccount, type ProofFolder, tidyProofs } from '@das/workspace';
 import { findJob, stopAbandonedJobs, toEnding } from './series/abandoned-jobs.js';
 
 /** Time for which the proofs of other jobs may delay the end of a command (ms). */
@@ -17,23 +17,17 @@ export const tidyEveryMs = 5_000;
 export async function tidyJobs(
   client: ClusterClient,
   proofs: ProofFolder,
-  { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
+  { cluster, database, user }: JobAccount,
   except?: string,
 ): Promise<void> {
   const signal = AbortSignal.timeout(tidyMs);
-  const findState = async (job: string, workspace: string) => {
+  const findState = async (job: string) => {
     const view = await findJob({ client, signal }, job);
-    if (view !== undefined) return isJobEnded(view.state) ? toEnding(view, client.clock.now()) : 'open';
-    // A restored cluster has the identity of the original, whose newer jobs it does not know.
-    return (await hasClient(proofs, workspace, client.clock)) ? 'open' : 'deleted';
+    if (view === undefined) return 'deleted';
+    return isJobEnded(view.state) ? toEnding(view, client.clock.now()) : 'open';
   };
   await stopAbandonedJobs({ client, proofs, signal });
-  await tidyProofs(proofs, { cluster, user, findState }, client.clock.now(), except);
-}
-
-async function hasClient(proofs: ProofFolder, workspace: string, clock: Clock): Promise<boolean> {
-  const proof = await proofs.readProof(workspace);
-  return proof !== undefined && (await new ClientWatch(proofs, clock).observe(proof)) === 'present';
+  await tidyProofs(proofs, { cluster, database, user, findState }, client.clock.now(), except);
 }
 
 /** Like {@link tidyJobs}, for a caller without a proof of its own. It sends no request unless a proof has variables. */

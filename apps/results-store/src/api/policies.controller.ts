@@ -10,7 +10,8 @@ export class PoliciesController {
 
   @HandlesRequest(readPolicies)
   async read(): Promise<ReplyOf<typeof readPolicies>> {
-    return { texts: await this.store.policies.read() };
+    const { policies } = this.store;
+    return { texts: await policies.read(), database: await policies.readIdentity() };
   }
 
   @HandlesRequest(setPolicy)

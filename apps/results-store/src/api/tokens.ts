@@ -7,6 +7,7 @@ export const RESULT_STORE = Symbol('ResultStore');
 export interface WithPolicies {
   readonly policies: {
     read(): Promise<PolicyTexts>;
+    readIdentity(): Promise<string | undefined>;
     set(request: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>>;
   };
 }

@@ -15,14 +15,22 @@ import { sql, toTable } from '../database/sql.js';
 import { readToken } from './tokens.js';
 import { countExpiredJobs } from './retention.js';
 
-/** The policies of the cluster. Nothing is cached, so that no instance deletes data by an outdated value. */
+/** The policies of the cluster. No policy is cached, so that no instance deletes data by an outdated value. */
 export class PolicyTable {
+  #identity: readonly { id: string }[] | undefined;
+
   constructor(private readonly db: Database) {}
 
   /** @throws Fault STORE_UNAVAILABLE. */
   async read(query: Query = this.db.query): Promise<PolicyTexts> {
     const rows = await query<{ name: string; value: string }>(sql`select name, value from policies`);
     return Object.fromEntries(rows.map(({ name, value }) => [name, value]));
+  }
+
+  /** Returns the identity of the database, if it has one. It changes only while all nodes are stopped. @throws Fault STORE_UNAVAILABLE. */
+  async readIdentity(): Promise<string | undefined> {
+    this.#identity ??= await this.db.query<{ id: string }>(sql`select id from database_identity`);
+    return this.#identity[0]?.id;
   }
 
   /**

@@ -39,8 +39,8 @@ export class PoliciesController {
 
   @Serves(api.getJobDefaults)
   async getJobDefaults(_: RequestOf<typeof api.getJobDefaults>, @Req() request: Request) {
-    const { texts } = (await this.store.ask(readPolicies, {})).body;
-    return { sandbox: parsePolicy(texts, 'sandbox'), user: getCaller(request).user, cluster: this.#clusterId };
+    const { texts, database } = (await this.store.ask(readPolicies, {})).body;
+    return { sandbox: parsePolicy(texts, 'sandbox'), user: getCaller(request).user, cluster: this.#clusterId, database };
   }
 
   @Serves(api.setPolicy)

@@ -6,7 +6,7 @@ import {
   type RetryRequest,
   type Series,
   type Submission,
-  isJobEnded,
+  createOutdatedFailure, isJobEnded, isOutdated,
 } from '@das/contracts';
 import type { JobWithCounts } from '@das/store-client';
 
@@ -60,9 +60,18 @@ function replaceCode(old: Submission, { code, command }: Changes, hasArchive: bo
 
 const formatAllHint = (job: string): string => `to run all items again, use das retry ${job} --all`;
 
-/** @throws Fault JOB_UNFINISHED, RETRY_NO_INPUT or RETRY_NOTHING if the items of the job cannot run again. */
-export function checkEarlierJob({ record: { spec, state, sealed }, counts, items }: EarlierJob, series?: Series): void {
+/** @throws Fault JOB_OUTDATED if the items without a result may have finished after a backup. */
+export function checkUpToDate(record: JobWithCounts['record']): void {
+  if (!isOutdated(record)) return;
+  const { code, message, hint } = createOutdatedFailure(record.spec.job);
+  throw new Fault(code, message, { hint });
+}
+
+/** @throws Fault JOB_OUTDATED, JOB_UNFINISHED, RETRY_NO_INPUT or RETRY_NOTHING if the items of the job cannot run again. */
+export function checkEarlierJob({ record, counts, items }: EarlierJob, series?: Series): void {
+  const { spec, state, sealed } = record;
   const { job, filename } = spec;
+  if (items === 'failed') checkUpToDate(record);
   if (!isJobEnded(state))
     throw new Fault('JOB_UNFINISHED', `job ${job} is ${state}`, { hint: `wait for its end, or run das cancel ${job}` });
   if (!sealed)

@@ -86,3 +86,18 @@ export const inDoubtFailure = {
     'the item was interrupted, and its input file is gone or has changed. It may have finished, so it did not run again',
   hint: 'check its files; only a new `das run` without --resume runs it',
 } as const;
+
+/** The advice if the cluster cannot know which items are done. Running all of them again could destroy files. */
+export const unknownItemsHint = 'check which items are done, and give only the others to das run, without --resume';
+
+/** Returns the failure with which a restore ends an open job in place (ADR 130). */
+export const createOutdatedFailure = (job: string) =>
+  ({
+    code: 'JOB_OUTDATED',
+    message: `job ${job} was restored from a backup that lacks its end, so its finished items are unknown`,
+    hint: unknownItemsHint,
+  }) as const;
+
+/** Returns whether a job can have finished more items than the cluster knows. */
+export const isOutdated = (job: { readonly failure?: { readonly code: string } | undefined }): boolean =>
+  job.failure?.code === 'JOB_OUTDATED';

@@ -118,6 +118,7 @@ export const getJobDefaults = defineRoute({
     sandbox: z.boolean().describe('value of the policy `sandbox`'),
     user: text.describe('the caller, who owns the jobs that it submits'),
     cluster: text.describe('identity of the cluster, for the workspace file; it changes with its secrets'),
+    database: text.optional().describe('identity of the database, for the workspace file; a restore renews it'),
   }),
 });
 

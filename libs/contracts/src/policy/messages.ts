@@ -7,7 +7,7 @@ import { policyNameSchema, policyTextSchema, policyTextsSchema } from './texts.j
 export const readPolicies = defineOperation(
   'store.read-policies',
   z.object({}),
-  z.object({ texts: policyTextsSchema }),
+  z.object({ texts: policyTextsSchema, database: z.string().optional().describe('identity of the database') }),
 );
 
 /** A new value for a policy. */

@@ -159,6 +159,16 @@ const up = [
   `create index events_stored_at on events (stored_at)`,
 ];
 
+/** The only row identifies the database, and each restore renews it. The restore of an older backup creates the table before its migration. */
+export const createIdentityTable = 'create table if not exists database_identity (id text primary key)';
+
+const addIdentity = [
+  createIdentityTable,
+  // The notes of existing jobs name no identity, so their database has none until it is restored.
+  `insert into database_identity select gen_random_uuid()
+    where not exists (select from database_identity) and not exists (select from jobs)`,
+];
+
 /** One change of the schema. Its name ends with its time (ms since 1970). */
 export interface Migration {
   readonly name: string;
@@ -169,6 +179,7 @@ export interface Migration {
 export const migrations: readonly Migration[] = [
   // With the digest, the migration runs again on the tables of another version, and fails. Otherwise single statements would fail later.
   { name: `Initial_${createHash('sha256').update(up.join()).digest('hex').slice(0, 8)}_1763769600000`, statements: up },
+  { name: 'DatabaseIdentity_1798761600000', statements: addIdentity },
 ];
 
 /** The table in which TypeORM records the migrations that have run. */

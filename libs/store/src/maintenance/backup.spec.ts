@@ -65,6 +65,7 @@ async function backUp(url = source, prepare?: (db: pg.Client, storage: string) =
 }
 const restore = (url: string, places: Places) =>
   useDatabase(url, (db) => restoreBackup(db, url, { ...places, findTool }));
+const readIdentity = (url: string) => queryOnce(url, 'select id from database_identity');
 async function copySource(): Promise<string> {
   const { url } = await postgres.freshDatabase();
   await copyDatabase(source, url, join(createTestFolder(), 'dump'), { findTool });
@@ -93,12 +94,36 @@ it('restores equal tables, sequences, objects and keys, and raises the fences', 
   expect(await useDatabase(url, listTables)).toEqual(await useDatabase(source, listTables));
   for (const name of await useDatabase(source, listTables)) {
     const digests = `select '${name}', md5(t::text) from ${name} t order by 2`;
-    if (!/fence|locks/.test(name)) expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
+    if (!/fence|locks|identity/.test(name)) expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
   }
   const next = `select nextval('jobs_no_seq')::int as no, l.fence::int, f.fence::int as floor from user_locks l, fence_floor f`;
   expect(await queryOnce(url, next)).toEqual([{ no: 3, fence: 1_000_007, floor: 1_000_007 }]);
   expect(readFileSync(join(backup.storage, 'input')).equals(large)).toBe(true);
   expect(readFileSync(join(backup.home, 'gossip/node-1.keyring'), 'utf8')).toBe('key');
+});
+
+it('renews the identity, and ends only the open jobs in place', async () => {
+  const [from, { url }] = [await copySource(), await postgres.freshDatabase()];
+  await queryOnce(from, `insert into jobs (id, state, sealed, items, retries, reduces, code, spec)
+      values ('c', 'running', true, 1, 0, false, 'code', '{}');
+    update jobs set spec = '{"workspace":{}}' where id <> 'a'`);
+  await restore(url, await backUp(from));
+  expect(await queryOnce(url, `select state, failure::json->>'code' as code from jobs order by id`)).toEqual([
+    { state: 'running', code: null },
+    { state: 'succeeded', code: null },
+    { state: 'failed', code: 'JOB_OUTDATED' },
+  ]);
+  const identities = [...(await readIdentity(from)), ...(await readIdentity(url))];
+  expect(identities).toHaveLength(2);
+  expect(identities[0]).not.toEqual(identities[1]);
+});
+
+it('gives a database with jobs of 0.1.0 an identity only if it is restored', async () => {
+  const [from, { url }] = [await copySource(), await postgres.freshDatabase()];
+  await queryOnce(from, 'drop table database_identity');
+  await restore(url, await backUp(from));
+  for (const one of [from, url]) await queryOnce(one, migrations[1]!.statements.join(';'));
+  expect([await readIdentity(from), await readIdentity(url)]).toEqual([[], [{ id: expect.any(String) }]]);
 });
 
 it('writes a private file, leaves nothing next to it, and overwrites no file that appears meanwhile', async () => {

@@ -7,11 +7,10 @@ import type pg from 'pg';
 import { unfinishedRestore } from '../database/migrations.js';
 import { readArchive } from './archive.js';
 import { type Manifest, dumpName } from './manifest.js';
+import { markRestored } from './mark-restored.js';
 import { type ToolOptions, restoreDatabase } from './postgres-tools.js';
 import { MaintenanceError, describeServer, listOuterObjects, listTables, recordBackup } from './session.js';
 
-/** More than the number of fences that a cluster gives between two backups. */
-const fenceStep = 1_000_000;
 /** NATS keeps the revocations of this many temporary nodes. */
 const temporaryKeysMax = 5_000;
 
@@ -88,7 +87,7 @@ async function unpackAndLoad(db: pg.Client, url: string, options: RestoreOptions
     await checkServer(db, manifest);
     await restoreDatabase(db, url, join(folder, dumpName), options);
     await placeFiles({ ...options, folder, manifest }, created);
-    await raiseFences(db);
+    await markRestored(db);
     await restoreRevocations(db, options.home, created);
     await recordBackup(db, manifest.createdAt);
     return manifest.storage.startsWith('/') ? await forgetLostObjects(db, options.storage) : 0;
@@ -145,9 +144,3 @@ async function forgetLostObjects(db: pg.Client, folder: string): Promise<number>
   return lost.filter(({ sealed }) => sealed).length;
 }
 
-/** Raises the fences of all locks above those that the cluster can have given after the backup. */
-export async function raiseFences(db: pg.Client): Promise<void> {
-  await db.query(`with raised as (
-      update fence_floor set fence = greatest(fence, (select max(fence) from user_locks)) + ${fenceStep} returning fence)
-    update user_locks set fence = (select fence from raised)`);
-}

@@ -64,6 +64,8 @@ interface Grants {
 export interface JobNote {
   /** The identity of the cluster, from `GET /v1/job-defaults`. */
   readonly cluster: string;
+  /** The identity of its database. A restored cluster has another one, and lacks the newer jobs. */
+  readonly database?: string | undefined;
   /** The owner of the job in that cluster. Other users possibly cannot see the job. */
   readonly user?: string | undefined;
   /** Added when the cluster has accepted the job. */
@@ -166,12 +168,15 @@ const unnamedMs = dayMs;
 /** The cluster of a job can disappear for ever, or get another identity. */
 const unreachableMs = 90 * dayMs;
 
-/** Returns whether a client can ask for the job of a note. Another cluster or user would take the job for deleted. */
+/** The cluster and the account that have a job. */
+export type JobAccount = Pick<JobNote, 'cluster' | 'database' | 'user'>;
+
+/** Returns whether a client can ask for the job of a note. Another cluster, database or user would take the job for deleted. */
 export const canAskFor = (
   note: JobNote,
-  client: Pick<JobNote, 'cluster' | 'user'>,
+  client: JobAccount,
 ): note is JobNote & { job: string } =>
-  note.job !== undefined && note.cluster === client.cluster && (note.user ?? client.user) === client.user;
+  note.job !== undefined && note.cluster === client.cluster && note.database === client.database && (note.user ?? client.user) === client.user;
 
 /** Returns whether a file that no client has confirmed for `ageMs` is deleted. `note` is undefined if the file is damaged. */
 export const isAbandoned = (note: JobNote | undefined, ageMs: number): boolean =>

@@ -10,6 +10,7 @@ const { run, words, once, stdin, values } = commandSchema.shape;
 /** Parsing a proof with this schema removes its key and its variables. */
 export const jobNoteSchema = z.object({
   cluster: z.string(),
+  database: z.string().optional(),
   user: z.string().optional(),
   job: z.string().optional(),
   folder: path,

@@ -1,11 +1,11 @@
-import { type Ending, type JobNote, canAskFor, isAbandoned } from '../core/proof.js';
+import { type Ending, type JobAccount, canAskFor, isAbandoned } from '../core/proof.js';
 import type { ProofFolder, Shelf } from '../proofs/proof-folder.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { endProof } from './returns.js';
 
 /** The cluster with which a client works. */
-export interface JobSource extends Pick<JobNote, 'cluster' | 'user'> {
-  readonly findState: (job: string, workspace: string) => Promise<'open' | 'deleted' | Ending>;
+export interface JobSource extends JobAccount {
+  readonly findState: (job: string) => Promise<'open' | 'deleted' | Ending>;
 }
 
 /**
@@ -32,7 +32,7 @@ export async function tidyProofs(proofs: ProofFolder, source: JobSource, now: nu
       const note = await proofs.readNote(id);
       if (note !== undefined && canAskFor(note, source)) {
         questions -= 1;
-        const state = await source.findState(note.job, id);
+        const state = await source.findState(note.job);
         if (state === 'deleted') await proofs.remove(id);
         else await (state !== 'open' && shelf === 'open' ? endProof(proofs, id, state) : proofs.touch(shelf, id, now));
       } else if (isAbandoned(note, now - touchedAt)) await proofs.remove(id);

@@ -19,7 +19,7 @@ import {
   checkClusterIsStopped,
   countStoredJobs,
   keepExpiredJobs,
-  raiseFences,
+  markRestored,
   restoreBackup,
   useDatabase,
   writeBackup,
@@ -114,7 +114,8 @@ function noteOldCluster(
   note(
     `tokens and nodes have the state of ${toIsoString(old.createdAt)}: repeat later revocations, and let later machines join again`,
   );
-  note('stop the old cluster before the start; otherwise both clusters run the unfinished jobs');
+  note('unfinished jobs in place count as failed, because further items may have run after the backup');
+  note('stop the old cluster before the start; otherwise both clusters run the unfinished sandbox jobs');
   if (storage === old.storage && storage !== 'postgres' && storage !== join(home, 'objects'))
     warn(
       `the old cluster also has its objects in ${storage}, and this one deletes them there; to keep the old cluster, restore with another DAS_OBJECTS`,
@@ -133,8 +134,8 @@ async function prepareDatabase(context: Context): Promise<void> {
   const { url } = locateData(context);
   if (url === undefined)
     throw new UsageError('--database-only needs the restored database', { field: 'DAS_DATABASE_URL' });
-  await useDatabase(url, (db) => checkClusterIsStopped(db).then(() => raiseFences(db)));
-  await context.print({ raised: true }, 'raised the fences of all locks; start the nodes now');
+  await useDatabase(url, (db) => checkClusterIsStopped(db).then(() => markRestored(db)));
+  await context.print({ raised: true }, 'raised the fences of all locks, and ended the unfinished jobs in place; start the nodes now');
 }
 
 async function readSecrets(home: string, { io }: Context): Promise<Map<string, Buffer>> {

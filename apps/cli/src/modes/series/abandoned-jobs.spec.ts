@@ -26,7 +26,7 @@ const workspace = toWorkspaceId(key);
 function createCluster({ job: fields, isUnknown, isLate, slowRequests = 0 }: Case) {
   const [job, changes] = [view('running', { workspace, ...fields }), [] as string[]];
   async function call(operation: unknown, { concurrency }: { concurrency?: number }): Promise<object> {
-    if (operation === api.getJobDefaults) return { cluster: 'c', user: 'ann' };
+    if (operation === api.getJobDefaults) return { cluster: 'c', database: 'd', user: 'ann' };
     if (isUnknown === true)
       throw new ProblemError({ type: 't', title: 't', status: 404, detail: 'd', code: 'JOB_NOT_FOUND' });
     if (operation === api.listJobs) return { jobs: [job] };
@@ -43,7 +43,7 @@ function createCluster({ job: fields, isUnknown, isLate, slowRequests = 0 }: Cas
 async function submit(given: Case) {
   const [proofs, { client, changes }] = [new ProofFolder({ HOME: createTestFolder() }), createCluster(given)];
   const proof: Proof = {
-    ...{ key, cluster: 'c', user: 'ann', job: 'j-1', folder: '/', place: await readPlace('/') },
+    ...{ key, cluster: 'c', database: 'd', user: 'ann', job: 'j-1', folder: '/', place: await readPlace('/') },
     ...{ params: {}, variables: {}, umask: 0, limits: {}, grants: { include: [], variables: [] } },
     code: { language: 'python', filename: 'a.py', digest: 'd' },
     ...given.proof,
@@ -72,14 +72,16 @@ it.each<[string, Case, string[], string]>([
   expect([changes, note === undefined ? 'nothing' : `${kind} ${note.job}`]).toEqual([expected, remains]);
 });
 
-it.each([true, false])(
-  'a job that a restored cluster does not know keeps its proof with a client: %s',
-  async (hasClient) => {
-    const { client, proofs, release } = await submit({ isUnknown: true, hasClient });
-    await tidyOpenJobs(client, proofs).finally(release);
-    expect((await proofs.readProof(workspace)) !== undefined).toBe(hasClient);
-  },
-);
+it.each<[string, Case, boolean]>([
+  ['its own database has deleted', { isUnknown: true }, false],
+  ['a restored database lacks', { isUnknown: true, proof: { database: 'old' } }, true],
+  ['is older than all identities', { isUnknown: true, proof: { database: undefined } }, true],
+  ['a restore has ended', { job: { state: 'failed' }, hasClient: true, proof: { database: 'old' } }, true],
+])('the proof of a job that %s', async (_, given, remains) => {
+  const { client, proofs, release } = await submit(given);
+  await tidyOpenJobs(client, proofs).finally(release);
+  expect((await proofs.readProof(workspace)) !== undefined).toBe(remains);
+});
 
 it.each<[string, Case, string]>([
   ['waits for a slow cancellation', { slowRequests: 2 }, 'cancelled'],

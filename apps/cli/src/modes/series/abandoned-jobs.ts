@@ -92,8 +92,8 @@ export async function awaitAbandonedJob(own: OwnJobs, given: JobView): Promise<J
 /** Adds the ID of its job to a proof, or deletes the proof if its cluster has no such job. */
 async function bindProof({ client, proofs, signal }: OwnJobs, proof: Proof): Promise<JobView | undefined> {
   const id = toWorkspaceId(proof.key);
-  const { cluster, user } = await client.call(api.getJobDefaults, {}, { signal });
-  if (cluster !== proof.cluster || user !== (proof.user ?? user)) return undefined;
+  const { cluster, database, user } = await client.call(api.getJobDefaults, {}, { signal });
+  if (cluster !== proof.cluster || database !== proof.database || user !== (proof.user ?? user)) return undefined;
   const lists = [false, true].map((sample) =>
     client.call(api.listJobs, { sample, limit: searchedJobsMax }, { signal }),
   );

@@ -1,5 +1,5 @@
 /* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 121). */
-import { type Series, type SeriesJob, describeInDoubt, jobIdSchema } from '@das/contracts';
+import { type Series, type SeriesJob, describeInDoubt, isOutdated, jobIdSchema } from '@das/contracts';
 import { type Proof, type SeriesPlace, selectMemory, selectRivals, toWorkspaceId } from '@das/workspace';
 import pMap from 'p-map';
 import { formatCount, formatNumber } from '../../core/format.js';
@@ -122,7 +122,7 @@ async function noteUnfinished(context: MemberContext, newest: FoundMember | unde
   if (newest?.note === undefined || newest.isOpen || newest.hasJustRun || newest.note.ending?.isComplete === true)
     return;
   const view = await findJob(context, newest.job);
-  if (view === undefined || view.items.committed === view.items.total) return;
+  if (view === undefined || isOutdated(view) || view.items.committed === view.items.total) return;
   const [{ committed, total }, interrupted] = [view.items, await listInterrupted(context.proofs, view)];
   if (committed + interrupted.length === 0) return;
   const done = `${formatNumber(committed)} of ${formatCount(total, 'item')} done`;

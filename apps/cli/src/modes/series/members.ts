@@ -1,5 +1,5 @@
 /* Reads the earlier jobs of a series from the private folder of the user (ADR 121). */
-import { isJobEnded, seriesEntriesMax } from '@das/contracts';
+import { isJobEnded, isOutdated, seriesEntriesMax } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import {
   ClientWatch,
@@ -101,7 +101,7 @@ export class SeriesMembers {
     const job = (await proofs.readProof(workspace))?.job;
     if (job === undefined) return 'ended';
     const view = await findJob(this.context, job);
-    if (view === undefined) return 'unknown';
+    if (view === undefined || isOutdated(view)) return 'unknown';
     if (!isJobEnded(view.state)) return 'open';
     await endProof(proofs, workspace, toEnding(view, client.clock.now()));
     return 'ended';

@@ -6,6 +6,7 @@ import { StoreClient } from '@das/store-client';
 import { JobFiles } from '../../jobs/results/job-files.js';
 import { type ItemResult, PartialResults } from '../../jobs/results/partial-results.js';
 import type { NewJob } from '../job-creator.js';
+import { checkUpToDate } from '../retry-rules.js';
 import { JobVariables } from '../job-variables.js';
 import { EarlierResults, findOutputWith } from './earlier-results.js';
 import { createSandboxKeys } from './item-keys.js';
@@ -33,7 +34,7 @@ export class Reuser {
 
   /**
    * Returns a job that gets the results of an earlier job before it starts. Returns a job without `reuse` and `resume` unchanged.
-   * @throws Fault JOB_NOT_FOUND; REQUEST_INVALID if the results cannot be reused.
+   * @throws Fault JOB_NOT_FOUND; JOB_OUTDATED; REQUEST_INVALID if the results cannot be reused.
    */
   async plan(job: NewJob): Promise<NewJob> {
     const { spec } = job;
@@ -43,6 +44,7 @@ export class Reuser {
     const source = reuse === undefined || resume ? await this.#findSource(spec) : await this.#readSource(reuse, spec);
     if (typeof source === 'string')
       return { ...job, spec: amend(spec, undefined, [`all items run, because ${source}`]) };
+    checkUpToDate(source);
     return {
       ...job,
       spec: amend(spec, source.spec.job, listReuseNotes(spec, source.spec)),

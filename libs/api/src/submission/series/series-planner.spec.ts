@@ -1,4 +1,4 @@
-import { type JobSpec, type Ranges, formatRanges, getJob, keepResults, readItems } from '@das/contracts';
+import { type JobSpec, type Ranges, createOutdatedFailure, formatRanges, getJob, keepResults, readItems } from '@das/contracts';
 import { inlineBlocks } from '../cut-blocks.js';
 import type { NewJob } from '../job-creator.js';
 import { EarlierResults } from '../reuse/earlier-results.js';
@@ -8,6 +8,7 @@ interface Stored {
   /** `+` marks an item that has succeeded, and `-` marks an item that has failed. An item with commas is a group. */
   readonly items: string;
   readonly state?: string;
+  readonly failure?: object;
   readonly values?: object;
   readonly entry?: object;
   readonly spec?: object;
@@ -47,6 +48,7 @@ async function submit(own: Stored, earlier: (Stored | undefined)[], { codeText =
     const record = stored && {
       spec: toSpec(job, stored.values, stored.spec),
       state: stored.state ?? 'cancelled',
+      failure: stored.failure,
       items,
       createdAt: 0,
     };
@@ -230,3 +232,14 @@ it.each([
 ])('refuses %s', (_, earlier, more, message) =>
   expect(submit({ items: 'a b' }, earlier, more)).rejects.toThrow(message),
 );
+
+describe('a job that a restore has ended', () => {
+  const outdated = { state: 'failed', failure: createOutdatedFailure('j-0') };
+
+  it.each(['a+ b', 'a b'])('lets no item without a result run: %s', (items) =>
+    expect(submit({ items: 'a b' }, [{ ...outdated, items }])).rejects.toMatchObject({ code: 'JOB_OUTDATED' }));
+
+  it('is no obstacle when a newer job has decided these items', async () => {
+    expect((await submit({ items: 'a b c' }, [{ items: 'b+' }, { ...outdated, items: 'a+ b' }])).runs).toBe('c');
+  });
+});

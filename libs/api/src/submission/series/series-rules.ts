@@ -7,6 +7,7 @@ import {
   hasOutput,
   identifyRun,
   isJobEnded,
+  unknownItemsHint,
 } from '@das/contracts';
 import { formatDuration, tryOr } from '@das/kernel';
 import type { ItemResult } from '../../jobs/results/partial-results.js';
@@ -33,7 +34,7 @@ export function createRivalFault({ spec: { job }, state }: JobRecord): Fault {
 }
 
 export const createDeletedFault = (spec: JobSpec, job: string): Fault =>
-  createReuseFault(spec, `job ${job} has run this command, but it was deleted, so its finished items are unknown`);
+  createReuseFault(spec, `job ${job} has run this command, but it was deleted or lost in a restore, so its finished items are unknown`, unknownItemsHint);
 
 export const createDifferenceFault = (spec: JobSpec, job: string, difference: string): Fault =>
   createReuseFault(

@@ -8,6 +8,7 @@ import {
   getOwner,
   includesItem,
   listRangeItems,
+  isOutdated,
   splitPages,
 } from '@das/contracts';
 import { tryOr } from '@das/kernel';
@@ -17,6 +18,7 @@ import type { StoreClient } from '@das/store-client';
 import type { StoredItems } from '../../jobs/item-texts.js';
 import { type ItemResult, type PartialResults, parseResultLine } from '../../jobs/results/partial-results.js';
 import type { NewJob } from '../job-creator.js';
+import { checkUpToDate } from '../retry-rules.js';
 import { type EarlierResults, checkSize } from '../reuse/earlier-results.js';
 import { createSeriesKeys, usesPosition } from '../reuse/item-keys.js';
 import {
@@ -108,7 +110,7 @@ export class SeriesSearch {
 
   /**
    * Records the items that a job has finished, and yields the results that the new job keeps, with its numbers.
-   * @throws Fault JOB_UNFINISHED if the job is open, and has not finished an item of the new one.
+   * @throws Fault JOB_UNFINISHED if the job is open, and has not finished an item of the new one; JOB_OUTDATED if that is unknown.
    */
   async *finish(match: ItemMatch, source: Source): AsyncGenerator<ItemResult[], void> {
     const { keepsFailed = false } = this.series;
@@ -133,8 +135,10 @@ export class SeriesSearch {
       yield kept;
     }
     for (const item of inDoubt) match.doubt(item);
-    if (isRival(source) && match instanceof SeriesMatch && match.findUnfinished() !== undefined)
-      throw createRivalFault(source.record);
+    const mayFinishMore = isRival(source) || isOutdated(source.record);
+    if (!mayFinishMore || !(match instanceof SeriesMatch) || match.findUnfinished() === undefined) return;
+    checkUpToDate(source.record);
+    throw createRivalFault(source.record);
   }
 
   async *#readResults({ record, entry: { finished } }: Source): AsyncGenerator<ItemResult[], void> {

@@ -1,10 +1,10 @@
 /* Decides which earlier jobs of a series count for a new one (ADR 121). */
-import { type JobCounts, type JobRecord, type JobSpec, type SeriesJob, getOpenInput, isJobEnded } from '@das/contracts';
+import { type JobCounts, type JobRecord, type JobSpec, type SeriesJob, getOpenInput, isJobEnded, isOutdated } from '@das/contracts';
 
 /** An earlier job, as its client and the store know it. */
 export interface EarlierFacts {
   readonly entry: Omit<SeriesJob, 'job'>;
-  readonly record: Pick<JobRecord, 'state' | 'cut'> & {
+  readonly record: Pick<JobRecord, 'state' | 'cut' | 'failure'> & {
     readonly spec: Pick<JobSpec, 'input' | 'command'> & {
       readonly options: Pick<JobSpec['options'], 'secondAttempts'>;
     };
@@ -21,8 +21,9 @@ export const hasLeftovers = ({ finished, interrupted, uncertain, unflushed }: Ea
   (finished ?? interrupted ?? uncertain ?? unflushed) !== undefined;
 
 /** Returns whether a job has started or kept an item. Without journals, each part that the leader has cut may have started. */
-export function hasBegun({ entry, record: { spec, cut }, counts }: EarlierFacts): boolean {
-  if (entry.hasBegunOnCopy === true) return true;
+export function hasBegun({ entry, record, counts }: EarlierFacts): boolean {
+  const { spec, cut } = record;
+  if (entry.hasBegunOnCopy === true || isOutdated(record)) return true;
   const hasJournals = spec.command?.perItem === true && spec.options.secondAttempts !== true;
   return (counts?.committed ?? 0) + (counts?.failed ?? 0) > 0 || hasLeftovers(entry) || (!hasJournals && cut > 0);
 }

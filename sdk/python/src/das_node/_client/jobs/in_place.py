@@ -97,7 +97,7 @@ class InPlace:
     ) -> Accepted:
         connection = self._connection
         defaults = connection.call('GET', '/v1/job-defaults')
-        owner = {name: defaults[name] for name in ('cluster', 'user')}
+        owner = {name: defaults[name] for name in ('cluster', 'database', 'user') if name in defaults}
         if own_nodes := list(connection.endpoint.own_nodes[:64]):
             spec = {**spec, 'ownNodes': own_nodes}
         content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}

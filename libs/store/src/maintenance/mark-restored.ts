@@ -1,0 +1,47 @@
+/* A restored database lacks all that has happened after its backup. Each statement here must work on the tables of all releases (ADR 130). */
+import { type JobSpec, createOutdatedFailure } from '@das/contracts';
+import { tryOr } from '@das/kernel';
+import type pg from 'pg';
+import { createIdentityTable, now } from '../database/migrations.js';
+
+/** More than the number of fences that a cluster gives between two backups. */
+const fenceStep = 1_000_000;
+/** The stored code of a cancelled part. */
+const cancelledPart = 2;
+
+/** Raises the fences, renews the identity, and ends the open jobs in place. Can be repeated. No node may use the database meanwhile. */
+export async function markRestored(db: pg.Client): Promise<void> {
+  await raiseFences(db);
+  await db.query(`${createIdentityTable};
+    delete from database_identity;
+    insert into database_identity values (gen_random_uuid())`);
+  const { rows } = await db.query<{ id: string; spec: string }>('select id, spec from jobs where finished_at is null');
+  for (const { id } of rows.filter(({ spec }) => hasWorkspace(spec))) await endOutdatedJob(db, id);
+}
+
+/** A damaged job cannot run anyway. */
+const hasWorkspace = (spec: string): boolean => tryOr(() => (JSON.parse(spec) as JobSpec).workspace !== undefined, false);
+
+/** Raises the fences of all locks above those that the cluster can have given after the backup. */
+async function raiseFences(db: pg.Client): Promise<void> {
+  await db.query(`with raised as (
+      update fence_floor set fence = greatest(fence, (select max(fence) from user_locks)) + ${fenceStep} returning fence)
+    update user_locks set fence = (select fence from raised)`);
+}
+
+/** A node deletes its journal after each commit. So nothing shows which items have changed their files after the backup. */
+async function endOutdatedJob(db: pg.Client, job: string): Promise<void> {
+  await db.query(
+    `with ended as (update jobs set state = 'failed', failure = $2::text, finished_at = ${now} where id = $1 returning *),
+       gone as (delete from open_parts where job_no = (select no from ended) returning *),
+       dropped as (delete from staged_outputs where job_no = (select no from ended)),
+       cancelled as (
+         insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure)
+         select job_no, generation, kind, from_item, to_item, tries, attempts, ${cancelledPart}, 0, false, '' from gone)
+     insert into events (job, kind, event)
+     select id, 'state', json_build_object(
+       'event', 'state', 'job', id, 'at', finished_at, 'state', state, 'generation', generation, 'failure', failure::json)
+     from ended`,
+    [job, JSON.stringify(createOutdatedFailure(job))],
+  );
+}
