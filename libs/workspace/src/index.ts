@@ -63,6 +63,7 @@ export { findCredentials, isCredentialFile } from './machine/find-credentials.js
 export { readSavedIncludes } from './machine/saved-includes.js';
 export { findLinkedFiles, toInodeKey } from './service/job-rules.js';
 export { Returns, endProof } from './service/returns.js';
+export { findLateReplay } from './service/find-late-replay.js';
 export { tidyProofs } from './service/tidy-proofs.js';
 export { FileService } from './service/file-service.js';
 export { toRefusedReply } from './service/refusal.js';

@@ -16,6 +16,7 @@ import type { Program } from '../input/program.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { chooseMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
+import { checkLateChanges } from '../modes/series/late-changes.js';
 import { printCauses } from '../output/account.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
@@ -156,6 +157,7 @@ async function execOn(context: Context<ExecOptions>, client: ClusterClient, give
   const removeListener = io.onInterrupt(() => interrupt.press());
   let job: JobView | undefined;
   try {
+    await checkLateChanges(context);
     const submitting = mode.submit(client, { spec, program, input: undefined }, interrupt);
     job = await withWaitNotes({ client, note }, interrupt.waitFor(submitting));
     interrupt.onAccepted(job.id);

@@ -20,6 +20,7 @@ import {
 import { CliClient } from '../client/cli-client.js';
 import type { Context } from '../context.js';
 import { findJob } from '../modes/series/abandoned-jobs.js';
+import { LateChangeError, checkLateChanges } from '../modes/series/late-changes.js';
 import { tidyJobs } from '../modes/tidy.js';
 
 /** Time after the submission at which the file service of a job starts (ms). A shorter job pays nothing for it. */
@@ -67,7 +68,8 @@ async function answerLine(writer: ProofWriter, line: string): Promise<object> {
   try {
     return { number: sent?.number, ...(await writer.answer(proofRequestSchema.parse(sent))) };
   } catch (error) {
-    return { number: sent?.number, error: getErrorMessage(error) };
+    const hint = error instanceof LateChangeError ? 'no item has started; list the items again, and repeat the call' : undefined;
+    return { number: sent?.number, error: getErrorMessage(error), hint };
   }
 }
 
@@ -77,6 +79,8 @@ class ProofWriter {
   readonly #kept = new Map<string, Kept>();
   /** The latest write of a proof. */
   #writing: Promise<unknown> = Promise.resolve();
+  /** The time of the last check of each folder (ms since 1970). A program that lives on can repeat a refused call. */
+  readonly #checkedAt = new Map<string, number>();
 
   constructor(private readonly context: Context) {
     this.#proofs = new ProofFolder(context.io.env);
@@ -103,9 +107,13 @@ class ProofWriter {
     return request.action === 'bind' ? this.#bind(kept, request.job) : this.#release(kept, request.action);
   }
 
-  async #create({ fields, isSession }: Extract<ProofRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
+  async #create({ fields, isSession, startedAt }: Extract<ProofRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
     // Only the file service uses these paths, but a wrong line must stop the submission.
     readSavedIncludes(this.#proofs.home);
+    const { folder } = fields;
+    await checkLateChanges(this.context, folder, this.#checkedAt.get(folder) ?? startedAt).finally(() =>
+      this.#checkedAt.set(folder, this.context.clock.now()),
+    );
     const proof = { ...fields, key: createWorkspaceKey(), place: await readPlace(fields.folder) };
     const release = await this.#proofs.create(proof, this.context.clock);
     const paths = new ItemPaths(proof, this.#proofs.getGrants(toWorkspaceId(proof.key)));

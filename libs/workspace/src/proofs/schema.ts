@@ -68,6 +68,8 @@ export const proofRequestSchema = z.discriminatedUnion('action', [
     action: z.literal('create'),
     fields: proofSchema.omit({ key: true, place: true }),
     isSession: z.boolean(),
+    /** The time at which the program has loaded its client (ms since 1970). */
+    startedAt: z.number().optional(),
   }),
   z.object({ action: z.literal('grant'), key: z.string(), texts: z.array(z.string()) }),
   z.object({ action: z.literal('bind'), key: z.string(), job: z.string() }),

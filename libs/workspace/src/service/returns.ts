@@ -7,8 +7,9 @@ import {
   limits,
   recordedBytesMax,
 } from '@das/contracts';
-import { readSpareBytes } from '@das/platform/basics';
+import { SystemClock, readSpareBytes } from '@das/platform/basics';
 import type { Ending, Proof } from '../core/proof.js';
+import { LateReplays } from '../proofs/late-replays.js';
 import type { PartRecord, PartRecords, RecordDraft } from '../proofs/part-record.js';
 import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
 import { RefusalError } from './refusal.js';
@@ -74,13 +75,17 @@ export class Returns {
       const recorded = (await record.read()).results.subarray(step * fileMessageBytes, (step + 1) * fileMessageBytes);
       if (!recorded.equals(content)) return { answer: 'fenced' };
     }
-    return { answer: 'done', ...(ask === 'end' && (await this.#complete(record))) };
+    return { answer: 'done', ...(ask === 'end' && (await this.#complete(record, false))) };
   }
 
-  async #complete(record: PartRecord): Promise<Pick<Returned, 'failure'>> {
+  /** `isLate` is false if the part is still waiting for the reply to its own end. */
+  async #complete(record: PartRecord, isLate = true): Promise<Pick<Returned, 'failure'>> {
     let outcome = await record.readOutcome();
     if (outcome === undefined) {
-      const failure = await completeReplay(this.proofs, { ...(await record.read()).plan, record: record.path });
+      const { plan } = await record.read();
+      const replay = () => completeReplay(this.proofs, { ...plan, record: record.path });
+      const log = new LateReplays(this.proofs, new SystemClock());
+      const failure = await (isLate ? log.run(this.proof, plan, replay) : replay());
       // Another process can have ended the replay first, and the files can have changed since then.
       if (failure !== undefined && (await record.readOutcome()) === undefined) await record.markFailed(failure);
       outcome = await record.readOutcome();

@@ -9,6 +9,7 @@ import { formatSuspension } from '../../core/suspension.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import type { Upload } from '../../input/input.js';
 import type { Draft, JobMode } from '../../modes/mode.js';
+import { checkLateChanges } from '../../modes/series/late-changes.js';
 import { listInterrupted } from '../../modes/series/leftovers.js';
 import { printCauses, readLocalCauses } from '../../output/account.js';
 import { CommandResults, printsBytes } from '../../output/items/command-results.js';
@@ -89,7 +90,13 @@ export class JobRun {
   }
 
   /** Sends the job to the cluster. After a refusal, it can be called again. */
-  submit(draft: Draft): Promise<JobView> {
+  async submit(draft: Draft): Promise<JobView> {
+    // A retry has the stored items of its job.
+    if (draft.retryOf === undefined)
+      await checkLateChanges(this.context).catch((thrown: unknown) => {
+        draft.close?.();
+        throw thrown;
+      });
     const { mode, output, client, interrupt } = this;
     const spec = {
       ...draft.spec,

@@ -11,6 +11,7 @@ import json
 import os
 import subprocess
 import threading
+import time
 from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Future, TimeoutError
 from contextlib import suppress
@@ -29,6 +30,8 @@ from .watcher import run_without_raising
 KEY_HEADER = 'Das-Workspace-Key'
 # Time for which `das` may finish the changes that it has begun, when a job or this program ends (s).
 END_PATIENCE = 10.0
+# The start of a cluster can complete the changes of an interrupted job. This time precedes it (ms since 1970).
+STARTED_AT = time.time() * 1000
 
 
 class Proof:
@@ -36,7 +39,7 @@ class Proof:
 
     def __init__(self, endpoint: Endpoint, fields: Mapping[str, Any], *, is_session: bool) -> None:
         self._writer = _writers.find(endpoint)
-        self._key = self._writer.ask('create', fields=fields, isSession=is_session)['key']
+        self._key = self._writer.ask('create', fields=fields, isSession=is_session, startedAt=STARTED_AT)['key']
         self.headers = {KEY_HEADER: self._key}
 
     def bind(self, job: str) -> None:
@@ -85,6 +88,8 @@ class _ProofWriter:
         line = b'\n%b\n' % json.dumps({'number': number, 'action': action, **fields}, allow_nan=False).encode()
         reply = None if self.failure else self._send(number, line)
         answer = reply.result(patience) if reply else {'error': self.failure}
+        if 'hint' in answer:
+            raise DasError(answer['error'], hint=answer['hint'])
         if 'error' in answer:
             raise DasError(
                 f'`das` cannot keep the workspace file of the job: {answer["error"]}', hint='use sandbox=True'
