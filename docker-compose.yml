@@ -164,11 +164,17 @@ services:
     user: '1000:1000'
     entrypoint: [sh, -ec]
     command:
-      - mosquitto_passwd -b -c /tmp/passwords das "$$(cat /setup/admin/token)"; exec mosquitto -c /etc/das.conf
+      # The users of the host can read the arguments of a process, so the programs get the token in files.
+      - |
+        umask 077
+        echo "das:$$(cat /setup/admin/token)" > /tmp/passwords
+        echo "-P $$(cat /setup/admin/token)" > /tmp/mosquitto_pub
+        mosquitto_passwd -U /tmp/passwords
+        exec mosquitto -c /etc/das.conf
     volumes: ['./infra/mosquitto.conf:/etc/das.conf:ro', 'admin:/setup/admin:ro,nocopy']
     depends_on: *after-setup
     healthcheck:
-      test: mosquitto_pub -u das -P "$$(cat /setup/admin/token)" -t health -n
+      test: XDG_CONFIG_HOME=/tmp mosquitto_pub -u das -t health -n
       interval: 2s
       timeout: 2s
       start_period: 60s

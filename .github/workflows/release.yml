@@ -95,7 +95,7 @@ jobs:
           node-version: 24
       # npm never accepts a version twice, so a second attempt skips the packages that are already published.
       - run: |
-          npm config set "$(npm config get registry | sed 's/^https://'):_authToken" "$NPM_TOKEN"
+          echo "$(npm config get registry | sed 's/^https://'):_authToken=$NPM_TOKEN" >> "$(npm config get userconfig)"
           for file in ./*.tgz; do
             package=$(tar -xOf "$file" package/package.json | jq -r '.name + "@" + .version')
             if [[ -n $(npm view "$package" version 2>/dev/null) ]]; then

@@ -49,7 +49,7 @@ describe('commands without a running cluster', () => {
   it('start it again after `das env`, also on another port, and run items in place', async () => {
     const script = `das() { "$NODE" "$DAS" "$@"; }
       eval "$(das env)"
-      curl -sSH "Authorization: Bearer $DAS_TOKEN" "$DAS_URL/v1/jobs/last/results"
+      echo "Authorization: Bearer $DAS_TOKEN" | curl -sSH @- "$DAS_URL/v1/jobs/last/results"
       echo "$NATS_URL"
       das down >&2
       rm "$RECORD"
@@ -57,7 +57,7 @@ describe('commands without a running cluster', () => {
     const given = { ...env, NODE: process.execPath, DAS: dasProgram, RECORD: join(home, 'home.json') };
     const { stdout, stderr } = await startProcess(['sh', '-ec', script], folder, given, '').ended;
     expect(stdout).toMatch(/^0\nnats:\/\/127\.0\.0\.1:\d+\ndef map/);
-    expect(stderr).toContain(started);
+    expect(stderr).toContain('started a cluster on this machine; it runs until `das down`');
     expect(stderr).not.toContain('DAS_');
   });
 

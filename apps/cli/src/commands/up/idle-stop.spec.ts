@@ -6,6 +6,7 @@ import {
   countJobs,
   idleCheckMs,
   idleStopMs,
+  keepPorts,
   postponeIdleStop,
   stopsWhenIdle,
   watchIdleCluster,
@@ -46,6 +47,7 @@ describe('a cluster that stops when it is idle', () => {
   it.each<[string, (started: Started) => unknown]>([
     ['a job is open', ({ cluster }) => (cluster.open = 1)],
     ['it does not reply', ({ cluster }) => (cluster.replies = false)],
+    ['das env has printed its address', ({ home }) => keepPorts(home, process.pid)],
     ['das up has taken it over', ({ home }) => cancelIdleStop(home)],
   ])('keeps running if %s', async (_, change) => {
     const started = await start();

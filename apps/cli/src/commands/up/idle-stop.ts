@@ -1,9 +1,10 @@
+import { readFileSync } from 'node:fs';
 import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { api } from '@das/contracts';
 import { readHomeCa } from '@das/home';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, tryOr } from '@das/kernel';
 import type { Cluster } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 
@@ -24,6 +25,19 @@ export const stopsWhenIdle = async (home: string, pid: number): Promise<boolean>
 
 /** Lets the cluster of the home run until `das down`. */
 export const cancelIdleStop = (home: string): Promise<void> => rm(getMarker(home), { force: true });
+
+/** This file has the process ID of a supervisor whose address `das env` has printed. */
+const getPortMarker = (home: string): string => join(home, 'keep-ports');
+
+/**
+ * Prevents the idle stop of a supervisor. Another user could open its port afterwards, and would get the token from `curl`. Unlike after
+ * {@link cancelIdleStop}, `das up` still takes the cluster over. @throws file system errors.
+ */
+export const keepPorts = (home: string, pid: number): Promise<void> =>
+  writeFile(getPortMarker(home), String(pid), { mode: 0o600 });
+
+const mustKeepPorts = (home: string): boolean =>
+  tryOr(() => readFileSync(getPortMarker(home), 'utf8'), '') === String(process.pid);
 
 /** Reports that a command uses the cluster. Has no effect on a cluster of `das up`, which has no marker. */
 export const postponeIdleStop = (home: string, clock: Clock): Promise<void> =>
@@ -60,7 +74,7 @@ export async function watchIdleCluster({ home, clock, count, onIdle }: IdleWatch
     const { open, ended } = await count();
     const use = `${ended} ${(await stat(getMarker(home))).mtimeMs}`;
     if (open > 0 || use !== lastUse) [lastUse, sinceMs] = [use, clock.monotonic()];
-    else if (clock.monotonic() - sinceMs >= idleStopMs) onIdle();
+    else if (clock.monotonic() - sinceMs >= idleStopMs && !mustKeepPorts(home)) onIdle();
   };
   // After `cancelIdleStop`, every check fails, so the cluster is never idle.
   return clock.callEvery(idleCheckMs, () => void check().catch(() => (lastUse = '')));

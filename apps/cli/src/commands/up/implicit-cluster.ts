@@ -16,7 +16,7 @@ import type { Context } from '../../context.js';
 import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';
 import { warnOfNoexec, warnOfWeakSandboxes } from '../../output/cluster/start-warnings.js';
-import { idleCheckMs, idleStopMs, postponeIdleStop } from './idle-stop.js';
+import { idleCheckMs, idleStopMs, keepPorts, postponeIdleStop } from './idle-stop.js';
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
 import { withSavedSettings } from './saved-start.js';
 import { findBindWarning, isOwnAddress } from './up-checks.js';
@@ -47,11 +47,18 @@ export function addImplicitCluster(
     const homes = resolveHomes(options, io);
     await postponeIdleStop(homes.up, clock);
     stopReports ??= clock.callEvery(idleCheckMs, () => void postponeIdleStop(homes.up, clock));
-    if (await mayStart(context, homes, command)) await ensureCluster(context, homes.up);
+    const isExported = isAddressExported(context, command);
+    if (await mayStart(context, homes, command)) await ensureCluster(context, homes.up, isExported);
+    const supervisor = isExported ? await findSupervisor(homes.up) : undefined;
+    if (supervisor !== undefined) await keepPorts(homes.up, supervisor.pid);
     return context.createClient();
   };
   return { context: { ...context, createClient }, release };
 }
+
+/** Returns whether a shell gets or has the output of `das env`. Our own clients check that the cluster runs before they send the token. */
+const isAddressExported = ({ options, io }: Context, command: string): boolean =>
+  (command === 'env' && !('forClient' in options)) || Boolean(io.env['DAS_LOCAL_URL']);
 
 /** A cluster that reaches other machines is started only by a person. It reaches none while its address is missing. */
 async function mayStart({ io }: Context, homes: Homes, command: string): Promise<boolean> {
@@ -66,7 +73,7 @@ async function mayStart({ io }: Context, homes: Homes, command: string): Promise
 }
 
 /** Starts a cluster unless one runs. If another command claims the home at the same time, this one uses its cluster. */
-async function ensureCluster(context: Context, home: string): Promise<void> {
+async function ensureCluster(context: Context, home: string, isExported: boolean): Promise<void> {
   if (await waitForRunningCluster(context, home)) return;
   const saved = await withSavedSettings(context);
   // The background process writes its warnings only to its log.
@@ -85,7 +92,8 @@ async function ensureCluster(context: Context, home: string): Promise<void> {
       home,
       '--stop-when-idle',
     ]);
-    context.note(`started a cluster on this machine; it stops after ${idleStopMs / 60_000} minutes without work`);
+    const end = isExported ? 'runs until `das down`' : `stops after ${idleStopMs / 60_000} minutes without work`;
+    context.note(`started a cluster on this machine; it ${end}`);
     await warnOfWeakSandboxes(context, home, nodes);
     await warnOfNoexec(await withSavedSettings(context), home);
   } catch (thrown) {
