@@ -132,7 +132,8 @@ END
   check_parents
   # The workers of root run as other users, which must pass through these folders.
   own=nodes/$NODE.$(uname -n)
-  why=$({ mkdir -p programs "$own/run" && chmod 711 . nodes "$own" && chmod 755 programs && chmod 700 "$own/run"; } 2>&1) || fail_to_write "$why"
+  if [ "$(id -u)" = 0 ]; then access=711; else access=700; fi
+  why=$({ mkdir -p programs "$own/run" && chmod "$access" . nodes "$own" && chmod 755 programs && chmod 700 "$own/run"; } 2>&1) || fail_to_write "$why"
   [ -z "$created" ] || printf '%s\n' "$created" >created
   rm -rf "$own"/part-* "$own/uses-next"
 

@@ -208,6 +208,7 @@ export class AttemptResources {
     const closing = this.#context?.copies.close();
     await this.logs.flush();
     await Promise.all([this.#workers?.close(), closing]);
+    await this.#context?.code.jobBundles.close();
     await withTimeout(this.clock, lastFlushMs, Promise.resolve(this.#context?.flusher.close()), () => undefined);
   }
 }

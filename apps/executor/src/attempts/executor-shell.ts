@@ -87,6 +87,7 @@ export class ExecutorShell {
         continue;
       this.#jobs.delete(job);
       this.#copied.delete(job);
+      void this.attemptContext.code.jobBundles.forget(job);
       cancel();
     }
   }
@@ -104,6 +105,7 @@ export class ExecutorShell {
     this.attemptContext.pools.endJob(ended.job, ended.belowGeneration, ended.state === 'cancelled');
     this.attemptContext.copies.forget(ended.job);
     this.attemptContext.flusher.flushSoon();
+    void this.attemptContext.code.jobBundles.forget(ended.job);
   }
 
   setBufferFull(full: boolean): void {

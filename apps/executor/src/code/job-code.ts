@@ -16,9 +16,11 @@ import {
   languageExtensions,
   detectLanguage,
 } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import type { CodeCache } from './code-cache.js';
 import type { InputFiles } from '../files/input-files.js';
+import type { JobBundles } from './job-bundles.js';
 import type { PackageLayers } from './package-layers.js';
 
 /** The code of a job, as a worker receives it. */
@@ -51,11 +53,13 @@ export interface EntryQuery {
 }
 
 export interface CodeContext {
+  readonly node: NodeId;
   readonly texts: CodeCache;
   /** Bundles without their objects. A submission does not wait for large files, because its script is parsed here. */
   readonly bundles: BundleCache;
   /** Complete copies of the bundles that have objects. */
   readonly largeBundles: BundleCache;
+  readonly jobBundles: JobBundles;
   readonly files: InputFiles;
   readonly layers: PackageLayers;
   readonly objects: ObjectClient;
@@ -68,14 +72,18 @@ const getExtensions = (language: Language): string[] => languageExtensions[langu
 export class JobCode {
   /** The cache for the input files of jobs. */
   readonly files: InputFiles;
+  /** The bundles with files from the project of a submitter on another machine. */
+  readonly jobBundles: JobBundles;
 
   constructor(private readonly context: CodeContext) {
     this.files = context.files;
+    this.jobBundles = context.jobBundles;
   }
 
   /** Fetches the code to this node. @throws the errors of {@link take}. */
-  async ensure({ code, bundle }: JobSpec): Promise<void> {
+  async ensure({ job, code, bundle, workspace }: JobSpec): Promise<void> {
     if (bundle === undefined) await this.context.texts.get(code);
+    else if (this.#isRemote(workspace)) await this.#reportIfDamaged(code, this.jobBundles.hold(job, code));
     else await this.#reportIfDamaged(code, this.#chooseCache(bundle).ensure(code));
   }
 
@@ -84,9 +92,10 @@ export class JobCode {
    * @throws Fault if no node can get the code: CODE_NOT_FOUND, CODE_CORRUPT, CODE_INVALID or REQUIREMENTS_UNAVAILABLE; StoppedError if the
    * service stops.
    */
-  async take({ code, bundle, filename, language, commandText = '', options }: JobSpec): Promise<LoadedCode> {
+  async take({ code, bundle, filename, language, commandText = '', options, workspace }: JobSpec): Promise<LoadedCode> {
     if (bundle === undefined) return { text: await this.context.texts.get(code), release: () => undefined };
-    const lease = await this.#reportIfDamaged(code, this.#chooseCache(bundle).lease(code));
+    const cache = this.#isRemote(workspace) ? this.jobBundles : this.#chooseCache(bundle);
+    const lease = await this.#reportIfDamaged(code, cache.lease(code));
     // A bundle of a command has no entry. It contains only the files that the command uses.
     if (language === 'command') return { ...lease, text: commandText };
     return withRelease(lease, async () => {
@@ -110,6 +119,10 @@ export class JobCode {
       this.context.layers.check(await readRequirements(lease, language, venv));
       return { ...lease, entry, language, text: await readEntryText(lease, entry, language) };
     });
+  }
+
+  #isRemote(workspace: JobSpec['workspace']): boolean {
+    return workspace !== undefined && workspace.ownNodes?.includes(this.context.node) !== true;
   }
 
   #chooseCache({ objects }: NonNullable<JobSpec['bundle']>): BundleCache {

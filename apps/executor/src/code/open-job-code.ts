@@ -7,6 +7,7 @@ import type { ServiceContext } from '@das/platform';
 import { CodeCache } from './code-cache.js';
 import { type ExecutorConfig, cacheBytesMax, getCodeCacheFolder, getPipSources } from '../config.js';
 import type { InputFiles } from '../files/input-files.js';
+import { JobBundles } from './job-bundles.js';
 import { JobCode } from './job-code.js';
 import { PackageLayers } from './package-layers.js';
 
@@ -35,8 +36,13 @@ export async function openJobCode(
   const placeObject = files.placeObject.bind(files);
   const largeBundles = new BundleCache({ ...base, folder: join(folder, 'large'), fetch, placeObject });
   await largeBundles.open();
+  // With this limit, the cache deletes what a crash has left.
+  const ofJobs = new BundleCache({ ...base, bytesMax: 0, folder: join(folder, 'jobs'), fetch, placeObject });
+  await ofJobs.open();
+  const jobBundles = new JobBundles(ofJobs);
   const sources = getPipSources(config);
   const layers = new PackageLayers({ ...base, folder: join(folder, 'packages'), python, sources, sandbox });
   await layers.open();
-  return new JobCode({ texts: new CodeCache(store, signal), bundles, largeBundles, layers, objects, files });
+  const texts = new CodeCache(store, signal);
+  return new JobCode({ node, texts, bundles, largeBundles, jobBundles, layers, objects, files });
 }

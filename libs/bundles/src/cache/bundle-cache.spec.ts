@@ -81,7 +81,7 @@ describe('BundleCache', () => {
     expect(await readFile(join(code, 'pkg', 'mod.py'), 'utf8')).toBe('x = 1\n');
     const modes = await Promise.all(['', 'pkg', 'main.py', 'run.sh'].map((path) => stat(join(code, path))));
     expect(modes.map(({ mode }) => mode & 0o777)).toEqual([0o755, 0o755, 0o444, 0o555]);
-    expect((await stat(folder)).mode & 0o777).toBe(0o711);
+    expect((await stat(folder)).mode & 0o777).toBe(process.getuid?.() === 0 ? 0o711 : 0o700);
   });
 
   it('finds its bundles after a restart, and deletes incomplete ones', async () => {

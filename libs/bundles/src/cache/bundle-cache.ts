@@ -74,6 +74,11 @@ export class BundleCache {
     return { folder, files: facts.files, readBytes: (file) => readListed(folder, facts.files, file), release };
   }
 
+  /** Deletes all bundles that are not in use. @throws file system errors. */
+  deleteUnused(): Promise<void> {
+    return this.#folders.shrink(Infinity);
+  }
+
   #createFetcher(digest: string, fetch = this.options.fetch): MakeFolder<Facts> {
     return async (empty) => {
       for (let tries = 1; ; tries += 1) {

@@ -1,6 +1,7 @@
 import { renameSync } from 'node:fs';
 import { chmod, lstat, mkdir, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
+import process from 'node:process';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { chooseEvictions } from '../core/eviction.js';
 
@@ -83,9 +84,10 @@ export class FolderCache<Facts> {
    */
   async open(): Promise<void> {
     const { folder, prefix } = this.options;
-    // With this mode, other users cannot list the folder. So the script of a job cannot find the bundles of other jobs.
-    await mkdir(folder, { recursive: true, mode: 0o711 });
-    await chmod(folder, 0o711);
+    // The workers of root run as other users. They cannot list the folder, so a script cannot find the bundles of other jobs.
+    const mode = process.getuid?.() === 0 ? 0o711 : 0o700;
+    await mkdir(folder, { recursive: true, mode });
+    await chmod(folder, mode);
     const found: Array<{ readonly name: string; readonly at: number }> = [];
     for (const name of await readdir(folder)) {
       const path = join(folder, name);

@@ -5,10 +5,10 @@ import { getErrorMessage } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 
 /**
- * The permissions of a cluster's home folder. Other users can open their own files in it, but cannot list its content. Postgres and scripts
- * need this, because they run with other user IDs.
+ * Returns the permissions of a cluster's home folder. Root runs Postgres and scripts with other user IDs, which must open their own files in
+ * it. They cannot list its content.
  */
-const homeMode = 0o711;
+const getHomeMode = (): number => (process.getuid?.() === 0 ? 0o711 : 0o700);
 const writableByOthers = 0o022;
 
 /**
@@ -24,7 +24,7 @@ export class HomeAccessError extends StartError {}
 export function createHome(home: string): void {
   try {
     createFolders(home);
-    chmodSync(home, homeMode);
+    chmodSync(home, getHomeMode());
   } catch (thrown) {
     throw new HomeAccessError(`the cluster cannot use the folder ${home}: ${getErrorMessage(thrown)}`, {
       hint: 'choose another folder with --home or DAS_HOME',
@@ -40,7 +40,7 @@ function createFolders(path: string): void {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return;
   if (!existsSync(path)) createFolders(dirname(path));
   try {
-    mkdirSync(path, { mode: homeMode });
+    mkdirSync(path, { mode: getHomeMode() });
   } catch (thrown) {
     // Another process may have created the folder in the meantime.
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw thrown;

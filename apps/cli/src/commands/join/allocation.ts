@@ -24,7 +24,7 @@ export async function withAllocationHome(
   const name = `slurm-${job}-${Number(io.env['SLURM_PROCID']) || 0}-${createUuid().slice(0, 4)}`;
   const home = await mkdtemp(join(io.env['SLURM_TMPDIR'] || tmpdir(), `das-${name}-`));
   // The workers of root run as other users.
-  await chmod(home, 0o711);
+  if (process.getuid?.() === 0) await chmod(home, 0o711);
   // An early signal waits for the first listener. Otherwise the process would exit, and leave the home.
   let isInterrupted = false;
   const close = io.onInterrupt(() => (isInterrupted = true));
