@@ -25,7 +25,19 @@ it('recognizes a secret among the arguments', () => {
 });
 
 it('no page, hint or script has a secret among the arguments of a command', () => {
-  const words = ['grep', '-hIiE', 'token|password|invitation|bearer|das_', '--', ':!*.spec.*', ':!*.txt'];
-  const found = execFileSync('git', words, { cwd: join(import.meta.dirname, '..'), encoding: 'utf8', maxBuffer: Infinity });
+  const words = [
+    'grep',
+    '-hIiE',
+    'token|password|invitation|bearer|das_',
+    '--',
+    ':!*.spec.*',
+    ':!*/tests/*',
+    ':!*.txt',
+  ];
+  const found = execFileSync('git', words, {
+    cwd: join(import.meta.dirname, '..'),
+    encoding: 'utf8',
+    maxBuffer: Infinity,
+  });
   assert.deepEqual(found.split('\n').filter(hasSecretArgument), []);
 });

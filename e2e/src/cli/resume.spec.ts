@@ -108,7 +108,7 @@ describe('--resume in place', () => {
 
   it('refuses if the newest job was deleted, until a run starts over', async () => {
     await trace(`das job delete ${readJobId(await trace(`${run} ::: a`))} --yes`);
-    expect(await trace(`${resume} ::: a`)).toMatchObject(toRefusal('without this option'));
+    expect(await trace(`${resume} ::: a`)).toMatchObject(toRefusal('without --resume'));
     await trace(`${run} ::: a`);
     expect(await trace(`${resume} ::: a`)).toMatchObject({ code: 0, ran: '' });
   });

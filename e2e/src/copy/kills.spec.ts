@@ -1,8 +1,9 @@
 // @tier release
 // Kills in the middle of a transfer, and at the later steps of a return. small.spec.ts has the two main cases.
 import { api } from '@das/contracts';
+import { findSupervisor } from '@das/home';
 import { until } from '../support/harness.js';
-import { listDescendants, readLines, signalAll } from '../support/processes.js';
+import { listDescendants, readLines, signalAll, suspend } from '../support/processes.js';
 import { saveHome } from '../workspace/differential.js';
 import { type Traffic, listProcesses, readTraffic, throttle } from './link.js';
 import { ReturningJob, toLine } from './returning-job.js';
@@ -88,6 +89,21 @@ describe('a part whose changes have begun to arrive', () => {
     signalAll(await job.find('the node'), 'SIGKILL');
     await ended;
     await job.expectOnce(await job.retry().finally(() => site.rest.call(api.resumeNode, { node: 'lab-2' })));
+  });
+
+  it('refuses another command whose pattern is older than these changes, but only once', async () => {
+    const pack = () => site.terminal.shell("cd ~/project; das run 'gzip -9 -c {} > {.}.out && rm {}' ::: *.in");
+    const { ended } = await job.submit('--node lab-2 -j 1');
+    {
+      // The supervisor must not complete the changes before the shell has expanded the pattern.
+      using _held = suspend([(await findSupervisor(site.clusterHome))!.pid]);
+      signalAll(listDescendants(...(await job.find('the file service'))), 'SIGKILL');
+      await ended;
+      expect((await pack()).stderr).toContain('run the same command again');
+    }
+    expect(await pack()).toMatchObject({ code: 0 });
+    await run('gzip -t ~/project/{0..2}.out');
+    await site.waitUntilUnmounted();
   });
 
   it('is taken over by --resume, if its job is cancelled before the commit', async () => {

@@ -127,17 +127,22 @@ describe('a server that has only sshd', () => {
     expect(await held.releaseUntil(laptop.shell('cd videos; das retry last'))).toMatchObject({ stdout: 'new\n' });
   });
 
-  it('runs the calls of a Python executor', async () => {
+  it('runs the calls of a Python executor, and keeps its modules neither readable nor after the job', async () => {
     const program = `
-import das_node
+import das_node, own_module
 with das_node.Executor(hosts=['0/:', 'm2']) as executor:
-    print(list(executor.map(pow, [2, 3], [5, 2])))`;
+    print(list(executor.map(own_module.power, [2, 3], [5, 2])))`;
 
     const output = await site.laptop.run(
-      `cd videos; PYTHONPATH=/home/.clone/sdk/python/src python3 -B -c "${program}"`,
+      `cd videos; echo 'def power(a, b): return a ** b' > own_module.py
+      PYTHONPATH=/home/.clone/sdk/python/src python3 -B -c "${program}"`,
     );
 
     expect([output, await listRunners()]).toEqual(['[32, 9]', ['m2']]);
+    const m2 = site.getServer('m2');
+    expect(await m2.run('stat -c %a ~/.cache/das/ssh/nodes/*')).toBe('700');
+    const findModule = () => m2.shell('find ~/.cache/das -name own_module.py');
+    await until('the module is deleted', async () => (await findModule()).stdout === '');
   });
 
   it('runs items that need two private folders, after the last line was pasted', async () => {

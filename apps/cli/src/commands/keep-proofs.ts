@@ -68,7 +68,8 @@ async function answerLine(writer: ProofWriter, line: string): Promise<object> {
   try {
     return { number: sent?.number, ...(await writer.answer(proofRequestSchema.parse(sent))) };
   } catch (error) {
-    const hint = error instanceof LateChangeError ? 'no item has started; list the items again, and repeat the call' : undefined;
+    const hint =
+      error instanceof LateChangeError ? 'no item has started; list the items again, and repeat the call' : undefined;
     return { number: sent?.number, error: getErrorMessage(error), hint };
   }
 }
@@ -107,7 +108,11 @@ class ProofWriter {
     return request.action === 'bind' ? this.#bind(kept, request.job) : this.#release(kept, request.action);
   }
 
-  async #create({ fields, isSession, startedAt }: Extract<ProofRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
+  async #create({
+    fields,
+    isSession,
+    startedAt,
+  }: Extract<ProofRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
     // Only the file service uses these paths, but a wrong line must stop the submission.
     readSavedIncludes(this.#proofs.home);
     const { folder } = fields;

@@ -83,7 +83,16 @@ const createInPlaceMode = (
   earlier?: ProofSource['earlier'],
 ): JobMode =>
   new InPlaceMode(
-    { io, cluster, database, user, include: plan.include ?? [], isDetached: plan.detach, acceptsChanges: plan.yes, earlier },
+    {
+      io,
+      cluster,
+      database,
+      user,
+      include: plan.include ?? [],
+      isDetached: plan.detach,
+      acceptsChanges: plan.yes,
+      earlier,
+    },
     options,
     note,
   );

@@ -6,6 +6,7 @@ import {
   getOption,
   getOptionName,
   isJobEnded,
+  isOutdated,
   nameItem,
   optionFields,
   optionUnits,
@@ -47,7 +48,8 @@ export function formatOutcome(job: JobView, isHere = false, remark = '', skipped
 }
 
 /** Returns the most likely next steps after a failed job, at most two. */
-export function formatNextSteps({ id, items, outputFiles, outputFormat }: JobView, outputDir = 'DIR'): string[] {
+export function formatNextSteps(job: JobView, outputDir = 'DIR'): string[] {
+  const { id, items, outputFiles, outputFormat } = job;
   const succeeded = `${formatNumber(items.committed)} of ${formatCount(items.total, 'item')} succeeded`;
   const download = formatShellWords(['das', 'files', id, '--output-dir', outputDir]);
   const steps = [
@@ -57,7 +59,7 @@ export function formatNextSteps({ id, items, outputFiles, outputFormat }: JobVie
   return [
     ...(steps.length > 0 || outputFormat === 'text' ? steps : [`  to see all that it printed: das logs ${id}`]),
     // A job cannot continue if it failed before all of its items were known.
-    ...(items.final ? [`  to run only what is missing: das retry ${id}`] : []),
+    ...(items.final && !isOutdated(job) ? [`  to run only what is missing: das retry ${id}`] : []),
   ].slice(0, 2);
 }
 

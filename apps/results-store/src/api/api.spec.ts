@@ -131,7 +131,11 @@ describe('the retention timer', () => {
     const clock = new FakeClock();
     const rounds: ((deleted: string[] | Error) => void)[] = [];
     const store = {
-      policies: { read: async () => ({ 'job-retention': `${rounds.length + 1}h` }), readIdentity: jest.fn(), set: jest.fn() },
+      policies: {
+        read: async () => ({ 'job-retention': `${rounds.length + 1}h` }),
+        readIdentity: jest.fn(),
+        set: jest.fn(),
+      },
       deleteOld: (keptMs: number) =>
         new Promise<string[]>((resolve, reject) => {
           expect(keptMs).toBe((rounds.length + 1) * 3_600_000);

@@ -161,7 +161,9 @@ const toMigrationClass = ({ name, statements }: (typeof migrations)[number]) =>
       await runner.query('insert into migration_versions values ($1, $2)', [name, softwareVersion]);
     }
     async down(runner: QueryRunner): Promise<void> {
-      const tables = statements.flatMap((statement) => /^create table (?:if not exists )?(\w+)/.exec(statement)?.[1] ?? []);
+      const tables = statements.flatMap(
+        (statement) => /^create table (?:if not exists )?(\w+)/.exec(statement)?.[1] ?? [],
+      );
       if (tables.length > 0) await runner.query(`drop table ${tables.join()}`);
     }
   };

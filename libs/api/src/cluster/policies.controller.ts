@@ -40,7 +40,12 @@ export class PoliciesController {
   @Serves(api.getJobDefaults)
   async getJobDefaults(_: RequestOf<typeof api.getJobDefaults>, @Req() request: Request) {
     const { texts, database } = (await this.store.ask(readPolicies, {})).body;
-    return { sandbox: parsePolicy(texts, 'sandbox'), user: getCaller(request).user, cluster: this.#clusterId, database };
+    return {
+      sandbox: parsePolicy(texts, 'sandbox'),
+      user: getCaller(request).user,
+      cluster: this.#clusterId,
+      database,
+    };
   }
 
   @Serves(api.setPolicy)

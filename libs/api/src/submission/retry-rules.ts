@@ -6,7 +6,9 @@ import {
   type RetryRequest,
   type Series,
   type Submission,
-  createOutdatedFailure, isJobEnded, isOutdated,
+  createOutdatedFailure,
+  isJobEnded,
+  isOutdated,
 } from '@das/contracts';
 import type { JobWithCounts } from '@das/store-client';
 

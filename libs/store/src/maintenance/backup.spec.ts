@@ -94,7 +94,8 @@ it('restores equal tables, sequences, objects and keys, and raises the fences', 
   expect(await useDatabase(url, listTables)).toEqual(await useDatabase(source, listTables));
   for (const name of await useDatabase(source, listTables)) {
     const digests = `select '${name}', md5(t::text) from ${name} t order by 2`;
-    if (!/fence|locks|identity/.test(name)) expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
+    if (!/fence|locks|identity/.test(name))
+      expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
   }
   const next = `select nextval('jobs_no_seq')::int as no, l.fence::int, f.fence::int as floor from user_locks l, fence_floor f`;
   expect(await queryOnce(url, next)).toEqual([{ no: 3, fence: 1_000_007, floor: 1_000_007 }]);
@@ -104,9 +105,12 @@ it('restores equal tables, sequences, objects and keys, and raises the fences', 
 
 it('renews the identity, and ends only the open jobs in place', async () => {
   const [from, { url }] = [await copySource(), await postgres.freshDatabase()];
-  await queryOnce(from, `insert into jobs (id, state, sealed, items, retries, reduces, code, spec)
+  await queryOnce(
+    from,
+    `insert into jobs (id, state, sealed, items, retries, reduces, code, spec)
       values ('c', 'running', true, 1, 0, false, 'code', '{}');
-    update jobs set spec = '{"workspace":{}}' where id <> 'a'`);
+    update jobs set spec = '{"workspace":{}}' where id <> 'a'`,
+  );
   await restore(url, await backUp(from));
   expect(await queryOnce(url, `select state, failure::json->>'code' as code from jobs order by id`)).toEqual([
     { state: 'running', code: null },
@@ -248,7 +252,7 @@ it('marks the database before it unpacks a file', async () => {
   await useDatabase(url, (db) => {
     const query = db.query.bind(db);
     const look = (text: string, values?: unknown[]) => {
-      if (text.startsWith('create table')) seen.push(readdirSync(backup.home));
+      if (text.startsWith('create table das_')) seen.push(readdirSync(backup.home));
       return query(text, values);
     };
     return restoreBackup(Object.assign(db, { query: look }), url, { ...backup, findTool });

@@ -20,7 +20,8 @@ export async function markRestored(db: pg.Client): Promise<void> {
 }
 
 /** A damaged job cannot run anyway. */
-const hasWorkspace = (spec: string): boolean => tryOr(() => (JSON.parse(spec) as JobSpec).workspace !== undefined, false);
+const hasWorkspace = (spec: string): boolean =>
+  tryOr(() => (JSON.parse(spec) as JobSpec).workspace !== undefined, false);
 
 /** Raises the fences of all locks above those that the cluster can have given after the backup. */
 async function raiseFences(db: pg.Client): Promise<void> {

@@ -143,4 +143,3 @@ async function forgetLostObjects(db: pg.Client, folder: string): Promise<number>
   await db.query('delete from objects where key = any($1)', [lost.map(({ key }) => key)]);
   return lost.filter(({ sealed }) => sealed).length;
 }
-

@@ -172,11 +172,11 @@ const unreachableMs = 90 * dayMs;
 export type JobAccount = Pick<JobNote, 'cluster' | 'database' | 'user'>;
 
 /** Returns whether a client can ask for the job of a note. Another cluster, database or user would take the job for deleted. */
-export const canAskFor = (
-  note: JobNote,
-  client: JobAccount,
-): note is JobNote & { job: string } =>
-  note.job !== undefined && note.cluster === client.cluster && note.database === client.database && (note.user ?? client.user) === client.user;
+export const canAskFor = (note: JobNote, client: JobAccount): note is JobNote & { job: string } =>
+  note.job !== undefined &&
+  note.cluster === client.cluster &&
+  note.database === client.database &&
+  (note.user ?? client.user) === client.user;
 
 /** Returns whether a file that no client has confirmed for `ageMs` is deleted. `note` is undefined if the file is damaged. */
 export const isAbandoned = (note: JobNote | undefined, ageMs: number): boolean =>

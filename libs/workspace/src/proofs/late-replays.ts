@@ -27,7 +27,10 @@ const concerns = ({ folder, changed }: LateReplay, other: string): boolean =>
 export class LateReplays {
   readonly #path: string;
 
-  constructor(proofs: ProofFolder, private readonly clock: Pick<Clock, 'now'>) {
+  constructor(
+    proofs: ProofFolder,
+    private readonly clock: Pick<Clock, 'now'>,
+  ) {
     this.#path = join(proofs.path, 'late-replays');
   }
 

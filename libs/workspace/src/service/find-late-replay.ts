@@ -11,7 +11,12 @@ import { Returns } from './returns.js';
  * Returns a replay of an interrupted job that has changed the files of a folder after `since` (ms since 1970). First completes the replays
  * of dead clients, so that none of them follows this call. @throws file system errors.
  */
-export async function findLateReplay(proofs: ProofFolder, clock: Clock, folder: string, since: number): Promise<LateReplay | undefined> {
+export async function findLateReplay(
+  proofs: ProofFolder,
+  clock: Clock,
+  folder: string,
+  since: number,
+): Promise<LateReplay | undefined> {
   await completeAbandonedReplays(proofs, clock);
   return new LateReplays(proofs, clock).find(folder, since);
 }

@@ -135,7 +135,10 @@ async function prepareDatabase(context: Context): Promise<void> {
   if (url === undefined)
     throw new UsageError('--database-only needs the restored database', { field: 'DAS_DATABASE_URL' });
   await useDatabase(url, (db) => checkClusterIsStopped(db).then(() => markRestored(db)));
-  await context.print({ raised: true }, 'raised the fences of all locks, and ended the unfinished jobs in place; start the nodes now');
+  await context.print(
+    { raised: true },
+    'raised the fences of all locks, and ended the unfinished jobs in place; start the nodes now',
+  );
 }
 
 async function readSecrets(home: string, { io }: Context): Promise<Map<string, Buffer>> {

@@ -1,4 +1,12 @@
-import { type JobSpec, type Ranges, createOutdatedFailure, formatRanges, getJob, keepResults, readItems } from '@das/contracts';
+import {
+  type JobSpec,
+  type Ranges,
+  createOutdatedFailure,
+  formatRanges,
+  getJob,
+  keepResults,
+  readItems,
+} from '@das/contracts';
 import { inlineBlocks } from '../cut-blocks.js';
 import type { NewJob } from '../job-creator.js';
 import { EarlierResults } from '../reuse/earlier-results.js';
@@ -237,7 +245,8 @@ describe('a job that a restore has ended', () => {
   const outdated = { state: 'failed', failure: createOutdatedFailure('j-0') };
 
   it.each(['a+ b', 'a b'])('lets no item without a result run: %s', (items) =>
-    expect(submit({ items: 'a b' }, [{ ...outdated, items }])).rejects.toMatchObject({ code: 'JOB_OUTDATED' }));
+    expect(submit({ items: 'a b' }, [{ ...outdated, items }])).rejects.toMatchObject({ code: 'JOB_OUTDATED' }),
+  );
 
   it('is no obstacle when a newer job has decided these items', async () => {
     expect((await submit({ items: 'a b c' }, [{ items: 'b+' }, { ...outdated, items: 'a+ b' }])).runs).toBe('c');

@@ -34,7 +34,11 @@ export function createRivalFault({ spec: { job }, state }: JobRecord): Fault {
 }
 
 export const createDeletedFault = (spec: JobSpec, job: string): Fault =>
-  createReuseFault(spec, `job ${job} has run this command, but it was deleted or lost in a restore, so its finished items are unknown`, unknownItemsHint);
+  createReuseFault(
+    spec,
+    `job ${job} has run this command, but it was deleted or lost in a restore, so its finished items are unknown`,
+    unknownItemsHint,
+  );
 
 export const createDifferenceFault = (spec: JobSpec, job: string, difference: string): Fault =>
   createReuseFault(

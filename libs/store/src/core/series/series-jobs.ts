@@ -1,5 +1,13 @@
 /* Decides which earlier jobs of a series count for a new one (ADR 121). */
-import { type JobCounts, type JobRecord, type JobSpec, type SeriesJob, getOpenInput, isJobEnded, isOutdated } from '@das/contracts';
+import {
+  type JobCounts,
+  type JobRecord,
+  type JobSpec,
+  type SeriesJob,
+  getOpenInput,
+  isJobEnded,
+  isOutdated,
+} from '@das/contracts';
 
 /** An earlier job, as its client and the store know it. */
 export interface EarlierFacts {
