@@ -93,12 +93,14 @@ describe('a part whose changes have begun to arrive', () => {
 
   it('refuses another command whose pattern is older than these changes, but only once', async () => {
     const pack = () => site.terminal.shell("cd ~/project; das run 'gzip -9 -c {} > {.}.out && rm {}' ::: *.in");
-    const { ended } = await job.submit('--node lab-2 -j 1');
+    const supervisor = await findSupervisor(site.clusterHome);
+    const { ended } = await job.submit('--node lab-2 -j 1', 8_000);
     {
       // The supervisor must not complete the changes before the shell has expanded the pattern.
-      using _held = suspend([(await findSupervisor(site.clusterHome))!.pid]);
+      using _held = suspend([supervisor!.pid]);
       signalAll(listDescendants(...(await job.find('the file service'))), 'SIGKILL');
       await ended;
+      expect(job.listProject()).toContain('1.in');
       expect((await pack()).stderr).toContain('run the same command again');
     }
     expect(await pack()).toMatchObject({ code: 0 });

@@ -15,10 +15,12 @@ type Step = 'during the replay' | 'before the commit';
 
 /** The replay of this many files lasts long enough to be interrupted. A second run of an item would fail, and add a line. */
 const files = 400;
-const command = `[ {} != 1 ] || { mkdir many; seq ${files} | (cd many; xargs touch); }; echo {} >> log; gzip -c {}.in > {}.out && rm {}.in && echo {}`;
+const createCommand = (count: number) =>
+  `[ {} != 1 ] || { mkdir many; seq ${count} | (cd many; xargs touch); }; echo {} >> log; gzip -c {}.in > {}.out && rm {}.in && echo {}`;
 
-/** Returns the command line that submits the job. */
-export const toLine = (flags: string) => `das run ${flags} --range 0:3 --set items-per-part=1 --command '${command}'`;
+/** Returns the command line that submits the job. Its second item creates `count` files. */
+export const toLine = (flags: string, count = files) =>
+  `das run ${flags} --range 0:3 --set items-per-part=1 --command '${createCommand(count)}'`;
 
 export class ReturningJob {
   constructor(private readonly site: CopySite) {}
@@ -37,10 +39,10 @@ export class ReturningJob {
   }
 
   /** Resolves when the replay has begun. */
-  async submit(flags: string): Promise<{ readonly ended: Promise<Ended> }> {
+  async submit(flags: string, count = files): Promise<{ readonly ended: Promise<Ended> }> {
     const { terminal, home } = this.site;
     await saveHome(terminal, { setup: 'touch {0..2}.in' });
-    const ended = terminal.shell(`echo $$ > pid; cd ~/project; exec ${toLine(flags)}`);
+    const ended = terminal.shell(`echo $$ > pid; cd ~/project; exec ${toLine(flags, count)}`);
     // The usual pause between two checks would let the replay end.
     let early: Ended | undefined;
     void ended.then((outcome) => (early = outcome));
