@@ -14,7 +14,7 @@ const slowItems = 200;
 
 /** Only the logs judge a repeat, so an item succeeds even if its input has moved. It names another file, or it would be in doubt. */
 const createCommand = (quickItems: number): string =>
-  `echo $DAS_NODE >> log/{/}; [ -e hurry ] || sleep $(({/} > ${quickItems} ? 6 : 0))${fraction}; mv in/{/} out/ 2> /dev/null; echo {/}`;
+  `echo $DAS_NODE >> log/{/}; [ -e hurry ] || sleep $(({/} > ${quickItems} ? 6 : 0))${fraction}; n={/}; mv in/$n out/ 2> /dev/null; echo {/}`;
 
 export class MovingJob {
   /** The process ID of the `das` that follows the job. */

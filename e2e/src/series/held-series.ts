@@ -8,7 +8,8 @@ import { until } from '../support/harness.js';
 import { findProcesses } from '../support/processes.js';
 import { type Client, Person, createCommands, findHint } from './person.js';
 
-export const { pack, edit } = createCommands('while [ -e {}.gate ]; do sleep 0.05; done');
+// A word such as `{}.gate` would count as an input of the item.
+export const { pack, edit } = createCommands('n={}; while [ -e $n.gate ]; do sleep 0.05; done');
 export const inputs = ['a.txt', 'b.txt', 'c.txt', 'd.txt', 'e.txt'];
 export const held = 'c.txt';
 /** The words that name the held item after a fault. */

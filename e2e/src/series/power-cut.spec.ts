@@ -14,7 +14,7 @@ const bootId = join(scratch, 'boot-id');
 writeFileSync(bootId, randomUUID());
 const openTerminal = machineForTests('true', { bootId });
 
-const gate = 'echo start {} $DAS_JOB >> events; while [ -e {}.gate ]; do sleep 0.05; done';
+const gate = 'echo start {} $DAS_JOB >> events; n={}; while [ -e $n.gate ]; do sleep 0.05; done';
 const archive = `'${gate}; gzip -c {} > {}.gz'`;
 const archived = Object.fromEntries(inputs.flatMap((name) => [name, `${name}.gz`].map((file) => [file, name])));
 let home = '';
@@ -67,6 +67,21 @@ it.each(['a power cut', 'a shutdown'])('repeats the items of a function after %s
   await cutPower(person);
 
   expect([(await person.run('das retry last')).code, person.readFiles()]).toEqual([0, archived]);
+});
+
+it('does not repeat a function that has edited its input before a shutdown', async () => {
+  using person = await createPerson();
+  const script = `import os\ndef map(name):\n    os.system('sed -i s/^/+/ {}; ${gate}'.replace('{}', name))\n`;
+  writeFileSync(join(person.terminal.folder, 'job.py'), script);
+  await person.hold(toLine('job.py'));
+  await person.shutDown();
+  await cutPower(person);
+
+  expect(await person.run('das retry last')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('check item 3'),
+  });
+  person.expectOnce(edit);
 });
 
 it('keeps the archives of unflushed items whose inputs are gone, in each later retry', async () => {

@@ -53,7 +53,7 @@ export {
   noWrites,
 } from './view/ports.js';
 export { type InputFile, type Intent, findInDoubt, findUnflushed } from './core/intents.js';
-export { type NamedFile, NamedFiles, readInputStamp, toInputStamp } from './machine/named-files.js';
+export { type NamedFile, NamedFiles, readInputStamp } from './machine/named-files.js';
 export { IntentFolder } from './proofs/intent-folder.js';
 export { Flusher } from './service/flusher.js';
 export { JournalFolder } from './proofs/journal-folder.js';

@@ -78,7 +78,7 @@ export class AttemptRun {
       if (commit !== undefined) return this.#attempt.addTiming(commit);
       throw error;
     } finally {
-      this.#stack.intent?.close();
+      this.#stack.intent?.narrow();
     }
   }
 
@@ -164,6 +164,7 @@ export class AttemptRun {
   /** Must be called when the store has replied to the commit. Deletes the records that no later attempt needs. */
   close(isCommitted: boolean): Promise<void> | undefined {
     this.#copy?.close(isCommitted);
+    void this.#stack.intent?.close(isCommitted);
     return this.#stack.journal?.close(isCommitted);
   }
 
@@ -196,7 +197,7 @@ export class AttemptRun {
     this.#attempt.part.output.drop();
     if (command === undefined) {
       await worker?.cancel();
-      intent?.close();
+      void intent?.close(false);
       return journal?.close(false);
     }
     await worker?.cancel(this.spec.command?.graceMs ?? graceMsDefault);

@@ -80,11 +80,11 @@ export class AttemptStack {
   }
 
   #createScriptRunner(): Runner {
-    const { spec, recall, stopper, early, items, journal, command } = this;
+    const { spec, recall, stopper, early, items, journal, intent, command } = this;
     const { node, clock, code, store, objects } = this.context;
     const attempt = recall.current;
     const sources = { spec, items, journal, store, objects, signal: this.#inputReads.signal };
-    const parts = { clock, recall, stopper, early, items, journal, command };
+    const parts = { clock, recall, stopper, early, items, journal, intent, command };
     const work = new WorkRunner((request) => openWork(sources, attempt, request), parts);
     return new ScriptRunner(work, { node, clock, code, spec, bounds: this.#bounds, stopper, part: attempt.part });
   }

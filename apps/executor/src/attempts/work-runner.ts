@@ -4,6 +4,7 @@ import { withSpan } from '@das/platform';
 import type { RunResult, Work } from '@das/workers';
 import type { CommandRun } from '../commands/command-run.js';
 import type { EarlyFinish } from './early-finish.js';
+import type { AttemptIntent } from './parts/attempt-intent.js';
 import type { AttemptJournal } from './parts/attempt-journal.js';
 import type { PartInput } from './parts/part-input.js';
 import type { PartRecall } from './parts/part-recall.js';
@@ -17,6 +18,7 @@ interface WorkContext {
   readonly early: EarlyFinish;
   readonly items: Pick<PartInput, 'files'>;
   readonly journal: Pick<AttemptJournal, 'markReported'> | undefined;
+  readonly intent?: Pick<AttemptIntent, 'markWorker'> | undefined;
   readonly command: Pick<CommandRun, 'start'> | undefined;
 }
 
@@ -28,9 +30,10 @@ export class WorkRunner implements Runner {
   ) {}
 
   async run(request: RunRequest): Promise<Commit> {
-    const { clock, recall, stopper, early, items, journal, command } = this.context;
+    const { clock, recall, stopper, early, items, journal, intent, command } = this.context;
     const { worker, environment } = request;
     if (command?.start(worker, environment.mask) === false) return recall.current.part.toLostCommit();
+    intent?.markWorker('working');
     recall.current.beganMs = clock.monotonic();
     const { kind, part } = recall.current.assignment;
     const attributes = { pid: worker.process.pid, 'das.part': part };
@@ -41,7 +44,10 @@ export class WorkRunner implements Runner {
     const { startedUpTo, ...position } = worker.runtime.readPosition();
     const item = stopper.item ?? position.item;
     if (end.kind === 'fatal' || (end.kind === 'ended' && end.isSpent === true)) worker.loaded = false;
-    else if (end.kind === 'ended') journal?.markReported();
+    else if (end.kind === 'ended') {
+      journal?.markReported();
+      intent?.markWorker('reported');
+    }
     const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
     const stop = { reason: stopper.reason, isStopped: early.isRequested, isCut: items.files?.isCut === true };
     const commit = await attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });

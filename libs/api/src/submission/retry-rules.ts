@@ -80,7 +80,7 @@ export function checkEarlierJob({ record, counts, items }: EarlierJob, series?: 
     throw new Fault('RETRY_NO_INPUT', `job ${job} ended before all of its items were known`, {
       hint: `submit it again: das run ${filename}`,
     });
-  const hasLostFiles = series?.jobs.some(({ unflushed }) => unflushed !== undefined) === true;
+  const hasLostFiles = series?.jobs.some((one) => one.job === job && one.unflushed !== undefined) === true;
   if (items === 'failed' && state === 'succeeded' && !hasLostFiles && (counts?.failed ?? 0) === 0)
     throw new Fault('RETRY_NOTHING', `all items of job ${job} have succeeded`, { hint: formatAllHint(job) });
 }

@@ -25,12 +25,14 @@ class Intent:
         # The paths whose file systems get the files of the items.
         self.targets: list[str] = []
         self._journal = ''
+        self._is_unsettled = False
         self._flushed: set[Span] = set()
 
     def list_ended(self) -> set[Span]:
         """Returns the items that have ended since the last flush."""
         with open(self.path, 'rb') as file:
             head = json.loads(file.readline())
+            self._is_unsettled = head.get('isUnsettled') and b'settled\n' not in file
         self._journal = head.get('journal', '')
         self.targets = [os.path.dirname(self.path), *head['paths']]
         if self.running is None:
@@ -45,8 +47,8 @@ class Intent:
                 yield int(found[1]), int(found[1]) + 1
 
     def record(self, spans: set[Span]) -> None:
-        """A journal that remains can have interrupted items, so their input files must stay known."""
-        if self.running is None and not os.path.exists(self._journal):
+        """If the attempt can have interrupted items, their input files must stay known."""
+        if self.running is None and not self._is_unsettled and not os.path.exists(self._journal):
             return os.unlink(self.path)
         ranges = json.dumps([{'from': start, 'to': end} for start, end in sorted(spans)])
         with opening(self.path, os.O_WRONLY | os.O_APPEND) as handle:

@@ -8,8 +8,8 @@ import { type Range, type Ranges, includesItem, mergeRanges, subtractRanges, toI
 import { tryOr } from '@das/kernel';
 import type { Place } from './places.js';
 
-/** An existing file that an item names, and its state before the item has started. */
-export type InputFile = readonly [item: number, path: string, stamp: string];
+/** An existing file that an item names, and its state before the item has started. Without `stamp`, the file may change. */
+export type InputFile = readonly [item: number, path: string, stamp?: string];
 
 export interface IntentHead extends Range {
   /** The boot ID of the kernel whose page cache gets the files of the items. */
@@ -18,6 +18,8 @@ export interface IntentHead extends Range {
   readonly host?: string | undefined;
   /** The path of the attempt's journal. Functions have none. */
   readonly journal?: string | undefined;
+  /** No journal says which items were interrupted. So all of them count, until the intent has the {@link settledLine}. */
+  readonly isUnsettled?: boolean | undefined;
   /** The file systems of these paths are flushed. */
   readonly paths: readonly string[];
 }
@@ -28,6 +30,9 @@ export interface Intent extends IntentHead {
   readonly pending: Ranges;
 }
 
+/** Says that the store has the outcome of each item that has started. */
+export const settledLine = '\nsettled\n';
+
 export const formatIntent = (head: IntentHead, inputs: readonly InputFile[]): string =>
   `${JSON.stringify(head)}\n${JSON.stringify(inputs)}\n`;
 
@@ -37,7 +42,12 @@ export function parseIntent(text: string): Intent | undefined {
   const [head, inputs, ...flushes] = lines as [IntentHead?, InputFile[]?, ...(Ranges | undefined)[]];
   if (head === undefined || inputs === undefined) return undefined;
   const flushed = flushes.flatMap((ranges) => ranges ?? []);
-  return { ...head, inputs, pending: subtractRanges(head, flushed) };
+  return {
+    ...head,
+    isUnsettled: head.isUnsettled === true && !text.includes(settledLine),
+    inputs,
+    pending: subtractRanges(head, flushed),
+  };
 }
 
 /** Returns the items whose files a power cut can have lost, because their machine has booted again before the flush. */
@@ -56,6 +66,9 @@ export function findInDoubt(
   readStamp: (path: string) => string | undefined,
 ): Ranges {
   const inputs = intents.flatMap((intent) => intent.inputs).filter(([item]) => includesItem(interrupted, item));
-  const changed = inputs.filter(([, path, stamp]) => readStamp(path) !== stamp);
+  const changed = inputs.filter(([, path, stamp]) => {
+    const now = readStamp(path);
+    return now === undefined || now !== (stamp ?? now);
+  });
   return toItemRanges(changed.map(([item]) => item));
 }

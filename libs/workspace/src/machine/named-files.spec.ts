@@ -1,6 +1,7 @@
 import { execSync } from 'node:child_process';
 import { relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { findInDoubt } from '../core/intents.js';
 import { createProof } from '../testing/proofs.js';
 import { NamedFiles, readInputStamp } from './named-files.js';
 
@@ -38,9 +39,16 @@ it('finds the script of a command, and the places of its outputs', () => {
   );
 });
 
-it('notices a change of a file, but not a new file in a folder', () => {
-  const read = () => ['b.txt', 'out'].map((name) => readInputStamp(`${folder}/${name}`));
-  const before = read();
-  run('echo >> b.txt; touch out/new');
-  expect(read().map((stamp, at) => stamp === before[at])).toEqual([false, true]);
+it.each([
+  ['x.txt', 'echo >> x.txt', true],
+  ['x.txt', 'rm x.raw', true],
+  ['x.txt', 'echo >> x.raw', false],
+  ['tree', 'rm tree/deep/leaf', true],
+  ['tree', 'touch tree/new', false],
+])('decides whether the item %s is in doubt after: %s', (item, change, isInDoubt) => {
+  run('mkdir -p tree/deep; touch x.txt x.raw tree/deep/leaf');
+  const inputs = open('pack {} {.}.raw').describeInputs(JSON.stringify(item), 0);
+  const intent = { from: 0, to: 1, boot: '', paths: [], pending: [], inputs };
+  run(change);
+  expect(findInDoubt([intent], [intent], readInputStamp).length > 0).toBe(isInDoubt);
 });

@@ -1,16 +1,19 @@
 /* Finds the files that a job and its items name (ADR 131). */
-import { type BigIntStats, statSync } from 'node:fs';
+import { type BigIntStats, opendirSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
 import { encodeExactly } from '@das/bundles';
 import { type FileItem, runsItems } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { removeOutputRedirections } from '../core/command-words.js';
+import type { InputFile } from '../core/intents.js';
 import { toStamp } from '../core/paths.js';
 import type { Proof } from '../core/proof.js';
 import { JobWords, type Words } from './job-words.js';
 
 /** PATH_MAX of Linux. */
 const pathCharsMax = 4_096;
+/** Number of recorded entries of an input folder. */
+const entriesMax = 32;
 
 export interface NamedFile {
   readonly path: string;
@@ -26,13 +29,29 @@ function findFile(path: string): NamedFile | undefined {
 const findFiles = (paths: readonly string[]): NamedFile[] => paths.flatMap((path) => findFile(path) ?? []);
 const flatten = (words: readonly Words[]): string[] => words.flatMap((kinds) => Object.values(kinds).flat());
 
-/** Items write their results into the folders that they name, so only the existence of a folder counts. */
-export const toInputStamp = ({ stats }: NamedFile): string => (stats.isFile() ? toStamp(stats) : 'folder');
+/** Adds the first entries of a tree, in the order in which `rm -r` deletes them. @throws file system errors. */
+function addFirstEntries(path: string, found: string[]): void {
+  const folder = opendirSync(encodeExactly(path));
+  try {
+    for (let entry = folder.readSync(); entry !== null && found.length < entriesMax; entry = folder.readSync()) {
+      found.push(`${path}/${entry.name}`);
+      if (entry.isDirectory()) addFirstEntries(`${path}/${entry.name}`, found);
+    }
+  } finally {
+    folder.closeSync();
+  }
+}
+
+function listFirstEntries({ path, stats }: NamedFile): string[] {
+  const found: string[] = [];
+  if (stats.isDirectory()) tryOr(() => addFirstEntries(path, found), undefined);
+  return found;
+}
 
 /** Returns undefined if the file is gone. */
 export function readInputStamp(path: string): string | undefined {
   const file = findFile(path);
-  return file && toInputStamp(file);
+  return file && toStamp(file.stats);
 }
 
 /** An item is its JSON text, and its number counts from 0. All paths are absolute. No method throws. */
@@ -73,6 +92,18 @@ export class NamedFiles {
   findInputs(json: string, number: number): NamedFile[] {
     const named = findFiles(this.#listValues(this.parse(json)));
     return named.some(({ stats }) => stats.isFile()) ? named : findFiles(this.listPossibleInputs(json, number));
+  }
+
+  /** Returns the present state of an item's files. Folders and further words can be outputs, so only their existence counts. */
+  describeInputs(json: string, number: number): InputFile[] {
+    const inputs = this.findInputs(json, number);
+    const files = inputs.filter(({ stats }) => stats.isFile());
+    const others = new Set([...this.listPossibleInputs(json, number), ...inputs.flatMap(listFirstEntries)]);
+    for (const { path } of files) others.delete(path);
+    return [
+      ...files.map(({ path, stats }): InputFile => [number, path, toStamp(stats)]),
+      ...findFiles([...others]).map(({ path }): InputFile => [number, path]),
+    ];
   }
 
   listPossibleInputs(json: string, number: number): string[] {

@@ -1,8 +1,16 @@
+import { constants } from 'node:fs';
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { flushFolder } from '@das/durable';
 import { ignoreMissing, shareRuns } from '@das/kernel';
-import { type InputFile, type Intent, type IntentHead, formatIntent, parseIntent } from '../core/intents.js';
+import {
+  type InputFile,
+  type Intent,
+  type IntentHead,
+  formatIntent,
+  parseIntent,
+  settledLine,
+} from '../core/intents.js';
 
 export type StoredIntent = Intent & { readonly path: string };
 
@@ -24,6 +32,11 @@ export class IntentFolder {
     await writeFile(path, formatIntent(head, inputs), { mode: 0o600, flag: 'wx', flush: true });
     await this.#flush();
     return path;
+  }
+
+  /** Records that the attempt of an intent has no interrupted item. */
+  static async settle(path: string): Promise<void> {
+    await writeFile(path, settledLine, { flag: constants.O_WRONLY | constants.O_APPEND });
   }
 
   async readAll(): Promise<StoredIntent[]> {

@@ -42,6 +42,7 @@ export function findInterruptions(remains: JobRemains, readStamp: (path: string)
     .sort((one, other) => one.item - other.item);
   const incomplete = found.uncertain.flatMap(({ items }) => items);
   const uncertain = mergeRanges(incomplete.flatMap((range) => subtractRanges(range, unflushed)));
-  const all = mergeRanges([...toItemRanges(texts.keys()), ...uncertain, ...unflushed]);
+  const unsettled = remains.intents.filter(({ isUnsettled }) => isUnsettled);
+  const all = mergeRanges([...toItemRanges(texts.keys()), ...uncertain, ...unflushed, ...unsettled]);
   return { finished, interrupted, uncertain, unflushed, inDoubt: findInDoubt(remains.intents, all, readStamp) };
 }

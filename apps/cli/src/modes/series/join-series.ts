@@ -105,7 +105,11 @@ async function describeJobs(
     if (isOpen || workspace === undefined || note === undefined) return { job: id, ...(isOpen && { isOpen }) };
     const { lines, ...fields } = await sendLeftovers(context, workspace, note);
     // A glob no longer finds an input that is gone, so the new job may lack these items.
-    if (job === members[0]?.job && fields.inDoubt !== undefined)
+    if (
+      job === members[0]?.job &&
+      fields.inDoubt !== undefined &&
+      (fields.interrupted ?? fields.unflushed) !== undefined
+    )
       context.note(`in job ${job}, ${describeInDoubt(fields.inDoubt)}`);
     if (joblog !== undefined) results.set(job, lines);
     return { job: id, ...fields };

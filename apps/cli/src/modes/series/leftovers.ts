@@ -56,7 +56,7 @@ export async function sendLeftovers(
   id: string,
   note: JobNote & { readonly job: string },
 ): Promise<Omit<SeriesJob, 'job'> & { readonly lines: readonly string[] }> {
-  await completeFlush(own.proofs, id, (message) => own.client.note(message));
+  await completeFlush(own, id);
   if (note.ending?.isComplete === true && (await readUnflushed(own.proofs, id)).length === 0) return { lines: [] };
   const { finished, interrupted, uncertain, unflushed, inDoubt } = await readLeftovers(
     own.proofs,

@@ -1,7 +1,7 @@
 import { formatShellWords } from '@das/kernel';
 import { type Proof, listNamedVariables } from '@das/workspace';
 
-type Job = Pick<Proof, 'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'grants' | 'variables'>;
+type Job = Pick<Proof, 'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'series' | 'grants' | 'variables'>;
 
 /** A longer line is of no use in a terminal. */
 const itemsMax = 200;
@@ -53,6 +53,8 @@ export function formatRerunLine(
   if (command === undefined || lists === undefined) return undefined;
   const named = [...listNamedVariables(job)].filter((name) => /^\w+$/.test(name) && job.variables[name]);
   const flags = job.grants.variables.flatMap((name) => ['--env', name]);
+  // The new result must belong to the series of the log.
+  if (job.series?.log !== undefined) flags.push('--joblog', `+${job.series.log}`);
   const run = [
     ...named.map((name) => `${name}="\${${name}:?}"`),
     formatShellWords(['das', 'run', ...flags, ...command, ...lists]),

@@ -1,14 +1,15 @@
 import { join } from 'node:path';
-import { type Assignment, type JobSpec, type Range, type Ranges } from '@das/contracts';
+import type { Assignment, JobSpec, Range, Ranges } from '@das/contracts';
+import { succeeds } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
-import { type InputFile, NamedFiles, findInDoubt, readInputStamp, toInputStamp } from '@das/workspace';
+import { type InputFile, IntentFolder, NamedFiles, findInDoubt, readInputStamp } from '@das/workspace';
 import type { JobPlace } from '../../environments/workspaces.js';
 import type { AttemptContext } from '../attempt-context.js';
 import { type AttemptJournal, refuseFolder } from './attempt-journal.js';
 import type { PartInput } from './part-input.js';
 
-/** A part of functions can have millions of items. Each examined item costs about 10 µs. */
-const functionItemsMax = 2_000;
+/** A part of functions can have millions of items. The search ends if this many have named no file. */
+const plainItemsMax = 2_000;
 /** Number of examined items after which other tasks may run. */
 const itemsPerTurn = 64;
 
@@ -23,6 +24,8 @@ export class AttemptIntent {
   #writing: Promise<void> | undefined;
   #path: string | undefined;
   #running: Range | undefined;
+  #isUnsettled = false;
+  #worker: 'unused' | 'working' | 'reported' = 'unused';
 
   constructor(
     private readonly context: IntentContext,
@@ -34,7 +37,10 @@ export class AttemptIntent {
     this.#running = assignment;
   }
 
-  /** Must resolve before the first item starts. Can be called in advance, and again. @throws NodeIncompatibleError; the errors of {@link PartInput}. */
+  /**
+   * Must resolve before the first item starts. Can be called in advance, and again.
+   * @throws NodeIncompatibleError; the errors of {@link PartInput}.
+   */
   async write(): Promise<void> {
     const place = await this.context.workspaces.findJournals(this.spec);
     // The calls of a Python program end with that program, so no job continues them.
@@ -46,9 +52,18 @@ export class AttemptIntent {
     const { from, to } = this.assignment;
     const { inputs, paths } = await this.#examine(new NamedFiles(proof, this.items.hasFiles));
     const journal = this.journal && join(folder.path, this.journal.name);
+    this.#isUnsettled = this.spec.command?.perItem !== true && inputs.length > 0;
     try {
       const { isShared } = await folder.prepare();
-      const head = { from, to, boot, host: isShared ? host : undefined, journal, paths };
+      const head = {
+        from,
+        to,
+        boot,
+        host: isShared ? host : undefined,
+        journal,
+        paths,
+        isUnsettled: this.#isUnsettled,
+      };
       this.#path = await intents.add(this.context.createId(), head, inputs);
       this.context.flusher.watch(this.#path, this.#running);
     } catch (error) {
@@ -63,10 +78,11 @@ export class AttemptIntent {
     // The blocks of standard input are data, not names.
     if (command?.values?.blocks !== undefined) return { inputs, paths: [...paths] };
     let item = this.assignment.from;
-    for await (const json of this.items.readTexts(command?.perItem === true ? Infinity : functionItemsMax)) {
-      for (const file of files.findInputs(json, item)) inputs.push([item, file.path, toInputStamp(file)]);
+    for await (const json of this.items.readTexts()) {
+      for (const file of files.describeInputs(json, item)) inputs.push(file);
       for (const folder of files.listFolders(json, item)) paths.add(folder);
       item += 1;
+      if (command?.perItem !== true && inputs.length === 0 && item - this.assignment.from >= plainItemsMax) break;
       if (item % itemsPerTurn === 0) await yieldTurn();
     }
     return { inputs, paths: [...paths] };
@@ -89,7 +105,16 @@ export class AttemptIntent {
     if (this.#path !== undefined) this.context.flusher.watch(this.#path, running);
   }
 
-  close(): void {
+  /** `reported`: the worker has ended its part, and has reported every item that it has started. */
+  markWorker(state: 'working' | 'reported'): void {
+    this.#worker = state;
+  }
+
+  /** Never rejects, because an unsettled intent only lets a retry check more items. */
+  async close(isCommitted: boolean): Promise<void> {
     this.narrow();
+    if (this.#worker === 'working' || (this.#worker === 'reported' && !isCommitted)) return;
+    await this.#writing?.catch(() => undefined);
+    if (this.#isUnsettled && this.#path !== undefined) await succeeds(IntentFolder.settle(this.#path));
   }
 }

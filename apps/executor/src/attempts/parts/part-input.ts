@@ -30,16 +30,12 @@ export class PartInput {
     if (this.hasFiles) this.pages?.first?.then((page) => this.context.code.files.fetch(page)).catch(() => undefined);
   }
 
-  /** Yields the JSON texts of the first `max` items. Must be called before {@link open}. @throws Fault if the store lacks them. */
-  async *readTexts(max: number): AsyncGenerator<string, void> {
+  /** Yields the JSON texts of the items. Must be called before {@link open}. @throws Fault if the store lacks them. */
+  async *readTexts(): AsyncGenerator<string, void> {
     const { from, to } = this.assignment;
-    let left = Math.min(max, to - from);
-    if (this.pages === undefined) yield* Array.from({ length: left }, (_, at) => this.findText(from + at) ?? '');
-    for await (const { raw, count } of this.pages?.preview() ?? []) {
-      yield* new TextDecoder().decode(raw).split('\n', Math.min(left, count));
-      left -= count;
-      if (left <= 0) return;
-    }
+    if (this.pages === undefined) for (let item = from; item < to; item++) yield this.findText(item) ?? '';
+    else
+      for await (const { raw, count } of this.pages.preview()) yield* new TextDecoder().decode(raw).split('\n', count);
   }
 
   readonly findText = (item: number): string | undefined => {

@@ -27,6 +27,13 @@ describe('a job with failed items', () => {
     if (outcome === 'failed') expect(advances[0]?.failure).toMatchObject({ item: 0, message: 'ValueError: no' });
   });
 
+  it.each([{}, { halt: 'now' }])('runs the other items after many that were in doubt: %j', (options) => {
+    const cluster = Scenario.withNode(1);
+    const [first] = cluster.load(twoParts(options)).attempts;
+    const failed = failures(50).map((one) => ({ ...one, code: 'ITEM_IN_DOUBT' }));
+    expect(cluster.finish(first!, { items: 0, failed }).attempts).toHaveLength(1);
+  });
+
   it('stops its running parts with halt `now`', () => {
     const cluster = Scenario.withNode(2);
     const [first] = cluster.load(twoParts({ halt: 'now' })).attempts;

@@ -42,9 +42,10 @@ export function isHalted(job: TrackedJob): boolean {
   const { spec, sealed, items } = job.record;
   if (spec.options.halt === undefined) return false;
   const [, limit] = spec.options.halt.split('=');
-  if (limit === undefined) return exceedsTolerance(job);
-  if (!limit.endsWith('%')) return job.results.failed >= Number(limit);
-  return sealed && job.results.failed >= Math.max(1, (Number.parseFloat(limit) * items) / 100);
+  const failed = job.results.failed - job.results.inDoubt;
+  if (limit === undefined) return failed > countAllowed(job);
+  if (!limit.endsWith('%')) return failed >= Number(limit);
+  return sealed && failed >= Math.max(1, (Number.parseFloat(limit) * items) / 100);
 }
 
 /**
@@ -77,7 +78,7 @@ export const mustRetryFirst = (job: TrackedJob): boolean =>
 
 function isHopeless({ results, record }: TrackedJob, failed: number): boolean {
   if (record.spec.command !== undefined && results.notRun < hopelessFailures) return false;
-  if (failed < hopelessFailures || results.committed > (record.kept ?? 0)) return false;
+  if (failed - results.inDoubt < hopelessFailures || results.committed > (record.kept ?? 0)) return false;
   // The items of an open job are separate calls, so the first ones say nothing about the next.
   if (getOpenInput(record.spec) !== undefined) return false;
   const { tolerate } = record.spec.options;

@@ -25,8 +25,13 @@ export const isRival = ({ entry, record }: EarlierFacts): boolean =>
   (entry.isOpen === true || !isJobEnded(record.state)) && getOpenInput(record.spec) === undefined;
 
 /** Returns whether the client has found items in the journals or the records of a job. */
-export const hasLeftovers = ({ finished, interrupted, uncertain, unflushed }: EarlierFacts['entry']): boolean =>
-  (finished ?? interrupted ?? uncertain ?? unflushed) !== undefined;
+export const hasLeftovers = ({
+  finished,
+  interrupted,
+  uncertain,
+  unflushed,
+  inDoubt,
+}: EarlierFacts['entry']): boolean => (finished ?? interrupted ?? uncertain ?? unflushed ?? inDoubt) !== undefined;
 
 /** Returns whether a job has started or kept an item. Without journals, each part that the leader has cut may have started. */
 export function hasBegun({ entry, record, counts }: EarlierFacts): boolean {

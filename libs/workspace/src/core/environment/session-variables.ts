@@ -26,7 +26,7 @@ export const sessionVariables: Readonly<Record<string, string>> = {
     'NVM_* PYENV_SHELL DIRENV_* CONDA_EXE CONDA_PYTHON_EXE CONDA_SHLVL CONDA_PROMPT_MODIFIER _CE_* DEBUGINFOD_URLS',
   modules: 'LMOD_* __LMOD_* _ModuleTable* MODULEPATH* MODULES* __MODULES_* BASH_FUNC_*module*%% BASH_FUNC_ml%%',
   'functions of profiles': 'which_declare BASH_FUNC_which%% BASH_FUNC_scl%%',
-  das: 'DAS_URL DAS_HOME DAS_TOKEN DAS_TOKEN_FILE DAS_CA_FILE DAS_IGNORED_SIGNALS DAS_MULTIPROCESSING_KEY',
+  das: 'DAS_URL DAS_LOCAL_URL NATS_URL DAS_HOME DAS_TOKEN DAS_TOKEN_FILE DAS_CA_FILE DAS_IGNORED_SIGNALS DAS_MULTIPROCESSING_KEY',
 };
 
 /** These variables can change a result, but they differ between a terminal, SSH and cron on most machines. So they cause only a note. */

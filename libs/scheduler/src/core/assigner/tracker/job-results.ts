@@ -1,4 +1,4 @@
-import { type CommittedAttempt, type Failure, type JobCounts, limits } from '@das/contracts';
+import { type CommittedAttempt, type Failure, type JobCounts, inDoubtFailure, limits } from '@das/contracts';
 
 /**
  * Number of failed items after which a job ends if none of its items has succeeded. The script is then probably wrong. For a command such
@@ -14,6 +14,8 @@ export class JobResults {
   fatal: Failure | undefined;
   /** How many of the first items of a command have not run. A new leader starts at 0, which only lets a wrong command run longer. */
   notRun = 0;
+  /** How many of the failed items were in doubt. They say nothing about the others. A new leader starts at 0. */
+  inDoubt = 0;
   #reportedFailures = 0;
   #storedFailures = 0;
 
@@ -40,6 +42,7 @@ export class JobResults {
       const { code, item = Infinity } = failure;
       if (this.firstFailure === undefined || item < (this.firstFailure.item ?? 0)) this.firstFailure = failure;
       if (code === 'COMMAND_NOT_RUN' && item < hopelessFailures) this.notRun += 1;
+      if (code === inDoubtFailure.code) this.inDoubt += 1;
       // Further items would have their effects, and lose their output too.
       if (code === 'OUTPUT_LOST') this.fail(failure);
     }
