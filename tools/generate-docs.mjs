@@ -32,7 +32,7 @@ for (const [path, generate] of [
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],
-  ['apps/cli/src/core/setting-names.ts', () => formatSettingNames()],
+  ['libs/contracts/src/nodes/setting-names.ts', () => formatSettingNames()],
   ['libs/workers/python/das_worker/heads.py', () => formatPythonHeads()],
   ['sdk/python/src/das_node/_client/jobs/keywords.py', () => formatPythonKeywords()],
   // This page reads the module above.

@@ -73,9 +73,20 @@ it('a node deletes a permitted secret with the job, also if its last worker has 
 it('a copy gets no variable with the token, also not in a retry', async () => {
   await saveHome(site.terminal, {});
   const line = `exec 2>&1; export KEY=$(eval "$(das env)"; echo "$DAS_TOKEN")
-das run --node lab-2 --env KEY 'echo {}=\${KEY-unset}' ::: a; das retry last --all`;
+echo 'echo $1=\${KEY-unset}' > show.sh
+das run --node lab-2 --env KEY sh show.sh ::: a; das retry last --all`;
   const { stdout } = await runOnFreshCopy(site.terminal, {}, line);
   expect(stdout).toMatch(/(do not get KEY,[^]*a=unset[^]*){2}/);
+});
+
+it('a copy gets a variable of the user with the prefix of das, and runs no command that names a withheld one', async () => {
+  await saveHome(site.terminal, { files: { 'project/a': 'text\n' } });
+  const line = `exec 2>&1; export DAS_EXT=.up DAS_SLOTS=3
+das run --node lab-2 'cat {} > {}$DAS_EXT' ::: a
+das run --node lab-2 'cat {} > {}$DAS_SLOTS' ::: a
+das run --node lab-2 --env DAS_SLOTS 'cat {} > {}$DAS_SLOTS' ::: a; cat a a.up a3`;
+  const { stdout } = await runOnFreshCopy(site.terminal, {}, line);
+  expect(stdout).toMatch(/error: [^]*only with --env DAS_SLOTS[^]*\ntext\ntext\ntext\n$/);
 });
 
 describe('an item on a copy gets nothing and changes nothing, even if it ignores the error', () => {

@@ -15,6 +15,7 @@ export * from './values/resources.js';
 export * from './values/needs.js';
 export * from './values/node-credential.js';
 export * from './nodes/start-options.js';
+export * from './nodes/setting-names.js';
 export * from './nodes/version.js';
 export * from './nodes/local-report.js';
 export * from './nodes/new-options.js';

@@ -27,7 +27,7 @@ export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/pro
 export { listStateFolders } from './core/replay/steps.js';
 export { credentialPlaces } from './core/copies/credentials.js';
 export { type Include, explainRefusal, includeFile } from './core/copies/refusals.js';
-export { combineVariables } from './core/variables.js';
+export { combineVariables, isDasVariable } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';
 export {

@@ -1,6 +1,5 @@
-import { type StartValues, startFields } from '@das/contracts';
+import { type StartValues, settingNames, startFields, unsavedSettings } from '@das/contracts';
 import { isSimilar } from '@das/kernel';
-import { settingNames, unsavedSettings } from './setting-names.js';
 
 type Env = Readonly<Record<string, string | undefined>>;
 

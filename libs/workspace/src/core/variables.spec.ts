@@ -30,6 +30,12 @@ describe('a copy', () => {
     expect(selectCopyVariables({ ...others, ...session, DAS_TOKEN: 't' }, [], []).variables).toEqual(others);
   });
 
+  it('gets the variables of the user, whatever their prefix', () => {
+    const own = { DAS_EXT: '.up', DAS_WORKERS: '3', DAS_VALUE_A: '1', SSH_TARGET: 'lab', DBUS_FILE: 'a' };
+    const { variables } = selectCopyVariables(own, [], []);
+    expect(combineVariables({ submitted: variables, defaults: {} })).toEqual(own);
+  });
+
   it('gets a variable of the session if --env names it', () =>
     expect(selectCopyVariables(session, ['DISPLAY'], []).variables).toEqual({ DISPLAY: ':0' }));
 });

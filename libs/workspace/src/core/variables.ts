@@ -1,8 +1,9 @@
-import type { Variables } from '@das/contracts';
+import { type Variables, settingNames } from '@das/contracts';
 import { containsToken } from '@das/kernel';
+import type { Proof } from './proof.js';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
-const ofWorker = /^(DAS_(WORKER\w*|JOB|NODE|PART|ATTEMPT|(PARAM|VALUE)_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
+const ofWorker = /^(DAS_(WORKER(_FOLDER)?|JOB|NODE|PART|ATTEMPT|PARAM_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
 /** These variables describe the host, so another host has its own. */
 const ofHost = /^(SLURM_\w+|TMPDIR|CUDA_VISIBLE_DEVICES)$/;
 
@@ -27,8 +28,21 @@ export function combineVariables({ submitted, defaults, otherHost }: VariableSou
   };
 }
 
-/** These variables belong to `das`, or lead to programs of the desktop session. */
-const ofSession = /^((SSH|DBUS|DAS)_\w*|(WAYLAND_)?DISPLAY|XDG_RUNTIME_DIR)$/;
+/** The processes of `das` pass these variables to each other. */
+const internal =
+  /^DAS_(ASKPASS_(FOLDER|NODE_JS|TICKET)|CALLER_VARIABLES|IGNORED_SIGNALS|LOCAL_URL|MULTIPROCESSING_KEY|NODE_PROGRAM)$/;
+/** These variables describe a login, or lead to programs of the desktop session. */
+const ofSession = [
+  /^SSH_(AUTH_SOCK|AGENT_(PID|LAUNCHER)|ASKPASS(_REQUIRE)?|CLIENT|CONNECTION|ORIGINAL_COMMAND|TTY|TUNNEL|USER_AUTH)$/,
+  /^DBUS_((SESSION|SYSTEM)_BUS_(ADDRESS|PID|WINDOWID)|STARTER_(ADDRESS|BUS_TYPE))$/,
+  /^((WAYLAND_)?DISPLAY|XDG_RUNTIME_DIR)$/,
+];
+
+/** Returns whether `das` defines a variable. Any other name belongs to the user, also with the prefix `DAS_`. */
+export const isDasVariable = (name: string): boolean =>
+  settingNames.includes(name) || internal.test(name) || ofWorker.test(name);
+
+const isLocal = (name: string): boolean => isDasVariable(name) || ofSession.some((pattern) => pattern.test(name));
 
 /**
  * Returns the variables that reach a copy. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing
@@ -40,7 +54,25 @@ export function selectCopyVariables(
   granted: readonly string[],
   tokens: readonly string[],
 ): { readonly variables: Variables; readonly withheld: readonly string[] } {
-  const wanted = Object.entries(all).filter(([name]) => granted.includes(name) || !ofSession.test(name));
+  const wanted = Object.entries(all).filter(([name]) => granted.includes(name) || !isLocal(name));
   const withheld = wanted.filter(([, value]) => containsToken(value, tokens)).map(([name]) => name);
   return { variables: Object.fromEntries(wanted.filter(([name]) => !withheld.includes(name))), withheld };
+}
+
+/**
+ * Returns why a command cannot run with only the `sent` variables, or undefined if it can. The text completes "an item …". A name counts
+ * without `$` too, as in `printenv NAME`.
+ */
+export function explainWithheld(
+  { code, shellText = '', variables }: Pick<Proof, 'code' | 'shellText' | 'variables'>,
+  sent: Variables,
+  tokens: readonly string[],
+): string | undefined {
+  const name = [shellText, ...(code.command?.words ?? [])]
+    .flatMap((text) => text.split(/\W+/))
+    .find((word) => Object.hasOwn(variables, word) && !Object.hasOwn(sent, word) && !ofWorker.test(word));
+  if (name === undefined) return undefined;
+  return containsToken(variables[name]!, tokens)
+    ? `uses $${name}, and a token of the cluster never leaves your machine`
+    : `uses $${name}, which other machines get only with --env ${name}`;
 }

@@ -24,6 +24,17 @@ it('refuses a node with another processor', async () => {
   expect(await home.ask({ ...request, arch: 'vax' })).toMatchObject({ refusal: { kind: 'unsupported' } });
 });
 
+it.each([
+  ['cat {} > {}$DAS_SLOTS', 'uses $DAS_SLOTS, which other machines get only with --env DAS_SLOTS'],
+  ['printenv DISPLAY', 'uses $DISPLAY, which other machines get only with --env DISPLAY'],
+  ['echo ${DAS_TOKEN}', 'uses $DAS_TOKEN, and a token of the cluster never leaves your machine'],
+  ['echo $DAS_NODE $DAS_EXT $DISPLAY_NAME $SSH_TTY', undefined],
+])('refuses a node only if the command names a withheld variable: %s', async (shellText, detail) => {
+  const all = { DAS_SLOTS: '2', DISPLAY: ':0', DAS_TOKEN: home.token, DAS_NODE: 'n', DAS_EXT: '.up' };
+  await home.open({ shellText, variables: all });
+  expect(await home.ask(request)).toMatchObject(detail ? { refusal: { detail } } : { answer: 'describe' });
+});
+
 it('announces a node that skips describe', async () => {
   await home.open();
   await home.stat('p');

@@ -3,7 +3,7 @@ import type { CopySettings, FileReply, FileRequest, JobAttempt } from '@das/cont
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { Proof } from '../core/proof.js';
-import { selectCopyVariables } from '../core/variables.js';
+import { explainWithheld, selectCopyVariables } from '../core/variables.js';
 import { type ProofFolder, readSalt } from '../proofs/proof-folder.js';
 import { removeStagedLeftovers } from '../proofs/staging-journal.js';
 import { AccessHints } from './access-hints.js';
@@ -52,6 +52,8 @@ type Request<Ask> = Extract<FileRequest, { ask: Ask }>;
 export class FileService {
   readonly #announced = new Set<string>();
   readonly #settings: CopySettings;
+  /** Set if no copy can run the command. It completes "an item …". */
+  readonly #obstacle: string | undefined;
   readonly #inspector: Inspector;
   readonly #reader: Reader;
   readonly #attributes: AttributeReader;
@@ -72,6 +74,7 @@ export class FileService {
     const salt = readSalt(proofs);
     const { variables, withheld } = selectCopyVariables(proof.variables, proof.grants.variables, tokens);
     if (withheld.length > 0) note(formatTokenNote(withheld));
+    this.#obstacle = explainWithheld(proof, variables, tokens);
     this.#settings = describeJob(proof, salt, rules.places, variables);
     this.#inspector = new Inspector(rules, salt, tokens);
     this.#reader = new Reader(this.#inspector, new ReadLog(rules));
@@ -111,7 +114,7 @@ export class FileService {
   #dispatch({ node, attempt, request }: FileCall): FileReply | Promise<FileReply> {
     switch (request.ask) {
       case 'describe':
-        return describe(this.#settings, request.arch);
+        return describe(this.#settings, request.arch, this.#obstacle);
       case 'begin':
         return this.#begin(node, attempt, request);
       case 'stat':
@@ -172,8 +175,8 @@ export class FileService {
 const formatTokenNote = (names: readonly string[]): string =>
   `items on other machines do not get ${names.join(', ')}, because a token of the cluster never leaves your machine. Keep it only in DAS_TOKEN, and run items that need it on your machine`;
 
-function describe(settings: CopySettings, arch: string): FileReply {
-  if (arch !== process.arch)
-    throw new RefusalError({ kind: 'unsupported', detail: `needs the processor ${process.arch}` });
+function describe(settings: CopySettings, arch: string, obstacle: string | undefined): FileReply {
+  const detail = arch === process.arch ? obstacle : `needs the processor ${process.arch}`;
+  if (detail !== undefined) throw new RefusalError({ kind: 'unsupported', detail });
   return { answer: 'describe', settings };
 }

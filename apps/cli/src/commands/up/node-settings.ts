@@ -1,12 +1,19 @@
 import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
-import { type NodePermit, type StartField, labelsSetting, limits, nodePermitSchema, startFields } from '@das/contracts';
+import {
+  type NodePermit,
+  type StartField,
+  labelsSetting,
+  limits,
+  nodePermitSchema,
+  startFields,
+  pathSettings,
+} from '@das/contracts';
 import { type Env, loadConfig } from '@das/platform/basics';
 import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { createValueError, parseInteger } from '../../core/parse.js';
-import { pathSettings } from '../../core/setting-names.js';
 import { resolveNodePath } from '../../input/node-paths.js';
 import { checkNodeVariables } from '../../input/variables.js';
 import type { StartOptions } from './up-options.js';
