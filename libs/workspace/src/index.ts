@@ -24,7 +24,6 @@ export {
   findForgery,
 } from './core/proof.js';
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
-export { listStateFolders } from './core/replay/steps.js';
 export { credentialPlaces } from './core/copies/credentials.js';
 export { type Include, explainRefusal, includeFile } from './core/copies/refusals.js';
 export { combineVariables, isDasVariable } from './core/variables.js';

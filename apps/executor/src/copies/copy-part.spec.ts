@@ -96,8 +96,6 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
     assignment: { ...attempt, copy } as Assignment,
     job,
     signal: new AbortController().signal,
-    node: 'lab-2',
-    note: (_, message) => void machines.notes.push(message),
   });
   await part.readSettings();
   const raw = Buffer.from(items.map((path) => `${JSON.stringify({ path })}\n`).join(''));
@@ -105,7 +103,7 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   await part.recover();
   const changes: ViewChange[] = [];
   const locked: string[] = [];
-  const view = { beginPart: async () => undefined, endPart: async () => ({ changes, locked, statePaths: [] }) };
+  const view = { beginPart: async () => undefined, endPart: async () => ({ changes, locked }) };
   const signal = jest.fn();
   let source!: ViewSource;
   const launcher = part.createLauncher(async (given) => ((source = given), { view, signal } as never));
@@ -191,6 +189,15 @@ it('does not ask for a library that a listing of software lacks', async () => {
   await part.source.list(machines.folder);
   expect(await stat('bin/__pycache__')).toMatchObject({ zone: 'cache' });
   expect(await stat('project/new.so')).toMatchObject({ zone: 'work' });
+});
+
+it('asks for a missing hidden path again in each part', async () => {
+  const machines = await createMachines();
+  const [job, path] = [createJob(machines), join(machines.home, '.later')];
+  const stat = async () => (await startPart(machines, job)).part.source.stat(path);
+  expect(await stat()).toEqual({ zone: 'state', error: 'ENOENT' });
+  mkdirSync(path);
+  expect(await stat()).toMatchObject({ zone: 'private', entry: { kind: 'folder' } });
 });
 
 it('keeps answers about software for the job, and about the project for one part', async () => {

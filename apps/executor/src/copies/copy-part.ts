@@ -11,7 +11,7 @@ import { formatBytes, succeeds } from '@das/kernel';
 import type { WritePage } from '@das/objects';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
-import { type SoftwareUser, type View, type ViewChange, listStateFolders, noWrites } from '@das/workspace';
+import { type SoftwareUser, type View, type ViewChange, noWrites } from '@das/workspace';
 import { ViewEndedError } from '@das/workspace/view';
 import type { CopyJob } from './copy-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
@@ -28,9 +28,6 @@ export interface CopyPartContext {
   readonly job: CopyJob;
   /** Aborts when the attempt is stopped. */
   readonly signal: AbortSignal;
-  /** Adds a note to the job, once for each topic. */
-  readonly note: (topic: string, message: string) => Promise<void> | undefined;
-  readonly node: string;
 }
 
 /** Starts a process whose root folder shows `source`. */
@@ -207,7 +204,7 @@ export class CopyPart {
     this.#line.check();
     this.#checkTrial(commit);
     const { view, source } = views.get(worker.process)!;
-    const { changes, locked, statePaths } = await view.endPart().catch((error: unknown) => {
+    const { changes, locked } = await view.endPart().catch((error: unknown) => {
       // The files of a worker end with it, so only a commit without results is still true.
       if (commit.keepsOutput || !(error instanceof ViewEndedError)) throw error;
       return noWrites;
@@ -219,7 +216,6 @@ export class CopyPart {
     if (changes.length > 0) await this.#return(changes, this.#encode(commit, await readRows()), onDetached);
     this.#isFinal = true;
     this.#hasReturned = changes.length > 0;
-    await this.#noteState(statePaths);
     // The next part may get this worker, and a late error of this one must not kill it.
     this.#process = undefined;
   }
@@ -261,12 +257,6 @@ export class CopyPart {
     const { memory, processes } = await worker.readLimitHits();
     const detail = memory || processes ? `reaches the limit of ${memory ? 'memory' : 'processes'} there` : this.#doubt;
     if (detail !== undefined) throw this.#line.refuse({ kind: 'unsupported', detail });
-  }
-
-  async #noteState(paths: readonly string[]): Promise<void> {
-    const { job, node, note } = this.context;
-    const folders = listStateFolders(paths, job.settings?.home ?? '/').join(', ');
-    if (folders !== '') await note('left', `an item changed ${folders} on ${node}. These changes are not returned`);
   }
 
   /** Other machines do not see a lock. So only the file of an item may be locked, because no other item uses it. */

@@ -7,8 +7,7 @@ import type { FileLink } from './file-link.js';
 import { KnownPaths } from './known-paths.js';
 
 /** Returns whether the answers of a zone hold for the whole job. */
-export const holdsForJob = (zone: Zone | undefined): boolean =>
-  zone === 'software' || zone === 'state' || zone === 'cache';
+export const holdsForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'cache';
 
 /** Facts cost the submitter much more than names. So they come along only for a small folder, or for one that is used often. */
 const factsMax = { first: 64, later: 2 * fileMessagePaths };

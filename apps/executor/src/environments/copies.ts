@@ -129,19 +129,12 @@ export class Copies implements Environments {
   }
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {
-    const { node, note, clock, createLink } = this.context;
+    const { clock, createLink } = this.context;
     const shared = { cache: await this.#openCache(), profiles: this.#profiles, owner: spec.owner ?? '' };
     const job = this.#jobs.get(spec.job) ?? new CopyJob({ ...shared, clock, link: createLink(spec) });
     this.#jobs.set(spec.job, job);
     job.idleSince = undefined;
-    return new CopyPart({
-      spec,
-      assignment,
-      job,
-      node,
-      signal,
-      note: (topic, message) => note(spec.job, topic, message),
-    });
+    return new CopyPart({ spec, assignment, job, signal });
   }
 
   #openCache(): Promise<ExtentCache> {

@@ -36,7 +36,7 @@ export const applicationPrograms: Program[] = [
     setup: 'soffice --headless --convert-to odt a.txt b.txt; rm *.txt',
     command: 'soffice --headless --convert-to txt {}.odt > /dev/null && cat {}.txt',
     prints: /pear\napple\n/,
-    expected: 'hint',
+    expected: 'home',
   },
   {
     title: 'Octave',

@@ -27,12 +27,12 @@ const programs = [...toolPrograms, ...languagePrograms, ...applicationPrograms].
 const programMsMax = 600_000;
 
 // The runner installs only the needs that a file spells out.
-needs('git', 'curl', 'pytest', 'sqlite');
+needs('bubblewrap', 'git', 'curl', 'pytest', 'sqlite');
 
 const site = new CopySite();
 const disk = createTestFolder();
 
-/** Runs a line on a fresh home. Hidden entries of the home do not count, because a copy discards their changes by design. */
+/** Runs a line on a fresh home. Hidden entries of the home do not count, because they contain caches and the state of `das`. */
 async function runLine(program: Program, line: string) {
   const notes = `${site.terminal.folder}/notes`;
   const { code, stdout, tree } = await runOnFreshCopy(site.terminal, program, `{ ${line}; } 2> ${notes}`);

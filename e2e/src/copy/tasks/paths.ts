@@ -40,6 +40,33 @@ export const pathTasks: Task[] = [
     prints: /^0\n1\n2\n3\n$/,
   },
   {
+    title: 'a call reads a hidden file that the program has written after an earlier call',
+    files: {
+      'project/main.py': `import das_node, json, os, pathlib
+def read():
+    path = pathlib.Path.home() / ".jq"
+    return path.read_text() if path.exists() else "missing"
+with das_node.Executor(cluster=das_node.Cluster(labels=json.loads(os.environ["LABELS"]))) as pool:
+    print(pool.submit(read).result())
+    (pathlib.Path.home() / ".jq").write_text("new")
+    print(pool.submit(read).result())
+`,
+    },
+    serial: 'echo missing; printf new > ~/.jq; echo new',
+    das: 'python3 main.py',
+    prints: /^missing\nnew\n$/,
+  },
+  {
+    title: 'a script outside the project imports its neighbours',
+    files: {
+      'Downloads/s.py': 'from tools.sums import double\ndef map(item): return double(item)\n',
+      'Downloads/tools/sums.py': 'def double(n): return 2 * n\n',
+    },
+    serial: 'seq 0 2 2',
+    das: 'das run ~/Downloads/s.py --range 0:2',
+    prints: /^0\n2\n$/,
+  },
+  {
     title: 'the arguments of calls in Python name files',
     files: {
       ...files,

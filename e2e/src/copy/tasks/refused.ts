@@ -61,4 +61,28 @@ until (: < /dev/tcp/localhost/8123) 2> /dev/null; do sleep 0.05; done`,
   reason: /connects to localhost:8123/,
 };
 
-export const refusedTasks = [readSettings, writeOutside, shareLock, moveIntoCache, askLocalServer];
+const leaveTempFile: RefusedTask = {
+  title: 'the items report the names of their temporary files',
+  ...repeat(6, 'f=$(mktemp); echo {} > $f; echo $f > {}.name', 'cat $(cat *.name); rm $(cat *.name) *.name'),
+  prints: /^0\n1\n2\n3\n4\n5\n$/,
+  reason: /an item leaves \$TMPDIR\/tmp\.\w+ behind/,
+};
+
+const keepBackup: RefusedTask = {
+  title: 'a script packs its input into a new folder of ~/.cache, and then edits it',
+  files: { 'project/edit.sh': 'mkdir -p ~/.cache/undo; gzip -n < $1 > ~/.cache/undo/$1.gz; sed -i s/old/new/ $1\n' },
+  setup: 'for n in 0 1 2 3 4 5; do echo old $n > $n.txt; done',
+  ...repeat(6, 'sh edit.sh {}.txt', 'zcat ~/.cache/undo/*'),
+  prints: /^(old \d\n){6}$/,
+  reason: /writes ~\/\.cache\/undo\/.*\n +--include ~\/\.cache\/undo:rw/,
+};
+
+export const refusedTasks = [
+  readSettings,
+  writeOutside,
+  shareLock,
+  moveIntoCache,
+  askLocalServer,
+  leaveTempFile,
+  keepBackup,
+];

@@ -56,8 +56,8 @@ const path = z
  * - `software`: also read. The answers hold for the whole job, and the content stays in the cache of the node.
  * - `readable`: also read. The answers hold for one part.
  * - `work`: read and write. The answers hold for one part, and the changes return.
- * - `state`: read and write. Nothing returns, and a note says so.
- * - `cache`: read and write. Nothing returns.
+ * - `state`: read and write. The answers hold for one part, which falls back if a change remains at its end.
+ * - `cache`: read and write. Programs rebuild the content, so nothing returns.
  */
 export const zoneSchema = z.enum(['hidden', 'private', 'software', 'readable', 'work', 'state', 'cache']);
 export type Zone = z.infer<typeof zoneSchema>;
@@ -101,7 +101,7 @@ export const copyRefusalSchema = z.object({
     'changed',
     /** An item locks a file that it does not name, or rewrites a file that another process has open. */
     'shared',
-    /** A file in /dev/shm outlives its part. */
+    /** A temporary file outlives its part. */
     'leftover',
     /** A change that cannot be returned exactly. `detail` completes "an item …", for example "creates a link". */
     'unsupported',

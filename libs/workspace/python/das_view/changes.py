@@ -7,7 +7,7 @@ import os
 import stat
 
 from .log import describe_folder
-from .losses import check_new, describe_losses
+from .losses import check_discarded, check_new
 from .outcomes import Refusal
 from .tree import list_ancestors
 
@@ -29,6 +29,7 @@ def list_writes(log: Log, software: JsonObject) -> JsonObject:
         check_node(node)
     check_new(log, new, software)
     old = [node for node in changed if node.entry and node.changes]
+    check_discarded(log, old, software)
     for node in log.read:
         if node in log.mergeable or (node.entry and node.zone == 'work' and node.changes):
             log.expect(node)
@@ -43,7 +44,7 @@ def list_writes(log: Log, software: JsonObject) -> JsonObject:
     # A folder gets its mode and its time after its content.
     folders = [node for node in changed if node.is_folder and node.changes]
     changes += [describe_old(log, node) for node in sorted(folders, key=lambda one: one.path, reverse=True)]
-    return {'changes': changes, 'locked': [node.origin for node in log.locked], **describe_losses(log, old, software)}
+    return {'changes': changes, 'locked': [node.origin for node in log.locked]}
 
 
 def wrap(change: JsonObject, node: Node | None = None) -> JsonObject:

@@ -31,6 +31,7 @@ class Log:
         # The changed names of the work, and those of state and caches with the nodes that they had before.
         self.names: dict[Name, None] = {}
         self.discarded_names: dict[Name, Node | None] = {}
+        self.state_names: set[Name] = set()
         # The nodes that were changed or opened for writing, and those that have a new path.
         self.changed: dict[Node, None] = {}
         self.moved: list[Node] = []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import stat
 
 from .node import is_discarded_zone
@@ -14,6 +15,9 @@ if TYPE_CHECKING:
 
     from .log import Log
     from .node import Node
+
+# Python and Numba write these files, first under a longer name.
+BYTECODE = re.compile(r'\.(pyc|nbi|nbc)(\.[^/]+)?$')
 
 
 def check_new(log: Log, new: dict[str, Node], software: JsonObject) -> None:
@@ -50,17 +54,27 @@ def list_left(log: Log) -> list[Node]:
     return left
 
 
-def describe_losses(log: Log, old: list[Node], software: JsonObject) -> JsonObject:
-    """Returns the changed paths of state, and an old file of the work whose content is gone."""
-    lost, left = log.removed + [node for node in old if 'rewrite' in node.changes], list_left(log)
+def check_discarded(log: Log, old: list[Node], software: JsonObject) -> None:
+    """Raises Refusal if a change does not return, and no program rebuilds it. `old`: the changed files of the work."""
+    left = list_left(log)
+    state = [node.path for node in left if node.zone == 'state' and not node.is_cache_parent]
+    if state:
+        # A file sorts after its new folders, and gives the narrower hint.
+        raise Refusal('write', max(state))
     own = [(node.path, node.content.size) for node in left if node.zone == 'cache' and stat.S_ISREG(node.mode)]
     cached = [(path, size) for path, size in (*own, *software.get('cached', {}).items()) if size > 0]
-    # A copy in a cache and a removal are a move. An archive has another size, so a name that is gone suffices.
+    check_moves(log, old, cached)
+    for path, _ in cached:
+        if '/__pycache__/' in path and not BYTECODE.search(path):
+            raise Refusal('leftover', path)
+
+
+def check_moves(log: Log, old: list[Node], cached: list[tuple[str, int]]) -> None:
+    """A copy in a cache and a removal are a move. An archive has another size, so a name that is gone suffices."""
+    lost = log.removed + [node for node in old if 'rewrite' in node.changes]
     sizes = {size for _, size in cached}
     may_be_archived = any('/__pycache__/' not in path and '/hsperfdata_' not in path for path, _ in cached)
     for node in lost:
         is_archived = may_be_archived and log.tree.resolve(node.path) is None
         if node in log.read and (is_archived or node.entry['bytes'] in sizes):
             raise Refusal('unsupported', node.origin, 'changes a cache, and also removes or overwrites a file')
-    state = sorted({node.path for node in left if node.zone == 'state'})
-    return {'statePaths': state, **({'lostPath': lost[0].origin} if lost else {})}

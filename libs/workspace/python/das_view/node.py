@@ -73,6 +73,14 @@ class Node:
         return int(self.entry['version'][:15], 16) if self.has_twins else self.number
 
     @property
+    def is_cache_parent(self) -> bool:
+        """An item has created this folder of state, such as ~/.cache, on the way to a cache."""
+        children = filter(None, self.children.values())
+        return (
+            self.is_new and self.zone == 'state' and any(one.zone == 'cache' or one.is_cache_parent for one in children)
+        )
+
+    @property
     def is_private(self) -> bool:
         return self.zone in ('hidden', 'private')
 
@@ -111,4 +119,4 @@ def is_writable_zone(zone: str) -> bool:
 
 
 def is_lasting_zone(zone: str) -> bool:
-    return zone == 'software' or is_discarded_zone(zone)
+    return zone in ('software', 'cache')

@@ -41,6 +41,10 @@ class Overlay:
                 node.is_new, node.content.origin = False, node.path
             elif folder is not None:
                 tree.forget(folder, name)
+        for folder, name in log.state_names:
+            # The submitter can use the name of a temporary file later.
+            if folder.children.get(name) is None:
+                tree.forget(folder, name)
         for node in log.moved:
             if node.zone == 'work':
                 node.content.origin = node.path
@@ -240,7 +244,7 @@ class Overlay:
     def _check_zone(self, path: str, zone: str) -> None:
         if not is_writable_zone(zone):
             raise Refusal('write', path)
-        if self.has_ended and zone == 'work':
+        if self.has_ended and zone != 'cache':
             raise Refusal('unsupported', path, 'changes a file after its part has ended')
 
     def _check_removal(self, node: Node) -> None:
@@ -267,6 +271,8 @@ class Overlay:
             self.log.names[folder, name] = None
         else:
             self.log.discarded_names.setdefault((folder, name), before)
+        if zone == 'state':
+            self.log.state_names.add((folder, name))
         folder.other_links += bool(node and node.is_folder) - bool(before and before.is_folder)
         self.tree.forget(folder, name)
         # Only a name of the submitter needs a mark that it was removed.

@@ -64,7 +64,7 @@ class Tree:
 
     def find(self, folder: Node, name: str) -> Node | None:
         known = folder.children.get(name)
-        if name in folder.children and (known is None or known.is_pinned or self._is_current(known)):
+        if name in folder.children and (known is None or known.is_pinned or self._is_kept(known)):
             return known and self.refresh(known)
         if len(os.fsencode(name)) > NAME_BYTES_MAX:
             raise Failure(errno.ENAMETOOLONG)
@@ -87,9 +87,11 @@ class Tree:
         if node.has_twins:
             node.other_links = node.entry['links'] - 1 - self.unlinked[node.entry['version']]
         if node.is_folder and node.names > 0 and not self._is_current(node):
-            facts = self.source.stat(node.origin)
+            origin = node.origin or node.path
+            facts = self.source.stat(origin)
             if find_kind(facts) == 'folder':
-                node.adopt(facts, node.origin)
+                node.adopt(facts, origin)
+                node.is_new = False
             self.renew(node)
         return node
 
@@ -108,7 +110,7 @@ class Tree:
         for name, child in folder.children.items():
             if child is None:
                 types.pop(name, None)
-            elif self._is_current(child) and child.entry.get('kind') != 'other':
+            elif self._is_kept(child) and child.entry.get('kind') != 'other':
                 types[name] = stat.S_IFMT(child.mode)
         return types
 
@@ -150,6 +152,9 @@ class Tree:
         if folder is not None and folder.children.get(name) is node:
             self.forget(folder, name)
         self._nodes.pop(node.number, None)
+
+    def _is_kept(self, node: Node) -> bool:
+        return self._is_current(node) or node.is_cache_parent
 
     def _is_current(self, node: Node) -> bool:
         return node.is_lasting or node.part == self.part or is_lasting_zone(node.zone)

@@ -45,7 +45,7 @@ interface Search {
   readonly isNarrow: (path: string) => boolean;
 }
 
-/** Returns the installations of a job. The other folders that its programs search are data, and `named`. @throws file system errors. */
+/** Returns the installations of a job. The other folders that its programs search are data. @throws file system errors. */
 export async function findEnvironments(proof: Proof, { words, root, follow, isNarrow }: Search) {
   const { variables, folder, codeFolder = '', interpreter = '', modulePath = [] } = proof;
   const isOutside = (path: string): boolean => root === undefined || !contains(root, path);
@@ -54,8 +54,10 @@ export async function findEnvironments(proof: Proof, { words, root, follow, isNa
     [...new Set(follow(paths.filter(isAbsolute)))].filter(isNarrow);
   const split = (name: string): string[] => variables[name]?.split(':') ?? [];
   const { pythons, imported } = await askPythons(proof, words);
-  const own = [...locateInHome(['texmf'], variables), proof.code.language === 'python' ? codeFolder : ''];
-  const searched = select([...searchPaths.flatMap(split), ...imported, ...modulePath, ...own]);
+  const libraries = select([...searchPaths.flatMap(split), ...imported, ...locateInHome(['texmf'], variables)]);
+  // Python searches the folder of a script, which can be ~/Downloads.
+  const modules = select([...modulePath, proof.code.language === 'python' ? codeFolder : '']);
+  const searched = [...new Set([...libraries, ...modules])];
   const linked = select([interpreter, ...select(split('PATH')).filter(isOutside).flatMap(listLinks)]);
   const programs = [
     ...searched,
@@ -64,11 +66,11 @@ export async function findEnvironments(proof: Proof, { words, root, follow, isNa
     ...pythons,
     ...words.filter((word) => word.includes('/')).map((word) => resolve(folder, word)),
   ];
-  const modules = [folder, codeFolder || '/'].flatMap(listAncestors).map((path) => join(path, 'node_modules'));
+  const nodeModules = [folder, codeFolder || '/'].flatMap(listAncestors).map((path) => join(path, 'node_modules'));
   const found = select([
     ...searched,
     ...programs.flatMap(findPrefix),
-    ...modules.filter(existsSync),
+    ...nodeModules.filter(existsSync),
     ...listInstallations(root),
   ]);
   const installed = found.filter((path) => isOutside(path) || isEnvironment(path));
@@ -80,7 +82,12 @@ export async function findEnvironments(proof: Proof, { words, root, follow, isNa
   const files = linked.filter(
     (path) => (readMode(path) & 0o170_004) === 0o100_004 && findSystemFolder(path) === undefined,
   );
-  return { software, closedSoftware: software.filter(isClosed), named: [...searched, ...files].filter(isOutside) };
+  return {
+    software,
+    closedSoftware: software.filter(isClosed),
+    named: [...libraries, ...files].filter(isOutside),
+    modules: modules.filter(isOutside),
+  };
 }
 
 function listSoftware(folder: string): string[] {

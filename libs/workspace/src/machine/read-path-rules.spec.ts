@@ -72,6 +72,18 @@ describe('the environments of a job', () => {
     expect(home.grants.listReads()).toEqual({ 'lab-2': [home.at('Documents/helper.py')] });
   });
 
+  it.each(['codeFolder', 'modulePath'])('open only what Python can import from the %s', async (field) => {
+    const zones = {
+      readable: ['d/helper.py', 'd/tools/größe.py', 'd/fast.cpython-311-x86_64-linux-gnu.so'],
+      cache: ['d/__pycache__/helper.cpython-311.pyc'],
+      private: ['d/bank/statement.txt', 'd/a.pdf', 'd/old-code/a.py', 'd/.a.py', 'd/a.b.py', 'd/__pycache__/a'],
+    };
+    create(...Object.values(zones).flat());
+    await home.open(field === 'codeFolder' ? { codeFolder: home.at('d') } : { modulePath: [home.at('d')] });
+    await expectZones(zones);
+    await expectZones({ readable: ['d', 'd/tools'], private: ['d/old-code'] });
+  });
+
   it('include each conda environment, and each venv with its base', async () => {
     const software = [
       'conda/envs/a/share/a',
@@ -178,6 +190,26 @@ it('~/.config/das/include permits paths for all jobs, and refuses a line that is
   await expectZones({ state: ['.dbt/a'], work: ['my out/a'], private: ['.config/das/include'] });
   home.write({ '.config/das/include': '~/a\n.env' });
   await expect(home.open({ params: { other: 1 } })).rejects.toThrow('line 2 of ~/.config/das/include');
+});
+
+it('only the places that programs rebuild are caches', async () => {
+  create('.cache/torch/model', '.cache/fontconfig/a', 'p/node_modules/a');
+  await home.open();
+  await expectZones({
+    cache: ['.cache/fontconfig/a', '.cache/go-build/a', 'p/node_modules/.cache/a'],
+    state: ['.cache', '.cache/x', '.cache/undo/a', '.cache/torch/model', '.cache/torch/result'],
+    software: ['p/node_modules/.results'],
+  });
+});
+
+it('the logs of npm look empty, unless the job names them', async () => {
+  home.write({ '.npm/_logs/a.log': 'text' });
+  const path = home.at('.npm/_logs');
+  await home.open();
+  expect(await home.ask({ ask: 'list', path, from: 0 })).toEqual({ answer: 'list', names: [] });
+  expect(await home.stat('.npm/_logs/a.log')).toEqual({ zone: 'cache', error: 'ENOENT' });
+  await home.open(withText('grep -r {} ~/.npm/_logs'));
+  expect(await home.read('.npm/_logs/a.log')).toBe('text');
 });
 
 it('the own $TMPDIR of the person is work, but a shared one grants only new names', async () => {

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import { getUserFolder } from '@das/platform/basics';
-import { cachePlaces, settingPlaces, sharedInHome } from '../core/copies/home-places.js';
+import { cachePlaces, downloadPlaces, logPlaces, settingPlaces, sharedInHome } from '../core/copies/home-places.js';
 import { JobWords, type Words } from './job-words.js';
 import { type Role, findSystemFolder, temporaryFolders } from '../core/copies/zones.js';
 import { contains } from '../core/path-names.js';
@@ -52,7 +52,13 @@ export async function findPlaces(proof: Proof, ownHome: string): Promise<FixedPl
     ...new JobWords(proof).fixed,
     ...(codeFolder === undefined ? [] : [resolve(codeFolder, code.filename)]),
   ];
-  const { named, software, closedSoftware } = await findEnvironments(proof, { words: fixed, root, follow, isNarrow });
+  const { named, modules, software, closedSoftware } = await findEnvironments(proof, {
+    words: fixed,
+    root,
+    follow,
+    isNarrow,
+  });
+  const stored = [...downloadPlaces, ...cachePlaces];
   return {
     software: software.filter((path) => !writable.some((outer) => contains(outer, path))),
     closedSoftware,
@@ -60,8 +66,11 @@ export async function findPlaces(proof: Proof, ownHome: string): Promise<FixedPl
     home,
     sealed: secrets.flatMap(({ sealed }) => sealed),
     credential: secrets.flatMap(({ credential }) => credential),
-    listed: locate([...settingPlaces, ...cachePlaces]).filter(isNarrow),
-    cache: [...follow([join(own[0]!, '.cache')]), ...locate(['.cache/', ...cachePlaces]).filter(isNarrow)],
+    listed: locate([...settingPlaces, ...stored]).filter(isNarrow),
+    cache: [...follow([join(own[0]!, '.cache')]), ...locate(['.cache/', ...stored]).filter(isNarrow)],
+    rebuilt: locate(cachePlaces).filter(isNarrow),
+    logs: locate(logPlaces).filter(isNarrow),
+    modules,
     included: include.map((path) => resolveLinks(path.replace(/:rw$/, ''))),
     project: [root ?? [], writable].flat(),
     work: follow([variables['TMPDIR'] ?? ''].filter(isAbsolute)).filter(isNarrow),

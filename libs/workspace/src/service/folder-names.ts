@@ -54,7 +54,9 @@ function tryListNames(walker: Walker, path: string): string[] | undefined {
 function hasRuledName(rules: PathRules, folder: string, names: readonly string[]): boolean {
   const isRuled = (place: string): boolean =>
     getParent(place) === folder && !hasOwnZone(place) && !names.includes(getName(place));
-  return roles.some((role) => !['stem', 'named', 'fresh', 'work'].includes(role) && [...rules[role]].some(isRuled));
+  return roles.some(
+    (role) => !['stem', 'named', 'modules', 'fresh', 'work'].includes(role) && [...rules[role]].some(isRuled),
+  );
 }
 
 /** A folder that ignores the case of letters finds a name that it does not list. */

@@ -48,12 +48,10 @@ export interface PartWrites {
   readonly changes: readonly ViewChange[];
   /** The existing files of the work that an item has locked exclusively. */
   readonly locked: readonly string[];
-  /** The changed paths of state. These changes do not return. */
-  readonly statePaths: readonly string[];
 }
 
 /** The writes of a part that has changed nothing, or that has ended with a refusal. */
-export const noWrites: PartWrites = { changes: [], locked: [], statePaths: [] };
+export const noWrites: PartWrites = { changes: [], locked: [] };
 
 /** The root folder of one worker. */
 export interface View {

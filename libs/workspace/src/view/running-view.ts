@@ -8,7 +8,7 @@ import { type Exit, type LaunchedProcess, NotStartedError, removeFolder } from '
 import { Connection } from './connection.js';
 import { type PartWrites, type View, type ViewSource, ViewStartError, noWrites } from './ports.js';
 import type { Notice, Question, Request, SoftwareUse, StartFailure, ViewPlan } from './messages.js';
-import { listTempFiles } from './temp-files.js';
+import { findLeftover } from './temp-files.js';
 import { nodeFolder } from './view-plan.js';
 import { type ViewStreams, type ViewTemplate, createEndedError } from './view-template.js';
 
@@ -62,7 +62,6 @@ export class RunningView implements LaunchedProcess, View {
   #failure: StartFailure | undefined;
   #exit: Exit | undefined;
   #isKilled = false;
-  #tempFiles = new Set<string>();
 
   constructor(
     streams: ViewStreams,
@@ -135,15 +134,9 @@ export class RunningView implements LaunchedProcess, View {
 
   /** Returns no changes after a refusal. @throws ViewEndedError. */
   async endPart(): Promise<PartWrites> {
-    const [reply, files] = await Promise.all([this.#askWrites(), listTempFiles(this.worker!.tempFolder)]);
-    const { lostPath, ...writes } = { ...noWrites, ...(reply as Partial<PartWrites & { readonly lostPath: string }>) };
-    const hasLeftFiles = files.some((file) => !this.#tempFiles.has(file));
-    this.#tempFiles = new Set(files);
-    const statePaths = [...writes.statePaths, ...(hasLeftFiles ? ['$TMPDIR'] : [])];
-    if (lostPath === undefined || statePaths.length === 0) return { ...writes, statePaths };
-    // The state can have the only copy of that file, as after `mv FILE $TMPDIR/`.
-    const detail = `changes ${statePaths[0]!.slice(-100)}, which does not return, and also removes or overwrites a file`;
-    this.source.refuse({ kind: 'unsupported', path: lostPath, detail });
+    const [reply, leftover] = await Promise.all([this.#askWrites(), findLeftover(this.worker!.tempFolder)]);
+    if (leftover === undefined) return { ...noWrites, ...(reply as Partial<PartWrites>) };
+    this.source.refuse({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
     return noWrites;
   }
 

@@ -1,24 +1,22 @@
-import { lstat, readdir } from 'node:fs/promises';
+import { constants, open, opendir } from 'node:fs/promises';
+import { toDescriptorPath } from '@das/kernel';
+import { tempCaches } from '../core/copies/home-places.js';
 
-/** A folder with more entries counts as changed in each part. */
-const entriesMax = 10_000;
-let overflows = 0;
+const cachePatterns = tempCaches.map((name) => new RegExp(`^${name.replaceAll('.', '\\.').replace('*', '.+')}$`));
+const isCache = (name: string): boolean => cachePatterns.some((pattern) => pattern.test(name));
 
 /**
- * Returns a text for each entry below a worker's own $TMPDIR, which changes with the entry. The time of a folder does not count, because
- * temporary files change it. An item can remove entries at any time.
+ * Returns the name of an entry in a worker's own $TMPDIR that no program rebuilds. Returns an empty text if an item has made the folder
+ * unreadable, or has replaced it.
  */
-export async function listTempFiles(folder: string): Promise<string[]> {
-  const texts: string[] = [];
-  const folders = [Buffer.from(folder)];
-  for (const parent of folders)
-    for (const name of await readdir(parent, 'buffer').catch(() => [])) {
-      if (texts.length === entriesMax) return [`${(overflows += 1)}`];
-      const path = Buffer.concat([parent, Buffer.from('/'), name]);
-      const stats = await lstat(path, { bigint: true }).catch(() => undefined);
-      if (stats?.isDirectory()) folders.push(path);
-      if (stats)
-        texts.push(`${path.toString('latin1')} ${stats.isDirectory() ? '' : `${stats.size} ${stats.ctimeNs}`}`);
-    }
-  return texts;
+export async function findLeftover(folder: string): Promise<string | undefined> {
+  // The name reaches the submitter, so a link must not lead to another folder of the node.
+  const handle = await open(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW).catch(() => undefined);
+  if (handle === undefined) return '';
+  try {
+    for await (const { name } of await opendir(toDescriptorPath(handle.fd))) if (!isCache(name)) return name;
+    return undefined;
+  } finally {
+    await handle.close();
+  }
 }

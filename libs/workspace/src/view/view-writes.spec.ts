@@ -195,10 +195,7 @@ describe('a part falls back', () => {
     ['tar --remove-files -cf ../.cache/a.tar a', 'unsupported a'],
     ['echo x > ../.cache/model; ln -s ../.cache/model s', 'unsupported s'],
     ['ln -s $TMPDIR s', 'unsupported s'],
-    ['mv a $TMPDIR/', 'unsupported a'],
-    ['echo x > ../.config/one; rm a', 'unsupported a'],
-    ['echo x > ../.config/two; : > a', 'unsupported a'],
-    ['echo x > ../.config/three; sed -i s/old/new/ a', 'unsupported a'],
+    ['mkdir __pycache__; echo x > __pycache__/result', 'leftover __pycache__/result'],
   ])('after %s', async (line, refusal) => {
     const { changes } = await runPart(line);
     await shells[0]!.run('exec 7>&-');
@@ -232,29 +229,11 @@ describe('a part falls back', () => {
     await runPart(line).finally(() => spy.mockRestore());
     expect(takeRefusals()).toEqual(refusals);
   });
-
-  it('if it moves a file over one that an earlier part has left in $TMPDIR', async () => {
-    expect((await runPart('mkdir $TMPDIR/in; touch $TMPDIR/in/a')).statePaths).toEqual(['$TMPDIR']);
-    expect((await runPart('rm $(mktemp)')).statePaths).toEqual([]);
-    await runPart('mv a $TMPDIR/in/');
-    expect(takeRefusals()).toEqual(['unsupported a']);
-  });
-});
-
-describe('discarded changes', () => {
-  it('stay on the copy, and only those of state are reported', async () => {
-    const line = 'mkdir ../.config/app; echo 1 > ../.config/app/t; mv ../.config/app/t ../.config/app/rc';
-    const part = await runPart(`${line}; echo 2 > ../.cache/c; echo x >> a`);
-    expect(part.statePaths.map((path) => relative(bench.home, path))).toEqual(['.config/app', '.config/app/rc']);
-    expect([await apply(part), runHere('find ../.config ../.cache -mindepth 1')]).toEqual(['done', '']);
-    const next = await runPart('cat ../.config/app/rc ../.cache/c; touch ../.config/t; rm ../.config/t a');
-    expect([next.output, next.statePaths, await apply(next)]).toEqual(['1\n2', [], 'done']);
-  });
 });
 
 describe('locks', () => {
   it('are reported if they are exclusive, and their file existed', async () => {
-    const { locked } = await runPart('flock a true; flock -s d/b true; flock new true; flock ../.config/lock true');
+    const { locked } = await runPart('flock a true; flock -s d/b true; flock new true; flock ../.cache/lock true');
     expect(locked).toEqual([at('a')]);
   });
 

@@ -50,7 +50,7 @@ export class InputPrefetcher implements Prefetcher {
 }
 
 /** Returns whether an answer holds for one part, and tells an item something. */
-export const isWork = ({ zone }: PathFacts): boolean => zone === 'work' || zone === 'readable' || zone === 'private';
+export const isWork = ({ zone }: PathFacts): boolean => ['work', 'readable', 'state', 'private'].includes(zone);
 
 /** Fetches the files that the items of a waiting part name, if earlier items have read theirs. */
 export function prefetchInputs(job: InputJob, items: readonly string[], signal: AbortSignal): void {

@@ -3,8 +3,8 @@
 /** Splits a list of paths. `a/{b,c}` stands for `a/b a/c`. */
 export const parsePlaces = (text: string): readonly string[] =>
   text.split(/\s+/).flatMap((entry) => {
-    const [start = '', endings = ''] = entry.split(/[{}]/);
-    return endings.split(',').map((ending) => start + ending);
+    const [start = '', choices = '', end = ''] = entry.split(/[{}]/);
+    return choices.split(',').map((choice) => start + choice + end);
   });
 
 /** These folders of a home contain the data of all programs. */
@@ -23,8 +23,20 @@ export const settingPlaces =
   .cargo/config{,.toml} .octaverc .gnuplot .ffmpeg .latexmkrc .fonts.conf .keras/keras.json .julia/{config,environments}
   .config/{git,pip,uv,go,ccache,fontconfig,matplotlib,ImageMagick,snakemake,user-dirs.dirs} .local/share/pandoc`);
 
-/** The caches of compilers, packages, fonts and models. */
+/** Downloaded models and other data. Scripts also keep their results there, so no change is discarded. */
+export const downloadPlaces =
+  parsePlaces(`.cache/{torch,whisper,clip,ms-playwright} .cache/huggingface/{hub,transformers} .keras/models
+  .texlive202{2,3,4,5,6,7}`);
+
+/** The caches of fonts, compilers and packages. Their programs rebuild them, so a copy discards their changes. */
 export const cachePlaces =
-  parsePlaces(`.cache/{fontconfig,dconf,matplotlib,go-build,ccache,uv,R/renv,ms-playwright,snakemake}
-  .cache/{torch,whisper,clip} .cache/huggingface/{hub,modules,transformers} .keras/models .nv .triton .ccache .npm
-  .cargo/.{package-cache,package-cache-mutate,global-cache} .julia/{compiled,logs/manifest_usage.toml} .texlive202{2,3,4,5,6,7}`);
+  parsePlaces(`.cache/{fontconfig,dconf,matplotlib,go-build,ccache,uv,R/renv,snakemake,torch/kernels}
+  .cache/huggingface/{modules,hub/.locks} .nv .triton .ccache .npm .parallel/tmp .pytest_cache .config/go/telemetry
+  .cargo/.{package-cache,package-cache-mutate,global-cache} .julia/{compiled,logs/manifest_usage.toml}
+  .texlive202{2,3,4,5,6,7}/texmf-var`);
+
+/** The folders in which tools log each run. A log has the arguments of a command, so a copy finds these folders empty. */
+export const logPlaces = parsePlaces('.npm/_logs');
+
+/** The names in $TMPDIR that tools rebuild. `*` stands for a user or a project. */
+export const tempCaches = parsePlaces('node-compile-cache v8-compile-cache-* torchinductor_* pytest-of-* uv-*.lock');

@@ -9,8 +9,9 @@ const systemFolders = ['/usr', '/opt', '/nix', '/snap', '/bin', '/sbin', '/lib',
  * must not lie within the data of the job, where `du -x` would skip it.
  */
 export function listSharedFolders(rules: PathRules): string[] {
-  const { software, project, home, work, named, included } = rules;
-  const isData = (place: string): boolean => [project, work, named, included].some((places) => places.has(place));
+  const { software, project, home, work, named, modules, included } = rules;
+  const isData = (place: string): boolean =>
+    [project, work, named, modules, included].some((places) => places.has(place));
   const fitting = [...new Set([...systemFolders, ...software])].filter(
     (folder) =>
       !contains('/etc', folder) &&

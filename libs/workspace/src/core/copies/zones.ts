@@ -3,6 +3,7 @@ import type { FileEntry, PathFacts, Zone } from '@das/contracts';
 import { contains, getParent, listAncestors } from '../path-names.js';
 import { type TestedFile, isCredential } from './credentials.js';
 import { sharedInHome } from './home-places.js';
+import { isImportable } from './python-modules.js';
 
 /** The roles that a place can have. A role also covers all below the place, except for `stem` and `fresh`. */
 export const roles = [
@@ -12,11 +13,14 @@ export const roles = [
   'software',
   'closedSoftware', // installed with the umask 077
   'listed', // the settings and caches of known tools
-  'cache',
+  'cache', // all of ~/.cache, and the listed caches and downloads
+  'rebuilt', // a cache whose changes are discarded
+  'logs',
   'included', // with or without `:rw`
   'project', // also `--include PATH:rw`
   'work', // a word that depends on the item
   'named', // any other word, or a search path
+  'modules', // the folder of a Python script
   'stem', // a file of the work, without its last extension
   'fresh', // a folder whose new names are work
 ] as const;
@@ -51,9 +55,11 @@ export const temporaryFolders: readonly string[] = ['/tmp', '/var/tmp'];
 
 /** `.das` is the home of a cluster. */
 const neverServed = /^\/(proc|sys|dev|run\/(user|secrets|credentials))(\/|$)|\/\.das(\/|$)/;
-/** Package managers install into the excepted folders. Cargo and uv keep locks in `.package-cache` and `.lock`. */
+/** Cargo and uv keep locks in `.package-cache` and `.lock`. */
 const cacheInSoftware =
-  /^\/var\/cache\/fontconfig|\/node_modules\/\.(?!bin|pnpm|store|prisma|package-lock|modules|yarn)|\/\.([\w-]+-cache[\w-]*|lock)$/;
+  /^\/var\/cache\/fontconfig|\/node_modules\/\.(cache|vite|vite-temp|vitest)(\/|$)|\/\.(package-cache(-mutate)?|global-cache|lock)$/;
+/** Hugging Face notes there which files a model lacks, also when it downloads nothing. */
+const cacheInDownloads = /\/huggingface\/hub\/[^/]+\/\.no_exist(\/|$)/;
 
 /** Returns the folder of the operating system that contains a path. */
 export const findSystemFolder = (path: string): string | undefined =>
@@ -75,6 +81,7 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   if (path.includes(`/${stagedPrefix}`)) return { zone: 'private', isAbsent: true };
   if (neverServed.test(path) || find('sealed')) return { zone: 'private', secret: { path, detail: 'hidden' } };
   const zone = isSoftware(find, path, traits) ? 'software' : decideData(rules, find, path, traits);
+  if (zone === 'cache' && (find('logs') ?? path) !== path && !find('included')) return { zone, isAbsent: true };
   const use = zone === 'software' ? zone : find('listed') && !find('cache') ? 'setting' : 'data';
   const isSecret = (): boolean => traits.isLinkedCredential || isCredential(path, traits, use);
   const place = find('credential') ?? (traits.kind === 'file' && isSecret() ? path : undefined);
@@ -107,17 +114,20 @@ function decideData(rules: PathRules, find: Find, path: string, traits: PathTrai
   if (find('project') || (isWork && !isHidden)) return isNeverWritable(path) ? 'readable' : 'work';
   // The person expects the changes of a path that the job names, so they are never discarded.
   if (isNew || isSibling || isOpen(work, ownerOnlyAt) || isOpen(find('named'), ownerOnlyAt)) return 'readable';
+  const modules = find('modules');
+  if (modules && isOpen(modules, ownerOnlyAt) && isImportable(modules, path, kind === 'folder')) return 'readable';
   if (home === undefined && cache === undefined && closedAt === undefined) return 'readable';
 
   const listed = find('listed');
   const isListed = cache ? listed !== undefined : isOpen(listed, closedAt) && !(kind === 'file' && closedAt === path);
-  // A node may list the folders of all programs, and create what is missing in them.
+  // A node may list the folders of all programs, and use the missing names in them for temporary files.
   const folder = kind === 'folder' ? path : freeIn;
   const isShared =
     folder === cache || (isHidden && (folder === home || sharedInHome.includes(folder.slice(home.length + 1))));
   if (!find('included') && !isListed && !isShared) return 'private';
   if (work ?? find('named')) return 'readable';
-  return cache ? 'cache' : isHidden ? 'state' : 'readable';
+  if (find('rebuilt') || cacheInDownloads.test(path)) return 'cache';
+  return cache || isHidden ? 'state' : 'readable';
 }
 
 /** Tests the name in `folder` that leads to the path. `a.b.en.srt` has the stem of `a.b.mp4`. */

@@ -3,7 +3,7 @@ import { getName, getParent } from '../path-names.js';
 import { type Disk, type DiskEntry, RefusalError } from './dry-run.js';
 import { explainFailure } from './failure.js';
 import { planReplay } from './plan.js';
-import { type Step, divideIntoBatches, listStateFolders } from './steps.js';
+import { type Step, divideIntoBatches } from './steps.js';
 
 const folder = { kind: 'folder' } as const;
 const entries: Record<string, Partial<DiskEntry>> = {
@@ -189,10 +189,4 @@ it('a failure names the remaining steps and their staged files', () => {
   expect(explainFailure(steps, undefined, 'EIO')).toMatch(
     /may remain: create the folder.*\/p\/\.s3 to \/p\/f.*2 more$/,
   );
-});
-
-it('a note names the folder of each program once', () => {
-  const paths = ['/h/.config', '/h/.config/app/a', '/h/.config/app/b', '/h/.local/share/x/y', '/h/.m2/a', '$TMPDIR'];
-  expect(listStateFolders(paths, '/h')).toEqual(['~/.config/app', '~/.local/share/x', '~/.m2', '$TMPDIR']);
-  expect(listStateFolders([...'abcdef'], '/h').at(-1)).toBe('…');
 });

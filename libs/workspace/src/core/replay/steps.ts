@@ -1,6 +1,6 @@
 /* The plan of a replay (ADR 106). python/das_replay makes its steps. */
 import type { FileChange } from '@das/contracts';
-import { getParent, shortenPath } from '../path-names.js';
+import { getParent } from '../path-names.js';
 
 /** The mode and the times that an entry has after a step. */
 export type Settings = Extract<FileChange, { kind: 'attributes' }>['set'];
@@ -87,15 +87,3 @@ export function divideIntoBatches(steps: readonly Step[]): Step[][] {
 const hidesInnerPaths = (step: Step): boolean =>
   (step.kind === 'rename' && step.isFolder) ||
   (step.kind === 'attributes' && step.isFolder && ((step.set.mode ?? 0o700) & 0o700) !== 0o700);
-
-const foldersMax = 5;
-/** The folder of one program: a hidden entry of the home, or an entry of a folder that many programs share. */
-const programFolder = /^~\/(\.config\/|\.local\/(share\/|state\/)?)?[^/]+/;
-
-/** Returns the folders that a note names for discarded changes of state. */
-export function listStateFolders(paths: readonly string[], home: string): string[] {
-  const shown = paths.map((path) => shortenPath(path, home)).map((path) => programFolder.exec(path)?.[0] ?? path);
-  const all = [...new Set(shown)];
-  const folders = all.filter((folder) => !all.some((other) => other.startsWith(`${folder}/`)));
-  return folders.length > foldersMax ? [...folders.slice(0, foldersMax), '…'] : folders;
-}
