@@ -81,12 +81,12 @@ das run --node lab-2 --env KEY sh show.sh ::: a; das retry last --all`;
 
 it('a copy gets a variable of the user with the prefix of das, and runs no command that names a withheld one', async () => {
   await saveHome(site.terminal, { files: { 'project/a': 'text\n' } });
-  const line = `exec 2>&1; export DAS_EXT=.up DAS_SLOTS=3
+  const line = `exec 2>&1; export DAS_EXT=.up DISPLAY=3
 das run --node lab-2 'cat {} > {}$DAS_EXT' ::: a
-das run --node lab-2 'cat {} > {}$DAS_SLOTS' ::: a
-das run --node lab-2 --env DAS_SLOTS 'cat {} > {}$DAS_SLOTS' ::: a; cat a a.up a3`;
+das run --node lab-2 'cat {} > {}$DISPLAY' ::: a
+das run --node lab-2 --env DISPLAY 'cat {} > {}$DISPLAY' ::: a; cat a a.up a3`;
   const { stdout } = await runOnFreshCopy(site.terminal, {}, line);
-  expect(stdout).toMatch(/error: [^]*only with --env DAS_SLOTS[^]*\ntext\ntext\ntext\n$/);
+  expect(stdout).toMatch(/error: [^]*only with --env DISPLAY[^]*\ntext\ntext\ntext\n$/);
 });
 
 describe('an item on a copy gets nothing and changes nothing, even if it ignores the error', () => {

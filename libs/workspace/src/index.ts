@@ -26,7 +26,7 @@ export {
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
 export { credentialPlaces } from './core/copies/credentials.js';
 export { type Include, explainRefusal, includeFile } from './core/copies/refusals.js';
-export { combineVariables, isDasVariable } from './core/variables.js';
+export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';
 export {

@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobOptions, type JobView, Fault, api, checkPermittedLimits, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { ProofFolder, isDasVariable } from '@das/workspace';
+import { ProofFolder } from '@das/workspace';
 import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
@@ -103,15 +103,14 @@ async function checkCapacity(client: ClusterClient, options: JobOptions, signal:
 
 /** Variables that a worker or its shell sets, or that describe only the user's session. */
 const ownVariable =
-  /^(\w+_THREADS|GOMAXPROCS|LOKY_MAX_CPU_COUNT|CUDA_VISIBLE_DEVICES|TRACEPARENT|PATH|HOME|LANG|TMPDIR|(OLD)?PWD|SHELL|SHLVL|HOSTNAME|_)$/;
+  /^(DAS_\w+|\w+_THREADS|GOMAXPROCS|LOKY_MAX_CPU_COUNT|CUDA_VISIBLE_DEVICES|TRACEPARENT|PATH|HOME|LANG|TMPDIR|(OLD)?PWD|SHELL|SHLVL|HOSTNAME|_)$/;
 
 /** Returns a note if a command reads variables of the user's shell that the job does not get. A shell treats them as empty. */
 function listVariableNotes(text: string, passed: object, env: ProcessIo['env']): string[] {
   const used = new Set([...text.matchAll(/(?<!\\)\$\{?([A-Za-z_]\w*)/g)].map(([, name = '']) => name));
   const isAssigned = (name: string): boolean => new RegExp(`\\b(${name}=|(for|read) ${name}\\b)`).test(text);
-  const isOwn = (name: string): boolean => isDasVariable(name) || ownVariable.test(name);
   const names = [...used].filter(
-    (name) => Object.hasOwn(env, name) && !Object.hasOwn(passed, name) && !isOwn(name) && !isAssigned(name),
+    (name) => Object.hasOwn(env, name) && !Object.hasOwn(passed, name) && !ownVariable.test(name) && !isAssigned(name),
   );
   const options = names.map((name) => `--env ${name}`).join(' ');
   return names.length === 0

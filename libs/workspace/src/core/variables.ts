@@ -39,7 +39,7 @@ const ofSession = [
 ];
 
 /** Returns whether `das` defines a variable. Any other name belongs to the user, also with the prefix `DAS_`. */
-export const isDasVariable = (name: string): boolean =>
+const isDasVariable = (name: string): boolean =>
   settingNames.includes(name) || internal.test(name) || ofWorker.test(name);
 
 const isLocal = (name: string): boolean => isDasVariable(name) || ofSession.some((pattern) => pattern.test(name));
@@ -72,7 +72,9 @@ export function explainWithheld(
     .flatMap((text) => text.split(/\W+/))
     .find((word) => Object.hasOwn(variables, word) && !Object.hasOwn(sent, word) && !ofWorker.test(word));
   if (name === undefined) return undefined;
-  return containsToken(variables[name]!, tokens)
-    ? `uses $${name}, and a token of the cluster never leaves your machine`
-    : `uses $${name}, which other machines get only with --env ${name}`;
+  if (containsToken(variables[name]!, tokens))
+    return `uses $${name}, and a token of the cluster never leaves your machine`;
+  // `--env` refuses the names of `das`.
+  const way = isDasVariable(name) ? 'if you export it under another name' : `with --env ${name}`;
+  return `uses $${name}, which other machines get only ${way}`;
 }

@@ -25,7 +25,7 @@ it('refuses a node with another processor', async () => {
 });
 
 it.each([
-  ['cat {} > {}$DAS_SLOTS', 'uses $DAS_SLOTS, which other machines get only with --env DAS_SLOTS'],
+  ['cat {} > {}$DAS_SLOTS', 'uses $DAS_SLOTS, which other machines get only if you export it under another name'],
   ['printenv DISPLAY', 'uses $DISPLAY, which other machines get only with --env DISPLAY'],
   ['echo ${DAS_TOKEN}', 'uses $DAS_TOKEN, and a token of the cluster never leaves your machine'],
   ['echo $DAS_NODE $DAS_EXT $DISPLAY_NAME $SSH_TTY', undefined],
