@@ -82,10 +82,10 @@ describe('the zones of a view', () => {
   });
 
   it('keeps cache files for later parts, and returns none', async () => {
-    await run('mkdir ../tools/__pycache__ && echo x > ../tools/__pycache__/a');
+    await run('mkdir ../tools/__pycache__ && echo x > ../tools/__pycache__/a.pyc');
     expect(await endPart()).toEqual([]);
     await shell.view.beginPart();
-    expect(await run('cat ../tools/__pycache__/a')).toBe('x');
+    expect(await run('cat ../tools/__pycache__/a.pyc')).toBe('x');
   });
 
   it('permits temporary files, links and pipes that are gone when the part ends', async () => {
