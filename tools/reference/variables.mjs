@@ -7,7 +7,7 @@ const formatNames = (names) => `\`${names.replaceAll(' ', '`, `')}\``;
 export const formatVariables = () =>
   joinBlocks(
     '# Variables of a session',
-    '`das retry` and `--resume` [compare your variables](jobs.md#changed-variables) with those of the earlier job. They ignore the following ones, unless the command or `--env` names them. `*` stands for any text.',
+    '`das retry` and `--resume` [compare your variables](jobs.md#changed-variables) with those of the earlier job. They ignore the [settings](settings.md) of `das` and the following ones, unless the command or `--env` names them. `*` stands for any text.',
     Object.entries(sessionVariables)
       .map(([group, names]) => `- **${group}:** ${formatNames(names)}`)
       .join('\n'),

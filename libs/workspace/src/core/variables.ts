@@ -39,7 +39,7 @@ const ofSession = [
 ];
 
 /** Returns whether `das` defines a variable. Any other name belongs to the user, also with the prefix `DAS_`. */
-const isDasVariable = (name: string): boolean =>
+export const isDasVariable = (name: string): boolean =>
   settingNames.includes(name) || internal.test(name) || ofWorker.test(name);
 
 const isLocal = (name: string): boolean => isDasVariable(name) || ofSession.some((pattern) => pattern.test(name));

@@ -1,3 +1,5 @@
+import { isDasVariable } from '../variables.js';
+
 /**
  * The variables that describe a session instead of the work. A continuation compares them only if its command names them. `*` stands for
  * any text. docs/reference/variables.md is generated from this table.
@@ -26,7 +28,7 @@ export const sessionVariables: Readonly<Record<string, string>> = {
     'NVM_* PYENV_SHELL DIRENV_* CONDA_EXE CONDA_PYTHON_EXE CONDA_SHLVL CONDA_PROMPT_MODIFIER _CE_* DEBUGINFOD_URLS',
   modules: 'LMOD_* __LMOD_* _ModuleTable* MODULEPATH* MODULES* __MODULES_* BASH_FUNC_*module*%% BASH_FUNC_ml%%',
   'functions of profiles': 'which_declare BASH_FUNC_which%% BASH_FUNC_scl%%',
-  das: 'DAS_URL DAS_LOCAL_URL NATS_URL DAS_HOME DAS_TOKEN DAS_TOKEN_FILE DAS_CA_FILE DAS_IGNORED_SIGNALS DAS_MULTIPROCESSING_KEY',
+  '`das env`': 'NATS_URL',
 };
 
 /** These variables can change a result, but they differ between a terminal, SSH and cron on most machines. So they cause only a note. */
@@ -36,5 +38,5 @@ const toPattern = (names: string): RegExp => new RegExp(`^(${names.replaceAll(' 
 const sessionPattern = toPattern(Object.values(sessionVariables).join(' '));
 const notedPattern = toPattern(notedVariables);
 
-export const isSessionVariable = (name: string): boolean => sessionPattern.test(name);
+export const isSessionVariable = (name: string): boolean => sessionPattern.test(name) || isDasVariable(name);
 export const isNotedVariable = (name: string): boolean => notedPattern.test(name);
