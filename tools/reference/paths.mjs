@@ -6,8 +6,8 @@ import {
   logPlaces,
   settingPlaces,
   softwarePlaces,
-  tempCaches,
 } from '../../libs/workspace/dist/core/copies/home-places.js';
+import { tempCaches } from '../../libs/workspace/dist/view/temp-files.js';
 import { joinBlocks } from './markdown.mjs';
 
 const sections = [

@@ -1,6 +1,8 @@
 import { constants, open, opendir } from 'node:fs/promises';
 import { toDescriptorPath } from '@das/kernel';
-import { tempCaches } from '../core/copies/home-places.js';
+
+/** The names in $TMPDIR that tools rebuild. `*` stands for a user or a project. */
+export const tempCaches = ['node-compile-cache', 'v8-compile-cache-*', 'torchinductor_*', 'pytest-of-*', 'uv-*.lock'];
 
 const cachePatterns = tempCaches.map((name) => new RegExp(`^${name.replaceAll('.', '\\.').replace('*', '.+')}$`));
 const isCache = (name: string): boolean => cachePatterns.some((pattern) => pattern.test(name));

@@ -37,6 +37,3 @@ export const cachePlaces =
 
 /** The folders in which tools log each run. A log has the arguments of a command, so a copy finds these folders empty. */
 export const logPlaces = parsePlaces('.npm/_logs');
-
-/** The names in $TMPDIR that tools rebuild. `*` stands for a user or a project. */
-export const tempCaches = parsePlaces('node-compile-cache v8-compile-cache-* torchinductor_* pytest-of-* uv-*.lock');
