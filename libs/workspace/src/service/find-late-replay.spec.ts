@@ -23,7 +23,7 @@ const find = (since: number, folder = 'p') => findLateReplay(home.proofs, clock,
 
 function createFile() {
   const path = home.at('p/new');
-  const change = { kind: 'create', path, set: {}, bytes: 0, dataBytes: 0, attributes: [] } as const;
+  const change = { kind: 'create' as const, path, set: {}, bytes: 0, dataBytes: 0, attributes: [] };
   return home.end({ changes: [{ kind: 'expect', path }, change] }, ofItem(0));
 }
 
