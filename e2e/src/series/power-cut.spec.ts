@@ -69,22 +69,25 @@ it.each(['a power cut', 'a shutdown'])('repeats the items of a function after %s
   expect([(await person.run('das retry last')).code, person.readFiles()]).toEqual([0, archived]);
 });
 
-it('does not repeat a function that has edited its input before a shutdown', async () => {
-  using person = await createPerson();
-  const script = `import os\ndef map(name):\n    os.system('sed -i s/^/+/ {}; ${gate}'.replace('{}', name))\n`;
-  writeFileSync(join(person.terminal.folder, 'job.py'), script);
-  await person.hold(toLine('job.py'));
-  await person.shutDown();
-  await cutPower(person);
+it.each(['', '--detach'])(
+  'does not repeat a function that has edited its input before a shutdown %s',
+  async (flags) => {
+    using person = await createPerson();
+    const script = `import os\ndef map(name):\n    os.system('sed -i s/^/+/ {}; ${gate}'.replace('{}', name))\n`;
+    writeFileSync(join(person.terminal.folder, 'job.py'), script);
+    await person.hold(toLine('job.py', flags));
+    await person.shutDown();
+    await cutPower(person);
 
-  expect(await person.run('das retry last')).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('check item 3'),
-  });
-  person.expectOnce(edit);
-});
+    expect(await person.run('das retry last')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('It may have finished'),
+    });
+    person.expectOnce(edit);
+  },
+);
 
-it('keeps the archives of unflushed items whose inputs are gone, in each later retry', async () => {
+it('keeps the archives of unflushed items whose inputs are missing, in each later retry', async () => {
   using person = await createPerson();
   await person.hold(toLine(pack));
   await person.terminal.shell('sync -f .');

@@ -76,7 +76,7 @@ held 3; wait_for '[ $(cat $(journals)/* | grep -c "{.end") = 19 ]'; kill_worker 
     expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(20), [3], [3]]);
   });
 
-  it('does not repeat the item of a killed worker if its input is gone', async () => {
+  it('does not repeat the item of a killed worker if its input is missing', async () => {
     const terminal = await prepare(openTerminal(), 5, [3]);
     const { code, stdout, stderr } = await terminal.shell(`${run} :::: ~/items &
 held 3; mv in/3 out; kill_worker 3; open 3; wait $!`);

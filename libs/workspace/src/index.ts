@@ -39,7 +39,7 @@ export {
   selectRivals,
 } from './core/series.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
-export { listNamedVariables, toFunctionName } from './core/environment/named-variables.js';
+export { listNamedVariables, toFunctionName } from './core/named-variables.js';
 export { isNotedVariable, isSessionVariable } from './core/environment/session-variables.js';
 export { ClientWatch } from './service/client-watch.js';
 export {
@@ -51,7 +51,7 @@ export {
   type ViewSource,
   noWrites,
 } from './view/ports.js';
-export { type InputFile, type Intent, findInDoubt, findUnflushed } from './core/intents.js';
+export { type InputFile, type Intent, findChangedInputs, findInDoubt, findUnflushed } from './core/intents.js';
 export { type NamedFile, NamedFiles, readInputStamp } from './machine/named-files.js';
 export { IntentFolder } from './proofs/intent-folder.js';
 export { Flusher } from './service/flusher.js';

@@ -35,7 +35,7 @@ const seriesJobSchema = z.strictObject({
     .describe('items whose results do not count, because a power cut can have lost their files'),
   inDoubt: rangesSchema
     .optional()
-    .describe('interrupted items whose input file is gone or has changed; they fail instead of running'),
+    .describe('interrupted items whose input file is missing or has changed; they fail instead of running'),
   hasBegunOnCopy: z.boolean().optional().describe('a part has begun on a copy, which keeps no journal'),
 });
 export type SeriesJob = z.infer<typeof seriesJobSchema>;
@@ -75,15 +75,11 @@ export const describeUncertain = (items: Ranges, runsAgain: boolean): string =>
 export const describeUnflushed = (items: Ranges, runsAgain: boolean): string =>
   `items ${formatRanges(items)} count as interrupted${runsAgain ? ' and run again' : ''}, because the machine stopped before their files were on its disk`;
 
-/** Names the interrupted items that the person must check. */
-export const describeInDoubt = (items: Ranges): string =>
-  `the input of interrupted items is gone or has changed, so check their files: ${formatRanges(items)}`;
-
 /** The failure of an interrupted item that must not run again (ADR 131). */
 export const inDoubtFailure = {
   code: 'ITEM_IN_DOUBT',
   message:
-    'the item was interrupted, and its input file is gone or has changed. It may have finished, so it did not run again',
+    'the item was interrupted, and its input file is missing or has changed. It may have finished, so it did not run again',
   hint: 'check its files; only a new `das run` without --resume runs it',
 } as const;
 

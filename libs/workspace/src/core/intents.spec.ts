@@ -18,7 +18,7 @@ it.each([
   expect(formatRanges(findUnflushed([parseIntent(format(host))!], { boot, host: 'laptop' }))).toBe(expected),
 );
 
-it('doubts only the interrupted items whose input is gone or has changed', () => {
+it('doubts only the interrupted items whose input is missing or has changed', () => {
   const stamps: Record<string, string> = { same: 'old', changed: 'new' };
   expect(formatRanges(findInDoubt([parseIntent(format())!], [{ from: 0, to: 3 }], (path) => stamps[path]))).toBe('2-3');
 });

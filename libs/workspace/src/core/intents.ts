@@ -56,19 +56,20 @@ export function findUnflushed(intents: readonly Intent[], reader: Pick<Place, 'b
   return mergeRanges(intents.filter(hasRebooted).flatMap(({ pending }) => pending));
 }
 
-/**
- * Returns the interrupted items that must not run again, because an input file is gone or has changed. Such an item may have finished.
- * `readStamp` returns the present state of a file.
- */
-export function findInDoubt(
-  intents: readonly Intent[],
-  interrupted: Ranges,
-  readStamp: (path: string) => string | undefined,
-): Ranges {
-  const inputs = intents.flatMap((intent) => intent.inputs).filter(([item]) => includesItem(interrupted, item));
-  const changed = inputs.filter(([, path, stamp]) => {
+type StampReader = (path: string) => string | undefined;
+
+/** Returns the input files of these items that are missing or have changed. */
+export function findChangedInputs(intents: readonly Intent[], items: Ranges, readStamp: StampReader): InputFile[] {
+  const inputs = intents.flatMap((intent) => intent.inputs).filter(([item]) => includesItem(items, item));
+  return inputs.filter(([, path, stamp]) => {
     const now = readStamp(path);
     return now === undefined || now !== (stamp ?? now);
   });
-  return toItemRanges(changed.map(([item]) => item));
 }
+
+/**
+ * Returns the interrupted items that must not run again, because an input file is missing or has changed. Such an item may have finished.
+ * `readStamp` returns the present state of a file.
+ */
+export const findInDoubt = (intents: readonly Intent[], interrupted: Ranges, readStamp: StampReader): Ranges =>
+  toItemRanges(findChangedInputs(intents, interrupted, readStamp).map(([item]) => item));

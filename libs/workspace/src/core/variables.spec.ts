@@ -1,4 +1,4 @@
-import { combineVariables, selectCopyVariables } from './variables.js';
+import { combineVariables, explainWithheld, selectCopyVariables } from './variables.js';
 
 const submitted = { PATH: '/home/ann/bin', OMP_NUM_THREADS: '8', SLURM_JOB_ID: '1', TMPDIR: '/scratch/1' };
 
@@ -38,4 +38,11 @@ describe('a copy', () => {
 
   it('gets a variable of the session if --env names it', () =>
     expect(selectCopyVariables(session, ['DISPLAY'], []).variables).toEqual({ DISPLAY: ':0' }));
+});
+
+it('finds a withheld variable in an exported function of the command', () => {
+  const sent = { 'BASH_FUNC_show%%': '() { echo $DISPLAY; }' };
+  const code = { language: 'command', filename: '', digest: '' } as const;
+  const job = { code, shellText: 'show {}', variables: { ...sent, DISPLAY: ':1' } };
+  expect(explainWithheld(job, sent, [])).toContain('$DISPLAY');
 });

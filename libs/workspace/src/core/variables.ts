@@ -1,5 +1,6 @@
 import { type Variables, settingNames } from '@das/contracts';
 import { containsToken } from '@das/kernel';
+import { listNamedVariables } from './named-variables.js';
 import type { Proof } from './proof.js';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
@@ -68,7 +69,7 @@ export function explainWithheld(
   sent: Variables,
   tokens: readonly string[],
 ): string | undefined {
-  const name = [shellText, ...(code.command?.words ?? [])]
+  const name = [shellText, ...(code.command?.words ?? []), ...listNamedVariables({ code, shellText, variables })]
     .flatMap((text) => text.split(/\W+/))
     .find((word) => Object.hasOwn(variables, word) && !Object.hasOwn(sent, word) && !ofWorker.test(word));
   if (name === undefined) return undefined;

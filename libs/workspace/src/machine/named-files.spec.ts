@@ -24,6 +24,8 @@ it.each([
   ['sed -i 1d {}/7', 'in', 'in in/7'],
   ['{}', 'gzip -c a.txt > a.gz', 'a.txt'],
   ['cat {}', '\udcff', '\udcff'],
+  ['cd in && gzip {}', '7', 'in/7'],
+  ['cat {}*.txt', 'a', 'a.txt'],
   ['cat {}', '/dev/null', ''],
   ['cat {}', 'no\0name', ''],
 ])('finds the inputs of %s for %j', (text, item, expected) => {

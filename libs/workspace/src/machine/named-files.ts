@@ -1,10 +1,10 @@
 /* Finds the files that a job and its items name (ADR 131). */
-import { type BigIntStats, opendirSync, statSync } from 'node:fs';
-import { dirname, isAbsolute } from 'node:path';
+import { type BigIntStats, opendirSync, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { encodeExactly } from '@das/bundles';
 import { type FileItem, runsItems } from '@das/contracts';
 import { tryOr } from '@das/kernel';
-import { removeOutputRedirections } from '../core/command-words.js';
+import { listPathTexts, removeOutputRedirections, splitShellWords } from '../core/command-words.js';
 import type { InputFile } from '../core/intents.js';
 import { toStamp } from '../core/paths.js';
 import type { Proof } from '../core/proof.js';
@@ -12,8 +12,10 @@ import { JobWords, type Words } from './job-words.js';
 
 /** PATH_MAX of Linux. */
 const pathCharsMax = 4_096;
-/** Number of recorded entries of an input folder. */
+/** Number of recorded entries of an input folder, and of matches of a pattern. */
 const entriesMax = 32;
+/** Stands for a `*` of the command, so that a `*` in an item stays a character. */
+const wildcard = '\u0001';
 
 export interface NamedFile {
   readonly path: string;
@@ -48,7 +50,7 @@ function listFirstEntries({ path, stats }: NamedFile): string[] {
   return found;
 }
 
-/** Returns undefined if the file is gone. */
+/** Returns undefined if the file is missing. */
 export function readInputStamp(path: string): string | undefined {
   const file = findFile(path);
   return file && toStamp(file.stats);
@@ -59,6 +61,9 @@ export class NamedFiles {
   readonly #words: JobWords;
   /** The words without the targets of `>` and `>>`, which are outputs. */
   readonly #inputWords: JobWords;
+  /** The folder of the job, and the targets of `cd`. */
+  readonly #folders: string[];
+  readonly #listings = new Map<string, string[]>();
 
   /** With `hasFileItems`, the items come from `--files`. */
   constructor(
@@ -66,7 +71,15 @@ export class NamedFiles {
     private readonly hasFileItems: boolean,
   ) {
     this.#words = new JobWords(job);
-    this.#inputWords = new JobWords({ ...job, shellText: removeOutputRedirections(job.shellText ?? '') });
+    const text = removeOutputRedirections(job.shellText ?? '');
+    // JobWords grants rights, so it omits patterns and the words after `cd`. Here a word too many does no harm.
+    const shellText = text.replaceAll(/(?<![^\s;&|(])(?:cd|pushd)(?=\s)/g, ':').replaceAll('*', wildcard);
+    this.#inputWords = new JobWords({ ...job, shellText });
+    const targets = splitShellWords(text).filter((_, at, words) => ['cd', 'pushd'].includes(words[at - 1] ?? ''));
+    const moved = targets
+      .flatMap((word) => listPathTexts(word, job.variables))
+      .map((path) => resolve(job.folder, path));
+    this.#folders = [...new Set([job.folder, ...moved])];
   }
 
   /** Returns the folder of the job, and the paths that are equal for all items. */
@@ -110,7 +123,22 @@ export class NamedFiles {
     const item = this.parse(json);
     const isShellText = typeof item === 'string' && runsItems(this.job.shellText ?? '', this.job.code.command?.values);
     const words = flatten(this.#inputWords.fill(isShellText ? removeOutputRedirections(item) : item, number + 1));
-    return [...new Set([...this.#listValues(item), ...this.#toPaths(words)])];
+    return [...new Set([...this.#listValues(item), ...this.#toPaths(words).flatMap((path) => this.#expand(path))])];
+  }
+
+  /** Expands the wildcards in the last name of a path. Only the texts before the first and after the last one must match. */
+  #expand(path: string): string[] {
+    const [prefix = '', ...rest] = basename(path).split(wildcard);
+    const suffix = rest.at(-1);
+    if (suffix === undefined) return [path];
+    const folder = dirname(path);
+    const names = this.#listings.get(folder) ?? tryOr(() => readdirSync(folder), []);
+    this.#listings.set(folder, names);
+    const matches = names.filter((name) => name.startsWith(prefix) && name.endsWith(suffix));
+    return matches
+      .sort()
+      .slice(0, entriesMax)
+      .map((name) => `${folder}/${name}`);
   }
 
   /** Returns the value of an item. A file of `--files` is its path. */
@@ -129,6 +157,6 @@ export class NamedFiles {
   /** The paths are not normalized, because `link/..` need not be the folder of the link. */
   #toPaths(texts: readonly string[]): string[] {
     const possible = texts.filter((text) => text !== '' && text.length <= pathCharsMax);
-    return possible.map((text) => (isAbsolute(text) ? text : `${this.job.folder}/${text}`));
+    return possible.flatMap((text) => (isAbsolute(text) ? text : this.#folders.map((folder) => `${folder}/${text}`)));
   }
 }

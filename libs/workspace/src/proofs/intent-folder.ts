@@ -26,8 +26,8 @@ export class IntentFolder {
   constructor(readonly path: string) {}
 
   /** Returns the path of the new intent, which survives a power cut. */
-  async add(name: string, head: IntentHead, inputs: readonly InputFile[]): Promise<string> {
-    const path = join(this.path, name);
+  async add(id: string, head: IntentHead, inputs: readonly InputFile[]): Promise<string> {
+    const path = join(this.path, `${head.from}-${head.to}.${id}`);
     await this.#create();
     await writeFile(path, formatIntent(head, inputs), { mode: 0o600, flag: 'wx', flush: true });
     await this.#flush();
@@ -39,9 +39,12 @@ export class IntentFolder {
     await writeFile(path, settledLine, { flag: constants.O_WRONLY | constants.O_APPEND });
   }
 
-  async readAll(): Promise<StoredIntent[]> {
+  /** Returns the intents that contain one of these items. */
+  async readAll({ from, to } = { from: 0, to: Infinity }): Promise<StoredIntent[]> {
     const intents: StoredIntent[] = [];
     for (const name of (await readdir(this.path).catch(ignoreMissing)) ?? []) {
+      const [first = 0, end = 0] = name.split(/[-.]/).map(Number);
+      if (end <= from || first >= to) continue;
       const path = join(this.path, name);
       const intent = parseIntent((await readFile(path, 'utf8').catch(ignoreMissing)) ?? '');
       if (intent !== undefined) intents.push({ ...intent, path });

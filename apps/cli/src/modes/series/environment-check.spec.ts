@@ -49,13 +49,18 @@ describe('a lost variable', () => {
     expect(await das({ EXT: '.up' }, ...next)).toEqual(toStart());
   });
 
-  it('stops --resume behind a complete job, until the person runs the command without it', async () => {
-    await das({ EXT: '.up' }, ...run);
+  it('stops --resume after a complete job, until the person runs the command without it', async () => {
     state = 'succeeded';
     await das({ EXT: '.up' }, ...resume);
     expect(await das({}, ...resume)).toEqual(toRefusal('since job j-1, EXT is no longer set'));
     await das({}, ...run);
     expect(await das({}, ...resume)).toEqual(toStart());
+  });
+
+  it('is a question with a job log if the items are commands', async () => {
+    const words = ['run', '--resume', '--joblog', 'log', ':::', 'cp a a$EXT'];
+    await das({ EXT: '.up' }, ...words);
+    expect(await das({}, ...words)).toEqual(toRefusal('EXT is no longer set'));
   });
 
   it('is neither stored nor printed', async () => {

@@ -1,5 +1,5 @@
 /* `das retry` and `--resume` compare their environment with that of the earlier jobs, before any item starts (ADR 121). */
-import { type SeriesJob, differenceCharsMax } from '@das/contracts';
+import { type SeriesJob, differenceCharsMax, runsItems } from '@das/contracts';
 import {
   type Continuation,
   type Difference,
@@ -30,7 +30,7 @@ const describe = (job: string, all: readonly Difference[]): string => `since job
 /** The checks of one continuation. All methods throw UsageError, and file system errors. */
 export class EnvironmentCheck {
   readonly #continuation: Continuation;
-  /** As in GNU parallel, a job log lets the person change anything. */
+  /** As in GNU parallel, a job log lets the person change anything. But items that are commands can name any variable. */
   readonly #acceptsAll: boolean;
   /** The texts of the differences that the person has accepted on the terminal. */
   readonly #accepted = new Set<string>();
@@ -40,7 +40,8 @@ export class EnvironmentCheck {
     proof: Proof,
     private readonly draft: Pick<Draft, 'spec' | 'retryOf' | 'joblog'>,
   ) {
-    this.#acceptsAll = context.acceptsChanges || draft.joblog?.isResumed === true;
+    const namesAll = !runsItems(proof.shellText ?? '', proof.code.command?.values);
+    this.#acceptsAll = context.acceptsChanges || (draft.joblog?.isResumed === true && namesAll);
     this.#continuation = {
       environment: context.proofs.describeEnvironment(proof),
       named: listNamedVariables(proof),
@@ -58,18 +59,16 @@ export class EnvironmentCheck {
   }
 
   /**
-   * Another value of a named variable begins another series, in which all items run. So `--resume` also checks the jobs with the same
-   * text, newest first. The search ends at a job that the person has run without the missing variables.
+   * Another value of a named variable begins another series, in which all items run. So `--resume` also checks the newest job with the
+   * same text. A complete job counts too, because its inputs are as easily emptied.
    */
-  async checkSameText(jobs: AsyncIterable<NotedJob>, isNewSeries: boolean): Promise<void> {
-    for await (const { workspace, note } of jobs) {
-      const found = (await this.#compare(workspace)) ?? [];
-      if (note.ending?.isComplete !== true) {
-        this.#refuseLost(note.job, found);
-        if (isNewSeries) await this.#confirmNewSeries(note.job, found);
-      }
-      if (select(found, 'error').length === 0) return;
-    }
+  async checkSameText(jobs: AsyncIterator<NotedJob, void>, isNewSeries: boolean): Promise<void> {
+    const newest = await jobs.next();
+    if (newest.done === true) return;
+    const { workspace, note } = newest.value;
+    const found = (await this.#compare(workspace)) ?? [];
+    this.#refuseLost(note.job, found);
+    if (isNewSeries && note.ending?.isComplete !== true) await this.#confirmNewSeries(note.job, found);
   }
 
   /** Only the cluster knows which further jobs give results. So each job gets its difference, unless the person has accepted it. */
@@ -116,10 +115,9 @@ export class EnvironmentCheck {
     if (asked.length === 0) return;
     const message = describe(job, asked) + (consequence || ', so the results can differ');
     const answer = await this.context.ask(`${message}. Continue? [y/N] `);
-    const restart = this.draft.retryOf === undefined ? 'omit --resume' : 'add --all --yes';
     if (!/^y(es)?$/i.test(answer?.trim() ?? ''))
       throw new UsageError(`${message}. No item has started`, {
-        hint: `undo the change, or ${restart} to run all items; --yes continues in spite of it`,
+        hint: 'undo the change, or add --yes to continue in spite of it',
       });
     for (const { text } of asked) this.#accepted.add(text);
   }

@@ -1,5 +1,5 @@
 /* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 121). */
-import { type Series, type SeriesJob, describeInDoubt, isOutdated, jobIdSchema } from '@das/contracts';
+import { type Series, type SeriesJob, isOutdated, jobIdSchema } from '@das/contracts';
 import { type Proof, type SeriesPlace, selectMemory, selectRivals, toWorkspaceId } from '@das/workspace';
 import pMap from 'p-map';
 import { formatCount, formatNumber } from '../../core/format.js';
@@ -7,7 +7,7 @@ import type { JoblogStart } from '../../output/items/log-stamp.js';
 import type { Draft } from '../mode.js';
 import { findJob } from './abandoned-jobs.js';
 import { type CheckContext, EnvironmentCheck } from './environment-check.js';
-import { listInterrupted, sendLeftovers } from './leftovers.js';
+import { describeChangedInputs, listInterrupted, sendLeftovers } from './leftovers.js';
 import { type KnownLog, countLostJobs, countsByValue, recallLog, sendRemovedRuns } from './log-memory.js';
 import { type FoundMember, type MemberContext, SeriesMembers } from './members.js';
 import { type OtherSeries, addLaterJobs, joinOtherSeries } from './other-series.js';
@@ -104,13 +104,13 @@ async function describeJobs(
     const id = jobIdSchema.parse(job);
     if (isOpen || workspace === undefined || note === undefined) return { job: id, ...(isOpen && { isOpen }) };
     const { lines, ...fields } = await sendLeftovers(context, workspace, note);
-    // A glob no longer finds an input that is gone, so the new job may lack these items.
+    // A glob no longer finds an input that is missing, so the new job may lack these items.
     if (
       job === members[0]?.job &&
       fields.inDoubt !== undefined &&
       (fields.interrupted ?? fields.unflushed) !== undefined
     )
-      context.note(`in job ${job}, ${describeInDoubt(fields.inDoubt)}`);
+      context.note(`in job ${job}, ${await describeChangedInputs(context.proofs, workspace, fields.inDoubt)}`);
     if (joblog !== undefined) results.set(job, lines);
     return { job: id, ...fields };
   };

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import {
   type JobView,
   type OutputBytes,
+  type Ranges,
   type SeriesJob,
   describeInterrupted,
   describeUncertain,
@@ -13,11 +14,13 @@ import {
   seriesEntriesMax,
 } from '@das/contracts';
 import { type EndRecord, readRecordedItems, takeOverJournals } from '@das/execution';
-import { type JobNote, type ProofFolder, readInputStamp, readPlace } from '@das/workspace';
+import { type JobNote, type ProofFolder, findChangedInputs, readInputStamp, readPlace } from '@das/workspace';
 import { uploadObject } from '../../client/upload-object.js';
 import { type OwnJobs, findJob } from './abandoned-jobs.js';
 import { findInterruptions } from './interruptions.js';
 import { completeFlush, readUnflushed } from './unflushed.js';
+
+const shownPathsMax = 20;
 
 /** Returns whether the nodes write journals for a job. */
 export const hasJournals = ({ code }: JobNote): boolean => code.command !== undefined && code.command.once !== true;
@@ -45,6 +48,14 @@ export async function listInterrupted(proofs: ProofFolder, { workspace, state, i
     ...(uncertain.length === 0 ? [] : [describeUncertain(uncertain, false)]),
     ...(unflushed.length === 0 ? [] : [describeUnflushed(unflushed, false)]),
   ];
+}
+
+/** Names the files because of which these items are in doubt. @throws file system errors. */
+export async function describeChangedInputs(proofs: ProofFolder, id: string, inDoubt: Ranges): Promise<string> {
+  const changed = findChangedInputs(await proofs.getIntents(id).readAll(), inDoubt, readInputStamp);
+  const paths = [...new Set(changed.map(([, path]) => path.replace(/\p{Cc}/gu, ' ')))].sort();
+  const rest = paths.length > shownPathsMax ? ` and ${paths.length - shownPathsMax} more` : '';
+  return `these inputs of interrupted items are missing or have changed, so check their outputs: ${paths.slice(0, shownPathsMax).join(', ')}${rest}`;
 }
 
 /**

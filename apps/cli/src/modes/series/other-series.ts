@@ -20,7 +20,7 @@ export interface NotedJob {
 /** The earlier jobs are read on demand, newest first. */
 export interface OtherSeries {
   readonly places: NonNullable<SeriesPlace['others']>;
-  readonly withSameText: AsyncIterable<NotedJob>;
+  readonly withSameText: AsyncIterator<NotedJob, void>;
   readonly ofNewCommand: AsyncIterable<NotedJob>;
 }
 
@@ -29,7 +29,7 @@ export const toSeriesKey = (description: string): string => createHash('sha256')
 /** @throws file system errors. */
 export async function joinOtherSeries(proofs: ProofFolder, proof: Proof, own: SeriesPlace): Promise<OtherSeries> {
   const places: OtherSeries['places'][number][] = [];
-  const join = async (key: string, isWanted: boolean): Promise<AsyncIterable<NotedJob>> => {
+  const join = async (key: string, isWanted: boolean): Promise<AsyncGenerator<NotedJob, void>> => {
     if (!isWanted) return readJobs(proofs, key, []);
     const { number, earlier } = await proofs.getSeries(key).add(toWorkspaceId(proof.key));
     places.push({ key, number });

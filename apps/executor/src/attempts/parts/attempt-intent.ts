@@ -91,14 +91,16 @@ export class AttemptIntent {
   /** Returns the items that an earlier attempt of this job may have finished. @throws the errors of {@link AttemptJournal.open}. */
   async findInDoubt(): Promise<Ranges> {
     const notes = (await this.journal?.open())?.recovery.notes ?? [];
-    if (notes.length === 0) return [];
+    if (notes.length === 0 && !this.#isUnsettled) return [];
     const { intents } = await this.context.workspaces.findJournals(this.spec);
-    const all = await intents.readAll().catch((error: unknown) => refuseFolder(intents, error));
-    const interrupted = notes.flatMap(({ items }) => items);
+    const all = await intents.readAll(this.assignment).catch((error: unknown) => refuseFolder(intents, error));
+    // An attempt that has just returned these items is unsettled too, but it is not flushed yet.
+    const lost = all.filter(({ isUnsettled, pending }) => isUnsettled === true && pending.length === 0);
+    const interrupted = [...notes.flatMap(({ items }) => items), ...lost];
     return findInDoubt(all, interrupted, readInputStamp);
   }
 
-  /** Says that only these items can still run. Without `running`, the attempt has ended for ever. */
+  /** Says that only these items can still run. Without `running`, the attempt has ended. */
   narrow(running?: Range): void {
     if (this.#running === undefined) return;
     this.#running = running;

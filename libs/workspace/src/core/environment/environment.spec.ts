@@ -1,7 +1,7 @@
 import { createProof, place } from '../../testing/proofs.js';
 import type { Proof } from '../proof.js';
 import { compareEnvironments, describeEnvironment } from './environment.js';
-import { listNamedVariables } from './named-variables.js';
+import { listNamedVariables } from '../named-variables.js';
 
 const parse = (text: string) => Object.fromEntries(text.match(/\S+/g)?.map((word) => word.split(/=(.*)/)) ?? []);
 

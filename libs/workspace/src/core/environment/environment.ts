@@ -1,7 +1,7 @@
 /* Compares the environment of a job with that of its continuation (ADR 121). */
 import type { Environment, Proof } from '../proof.js';
 import { combineVariables } from '../variables.js';
-import { shellVariables, toFunctionName } from './named-variables.js';
+import { shellVariables, toFunctionName } from '../named-variables.js';
 import { isNotedVariable, isSessionVariable } from './session-variables.js';
 
 /** Describes the environment of a job without the values of its variables. `digest` must be salted. */
