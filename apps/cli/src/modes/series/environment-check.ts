@@ -117,7 +117,7 @@ export class EnvironmentCheck {
     const answer = await this.context.ask(`${message}. Continue? [y/N] `);
     if (!/^y(es)?$/i.test(answer?.trim() ?? ''))
       throw new UsageError(`${message}. No item has started`, {
-        hint: 'undo the change, or add --yes to continue in spite of it',
+        hint: 'undo the change (for a variable: NAME=OLD_VALUE before your line), or add --yes to continue in spite of it',
       });
     for (const { text } of asked) this.#accepted.add(text);
   }

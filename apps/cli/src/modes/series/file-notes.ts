@@ -126,6 +126,9 @@ export class FileNotes {
   #formatAdvice(items: readonly unknown[], required?: readonly string[]): string {
     const line = formatRerunLine(this.context.proof, items, this.context.cwd, required);
     const only = items.length === 1 ? 'this item' : 'these items';
-    return line === undefined ? `run your line with only ${only}, and without --resume` : `run: ${line}`;
+    // A script can read a variable that the person has set only for this command.
+    return line === undefined
+      ? `run your line with only ${only}, and without --resume`
+      : `set the same variables as for this job, then run: ${line}`;
   }
 }
