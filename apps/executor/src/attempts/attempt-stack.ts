@@ -84,7 +84,17 @@ export class AttemptStack {
     const { node, clock, code, store, objects } = this.context;
     const attempt = recall.current;
     const sources = { spec, items, journal, store, objects, signal: this.#inputReads.signal };
-    const parts = { clock, recall, stopper, early, items, journal, intent, command };
+    const parts = {
+      clock,
+      recall,
+      stopper,
+      early,
+      items,
+      journal,
+      intent,
+      command,
+      mayCopy: spec.workspace?.mayCopy === true,
+    };
     const work = new WorkRunner((request) => openWork(sources, attempt, request), parts);
     return new ScriptRunner(work, { node, clock, code, spec, bounds: this.#bounds, stopper, part: attempt.part });
   }

@@ -18,7 +18,9 @@ interface WorkContext {
   readonly early: EarlyFinish;
   readonly items: Pick<PartInput, 'files'>;
   readonly journal: Pick<AttemptJournal, 'markReported'> | undefined;
-  readonly intent?: Pick<AttemptIntent, 'markWorker'> | undefined;
+  readonly intent: Pick<AttemptIntent, 'markWorker'> | undefined;
+  /** Whether other parts of the job can run on copies, which read no journal. */
+  readonly mayCopy: boolean;
   readonly command: Pick<CommandRun, 'start'> | undefined;
 }
 
@@ -51,7 +53,10 @@ export class WorkRunner implements Runner {
     const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
     const stop = { reason: stopper.reason, isStopped: early.isRequested, isCut: items.files?.isCut === true };
     const commit = await attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });
-    return attempt.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
+    const isInterrupted = end.kind === 'gone' || (end.kind === 'ended' && end.isSpent === true);
+    const pinsRest = isInterrupted && journal !== undefined && this.context.mayCopy && environment.copy === undefined;
+    const pinned = pinsRest ? { ...commit, request: { ...commit.request, pinsRest } } : commit;
+    return attempt.addFiles(pinned, worker, end.kind === 'ended' ? end.left : undefined);
   }
 
   async #runWithinLimits(request: RunRequest): Promise<RunResult> {

@@ -166,6 +166,10 @@ export const commitPart = defineOperation(
     timing: attemptTimingSchema.optional(),
     hasHosts: z.boolean().optional().describe('the job names hosts, so it has an account even in a sandbox'),
     usesLocks: z.boolean().optional().describe('the script has requested a lock, so only a live attempt may commit'),
+    pinsRest: z
+      .boolean()
+      .optional()
+      .describe('unfinished items can have started in place, so they must stay with their journal'),
     isTraced: z.boolean().optional().describe('the job has a trace, so the store also keeps failures that are retried'),
     mayEndJob: z
       .boolean()

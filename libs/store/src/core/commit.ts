@@ -284,7 +284,10 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
         ...(retry === 'memory' && { needsMemory: true }),
       };
     }),
-    ...request.unfinished.map((range) => createRest(part, range)),
+    ...request.unfinished.map((range) => ({
+      ...(request.pinsRest === true && { pin: {} }),
+      ...createRest(part, range),
+    })),
   ];
 }
 

@@ -45,6 +45,17 @@ export function retryRules(given: NewScenario): void {
     });
   });
 
+  it.each([
+    [true, {}],
+    [undefined, undefined],
+  ])('pins the unfinished items of a commit on request: %s', async (pinsRest, pin) => {
+    const s = await given();
+    const job = await s.createWithItems(createLines(0, 4), 4);
+    const [part] = await s.assign(job, [0, 4]);
+    const { children } = await s.commit(job, part!, { done: [[0, 1]], unfinished: [[1, 4]], more: { pinsRest } });
+    expect(children.map((child) => child.pin)).toEqual([pin]);
+  });
+
   describe('a retry', () => {
     let s: Scenario;
     beforeEach(async () => void (s = await given()));
