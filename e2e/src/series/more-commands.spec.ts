@@ -217,7 +217,7 @@ describe('a job continues', () => {
 
 describe('after a restore', () => {
   const backUp = 'das cluster backup backup.tar.gz';
-  const restore = `home=$(das env --for-client | sed -E 's/.*"home":"([^"]+)".*/\\1/')
+  const restore = `set +a; home=$(das env --for-client | sed -E 's/.*"home":"([^"]+)".*/\\1/')
     das down && mv "$home" "$(mktemp -d)" && das cluster restore backup.tar.gz && ${startCluster}`;
 
   it('nothing continues a job that ran during the backup, and the advice completes its work', async () => {
