@@ -2,6 +2,8 @@ import { type Cancel, type Clock, type DurationMs, type EpochMs, toDurationMs, t
 
 /** Longest timeout that setTimeout accepts (ms). Longer timers consist of several timeouts. */
 const timerMaxMs = 2 ** 31 - 1;
+/** A timer of at least this duration may fire a millisecond late (ms). */
+const longTimerMs = 100;
 
 /**
  * Returns when a repeated timer fires next (monotonic ms). Waking an idle process costs more than the work of most timers. So the timers of
@@ -33,7 +35,9 @@ export class SystemClock implements Clock {
       if (left <= 0) fire();
       else timer = setTimeout(wait, Math.min(Math.ceil(left), timerMaxMs));
     };
-    timer = setTimeout(wait, Math.min(Math.max(0, Math.ceil(after)), timerMaxMs));
+    // One more millisecond saves that second wake-up, and is too little to matter for a long timer.
+    const slackMs = after >= longTimerMs ? 1 : 0;
+    timer = setTimeout(wait, Math.min(Math.max(0, Math.ceil(after)) + slackMs, timerMaxMs));
     return () => clearTimeout(timer);
   }
 

@@ -1,6 +1,6 @@
 import { nodeAttributes } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, listen } from '@das/messaging';
 
 /** Interval at which a service publishes its attributes (ms). A service that misses three intervals counts as stopped. */
 export const attributesEveryMs = 10_000;
@@ -39,13 +39,14 @@ export class AttributesPublisher {
   }
 
   /** Publishes again when the membership service of this node starts, because it has missed the earlier messages. */
-  repeatForMembership(): Promise<Cancel> {
-    let isKnown = this.bus.service === 'membership';
-    return this.bus.subscribe(nodeAttributes, ({ service }) => {
-      if (isKnown || service !== 'membership') return;
-      isKnown = true;
+  repeatForMembership(): Cancel {
+    if (this.bus.service === 'membership') return () => undefined;
+    const cancel = listen(this.bus, nodeAttributes, ({ service }) => {
+      if (service !== 'membership') return;
+      cancel();
       if (this.#stop !== undefined) this.#publish();
     });
+    return cancel;
   }
 
   #publish(): void {

@@ -163,7 +163,7 @@ async function start(input: StartContext): Promise<RunningService> {
     closers.add(() => listener.close());
     log.info({ url: listener.url }, 'health server started');
   }
-  closers.add(await attributes.repeatForMembership());
+  closers.add(attributes.repeatForMembership());
   closers.add(attributes.start());
   log.info(url === undefined ? {} : { url }, `${definition.name} is up`);
   return { name: definition.name, url, close: () => closers.close() };
