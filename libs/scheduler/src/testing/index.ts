@@ -1,1 +1,2 @@
 export { listInconsistencies } from './self-check.js';
+export { runVirtualJob } from './virtual-job.scenario.js';

@@ -80,7 +80,8 @@ export class PartRecall {
   }
 }
 
-const checkMs = 100;
+/** Returns the interval of the checks of a time slice (ms). With 500 ms, they share their wake-ups with the heartbeats. */
+const chooseCheckMs = (runMs: number): number => (runMs > 2_000 ? 500 : 100);
 
 /** A worker whose time slice has ended, and which has not moved for {@link blockedMs}. It starts no further item of its part. */
 export interface Blockage {
@@ -100,6 +101,7 @@ export function watchSlice(
   runMs: number,
   onBlocked: (blockage: Blockage) => void,
 ): Cancel {
+  const checkMs = chooseCheckMs(runMs);
   const before = worker.readPosition().counter;
   let last: ReturnType<RuntimeWorker['readPosition']> | undefined;
   let sliceEndMs: number | undefined;

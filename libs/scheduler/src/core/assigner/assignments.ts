@@ -34,7 +34,7 @@ const restPartsMax = 32_000;
 /** Returns the time slice of a map part. A part has no time slice if the user chose the size of the parts. */
 function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPart): TimeSlice | undefined {
   if (job.record.spec.options.itemsPerPart !== undefined) return undefined;
-  const config = getCutConfig(state, job);
+  const config = getCutConfig(state, job, part.to - part.from);
   const { firstMs, leastMs } = config;
   const { itemsPerSlot } = job.record.spec.options;
   const targetMs = calculateTargetMs({ itemsPerSlot, msPerItem: job.times.msPerItem }, config);

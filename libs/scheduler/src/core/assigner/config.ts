@@ -2,6 +2,8 @@ import type { CutConfig } from './part-size.js';
 
 /** All times are in ms and use the monotonic clock of the service. */
 export interface AssignerConfig extends CutConfig {
+  /** The parts of a function grow up to this duration while much work remains (ms). A new job can wait this long for a slot. */
+  readonly targetMsMax: number;
   /** Time without heartbeats after which an executor is considered lost (ms). */
   readonly lostMs: number;
   /**
@@ -23,6 +25,7 @@ export interface AssignerConfig extends CutConfig {
 
 export const defaultAssignerConfig: AssignerConfig = {
   targetMs: 1_000,
+  targetMsMax: 4_000,
   leastMs: 80,
   firstMs: 300,
   firstItems: 32,

@@ -21,23 +21,40 @@ export const toBudgetMs = (state: AssignerState, attempts: number): number =>
 export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
   toBudgetMs(state, Math.min(state.nodes.liveAttempts, job.attempts.count * state.jobs.size));
 
-/** A client with seconds of waiting work does not wait for a single result. So a part may take half of the backlog of a slot. */
-function getOpenTargetMs(state: AssignerState, job: TrackedJob): number {
-  const { record } = job;
-  const { msPerItem = 0 } = job.times;
-  const backlogMs = ((record.items - record.cut) * msPerItem) / Math.max(1, countOfferedSlots(state, job));
-  return Math.max(openTargetMs, backlogMs / 2);
+/** Returns the time that this many items of the job take on all its slots together (ms). It is 0 before the first measurement. */
+const estimateWallMs = (state: AssignerState, job: TrackedJob, items: number): number =>
+  (items * (job.times.msPerItem ?? 0)) / Math.max(1, countOfferedSlots(state, job));
+
+/**
+ * Returns the target duration of the job's next part (ms). A part may take half of the backlog of a slot, so the other half can balance the
+ * end of the job. Source: factoring (Hummel, Schonberg & Flynn 1992).
+ */
+function chooseTargetMs(state: AssignerState, job: TrackedJob, partItems: number): number {
+  const { targetMs, targetMsMax } = state.config;
+  const { spec, items, cut } = job.record;
+  const halfBacklogMs = estimateWallMs(state, job, items - cut + partItems) / 2;
+  // A client with seconds of waiting work does not wait for a single result.
+  if (getOpenInput(spec) !== undefined) return Math.min(targetMs, Math.max(openTargetMs, halfBacklogMs));
+  if (!mayGrowParts(state, job)) return targetMs;
+  // A part is at most twice as long as the work before it, so the first results are not delayed.
+  const finishedMs = estimateWallMs(state, job, job.times.items);
+  return Math.max(targetMs, Math.min(targetMsMax, halfBacklogMs, 2 * finishedMs));
 }
 
-/** Returns the settings for the size of the job's next part. No duration is shorter than the budget permits. */
-export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
-  const { targetMs, leastMs, firstMs } = state.config;
+/** Long parts would delay the output of a command, the files of a copy, the turn of another job, and a stop after a failure. */
+const mayGrowParts = ({ jobs }: AssignerState, { record: { spec }, fits }: TrackedJob): boolean =>
+  spec.command === undefined && fits.limited.size === 0 && jobs.size === 1 && spec.options.halt === undefined;
+
+/**
+ * Returns the settings for the size of the job's next part. No duration is shorter than the budget permits. If the part is already cut,
+ * `partItems` is its size.
+ */
+export function getCutConfig(state: AssignerState, job: TrackedJob, partItems = 0): CutConfig {
+  const { leastMs, firstMs } = state.config;
   const budgetMs = getBudgetMs(state, job);
-  const wantedMs =
-    getOpenInput(job.record.spec) === undefined ? targetMs : Math.min(targetMs, getOpenTargetMs(state, job));
   return {
     ...state.config,
-    targetMs: Math.max(wantedMs, budgetMs),
+    targetMs: Math.max(chooseTargetMs(state, job, partItems), budgetMs),
     leastMs: Math.max(leastMs, budgetMs),
     firstMs: Math.max(firstMs, budgetMs),
   };

@@ -1,0 +1,38 @@
+import type { JobRecord, JobSpec } from '@das/contracts';
+import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
+import { getCutConfig } from './budget.js';
+
+/** Returns the target duration of a job with one slot, after `finished` items of 1 ms. `others` are further jobs of the cluster. */
+function findTargetMs(record: JobRecord, finished: number, others: JobRecord[] = []): number {
+  const scenario = Scenario.withNode(1);
+  for (const created of [record, ...others]) scenario.do({ kind: 'jobCreated', record: created });
+  const job = scenario.state.jobs.get(record.spec.job)!;
+  job.record = { ...job.record, cut: finished };
+  job.times.add(finished, finished);
+  return getCutConfig(scenario.state, job).targetMs;
+}
+
+describe('the parts of a function', () => {
+  const record = createJobRecord('j', 60_000);
+
+  it.each([
+    { finished: 0, targetMs: 1_000 },
+    { finished: 300, targetMs: 1_000 },
+    { finished: 1_200, targetMs: 2_400 },
+    { finished: 30_000, targetMs: 4_000 },
+    { finished: 55_000, targetMs: 2_500 },
+    { finished: 59_000, targetMs: 1_000 },
+  ])('take $targetMs ms after $finished ms of a minute', ({ finished, targetMs }) => {
+    expect(findTargetMs(record, finished)).toBe(targetMs);
+  });
+
+  it('stay short next to another job', () => {
+    expect(findTargetMs(record, 30_000, [createJobRecord('other', 1)])).toBe(1_000);
+  });
+});
+
+it('the parts of a command stay short', () => {
+  const command = { perItem: true } as JobSpec['command'];
+  const record = createJobRecord('j', 60_000, { spec: { command } });
+  expect(findTargetMs(record, 30_000)).toBe(1_000);
+});
