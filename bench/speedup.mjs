@@ -3,6 +3,7 @@
 // The services and workers of each node share a CPU quota of 0.3 cores (cgroup v1; needs root).
 // `node bench/speedup.mjs [--rounds 3] [--items 1200] [--cpu-ms 15]` writes the figures to bench/results/speedup.json, and
 // draws docs/images/speedup.svg. With `--bus mqtt`, the nodes use mosquitto, and the only output file is bench/results/speedup-mqtt.json.
+// With other items, nodes or CPU times, it writes no file. It fails if a speed-up is below 0.7·N.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
@@ -13,13 +14,13 @@ import { drawLineChart } from './lib/plot.mjs';
 import { median, withCluster } from './lib/cluster.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
 
-const {
-  rounds,
-  items,
-  'cpu-ms': cpuMs,
-  nodes,
-  bus,
-} = readOptions({ rounds: 3, items: 1200, 'cpu-ms': 15, nodes: '1,2,3,4,5', bus: process.env.DAS_TEST_BUS ?? 'nats' });
+/** The job of the published figures. */
+const standard = { items: 1200, 'cpu-ms': 15, nodes: '1,2,3,4,5' };
+const given = readOptions({ rounds: 3, ...standard, bus: process.env.DAS_TEST_BUS ?? 'nats' });
+const { rounds, items, 'cpu-ms': cpuMs, nodes, bus } = given;
+const isStandard = Object.entries(standard).every(([name, value]) => given[name] === value);
+/** The original design requires this share of the ideal speed-up. */
+const efficiencyMin = 0.7;
 const counts = nodes.split(',').map(Number);
 const quota = 0.3;
 /** Pause after the start of a cluster (ms). With their small quota, the nodes need this time to start their workers. */
@@ -97,7 +98,7 @@ try {
   removeGroups();
 }
 
-const base = median(raw.get(counts[0]).map(({ wallMs }) => wallMs));
+const base = counts[0] * median(raw.get(counts[0]).map(({ wallMs }) => wallMs));
 const speedup = counts.map((nodes) => {
   const wallMs = median(raw.get(nodes).map((one) => one.wallMs));
   return { nodes, wallMs, speedup: base / wallMs, efficiency: base / wallMs / nodes };
@@ -108,7 +109,7 @@ for (const { nodes, wallMs, speedup: times, efficiency } of speedup) {
   );
 }
 const report = { bus, quota, periodUs, cpuMs, rounds, speedup, raw: Object.fromEntries(raw) };
-await writeReport(getResultPath(bus === 'nats' ? 'speedup.json' : `speedup-${bus}.json`), report);
+if (isStandard) await writeReport(getResultPath(bus === 'nats' ? 'speedup.json' : `speedup-${bus}.json`), report);
 const chart = drawLineChart({
   title: 'Speed-up of a job on several nodes',
   description: speedup.map((row) => `${row.nodes} nodes: ${row.speedup.toFixed(2)}`).join(', '),
@@ -120,4 +121,8 @@ const chart = drawLineChart({
     { name: 'das-quality', points: speedup.map((row) => [row.nodes, row.speedup]) },
   ],
 });
-if (bus === 'nats') writeFileSync(join(repository, 'docs/images/speedup.svg'), chart);
+if (isStandard && bus === 'nats') writeFileSync(join(repository, 'docs/images/speedup.svg'), chart);
+for (const { nodes } of speedup.filter(({ efficiency }) => efficiency < efficiencyMin)) {
+  console.error(`error: the speed-up on ${nodes} nodes is below ${efficiencyMin}·N`);
+  process.exitCode = 1;
+}

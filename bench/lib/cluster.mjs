@@ -73,6 +73,9 @@ export async function rejectOnAbort(signal) {
   throw new Error('interrupted');
 }
 
+/** One request waits this long for a job. `fetch` would end it after 300 s. */
+const wait = '240s';
+
 /**
  * Returns a client that sends REST requests to the first node.
  * @param {Pick<Cluster, 'urls' | 'token'>} cluster
@@ -86,7 +89,11 @@ export function createClient(cluster, ca) {
     /** Runs a job. Returns its result and the wall time from the submission to the last byte of the result (ms). */
     async measureJob(submission) {
       const from = performance.now();
-      const job = await client.call(api.submitJob, { wait: '300s' }, { upload: submission });
+      let job = await client.call(api.submitJob, { wait }, { upload: submission });
+      if (job.finishedAt === undefined) {
+        await (await client.open(api.followEvents, { job: job.id })).text();
+        job = await client.call(api.getJob, { job: job.id });
+      }
       if (job.state !== 'succeeded') throw new Error(`job ${job.state}: ${JSON.stringify(job.failure)}`);
       const result = await (await client.open(api.getResults, { job: job.id })).text();
       return { job, result, wallMs: performance.now() - from };
