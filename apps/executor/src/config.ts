@@ -55,6 +55,12 @@ export const executorConfig = z.object({
       'Sandbox for scripts (docs/reference/security.md). bwrap: bubblewrap. landlock: weaker. none: scripts have all rights of the user that runs the node. auto: bwrap if it works on this machine, otherwise landlock; if neither works, a node with slots does not start.',
     )
     .meta({ topic: 'sandbox' }),
+  DAS_SANDBOX_START: z
+    .enum(['eager', 'lazy'])
+    .default('eager')
+    .describe(
+      'When the sandbox starts. eager: with the node. lazy: with its first job, which saves memory. Nodes that `das run` starts are lazy.',
+    ),
   DAS_ALLOW_READ: folders(
     'Directories below which jobs may request --read: absolute paths, separated by commas. The option --allow-read sets it. Default: none.',
   ).meta({ topic: 'sandbox' }),

@@ -11,6 +11,7 @@ import {
   inspectScript,
   listNodeItems,
   rollCall,
+  workersExpected,
 } from '@das/contracts';
 import { HandlesRequest, HandlesAnnouncement } from '@das/messaging';
 import { Controller } from '@nestjs/common';
@@ -60,6 +61,11 @@ export class ExecutorController {
   @HandlesRequest(listNodeItems)
   listItems(request: RequestOf<typeof listNodeItems>): Promise<ReplyOf<typeof listNodeItems>> {
     return this.executor.running.list(request);
+  }
+
+  @HandlesAnnouncement(workersExpected)
+  onWorkersExpected(kind: BodyOf<typeof workersExpected>): void {
+    this.executor.prewarmWorkers(kind);
   }
 
   @HandlesAnnouncement(rollCall)

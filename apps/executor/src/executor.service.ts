@@ -1,6 +1,7 @@
 import process from 'node:process';
 import {
   AttemptLister,
+  type BodyOf,
   type FolderRefusal,
   type FolderRequest,
   type ReplyOf,
@@ -10,6 +11,7 @@ import {
   detectLanguage,
   knownNewOptions,
   stopGraceMs,
+  type workersExpected,
 } from '@das/contracts';
 import type { Inspection, ScriptText } from '@das/workers';
 import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
@@ -192,6 +194,11 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     const { workspaces, pools } = this.resources.context;
     const { interpreter, codeFolder = bundle } = await workspaces.findParser(workspace);
     return pools.inPlace.inspectWith(interpreter, { ...script, codeFolder });
+  }
+
+  /** Starts fresh workers for a job that has no parts yet, unless this node takes no work. */
+  prewarmWorkers({ language, network }: BodyOf<typeof workersExpected>): void {
+    if (this.settings.DAS_SLOTS > 0 && !this.isDrained) this.resources.opened?.pools.prewarm(language, network);
   }
 
   /** Returns why this node would not show the folders to a job. */

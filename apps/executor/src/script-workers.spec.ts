@@ -13,7 +13,7 @@ afterEach(() => workers?.close());
 async function openWorkers(): Promise<ScriptWorkers> {
   needs('python');
   const env = { PATH: process.env['PATH'], DAS_HOME: createTestFolder(), DAS_SLOTS: '1', DAS_SANDBOX: 'none' };
-  config = loadConfig(executorConfig, env);
+  config = loadConfig(executorConfig, { ...env, DAS_SANDBOX_START: 'lazy' });
   const context = { node, clock: new SystemClock(), env, createId, log: quietLog };
   return (workers = await ScriptWorkers.open(context, config, getScratchFolder(config, node)));
 }
@@ -23,7 +23,7 @@ it('the folder for bundles exists before the first worker starts, because Landlo
   expect((await stat(getCodeCacheFolder(config, node))).isDirectory()).toBe(true);
 });
 
-it('keeps no worker and no fork server before the first job, and forks the workers of a command in place', async () => {
+it('a lazy node keeps no worker and no fork server before the first job, and forks the workers of a command in place', async () => {
   const { pools } = await openWorkers();
   expect(await readdir(getScratchFolder(config, node))).toEqual([]);
   const worker = await pools.acquire({ job: 'a', generation: 1, language: 'command', isOwnEnvironment: true });

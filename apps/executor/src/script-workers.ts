@@ -61,7 +61,7 @@ export class ScriptWorkers {
   }
 
   /**
-   * Finds the sandbox that works here. Only the reaper runs afterwards. `folder` is the directory for the private folders of workers.
+   * Finds the sandbox that works here. With `DAS_SANDBOX_START=lazy`, only the reaper runs afterwards. `folder` is the directory for the private folders of workers.
    * @throws ConfigError, InterpreterMissingError, NoSandboxError, NotStartedError. After these errors, no process is left running.
    */
   static async open(context: WorkersContext, config: ExecutorConfig, folder: string): Promise<ScriptWorkers> {
@@ -108,6 +108,7 @@ export class ScriptWorkers {
         new InPlacePool(inPlace, new InPlaceRuntimes(python)),
         gpus.all.length,
       );
+      if (config.DAS_SANDBOX_START === 'eager' && config.DAS_SLOTS > 0) pool.warmSandboxes();
       return new ScriptWorkers(pools, sandbox, python, folders, { ...start, launcher }, warning, forkServer);
     } catch (error) {
       await reaper.close();

@@ -5,6 +5,7 @@ import { findSupervisor, getJoinHome, readHomeRecord, updateHomeRecord } from '@
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, readJobId, startProcess } from '../support/command-line.js';
 import { dasProgram, needsCluster, writeFiles } from '../support/harness.js';
+import { countRole } from '../support/processes.js';
 
 needsCluster();
 
@@ -37,6 +38,11 @@ describe('commands without a running cluster', () => {
     expect(runs).toMatchObject([{ stdout: '0\n1\n4\n' }, { stdout: '9\n16\n' }]);
     expect(runs.filter(({ stderr }) => stderr.includes(started))).toHaveLength(1);
     expect(await findSupervisor(home)).toBeDefined();
+  });
+
+  it('start no sandbox for jobs in place', async () => {
+    const supervisor = await findSupervisor(home);
+    expect(countRole(supervisor!.pid, 'sandbox')).toBe(0);
   });
 
   it('start it again to read jobs', async () => {

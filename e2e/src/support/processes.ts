@@ -42,6 +42,12 @@ export function listDescendants(...roots: number[]): number[] {
   return [...found];
 }
 
+/** Returns the number of processes below `root` whose title ends with a role, such as `worker`. */
+export function countRole(root: number, role: string): number {
+  const readTitle = (pid: number): string => readLines(`/proc/${pid}/cmdline`).join(' ').replaceAll('\0', ' ').trim();
+  return listDescendants(root).filter((pid) => readTitle(pid).endsWith(`: ${role}`)).length;
+}
+
 /** Sends a signal to those of the processes that still exist. */
 export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) orEmpty(() => [process.kill(pid, signal)]);

@@ -93,6 +93,8 @@ const createEnvironment = (options: TestClusterOptions, { scriptFolder }: TestCl
   // A cluster with an external broker permits no folders by default, but jobs must read their gates.
   ...(process.env['DAS_TEST_BUS'] === 'mqtt' && { DAS_ALLOW_READ: tmpdir() }),
   DAS_SLOTS: String(options.slots ?? 2),
+  // Most tests use at most one of the two sandboxes.
+  DAS_SANDBOX_START: 'lazy',
   ...options.env,
 });
 

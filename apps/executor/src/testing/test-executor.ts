@@ -21,6 +21,6 @@ export function startExecutor(
   settings: Readonly<Record<string, string | undefined>>,
   log = quietLog,
 ): Promise<RunningService> {
-  const env = { DAS_NODE: node, DAS_NATS_URL: url, DAS_NATS_TOKEN: token, DAS_SLOTS: '2' };
+  const env = { DAS_NODE: node, DAS_NATS_URL: url, DAS_NATS_TOKEN: token, DAS_SLOTS: '2', DAS_SANDBOX_START: 'lazy' };
   return startService(service, { ...env, PATH: '/usr/local/bin:/usr/bin:/bin', ...settings }, { log });
 }

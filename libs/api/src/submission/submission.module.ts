@@ -16,6 +16,7 @@ import { JobVariables } from './job-variables.js';
 import { Retrier, StoredSubmissions } from './retrier.js';
 import { Scripts } from './scripts.js';
 import { Submitter } from './submitter.js';
+import { WorkerPrewarmer } from './worker-prewarmer.js';
 import { OpenJobsController } from './open-jobs.controller.js';
 import { SubmitController } from './submit.controller.js';
 import { ScriptsController } from './scripts.controller.js';
@@ -39,6 +40,7 @@ import { ScriptsController } from './scripts.controller.js';
     EarlierResults,
     Reuser,
     SeriesPlanner,
+    WorkerPrewarmer,
   ],
   exports: [Submitter],
 })

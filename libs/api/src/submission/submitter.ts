@@ -45,6 +45,7 @@ import { type JobPlan, getDefaultBuckets, parseSubmission, planJob } from './sub
 import { listFields, peekItems, resolveFields, selectFieldUses } from './input/fields.js';
 import { type InputBlocks, Uploads } from './input/uploads.js';
 import { permitSubmission } from './permit-submission.js';
+import { WorkerPrewarmer } from './worker-prewarmer.js';
 
 export interface SubmitOptions extends UploadedInput {
   /** ID from {@link Submitter.createJobId}. The caller creates the ID first, so that it can subscribe to the job before the job exists. */
@@ -82,6 +83,7 @@ export class Submitter {
     private readonly objects: UserObjects,
     private readonly metrics: Metrics,
     private readonly owners: Owners,
+    private readonly prewarmer: WorkerPrewarmer,
   ) {}
 
   /** Returns a new job ID: `j-` and ten random characters of `[a-z0-9]`. They contain about 50 random bits and are easy to read aloud. */
@@ -180,6 +182,7 @@ export class Submitter {
       throw new Fault('INPUT_UNEXPECTED', 'the part `input` was sent, but the job does not take uploaded items', {
         field: 'input',
       });
+    if (plan.input.kind === 'split' || options.upload !== undefined) this.prewarmer.announce(spec);
     if (series === undefined) return this.create(await this.reuser.plan(job), input);
     return this.series.submit({ job, blocks: input, series, caller: options.caller }, (...planned) =>
       this.create(...planned),

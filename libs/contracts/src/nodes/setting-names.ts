@@ -70,6 +70,7 @@ export const settingNames: readonly string[] = [
   'DAS_REST_URL',
   'DAS_ROUTE_FILE',
   'DAS_SANDBOX',
+  'DAS_SANDBOX_START',
   'DAS_SCRATCH',
   'DAS_SCRIPT_ENV',
   'DAS_SCRIPT_READ_PATHS',

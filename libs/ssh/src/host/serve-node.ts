@@ -103,7 +103,7 @@ async function runNode(options: NodeOptions, place: Place, announce: (report: Re
 async function startNode(options: NodeOptions, { uplink, home, plan }: Place, slots: number): Promise<Cluster> {
   const { clock, log, stop } = options;
   const labels = [options.env['DAS_LABELS'], `via=${sshLabel.via}`].join(',');
-  const env = { ...options.env, DAS_SLOTS: String(slots), DAS_LABELS: labels };
+  const env = { DAS_SANDBOX_START: 'lazy', ...options.env, DAS_SLOTS: String(slots), DAS_LABELS: labels };
   createHome(home);
   const enrolling = enrol(uplink, home, plan.name, { clock: clock.now(), permit: options.planPermit(env) });
   const joined = await unlessAborted(stop.signal, enrolling, () => new Error('it was stopped'));

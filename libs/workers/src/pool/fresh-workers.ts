@@ -47,7 +47,7 @@ export class FreshWorkers {
   readonly #launching = new Set<Promise<PooledWorker>>();
   /** The workers that are being started in advance, and that no job has taken yet. */
   readonly starting = new Set<Promise<PooledWorker>>();
-  /** Time of the last call of `acquire` that needed a worker of this group. */
+  /** The last time at which a job needed a worker of this group, or was announced. */
   jobMs: number | undefined;
   /** Undefined if the last start has succeeded. */
   failures: (StartFailures & { readonly sinceMs: number }) | undefined;

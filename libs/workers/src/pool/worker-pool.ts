@@ -82,11 +82,24 @@ export class WorkerPool {
     const nowMs = this.options.clock.monotonic();
     if (binding.own === undefined) kind.jobMs = nowMs;
     const worker = await this.#obtain(name, kind, binding);
+    const isNew = worker.takenAtMs === undefined;
     worker.takenAtMs ??= nowMs;
     worker.binding = name;
     worker.use = binding;
-    this.#replenishSoon(kind);
+    if (isNew) this.#replenishSoon(kind);
     return worker;
+  }
+
+  /** Starts one fresh worker with network access and one without it. Their sandboxes stay, so later workers are only forks. */
+  warmSandboxes(): void {
+    for (const kind of this.#kinds) void this.#startAhead(kind);
+  }
+
+  /** Starts a fresh worker for each slot, and keeps them for as long as after a job. Failed starts go to `onFault`. */
+  prewarm(network: boolean): void {
+    this.#startSweeps();
+    this.#kinds[network ? 1 : 0].jobMs = this.options.clock.monotonic();
+    this.#replenish();
   }
 
   /** Returns a worker to the pool, which keeps it for the next part of the same job. */

@@ -73,6 +73,12 @@ export class WorkerPools {
     }
   }
 
+  /** Like {@link WorkerPool.prewarm}. Does nothing if this node has no workers for the language. */
+  prewarm(language: Language, network: boolean): void {
+    const runtime = this.#findRuntime(language);
+    if (runtime?.missing === undefined) runtime?.pool.prewarm(network);
+  }
+
   release(worker: PooledWorker): void {
     const owner = this.#owners.get(worker);
     if (owner === undefined) worker.kill();
@@ -105,8 +111,12 @@ export class WorkerPools {
     await Promise.all(this.#all.map((pools) => pools.close()));
   }
 
+  #findRuntime(language: Language): RuntimePool | undefined {
+    return this.runtimes.find(({ languages }) => languages.includes(language));
+  }
+
   #findPool(language: Language): WorkerPool {
-    const runtime = this.runtimes.find(({ languages }) => languages.includes(language));
+    const runtime = this.#findRuntime(language);
     if (runtime?.missing === undefined && runtime !== undefined) return runtime.pool;
     const reason = runtime?.missing ?? 'no runtime supports it';
     const hint =

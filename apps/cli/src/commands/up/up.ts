@@ -93,7 +93,8 @@ function serveNodes(
   servers?: ServerRecord,
 ): Promise<void> {
   const { options, io } = context;
-  const { env } = io;
+  // Most jobs of `das run` need no sandbox.
+  const env: typeof io.env = { ...('stopWhenIdle' in options && { DAS_SANDBOX_START: 'lazy' }), ...io.env };
   return serve(context, 'up', async (signal) =>
     startCluster({
       home,
