@@ -29,7 +29,7 @@ it.each([
   ['in place', createJobSpec({ workspace: { id: 'a'.repeat(64) } })],
   ['with a folder', withOptions({ read: ['/data'] })],
   ['with a GPU', withOptions({ gpus: 1 })],
-  ['for certain nodes', withOptions({ placement: { zone: 'a' } })],
+  ['for certain nodes', withOptions({ placement: { zone: ['a'] } })],
 ])('announces no job %s', (_, spec) => {
   const { announced, prewarmer } = createPrewarmer();
   prewarmer.announce(spec);

@@ -64,7 +64,7 @@ describe('assigning', () => {
     const planned = cluster.load(createJobRecord('j', 1_000));
     expect(widen(planned.sends[0]?.assignments[0])?.timeSlice).toEqual({ runMs: 300, partMs: 1_000, partsMax: 2 });
     const later = cluster.finish(planned.attempts[0]!, { items: 500, busyMs: 5_000 });
-    expect(widen(later.sends[0]?.assignments[0])?.timeSlice).toEqual({ runMs: 6_000, partMs: 4_000, partsMax: 2 });
+    expect(widen(later.sends[0]?.assignments[0])?.timeSlice).toEqual({ runMs: 1_500, partMs: 1_000, partsMax: 2 });
     const fixed = Scenario.withNode(1);
     const [send] = fixed.load(
       createJobRecord('j', 1_000, { spec: { options: optionsWith({ itemsPerPart: 10 }) } }),

@@ -17,8 +17,8 @@ describe('the parts of a function', () => {
 
   it.each([
     { finished: 0, targetMs: 1_000 },
-    { finished: 300, targetMs: 1_000 },
-    { finished: 1_200, targetMs: 2_400 },
+    { finished: 5_999, targetMs: 1_000 },
+    { finished: 6_000, targetMs: 4_000 },
     { finished: 30_000, targetMs: 4_000 },
     { finished: 55_000, targetMs: 2_500 },
     { finished: 59_000, targetMs: 1_000 },

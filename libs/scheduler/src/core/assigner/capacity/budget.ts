@@ -12,6 +12,8 @@ import type { TrackedJob } from '../tracker/tracked-job.js';
 
 /** Target duration of a part of an open job with little backlog (ms). Its client waits for each result, and its items can differ widely. */
 const openTargetMs = 200;
+/** Parts stay short for this share of the items, so that the first results arrive early. */
+const earlyShare = 0.1;
 
 /** Returns the duration of parts (ms) at which this many attempts use up the budget. */
 export const toBudgetMs = (state: AssignerState, attempts: number): number =>
@@ -21,10 +23,6 @@ export const toBudgetMs = (state: AssignerState, attempts: number): number =>
 export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
   toBudgetMs(state, Math.min(state.nodes.liveAttempts, job.attempts.count * state.jobs.size));
 
-/** Returns the time that this many items of the job take on all its slots together (ms). It is 0 before the first measurement. */
-const estimateWallMs = (state: AssignerState, job: TrackedJob, items: number): number =>
-  (items * (job.times.msPerItem ?? 0)) / Math.max(1, countOfferedSlots(state, job));
-
 /**
  * Returns the target duration of the job's next part (ms). A part may take half of the backlog of a slot, so the other half can balance the
  * end of the job. Source: factoring (Hummel, Schonberg & Flynn 1992).
@@ -32,13 +30,13 @@ const estimateWallMs = (state: AssignerState, job: TrackedJob, items: number): n
 function chooseTargetMs(state: AssignerState, job: TrackedJob, partItems: number): number {
   const { targetMs, targetMsMax } = state.config;
   const { spec, items, cut } = job.record;
-  const halfBacklogMs = estimateWallMs(state, job, items - cut + partItems) / 2;
+  const { msPerItem = 0 } = job.times;
+  const firstItem = cut - partItems;
+  const backlogMs = ((items - firstItem) * msPerItem) / Math.max(1, countOfferedSlots(state, job));
   // A client with seconds of waiting work does not wait for a single result.
-  if (getOpenInput(spec) !== undefined) return Math.min(targetMs, Math.max(openTargetMs, halfBacklogMs));
-  if (!mayGrowParts(state, job)) return targetMs;
-  // A part is at most twice as long as the work before it, so the first results are not delayed.
-  const finishedMs = estimateWallMs(state, job, job.times.items);
-  return Math.max(targetMs, Math.min(targetMsMax, halfBacklogMs, 2 * finishedMs));
+  if (getOpenInput(spec) !== undefined) return Math.min(targetMs, Math.max(openTargetMs, backlogMs / 2));
+  if (firstItem < items * earlyShare || !mayGrowParts(state, job)) return targetMs;
+  return Math.max(targetMs, Math.min(targetMsMax, backlogMs / 2));
 }
 
 /** Long parts would delay the output of a command, the files of a copy, the turn of another job, and a stop after a failure. */

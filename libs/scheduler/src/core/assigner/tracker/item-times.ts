@@ -9,10 +9,9 @@ export class ItemTimes {
   msPerItem: number | undefined;
   /** Number of items in the largest measured part. */
   measuredItems = 0;
-  /** Number of items in all measured parts. */
-  items = 0;
   /** Number of items in each class. Class `c` contains the durations up to 2 ** (c / {@link classesPerDoubling}) ms. */
   readonly #counts = new Map<number, number>();
+  #items = 0;
   #median: number | undefined;
 
   /** Adds the items of a part. Workers measure only the part, so each item counts with the mean duration. */
@@ -23,7 +22,7 @@ export class ItemTimes {
     const itemMs = (busyMs * Math.min(items, itemsPerSlot)) / items;
     const key = Math.ceil(Math.log2(Math.max(1, itemMs)) * classesPerDoubling);
     this.#counts.set(key, (this.#counts.get(key) ?? 0) + items);
-    this.items += items;
+    this.#items += items;
     this.#median = undefined;
   }
 
@@ -33,7 +32,7 @@ export class ItemTimes {
   }
 
   #calculateMedian(): number | undefined {
-    let left = this.items / 2;
+    let left = this.#items / 2;
     for (const [key, items] of [...this.#counts].sort(([one], [other]) => one - other))
       if ((left -= items) < 0) return 2 ** (key / classesPerDoubling);
     return undefined;
