@@ -42,6 +42,18 @@ it('finds the script of a command, and the places of its outputs', () => {
 });
 
 it.each([
+  ['mount', 'mkdir mount', 'mount'],
+  ['to-folder', 'ln -s in to-folder', 'in'],
+  ['to-file', 'ln -s "$PWD/in/7" to-file', 'in'],
+  ['to-missing', 'ln -s next to-missing; ln -s out/new next', 'out'],
+  ['loop', 'ln -s ../loop in/back; ln -s in/back loop', 'in'],
+])('finds the file system behind the path %s', (name, setup, expected) => {
+  run(setup);
+  expect(open('touch {}').listFolders(JSON.stringify(name), 0)).toContain(`${folder}/${expected}`);
+  expect(open(`cp {} ${name}`).listFixedPaths()).toContain(`${folder}/${expected}`);
+});
+
+it.each([
   ['x.txt', 'echo >> x.txt', true],
   ['x.txt', 'rm x.raw', true],
   ['x.txt', 'echo >> x.raw', false],

@@ -1,7 +1,7 @@
 /* Finds the files that a job and its items name (ADR 131). */
-import { type BigIntStats, opendirSync, readdirSync, statSync } from 'node:fs';
+import { type BigIntStats, lstatSync, opendirSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
-import { encodeExactly } from '@das/bundles';
+import { decodeExactly, encodeExactly } from '@das/bundles';
 import { type FileItem, runsItems } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { listPathTexts, removeOutputRedirections, splitShellWords } from '../core/command-words.js';
@@ -12,6 +12,8 @@ import { JobWords, type Words } from './job-words.js';
 
 /** PATH_MAX of Linux. */
 const pathCharsMax = 4_096;
+/** MAXSYMLINKS of Linux. */
+const linksMax = 40;
 /** Number of recorded entries of an input folder, and of matches of a pattern. */
 const entriesMax = 32;
 /** Stands for a `*` of the command, so that a `*` in an item stays a character. */
@@ -50,6 +52,17 @@ function listFirstEntries({ path, stats }: NamedFile): string[] {
   return found;
 }
 
+/** Returns the folders whose file systems a write to the path can change. A folder can be a mount point, and a link can lead anywhere. */
+function listWrittenFolders(path: string, links = 0): string[] {
+  const parent = dirname(path);
+  const stats = tryOr(() => lstatSync(encodeExactly(path), { throwIfNoEntry: false }), undefined);
+  if (stats?.isDirectory() === true) return [parent, path];
+  if (stats?.isSymbolicLink() !== true || links >= linksMax) return [parent];
+  // `realpath` fails for a link to an output that does not exist yet.
+  const target = tryOr(() => decodeExactly(readlinkSync(encodeExactly(path), 'buffer')), '.');
+  return [parent, ...listWrittenFolders(isAbsolute(target) ? target : `${parent}/${target}`, links + 1)];
+}
+
 /** Returns undefined if the file is missing. */
 export function readInputStamp(path: string): string | undefined {
   const file = findFile(path);
@@ -82,9 +95,11 @@ export class NamedFiles {
     this.#folders = [...new Set([job.folder, ...moved])];
   }
 
-  /** Returns the folder of the job, and the paths that are equal for all items. */
+  /** Returns the folder of the job, the paths that are equal for all items, and the folders of their link targets. */
   listFixedPaths(): string[] {
-    return [this.job.folder, ...this.#toPaths(this.#words.fixed)];
+    const paths = this.#toPaths(this.#words.fixed);
+    // The parent of a mount point is on a file system that the job need not touch.
+    return [this.job.folder, ...paths, ...paths.flatMap((path) => listWrittenFolders(path).slice(1))];
   }
 
   /** Returns the regular files that the command names for all items, such as its script. */
@@ -94,11 +109,11 @@ export class NamedFiles {
     return findFiles(this.#toPaths([...program, ...this.#inputWords.fixed])).filter(({ stats }) => stats.isFile());
   }
 
-  /** Returns the folders of all paths that an item names. They need not exist. */
+  /** Returns the folders of all paths that an item names, and of their link targets. They need not exist. */
   listFolders(json: string, number: number): string[] {
     const item = this.parse(json);
     const words = this.#toPaths(flatten(this.#words.fill(item, number + 1)));
-    return [...this.#listValues(item), ...words].map((path) => dirname(path));
+    return [...this.#listValues(item), ...words].flatMap((path) => listWrittenFolders(path));
   }
 
   /** Returns the existing files among the values of an item. If no value is a regular file, words such as `in/{}.txt` count too. */
