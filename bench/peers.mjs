@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { median, withCluster } from './lib/cluster.mjs';
 import { textCount, writeTexts } from './lib/inputs.mjs';
+import { run as runInGroup } from './lib/processes.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
 import { installPeers, readModuleVersion, python, withServers } from './peers/servers.mjs';
 
@@ -16,12 +17,13 @@ const modes = options.batches ? ['batch'] : ['single', 'batch'];
 const slots = 2;
 const run = promisify(execFile);
 const interrupted = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupted.abort());
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupted.abort());
 
 /** The measured durations of an item, as CPU time (ms). */
 const sizes = [0.1, 1, 10];
 /** CPU time that each slot needs for its share of a job (ms). */
 const jobMs = 3000 * scale;
+const programMsMax = 600_000;
 const latencyJobs = Math.ceil(60 * scale);
 
 /**
@@ -64,14 +66,10 @@ async function measureDasNode(program, jobs, mode, { env }) {
 async function runProgram(program, jobs, mode, { env, conda }) {
   const runtime = /ray|dask/.test(program) ? (conda ?? python) : python;
   const args = [join(import.meta.dirname, 'peers', program), JSON.stringify(jobs), String(slots), mode];
-  const { stdout } = await run(runtime, args, {
-    env,
-    timeout: 600_000,
-    signal: interrupted.signal,
-    // With this signal, Python programs stop their workers before they exit.
-    killSignal: 'SIGINT',
-  });
-  return JSON.parse(stdout);
+  const timer = setTimeout(() => interrupted.abort(new Error(`${program} has not ended in time`)), programMsMax);
+  // An interruption must reach the workers too, and they must end before Redis does.
+  const running = runInGroup([runtime, ...args], { cwd: env.PEERS_FOLDER, env, signal: interrupted.signal });
+  return JSON.parse(await running.finally(() => clearTimeout(timer)));
 }
 
 async function measure(name, mode, place) {

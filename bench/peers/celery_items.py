@@ -3,7 +3,7 @@ import subprocess
 import sys
 
 from celery import group
-from celery_tasks import app, handle_item
+from celery_tasks import handle_item
 from work import measure
 
 SLOTS, MODE = sys.argv[2], sys.argv[3]
@@ -24,5 +24,5 @@ worker = subprocess.Popen(command, cwd=sys.path[0], stdout=subprocess.DEVNULL)
 try:
     measure(run)
 finally:
-    app.control.shutdown()
+    worker.terminate()
     worker.wait(timeout=30)

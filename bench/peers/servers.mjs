@@ -53,7 +53,12 @@ export async function withServers(condaFolder, use) {
   await chmod(folder, 0o755);
   const port = String(await freePort());
   const args = ['--port', port, '--bind', '127.0.0.1', '--save', '', '--dir', folder];
-  const redis = spawn(findProgram('redis-server'), args, { stdio: ['ignore', 'ignore', 'inherit'], cwd: folder });
+  // Ctrl-C must not reach Redis, because Celery cannot shut down without it.
+  const redis = spawn(findProgram('redis-server'), args, {
+    stdio: ['ignore', 'ignore', 'inherit'],
+    cwd: folder,
+    detached: true,
+  });
   try {
     const env = { ...measuredEnv, PEERS_REDIS: `redis://127.0.0.1:${port}`, PEERS_FOLDER: folder };
     return await use(env, await installConda(resolve(condaFolder || join(folder, 'conda'))));
