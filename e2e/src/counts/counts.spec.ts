@@ -73,15 +73,18 @@ it.each([
   expectCounts(scenario, { ...divideByParts(calls, parts), ...ofService });
 });
 
-it('a call of the Python client costs the recorded calls', async () => {
+it.each([
+  ['a Python call', 'pool.submit(abs, -n).result() == n'],
+  ['a Python map of 10 calls', 'sum(pool.map(abs, [-n] * 10)) == 10 * n'],
+])('%s costs the recorded calls', async (scenario, check) => {
   const program = `import das_node
 with das_node.Executor() as pool:
-    assert all(pool.submit(abs, -n).result() == n for n in range(${parts}))`;
+    assert all(${check} for n in range(${parts}))`;
   const { urls, token } = running.cluster;
   const PATH = addDasToPath(running.userFolder!);
   const env = { ...getEnv(), PATH, DAS_URL: urls[0], DAS_TOKEN: token, PYTHONPATH: join(sdk, 'src') };
   const calls = await countCalls(running, () => runChecked([pythons.debian, '-B', '-c', program], sdk, env));
-  expectCounts('a Python call', divideByParts(calls, parts));
+  expectCounts(scenario, divideByParts(calls, parts));
 });
 
 it('`das run echo ::: a` loads and sends what is recorded', async () => {

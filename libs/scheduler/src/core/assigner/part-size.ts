@@ -45,13 +45,15 @@ export interface CutInput {
   readonly fixed: number | undefined;
   /** Number of items that a slot runs at the same time. The default is 1. */
   readonly itemsPerSlot?: number | undefined;
+  /** The result of `countBurstItems`. It replaces the estimate. */
+  readonly burstItems?: number | undefined;
 }
 
 /** Returns the number of items of the next part, from 1 to `remaining`. `remaining` must be at least 1. */
 export function calculatePartItems(input: CutInput, config: CutConfig): number {
   const bound = Math.min(input.remaining, config.itemsMax, countFittingItems(input, config));
   const { itemsPerSlot = 1 } = input;
-  const rounds = Math.max(1, Math.ceil(estimatePartItems(input, config) / itemsPerSlot));
+  const rounds = Math.max(1, Math.ceil((input.burstItems ?? estimatePartItems(input, config)) / itemsPerSlot));
   return Math.max(1, Math.min(bound, input.fixed ?? rounds * itemsPerSlot));
 }
 

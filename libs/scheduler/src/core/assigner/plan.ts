@@ -10,6 +10,7 @@ import {
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { getCutConfig } from './capacity/budget.js';
+import { countBurstItems } from './capacity/bursts.js';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
 import { countUsableSlots, needsJobSlots, updateCrowding } from './conditions/usable-slots.js';
@@ -284,6 +285,7 @@ function countNextItems(state: AssignerState, job: TrackedJob, { node }: Tracked
     // The first items of a copy wait for its files, and no recall frees the items behind them.
     fixed: itemsPerPart ?? (job.fits.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),
     itemsPerSlot,
+    burstItems: countBurstItems(state, job),
   };
   return calculatePartItems(input, getCutConfig(state, job));
 }

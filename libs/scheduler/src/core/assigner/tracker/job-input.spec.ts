@@ -51,6 +51,19 @@ describe('an open job', () => {
     expect(getCutConfig(state, tracked).targetMs).toBe(targetMs);
   });
 
+  it.each([
+    [10, 10, 2, ['map:0-5', 'map:5-10']],
+    [20, 10, 2, ['map:0-10', 'map:10-20']],
+    [3, 50, 3, ['map:0-1', 'map:1-2', 'map:2-3']],
+    [10, 0.1, 2, ['map:0-10']],
+    [10, 0, 2, ['map:0-10']],
+    [40, 10, 2, ['map:0-16', 'map:16-26']],
+  ])('divides %d new items of %d ms for %d idle slots into %j', (to, msPerItem, slots, parts) => {
+    const { scenario, add } = start(slots);
+    scenario.state.jobs.get(job)!.times.msPerItem = msPerItem;
+    expect(add(0, { to }).attempts.map(({ part }) => part)).toEqual(parts);
+  });
+
   it('sends no lines if an announcement lacked some, or if they are too long for a message', () => {
     const { scenario, add } = start(1);
     const [busy] = add(0).attempts;
