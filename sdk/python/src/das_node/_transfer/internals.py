@@ -55,3 +55,14 @@ def read_pandas_defaults(pandas: Any) -> dict[str, Any]:
     config = pandas._config.config
     options = config._registered_options.items()
     return {name: option.defval for name, option in options if name not in config._deprecated_options}
+
+
+def read_pandas_options(pandas: Any) -> dict[str, Any]:
+    """Returns the current options. With `get_option`, this would take most of the time of a `submit`."""
+    return {name: group[key] for name, group, key in _locate_pandas_options(pandas)}
+
+
+@cache
+def _locate_pandas_options(pandas: Any) -> list[tuple[str, dict[str, Any], str]]:
+    """Returns each name with the dictionary and the key of its value."""
+    return [(name, *pandas._config.config._get_root(name)) for name in read_pandas_defaults(pandas)]

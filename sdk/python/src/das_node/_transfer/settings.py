@@ -123,7 +123,7 @@ LIBRARIES = {
     'numpy': Library(lambda _: NUMPY, _read_numpy, _write_numpy, is_per_thread=True),
     'pandas': Library(
         internals.read_pandas_defaults,
-        lambda pandas: {name: pandas.get_option(name) for name in internals.read_pandas_defaults(pandas)},
+        internals.read_pandas_options,
         lambda pandas, values: [pandas.set_option(*entry) for entry in values.items()],
     ),
     'PIL.Image': _describe_attributes({'MAX_IMAGE_PIXELS': 89_478_485}),
