@@ -28,8 +28,10 @@ from .sessions import Sessions
 # A request has at most 1 MiB, and its URL names the objects. These limits leave room for the call that exceeds them.
 BATCH_CHARS = 768 * 1024
 IN_FLIGHT_CHARS = 4 * 1024 * 1024
-# A call that was sent cannot be cancelled. So beyond those for its workers, a pool sends only the work of this time (s).
-IN_FLIGHT_TIME = 0.2
+# A call that was sent cannot be cancelled. So beyond those for its workers, a pool sends only a multiple of the calls
+# that have ended in this time (s). A part of the cluster takes as long, and the calls of the next must wait there.
+RECENT_TIME = 0.2
+RECENT_FACTOR = 3
 
 
 class Pool:
@@ -229,11 +231,13 @@ class Pool:
 
     def _count_in_flight_max(self) -> int:
         ends = list(self._ends)
-        recent = len(ends) - bisect(ends, time.monotonic() - IN_FLIGHT_TIME)
+        recent = len(ends) - bisect(ends, time.monotonic() - RECENT_TIME)
         launcher = self.launcher
         at_once = launcher.max_workers or launcher.slots * (launcher.keywords.get('items_per_slot') or 1)
+        # One end for each worker does not show that the calls are short.
+        short = max(recent - at_once, 0)
         # As in `ProcessPoolExecutor`, each worker has one call and finds the next one waiting.
-        return 2 * at_once + 1 + recent
+        return 2 * at_once + 1 + RECENT_FACTOR * short
 
     def _notice_change(self) -> None:
         """Wakes the thread after outcomes have arrived, unless it has nothing to do."""
