@@ -4,13 +4,16 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { api, partIdSchema } from '@das/contracts';
+import { needs } from '@das/testing/run';
 import { startProcess } from '../support/command-line.js';
 import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, dasProgram, script, until } from '../support/harness.js';
 import { pythons, runChecked, sdk } from '../python/pytest.js';
-import { exactly, expectCounts, roughly } from './gate.js';
-import { countCalls, divideByParts, divideBySeconds, nodeProbe } from './node-counts.js';
+import { atMost, exactly, expectCounts, roughly } from './gate.js';
+import { countCalls, divideByParts, divideBySeconds, nodeProbe, apiBytes } from './node-counts.js';
 import { countService } from './service-counts.js';
+
+needs('numpy');
 
 const parts = 100;
 const idleMs = 8_000;
@@ -73,6 +76,14 @@ it.each([
   expectCounts(scenario, { ...divideByParts(calls, parts), ...ofService });
 });
 
+/** Returns the calls of the node while a Python program runs. */
+function countProgram(program: string): ReturnType<typeof countCalls> {
+  const { urls, token } = running.cluster;
+  const PATH = addDasToPath(running.userFolder!);
+  const env = { ...getEnv(), PATH, DAS_URL: urls[0], DAS_TOKEN: token, PYTHONPATH: join(sdk, 'src') };
+  return countCalls(running, () => runChecked([pythons.debian, '-B', '-c', program], sdk, env));
+}
+
 it.each([
   ['a Python call', 'pool.submit(abs, -n).result() == n'],
   ['a Python map of 10 calls', 'sum(pool.map(abs, [-n] * 10)) == 10 * n'],
@@ -80,11 +91,18 @@ it.each([
   const program = `import das_node
 with das_node.Executor() as pool:
     assert all(${check} for n in range(${parts}))`;
-  const { urls, token } = running.cluster;
-  const PATH = addDasToPath(running.userFolder!);
-  const env = { ...getEnv(), PATH, DAS_URL: urls[0], DAS_TOKEN: token, PYTHONPATH: join(sdk, 'src') };
-  const calls = await countCalls(running, () => runChecked([pythons.debian, '-B', '-c', program], sdk, env));
-  expectCounts(scenario, divideByParts(calls, parts));
+  expectCounts(scenario, divideByParts(await countProgram(program), parts));
+});
+
+it('the arrays of Python calls bypass the cluster in both directions', async () => {
+  const program = `import das_node, numpy
+tables = [(numpy.full(25_000, n), numpy.arange(5_000)) for n in range(${parts})]
+with das_node.Executor() as pool:
+    assert [array[0] for array in pool.map(lambda table: table[0].repeat(6), tables)] == list(range(${parts}))`;
+  const { counts } = await countProgram(program);
+  expectCounts('a Python call with 240 kB of arrays and a result of 1.2 MB', {
+    'kB of HTTP': atMost(Math.ceil((counts[apiBytes] ?? 0) / parts / 1_000)),
+  });
 });
 
 it('`das run echo ::: a` loads and sends what is recorded', async () => {

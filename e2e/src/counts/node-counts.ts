@@ -6,6 +6,9 @@ import type { Count } from './gate.js';
 /** The program of a node that counts. */
 export const nodeProbe = join(__dirname, 'node-probe.mjs');
 
+/** The name under which the node counts the bytes of its API in both directions. These include items and objects. */
+export const apiBytes = 'bytes of HTTP';
+
 /** The calls of a node by name, and the time in which it has made them. */
 interface Calls {
   readonly seconds: number;
@@ -44,7 +47,7 @@ export function divideByParts({ seconds, counts }: Calls, parts: number): Record
     min: (count - callsPerJobMax - callsPerSecondMax * seconds) / parts,
     max: (count + callsPerJobMax) / parts,
   });
-  const entries = Object.entries(counts).filter(([name]) => name !== 'timer call');
+  const entries = Object.entries(counts).filter(([name]) => name !== 'timer call' && name !== apiBytes);
   return Object.fromEntries(entries.map(([name, count]) => [name, divide(count)]));
 }
 

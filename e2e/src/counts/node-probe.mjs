@@ -31,12 +31,16 @@ countCalls(TypedServiceBus, 'publish', ({ name }) => `announcement ${name}`);
 countCalls(pg.Client, 'query', (query) => nameStatement(query.text ?? query));
 countCalls(Server, 'emit', (event) => event === 'request' && 'HTTP request');
 
+const sockets = new Set();
+countCalls(Server, 'emit', (event, socket) => void (event === 'connection' && sockets.add(socket)));
+
 const { callAfter } = SystemClock.prototype;
 SystemClock.prototype.callAfter = function (after, fire) {
   return callAfter.call(this, after, () => (count('timer call'), fire()));
 };
 
 process.on('SIGUSR2', () => {
+  counts['bytes of HTTP'] = [...sockets].reduce((sum, socket) => sum + socket.bytesRead + socket.bytesWritten, 0);
   const file = join(process.env.DAS_HOME, 'counts.json');
   writeFileSync(`${file}.new`, JSON.stringify({ seconds: performance.now() / 1000, counts }));
   renameSync(`${file}.new`, file);

@@ -11,5 +11,7 @@ describe('das_node on the debian Python', () => {
 
   it('passes its tests', () => runPytest(listTests('connection', 'failures', 'map', 'modules', 'values', 'visible')));
 
+  it('passes large values through shared memory', () => runPytest(listTests('shared_memory')));
+
   it('gives the answers of a local pool, with a subprocess as its worker', () => compareCorpus(getEnv(), 'subprocess'));
 });

@@ -13,7 +13,8 @@ def square(number):
     # A lock cannot be the gate: a part that waits for a lock is not divided, so other nodes could stay idle.
     while number >= 500 and os.path.exists(GATE):
         time.sleep(0.1)
-    return number * number, worker.job
+    # A result of this size passes through shared memory.
+    return number * number, worker.job, bytes(100_000)
 
 
 completions = []
@@ -22,5 +23,5 @@ with Cluster() as cluster:
     for future in futures:
         future.add_done_callback(completions.append)
 results = [future.result() for future in futures]
-wrong = [number for number, (value, _) in enumerate(results) if value != number * number]
-print(json.dumps({'wrong': wrong, 'completions': len(completions), 'jobs': len({job for _, job in results})}))
+wrong = [number for number, (value, _, _) in enumerate(results) if value != number * number]
+print(json.dumps({'wrong': wrong, 'completions': len(completions), 'jobs': len({job for _, job, _ in results})}))

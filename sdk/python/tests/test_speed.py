@@ -4,6 +4,7 @@ import importlib
 import os
 import time
 from concurrent.futures import ProcessPoolExecutor
+from contextlib import suppress
 
 import pytest
 from helpers import wait_until
@@ -31,8 +32,14 @@ def count_items(results):
 
 
 def list_shared():
-    links = (os.path.join('/proc/self/fd', name) for name in os.listdir('/proc/self/fd'))
-    return [link for link in links if 'memfd:das-' in os.path.realpath(link)]
+    """Returns the descriptors that hold shared memory. An arena stays open while it is empty."""
+    paths = []
+    for name in os.listdir('/proc/self/fd'):
+        path = f'/proc/self/fd/{name}'
+        with suppress(FileNotFoundError):
+            if 'memfd:das-' in os.readlink(path) and os.stat(path).st_blocks:
+                paths.append(path)
+    return paths
 
 
 def vary(number):
@@ -111,13 +118,13 @@ def test_a_worker_that_cannot_open_the_memory_gets_the_array_from_the_cluster(ru
     program = """
         import os, numpy
         from das_node import Cluster
-        from das_node._transfer import shared_arrays
+        from das_node._transfer import shared_memory
 
         class Elsewhere:
             getpid = staticmethod(lambda: 1)
             __getattr__ = staticmethod(lambda name: getattr(os, name))
 
-        shared_arrays.os = Elsewhere()
+        shared_memory.os = Elsewhere()
         print(*Cluster().map(numpy.sum, [numpy.full(100_000, number) for number in range(4)]))
     """
     assert run_python(program) == ['0 100000 200000 300000']
@@ -129,7 +136,8 @@ def test_calls_use_one_copy_of_an_array_until_it_changes(numpy):
     assert arrays.share(data, memoryview(data), time.monotonic()) is first
     data[-1] = 1
     second = arrays.share(data, memoryview(data), time.monotonic())
-    assert (first.view[-1], second.view[-1]) == (0, 1)
+    assert first.read()[-1] == 0
+    assert second.read()[-1] == 1
 
 
 def test_slow_calls_are_all_sent_before_the_first_one_ends(cluster, monkeypatch):

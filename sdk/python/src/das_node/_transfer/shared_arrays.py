@@ -1,7 +1,8 @@
 """Passes the large arrays of calls through shared memory, if the workers run on this machine as this user.
 
-The memory is an anonymous file (memfd_create(2)), which a worker opens through /proc. It ends with its last user, so
-even a killed process leaves nothing behind.
+A large array has a file for itself, which workers map. All others are records of one arena, which workers copy.
+
+    name = "#" name of a file [":" reference to a record]
 """
 
 from __future__ import annotations
@@ -10,15 +11,17 @@ import mmap
 import os
 import time
 import weakref
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
+from .arena import Arena, append_record, create_arena, read_record
+from .shared_memory import create_file, open_file, read_capacity
 from .wire import SHARED_MARK
 
-# Beyond these limits, arrays are stored in the cluster. Each one needs two file descriptors.
-ARRAYS_MAX = 64
-BYTES_MAX = 2 * 1024**3
-MFD_CLOEXEC = 1
+# An array with its own file needs two file descriptors. They are kept for the arrays whose copy would take long.
+MAPPED_ARRAYS_MAX = 64
+MAPPED_BYTES_MIN = 512 * 1024
 
 
 class NotShared(BaseException):
@@ -28,7 +31,9 @@ class NotShared(BaseException):
 class Shared(str):
     """The name of a copy of an array. The copy lives as long as this object."""
 
-    view: memoryview
+    read: Callable[[], memoryview]
+    # Set when the cluster has stored the copy. All calls with this array then keep the same bytes.
+    digest: str | None = None
     # When the array last had the content of the copy (`time.monotonic`).
     read_at: float
     # A temporary array leaves its address to the next one, so the address alone does not identify an array.
@@ -39,38 +44,58 @@ class SharedArrays:
     """The copies that calls in flight use. Calls with the same unchanged array use one copy."""
 
     def __init__(self) -> None:
-        self._all: weakref.WeakValueDictionary[str, Shared] = weakref.WeakValueDictionary()
-        self._latest: weakref.WeakValueDictionary[tuple[int, int], Shared] = weakref.WeakValueDictionary()
+        self._arena: Arena | None = None
+        self._mapped: weakref.WeakValueDictionary[str, Shared] = weakref.WeakValueDictionary()
+        self._latest: weakref.WeakValueDictionary[tuple[int, ...], Shared] = weakref.WeakValueDictionary()
 
     def share(self, array: Any, view: memoryview, since: float) -> Shared | None:
         """Returns a copy of the memory of an array, as it was at any time after `since`. None if there is no room."""
-        now, key, owner = time.monotonic(), (array.__array_interface__['data'][0], len(view)), find_owner(array)
+        now = time.monotonic()
+        owner = find_owner(array)
+        # The child of a `fork` cannot keep the copies of its parent alive.
+        key = (os.getpid(), array.__array_interface__['data'][0], len(view))
         shared = self._latest.get(key)
         if shared and shared.read_at > since and shared.owner() is owner:
             return shared
-        if not (shared and _is_equal(shared.view, view)):
-            shared = self._copy(view) if self._has_room(len(view)) else None
+        if not (shared and _is_equal(shared.read(), view)):
+            shared = self._copy(view)
         if shared:
             shared.read_at, shared.owner = now, weakref.ref(owner)
-            self._latest[key] = self._all[str(shared)] = shared
+            self._latest[key] = shared
         return shared
 
-    def _has_room(self, size: int) -> bool:
-        sizes = [len(shared.view) for ref in self._all.valuerefs() if (shared := ref())]
-        memory = os.sysconf('SC_PHYS_PAGES') * mmap.PAGESIZE
-        return len(sizes) < ARRAYS_MAX and sum(sizes) + size <= min(BYTES_MAX, memory // 8)
-
     def _copy(self, view: memoryview) -> Shared | None:
-        token = os.urandom(16).hex()
-        with suppress(ImportError, OSError):
-            file = _create_file(f'das-{token}')
-            shared = Shared(f'{SHARED_MARK}{os.getpid()}.{file}.{token}')
+        if len(view) < MAPPED_BYTES_MIN:
+            return self.copy_to_arena(view)
+        sizes = [len(shared.read()) for ref in self._mapped.valuerefs() if (shared := ref())]
+        if sum(sizes) + len(view) > read_capacity():
+            return None
+        return self._copy_to_file(view) if len(sizes) < MAPPED_ARRAYS_MAX else self.copy_to_arena(view)
+
+    def _copy_to_file(self, view: memoryview) -> Shared | None:
+        with suppress(OSError):
+            file, name = create_file()
+            shared = Shared(SHARED_MARK + name)
             weakref.finalize(shared, os.close, file).atexit = False  # type: ignore[misc]
             with open(file, 'wb', closefd=False) as writer:
                 writer.write(view)
-            shared.view = memoryview(mmap.mmap(file, 0, access=mmap.ACCESS_READ))
+            mapped = mmap.mmap(file, 0, access=mmap.ACCESS_READ)
+            shared.read = lambda: memoryview(mapped)
+            self._mapped[name] = shared
             return shared
         return None
+
+    def copy_to_arena(self, view: memoryview) -> Shared | None:
+        """Returns a new copy of any bytes. None if there is no room."""
+        if not (self._arena and self._arena.is_open):
+            self._arena = create_arena()
+        arena = self._arena
+        if arena is None or (reference := append_record(arena.name, view)) is None:
+            return None
+        shared = Shared(f'{SHARED_MARK}{arena.name}:{reference}')
+        weakref.finalize(shared, arena.free, reference).atexit = False  # type: ignore[misc]
+        shared.read = lambda: memoryview(arena.read(reference))
+        return shared
 
 
 def find_owner(array: Any) -> Any:
@@ -80,30 +105,16 @@ def find_owner(array: Any) -> Any:
     return array
 
 
-def _create_file(name: str) -> int:
-    # A Python that was built for an old C library lacks `os.memfd_create`, even on a new system.
-    import ctypes
-
-    create = getattr(ctypes.CDLL(None), 'memfd_create', None)
-    file: int = create(name.encode(), MFD_CLOEXEC) if create else -1
-    if file < 0:
-        raise OSError('there is no shared memory')
-    return file
-
-
 def _is_equal(one: memoryview, other: memoryview) -> bool:
     # Python compares views element by element.
     whole = len(one) - len(one) % 8
     return one[:whole].cast('Q') == other[:whole].cast('Q') and one[whole:] == other[whole:]
 
 
-def map_shared(name: str) -> mmap.mmap:
-    """Runs in a worker. Maps a copy-on-write view of an array. Raises `NotShared`."""
-    process, file, token = name[1:].split('.')
-    path = f'/proc/{process}/fd/{file}'
-    with suppress(OSError):
-        # On another machine, these numbers belong to another process.
-        if os.readlink(path) == f'/memfd:das-{token} (deleted)':
-            with open(path, 'rb') as opened:
-                return mmap.mmap(opened.fileno(), 0, access=mmap.ACCESS_COPY)
+def load_shared(name: str) -> mmap.mmap | bytearray:
+    """Runs in a worker. Returns the bytes of an array, which the call may change. Raises `NotShared`."""
+    file_name, _, reference = name[1:].partition(':')
+    with suppress(LookupError, OSError), open_file(file_name, os.O_RDONLY) as file:
+        # A call can keep its argument, but a mapped record would turn into zeros when the client frees it.
+        return read_record(file, reference) if reference else mmap.mmap(file, 0, access=mmap.ACCESS_COPY)
     raise NotShared

@@ -1,6 +1,7 @@
 """The text in which values travel between the client and its workers. Both sides use this module.
 
-    value   = (base64 of a pickle | "@" digest of a pickle) {"," (digest of a buffer | "#" name of a shared buffer)}
+    value   = (base64 of a pickle | "@" place of a pickle) {"," place of a buffer}
+    place   = digest | "#" name in shared memory
     item    = value of the function " " (value of (args, kwargs) | "*" value of a list of args)
     outcome = [report] (value of the result | "!" value of (value of the exception or None, type name, message, traceback))
             | "*" value of (size for later chunks, list of small results or outcomes) | "#" if a buffer is out of reach
@@ -29,17 +30,19 @@ BUFFERS_MAX = 32
 
 
 def encode(value: object, dumps: Callable[..., bytes], store: Callable[[Any], str], inline_max: int) -> str:
-    """Returns the text of a value. `store` gets each pickle or buffer above `inline_max` bytes, and returns its digest."""
-    digests = ['']
+    """Returns the text of a value. `store` gets each pickle or buffer above `inline_max` bytes, and returns its place."""
+    buffers: list[pickle.PickleBuffer] = []
 
     def keep_inline(buffer: pickle.PickleBuffer) -> bool:
-        if buffer.raw().nbytes <= max(inline_max, BUFFER_BYTES_MIN) or len(digests) > BUFFERS_MAX:
+        if buffer.raw().nbytes <= max(inline_max, BUFFER_BYTES_MIN) or len(buffers) >= BUFFERS_MAX:
             return True
-        digests.append(store(buffer))
+        buffers.append(buffer)
         return False
 
     body = dumps(value, PROTOCOL, buffer_callback=keep_inline)
-    return (encode_inline(body) if len(body) <= inline_max else '@' + store(body)) + ','.join(digests)
+    # Nothing is stored for a value that cannot be pickled.
+    places = [store(buffer) for buffer in buffers]
+    return ','.join([encode_inline(body) if len(body) <= inline_max else '@' + store(body), *places])
 
 
 def encode_inline(body: bytes) -> str:

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import pickle
 import reprlib
 import threading
 import traceback
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import cache, partial
 from time import monotonic
@@ -15,12 +16,14 @@ from typing import Any
 
 from das_node import worker
 from das_node._transfer import namespace, wire
+from das_node._transfer.arena import append_record
 from das_node._transfer.handles import take_key
 from das_node._transfer.lost_state import watch
 from das_node._transfer.namespace import create_main, keep, kept, map_object
 from das_node._transfer.reports import pending, run_filtered, start_reporting, take_report
 from das_node._transfer.settings import apply_settings
-from das_node._transfer.shared_arrays import NotShared, map_shared
+from das_node._transfer.shared_arrays import NotShared, load_shared
+from das_node._transfer.shared_memory import open_file
 from das_node.errors import DasWarning, WorkerCrashed
 
 RESULT_INLINE_MAX = 1024 * 1024
@@ -56,6 +59,8 @@ def _run_chunk(function_text: str, rows: list[tuple[Any, ...]], guard: AbstractC
             chars += len(outcome)
             # The caller must see the output of a call soon, and only once if a later call ends the process.
             must_end = chars > CHUNK_CHARS or outcome[0] == wire.REPORT_MARK
+            # A result in shared memory is large, although its text is short.
+            must_end |= wire.SHARED_MARK in outcome
         if must_end or monotonic() - began > CHUNK_TIME_MAX:
             break
     size = len(outcomes) if must_end else int(len(outcomes) * CHUNK_TIME / (monotonic() - began + 1e-9))
@@ -81,7 +86,7 @@ def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractCo
             warnings.warn(SHARED_GLOBALS, DasWarning, stacklevel=1)
         if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
             return result
-        outcome = encode_result(result)
+        outcome = encode_result(result, _share, wire.BUFFER_BYTES_MIN) if _has_inbox() else encode_result(result)
     except NotShared:
         return wire.SHARED_MARK
     except BaseException as error:
@@ -92,7 +97,7 @@ def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractCo
 
 
 def _map_argument(name: str) -> object:
-    return map_shared(name) if name[0] == wire.SHARED_MARK else map_object(name)
+    return load_shared(name) if name[0] == wire.SHARED_MARK else map_object(name)
 
 
 def has_retry(error: BaseException) -> bool:
@@ -137,17 +142,32 @@ def prepare_process() -> Exception | None:
     return None
 
 
-def encode_result(value: object) -> str:
+def store_object(data: bytes | pickle.PickleBuffer) -> str:
+    return worker.put(data if isinstance(data, bytes) else data.raw())
+
+
+def encode_result(
+    value: object, store: Callable[[Any], str] = store_object, inline_max: int = RESULT_INLINE_MAX
+) -> str:
     try:
-        return wire.encode(value, pickle.dumps, store_object, RESULT_INLINE_MAX)
+        return wire.encode(value, pickle.dumps, store, inline_max)
     except (pickle.PicklingError, AttributeError, TypeError):
         from das_node._transfer.reducers import dump_result
 
-    return wire.encode(value, dump_result, store_object, RESULT_INLINE_MAX)
+    return wire.encode(value, dump_result, store, inline_max)
 
 
-def store_object(data: bytes | pickle.PickleBuffer) -> str:
-    return worker.put(data if isinstance(data, bytes) else data.raw())
+@cache
+def _has_inbox() -> bool:
+    """Returns whether this process can write to the shared memory of its client."""
+    with suppress(KeyError, OSError), open_file(worker.params['inbox'], os.O_WRONLY):
+        return True
+    return False
+
+
+def _share(data: bytes | pickle.PickleBuffer) -> str:
+    reference = append_record(worker.params['inbox'], data if isinstance(data, bytes) else data.raw())
+    return wire.SHARED_MARK + reference if reference else store_object(data)
 
 
 def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> tuple[str | None, str, str, str]:

@@ -72,11 +72,12 @@ class Launcher:
         moment = self._moment = Moment(bundle, surroundings)
         return moment
 
-    def open_job(self, bundle: Bundle, surroundings: Surroundings | None) -> Accepted:
+    def open_job(self, bundle: Bundle, surroundings: Surroundings | None, params: Mapping[str, str]) -> Accepted:
         """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
         # The item of another token could forge the outcomes that this process unpickles.
         source = {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS, 'exclusive': True}}
         spec = {**self.describe_job(), 'input': source, 'keep': False}
+        spec['params'].update(params)
         if self.max_workers == 1:
             spec['params']['pool'] = self._id
         return self.mode.submit_session(spec, bundle, surroundings, self._trace)

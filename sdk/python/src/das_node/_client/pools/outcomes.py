@@ -8,12 +8,13 @@ import sys
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from das_node._client.api.objects import Objects
 from das_node._client.jobs.output import Cell, warn_again
 from das_node._transfer import wire
 from das_node._transfer.logs import deliver_records
 from das_node._transfer.lost_state import read_news
 from das_node.errors import RemoteError, RemoteTraceback
+
+from .inbox import Inbox
 
 # A frame that no source line follows. The frames of an exception group begin with bars.
 BARE_FRAME = re.compile(r'^([ |]*)  File "(.+)", line (\d+), in .+\n(?!\1    )', re.MULTILINE)
@@ -27,7 +28,7 @@ class ChunkOutcome(NamedTuple):
     errors: dict[int, BaseException]
 
 
-def decode_outcome(text: str, store: Objects, cell: Cell = None) -> tuple[Any, BaseException | None]:
+def decode_outcome(text: str, store: Inbox, cell: Cell = None) -> tuple[Any, BaseException | None]:
     """Returns the result and the exception of a call. A result that cannot be unpickled becomes an exception.
 
     Raises the warnings of the call again. In a notebook, they appear under `cell`. Its log records reach the handlers.
@@ -62,7 +63,7 @@ def decode_chunk(text: str, decode: Callable[[str], tuple[Any, BaseException | N
     return ChunkOutcome(size, values, errors)
 
 
-def _decode_reported(text: str, store: Objects, cell: Cell) -> tuple[Any, BaseException | None]:
+def _decode_reported(text: str, store: Inbox, cell: Cell) -> tuple[Any, BaseException | None]:
     _, report, outcome = text.split(wire.REPORT_MARK)
     value, error = decode_outcome(outcome, store)
     try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import pickle
 import reprlib
+from binascii import a2b_base64
 from collections.abc import Callable, Mapping
 from types import FunctionType
 from typing import Any, NamedTuple
@@ -30,6 +31,8 @@ PLAIN_TYPES = frozenset({type(None), bool, int, float, str, bytes})
 FUNCTION_INLINE_MAX = 1024
 MAP_FUNCTION_INLINE_MAX = 64
 REMEMBERED_MAX = 32
+# The cluster copies the text of an item many times. Below this length, a record in shared memory costs more.
+SHARED_PICKLE_CHARS_MIN = 4 * 1024
 
 
 class Remembered(NamedTuple):
@@ -148,7 +151,7 @@ def encode_call(
         encoded = encode(value, store, since, ARGUMENTS_INLINE_MAX, snapshot=function.snapshot, may_share=may_share)
     else:
         encoded, _ = _encode_part('arguments', value, store, since, ARGUMENTS_INLINE_MAX, may_share)
-    text, objects, code, stored_bytes, *_ = encoded
+    text, objects, code, stored_bytes, *_ = _share_pickle(encoded, store)
     if len({*function.objects, *objects}) > OBJECTS_MAX:
         raise ValueError(f'a call can use at most {OBJECTS_MAX} stored values; put a list instead of its elements')
     return Encoded(
@@ -156,12 +159,34 @@ def encode_call(
     )
 
 
+def _share_pickle(arguments: Encoded, store: Objects) -> Encoded:
+    """Moves a long pickle to shared memory if the call needs that memory anyway. It can contain the index of a table."""
+    body, _, places = arguments.text.partition(',')
+    arrays = store.shared
+    if arrays is None or len(body) < SHARED_PICKLE_CHARS_MIN or wire.SHARED_MARK not in places:
+        return arguments
+    data = memoryview(a2b_base64(body))
+    if (name := arrays.copy_to_arena(data)) is None:
+        return arguments
+    stored_bytes = arguments.stored_bytes + len(data)
+    return arguments._replace(text=f'@{name},{places}', objects=(*arguments.objects, name), stored_bytes=stored_bytes)
+
+
+def inline_pickle(item: Encoded) -> Encoded:
+    """Returns an item whose pickle is in its text again, and not in the memory of this process."""
+    name = item.objects[-1] if item.objects else None
+    if not isinstance(name, Shared) or f'@{name}' not in item.text:
+        return item
+    text = item.text.replace(f'@{name}', wire.encode_inline(bytes(name.read())))
+    return item._replace(text=text, objects=item.objects[:-1])
+
+
 def store_shared(item: Encoded, store: Objects) -> Encoded:
     """Returns an item whose arrays are in the cluster, and not in the memory of this process."""
     text, objects = item.text, list(item.objects)
     for position, name in enumerate(objects):
         if isinstance(name, Shared):
-            objects[position] = store.store(pickle.PickleBuffer(name.view), 0)
+            objects[position] = name.digest = name.digest or store.store(pickle.PickleBuffer(name.read()), 0)
             text = text.replace(name, objects[position])
     return item._replace(text=text, objects=tuple(objects))
 

@@ -21,7 +21,7 @@ from das_node.errors import NotReachable, warn
 from .calls import Call, Future, Submitted, fail_all
 from .chunks import PROBE_PATIENCE, is_block
 from .launcher import Launcher
-from .pickling import OBJECTS_MAX, encode_call, encode_function, name_unsent
+from .pickling import OBJECTS_MAX, encode_call, encode_function, inline_pickle, name_unsent
 from .queues import take_next
 from .sessions import Sessions
 
@@ -213,6 +213,7 @@ class Pool:
             if (call.item is None or call.owner.is_abandoned) and not _start(call):
                 self._batch.pop()
             elif call.item:
+                call.item = call.item if self.launcher.objects.shared else inline_pickle(call.item)
                 chars += len(call.item.text) + 3
                 objects.update(call.item.objects)
             if chars >= BATCH_CHARS or len(objects) >= OBJECTS_MAX:

@@ -20,6 +20,7 @@ from das_node._transfer.wire import CHUNK_MARK, REPORT_MARK, SHARED_MARK
 from das_node.errors import DasError, Refused, SessionLost
 
 from .calls import Call
+from .inbox import Inbox
 from .outcomes import ChunkOutcome, decode_chunk, decode_outcome
 from .pickling import store_shared
 
@@ -41,6 +42,7 @@ class Session:
         self,
         connection: Connection,
         objects: Objects,
+        inbox: Inbox,
         job: Accepted,
         on_change: Callable[[], None],
         put_back: Callable[[list[Call]], None],
@@ -55,6 +57,7 @@ class Session:
         self.is_expired = False
         self._connection = connection
         self._objects = objects
+        self._inbox = inbox
         self._on_change = on_change
         self._put_back = put_back
         self._proof = job.proof
@@ -148,6 +151,7 @@ class Session:
             self.end = SessionLost(f'the results of the job {self.job} are unavailable: {error}')
             self.end.__cause__ = error
             self.has_orphans = not isinstance(error, Refused)
+        self._inbox.close()
         self._on_change()
 
     def _read_outcomes(self, url: str) -> None:
@@ -185,6 +189,7 @@ class Session:
                 failure = line['end'].get('error') or Failure(code='JOB_ENDED', message=line['end']['state'])
                 self.is_expired = failure['code'] == EXPIRED_CODE
                 self.end = to_error(failure, SessionLost, f'the job {self.job} ended before the call: ')
+        self._inbox.sweep(self.calls)
         self._on_change()
 
     def _has_lost_lease(self) -> bool:
@@ -217,6 +222,6 @@ class Session:
     def _decode(self, call: Call, text: str) -> tuple[Any, BaseException | None]:
         if text[0] == REPORT_MARK:
             self._watcher.catch_up()
-        value, error = decode_outcome(text, self._objects, call.owner.cell)
+        value, error = decode_outcome(text, self._inbox, call.owner.cell)
         self._watcher.raised += error is not None
         return value, error

@@ -9,6 +9,7 @@ from das_node._client.jobs.surroundings import Surroundings
 from das_node.errors import Refused
 
 from .calls import Call, fail_all
+from .inbox import Inbox
 from .launcher import Launcher
 from .session import CLOSED_CODES, Session
 
@@ -55,8 +56,10 @@ class Sessions:
             return
         session, is_new, breaks = self._current, self._current is None, self._launcher.connection.breaks
         if session is None:
-            launcher, job = self._launcher, self._launcher.open_job(bundle, surroundings)
-            session = Session(launcher.connection, launcher.objects, job, self._on_change, put_back)
+            launcher = self._launcher
+            inbox = Inbox(launcher.objects)
+            job = launcher.open_job(bundle, surroundings, inbox.params)
+            session = Session(launcher.connection, launcher.objects, inbox, job, self._on_change, put_back)
             self.all.append(session)
             self._current, self._identity = session, identity
             self._on_change()
