@@ -13,6 +13,7 @@ import { type TestCluster, needsCluster, script, testCluster, until } from '../s
  */
 const ofWorker = [
   'execution.roll-call.*', // from the leader, every 5 s
+  'execution.workers-expected.*', // from each API at most once a minute, for each kind of worker
   'membership.presence.*', // from five nodes every 10 s, and once from each new node
 ];
 const ofControlNode = [

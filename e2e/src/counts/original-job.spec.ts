@@ -31,6 +31,7 @@ it('a node starts both sandboxes before its first job, unless it is lazy', async
 
 it('a node without a part starts its workers while a job is split', async () => {
   const code = script('import time\ndef split():\n    time.sleep(600)\n    yield 1\ndef map(n):\n    return n\n');
+  // The node that receives a job also runs its `split`.
   await running.node(1).submit({ code, network: true });
-  await until('node-2 has a worker of both kinds for each slot', async () => countWorkers('node-2') === 4);
+  await until('node-2 has a worker of both kinds for each slot', async () => countWorkers('node-2') >= 4);
 });

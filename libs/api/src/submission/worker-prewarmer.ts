@@ -4,7 +4,7 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 
-/** Minimum time between two equal announcements (ms). All nodes receive them, and keep their fresh workers for five minutes. */
+/** Minimum time between two equal announcements (ms). All nodes receive them, and keep their fresh workers for at least five minutes. */
 const repeatMs = 60_000;
 
 /** Returns whether the job can use a worker that any node has started in advance. */

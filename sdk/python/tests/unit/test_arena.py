@@ -2,6 +2,7 @@
 """Records in shared memory: their limits, and who can reach them."""
 
 import os
+import pickle
 import sys
 import tempfile
 import unittest
@@ -11,8 +12,9 @@ from unittest import mock
 
 from das_node import Refused
 from das_node._client.pools.inbox import Inbox
-from das_node._transfer import arena, shared_memory
+from das_node._transfer import arena, shared_arrays, shared_memory, wire
 from das_node._transfer.arena import append_record
+from das_node._worker import job
 
 DATA = os.urandom(100_000)
 
@@ -42,6 +44,22 @@ class ArenaTest(unittest.TestCase):
             self.assertIsNone(self.append())
             self.inbox.load(first)
             self.assertEqual(self.inbox.load(self.append()), DATA)
+
+    def test_a_medium_result_stays_in_its_text_if_the_arena_is_full(self):
+        worker = mock.Mock(params=self.inbox.params)
+        with mock.patch.object(arena, 'read_capacity', return_value=0), mock.patch.object(job, 'worker', worker):
+            self.assertEqual(wire.decode(job._share_result(DATA), None), DATA)
+
+    def test_a_result_that_cannot_be_unpickled_frees_its_records(self):
+        text = f'{wire.encode_inline(b"?")},{self.append()}'
+        self.assertRaises(pickle.UnpicklingError, wire.decode, text, self.inbox.load)
+        self.assertEqual(os.fstat(self.file).st_blocks, 0)
+
+    def test_a_huge_argument_is_no_record_because_each_call_would_copy_it(self):
+        with mock.patch.object(shared_arrays, 'MAPPED_ARRAYS_MAX', 0):
+            arrays = shared_arrays.SharedArrays()
+            self.assertIsNotNone(arrays._copy(memoryview(bytes(1_000_000))))
+            self.assertIsNone(arrays._copy(memoryview(bytes(9_000_000))))
 
     def test_the_capacity_follows_the_limit_of_a_container(self):
         with tempfile.TemporaryDirectory() as root, mock.patch.object(shared_memory, 'CGROUP_ROOT', root):

@@ -1,6 +1,6 @@
 import type { Assignment, JobSpec, TimeSlice } from '@das/contracts';
 import { canEndWith } from '../first-assignment.js';
-import { getCutConfig, toBudgetMs } from './capacity/budget.js';
+import { getCutConfig, getGrownCutConfig, toBudgetMs } from './capacity/budget.js';
 import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs } from './part-size.js';
 import type { AssignerState } from './state.js';
@@ -34,7 +34,7 @@ const restPartsMax = 32_000;
 /** Returns the time slice of a map part. A part has no time slice if the user chose the size of the parts. */
 function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPart): TimeSlice | undefined {
   if (job.record.spec.options.itemsPerPart !== undefined) return undefined;
-  const config = getCutConfig(state, job, part.to - part.from);
+  const config = getCutConfig(state, job);
   const { firstMs, leastMs } = config;
   const { itemsPerSlot } = job.record.spec.options;
   const targetMs = calculateTargetMs({ itemsPerSlot, msPerItem: job.times.msPerItem }, config);
@@ -44,7 +44,9 @@ function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPar
   const partMs = job.times.msPerItem === undefined ? Math.max(targetMs, toBudgetMs(state, slots)) : targetMs;
   const rest = { partMs, ...(canStopBetweenItems(job.record.spec) && { partsMax }) };
   if (job.times.msPerItem === undefined) return { runMs: Math.min(firstMs, targetMs), ...rest };
-  const expectedMs = Math.min(targetMs, Math.max(leastMs, (part.to - part.from) * job.times.msPerItem));
+  const items = part.to - part.from;
+  const longestMs = Math.max(targetMs, getGrownCutConfig(state, job, items).targetMs);
+  const expectedMs = Math.min(longestMs, Math.max(leastMs, items * job.times.msPerItem));
   return { runMs: sliceFactor * expectedMs, ...rest };
 }
 

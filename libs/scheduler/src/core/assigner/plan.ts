@@ -9,7 +9,7 @@ import {
   toAttemptKey,
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import { getCutConfig } from './capacity/budget.js';
+import { getGrownCutConfig } from './capacity/budget.js';
 import { countBurstItems } from './capacity/bursts.js';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
@@ -287,7 +287,7 @@ function countNextItems(state: AssignerState, job: TrackedJob, { node }: Tracked
     itemsPerSlot,
     burstItems: countBurstItems(state, job),
   };
-  return calculatePartItems(input, getCutConfig(state, job));
+  return calculatePartItems(input, getGrownCutConfig(state, job));
 }
 
 function cutPart(state: AssignerState, job: TrackedJob, items: number, planned: Plan, now: number): TrackedPart {

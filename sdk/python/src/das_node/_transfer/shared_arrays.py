@@ -22,6 +22,8 @@ from .wire import SHARED_MARK
 # An array with its own file needs two file descriptors. They are kept for the arrays whose copy would take long.
 MAPPED_ARRAYS_MAX = 64
 MAPPED_BYTES_MIN = 512 * 1024
+# Each call copies a record. So a larger array without its own file becomes an object, which all workers map.
+COPIED_BYTES_MAX = 8 * 1024 * 1024
 
 
 class NotShared(BaseException):
@@ -70,7 +72,9 @@ class SharedArrays:
         sizes = [len(shared.read()) for ref in self._mapped.valuerefs() if (shared := ref())]
         if sum(sizes) + len(view) > read_capacity():
             return None
-        return self._copy_to_file(view) if len(sizes) < MAPPED_ARRAYS_MAX else self.copy_to_arena(view)
+        if len(sizes) < MAPPED_ARRAYS_MAX:
+            return self._copy_to_file(view)
+        return self.copy_to_arena(view) if len(view) <= COPIED_BYTES_MAX else None
 
     def _copy_to_file(self, view: memoryview) -> Shared | None:
         with suppress(OSError):

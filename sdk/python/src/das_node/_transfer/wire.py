@@ -56,4 +56,6 @@ def decode(text: str, load: Callable[[str], Any], loads: Callable[..., Any] = pi
         return loads(a2b_base64(text))
     body, *digests = text.split(',')
     pickled = load(body[1:]) if body[0] == '@' else a2b_base64(body)
-    return loads(pickled, buffers=map(load, digests))
+    # Loading frees shared memory, so it must also happen if `loads` fails.
+    buffers = [load(digest) for digest in digests]
+    return loads(pickled, buffers=buffers)

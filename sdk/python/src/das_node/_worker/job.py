@@ -86,7 +86,7 @@ def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractCo
             warnings.warn(SHARED_GLOBALS, DasWarning, stacklevel=1)
         if type(result) in PLAIN_TYPES and result.__sizeof__() < 64 and not pending:
             return result
-        outcome = encode_result(result, _share, wire.BUFFER_BYTES_MIN) if _has_inbox() else encode_result(result)
+        outcome = _share_result(result) if _has_inbox() else encode_result(result)
     except NotShared:
         return wire.SHARED_MARK
     except BaseException as error:
@@ -165,9 +165,26 @@ def _has_inbox() -> bool:
     return False
 
 
-def _share(data: bytes | pickle.PickleBuffer) -> str:
-    reference = append_record(worker.params['inbox'], data if isinstance(data, bytes) else data.raw())
-    return wire.SHARED_MARK + reference if reference else store_object(data)
+class _InboxFull(Exception):
+    """The shared memory of the client has accepted no part of a result."""
+
+
+def _share_result(value: object) -> str:
+    """Returns the text of a result whose large parts are in the shared memory of the client, as far as it has room."""
+    references: list[str] = []
+
+    def share(data: bytes | pickle.PickleBuffer) -> str:
+        if reference := append_record(worker.params['inbox'], data if isinstance(data, bytes) else data.raw()):
+            references.append(reference)
+            return wire.SHARED_MARK + reference
+        if not references:
+            raise _InboxFull
+        # The client frees only the records that this text names, so it is too late to begin again.
+        return store_object(data)
+
+    with suppress(_InboxFull):
+        return encode_result(value, share, wire.BUFFER_BYTES_MIN)
+    return encode_result(value)
 
 
 def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> tuple[str | None, str, str, str]:

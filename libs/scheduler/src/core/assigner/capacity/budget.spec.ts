@@ -1,6 +1,6 @@
 import type { JobRecord, JobSpec } from '@das/contracts';
 import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
-import { getCutConfig } from './budget.js';
+import { getGrownCutConfig } from './budget.js';
 
 /** Returns the target duration of a job with one slot, after `finished` items of 1 ms. `others` are further jobs of the cluster. */
 function findTargetMs(record: JobRecord, finished: number, others: JobRecord[] = []): number {
@@ -9,7 +9,7 @@ function findTargetMs(record: JobRecord, finished: number, others: JobRecord[] =
   const job = scenario.state.jobs.get(record.spec.job)!;
   job.record = { ...job.record, cut: finished };
   job.times.add(finished, finished);
-  return getCutConfig(scenario.state, job).targetMs;
+  return getGrownCutConfig(scenario.state, job).targetMs;
 }
 
 describe('the parts of a function', () => {
@@ -24,6 +24,13 @@ describe('the parts of a function', () => {
     { finished: 59_000, targetMs: 1_000 },
   ])('take $targetMs ms after $finished ms of a minute', ({ finished, targetMs }) => {
     expect(findTargetMs(record, finished)).toBe(targetMs);
+  });
+
+  it('get a long time slice, but a short rest, because the job may then be near its end', () => {
+    const scenario = Scenario.withNode(1);
+    const first = scenario.load({ ...record, cut: 30_000 });
+    const { sends } = scenario.finish(first.attempts[0]!, { items: 1, busyMs: 1 });
+    expect(sends[0]?.assignments).toMatchObject([{ timeSlice: { runMs: 6_000, partMs: 1_000 } }]);
   });
 
   it('stay short next to another job', () => {

@@ -24,36 +24,43 @@ export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
   toBudgetMs(state, Math.min(state.nodes.liveAttempts, job.attempts.count * state.jobs.size));
 
 /**
- * Returns the target duration of the job's next part (ms). A part may take half of the backlog of a slot, so the other half can balance the
- * end of the job. Source: factoring (Hummel, Schonberg & Flynn 1992).
+ * Returns half of the time that each slot needs for the items from `firstItem` on (ms). A part may take this long, because the other half
+ * can still balance the end of the job. Source: factoring (Hummel, Schonberg & Flynn 1992).
  */
-function chooseTargetMs(state: AssignerState, job: TrackedJob, partItems: number): number {
-  const { targetMs, targetMsMax } = state.config;
-  const { spec, items, cut } = job.record;
+function estimateHalfBacklogMs(state: AssignerState, job: TrackedJob, firstItem: number): number {
   const { msPerItem = 0 } = job.times;
-  const firstItem = cut - partItems;
-  const backlogMs = ((items - firstItem) * msPerItem) / Math.max(1, countOfferedSlots(state, job));
-  // A client with seconds of waiting work does not wait for a single result.
-  if (getOpenInput(spec) !== undefined) return Math.min(targetMs, Math.max(openTargetMs, backlogMs / 2));
-  if (firstItem < items * earlyShare || !mayGrowParts(state, job)) return targetMs;
-  return Math.max(targetMs, Math.min(targetMsMax, backlogMs / 2));
+  return ((job.record.items - firstItem) * msPerItem) / Math.max(1, countOfferedSlots(state, job)) / 2;
 }
 
-/** Long parts would delay the output of a command, the files of a copy, the turn of another job, and a stop after a failure. */
-const mayGrowParts = ({ jobs }: AssignerState, { record: { spec }, fits }: TrackedJob): boolean =>
-  spec.command === undefined && fits.limited.size === 0 && jobs.size === 1 && spec.options.halt === undefined;
+/** A client with seconds of waiting work does not wait for a single result. */
+const getOpenTargetMs = (state: AssignerState, job: TrackedJob): number =>
+  Math.max(openTargetMs, estimateHalfBacklogMs(state, job, job.record.cut));
 
-/**
- * Returns the settings for the size of the job's next part. No duration is shorter than the budget permits. If the part is already cut,
- * `partItems` is its size.
- */
-export function getCutConfig(state: AssignerState, job: TrackedJob, partItems = 0): CutConfig {
-  const { leastMs, firstMs } = state.config;
+/** Returns the usual settings for the size of the job's parts. No duration is shorter than the budget permits. */
+export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
+  const { targetMs, leastMs, firstMs } = state.config;
   const budgetMs = getBudgetMs(state, job);
+  const wantedMs =
+    getOpenInput(job.record.spec) === undefined ? targetMs : Math.min(targetMs, getOpenTargetMs(state, job));
   return {
     ...state.config,
-    targetMs: Math.max(chooseTargetMs(state, job, partItems), budgetMs),
+    targetMs: Math.max(wantedMs, budgetMs),
     leastMs: Math.max(leastMs, budgetMs),
     firstMs: Math.max(firstMs, budgetMs),
   };
+}
+
+/** Long parts would delay the output of a command or an open job, the files of a copy, another job, and a stop after a failure. */
+function mayGrowParts({ jobs }: AssignerState, { record: { spec }, fits }: TrackedJob): boolean {
+  const isClosedFunction = spec.command === undefined && getOpenInput(spec) === undefined;
+  return isClosedFunction && fits.limited.size === 0 && jobs.size === 1 && spec.options.halt === undefined;
+}
+
+/** Like {@link getCutConfig}, with a longer target while much work remains (ADR 132). `partItems` is the size of a part that is already cut. */
+export function getGrownCutConfig(state: AssignerState, job: TrackedJob, partItems = 0): CutConfig {
+  const config = getCutConfig(state, job);
+  const firstItem = job.record.cut - partItems;
+  if (firstItem < job.record.items * earlyShare || !mayGrowParts(state, job)) return config;
+  const grownMs = Math.min(state.config.targetMsMax, estimateHalfBacklogMs(state, job, firstItem));
+  return { ...config, targetMs: Math.max(config.targetMs, grownMs) };
 }
