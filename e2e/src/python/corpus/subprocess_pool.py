@@ -9,6 +9,7 @@ from pathlib import Path
 
 from das_node._client.api.objects import Objects
 from das_node._client.jobs.in_place import InPlace
+from das_node._client.pools.inbox import Inbox
 from das_node._client.pools.launcher import Launcher
 from das_node._client.pools.outcomes import decode_outcome
 from das_node._client.pools.pickling import encode_call, encode_function
@@ -42,6 +43,7 @@ class NoConnection:
 class SubprocessPool(Executor):
     def __init__(self, max_workers=None, initializer=None, initargs=()):
         self._objects, self._worker = FileObjects(None, is_in_place=True), None
+        self._inbox = Inbox(self._objects)
         mode = InPlace(None, {}, [])
         self._launcher = Launcher(NoConnection(), self._objects, mode, {}, initializer and (initializer, initargs))
 
@@ -51,7 +53,7 @@ class SubprocessPool(Executor):
         call = encode_call(encode_function(fn, self._objects, now), args, kwargs, self._objects, now)
         self._worker = self._worker or self._start_worker()
         print(call.text, file=self._worker.stdin, flush=True)
-        value, error = decode_outcome(self._worker.stdout.readline().strip(), self._objects)
+        value, error = decode_outcome(self._worker.stdout.readline().strip(), self._inbox)
         if error is None:
             future.set_result(value)
         else:
@@ -66,5 +68,5 @@ class SubprocessPool(Executor):
     def _start_worker(self):
         pipes = {'stdin': subprocess.PIPE, 'stdout': subprocess.PIPE}
         worker = subprocess.Popen([sys.executable, '-c', WORKER], env={**os.environ, **describe_key()}, text=True, **pipes)
-        print(json.dumps(self._launcher.describe_job()['params']), file=worker.stdin)
+        print(json.dumps({**self._launcher.describe_job()['params'], **self._inbox.params}), file=worker.stdin)
         return worker
