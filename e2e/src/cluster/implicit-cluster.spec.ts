@@ -28,7 +28,12 @@ describe('commands without a running cluster', () => {
   afterAll(() => das('down'), 90_000);
 
   it('start none to read the jobs of a new home, to show the status, or with the address of another cluster', async () => {
-    for (const line of ['jobs', 'status', '--url http://127.0.0.1:1 run square.py --range 0:3'])
+    for (const line of [
+      'jobs',
+      'status',
+      'env --for-client --if-running',
+      '--url http://127.0.0.1:1 run square.py --range 0:3',
+    ])
       expect(await das(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('no cluster') });
     expect(await findSupervisor(home)).toBeUndefined();
   });

@@ -16,8 +16,19 @@ from das_node import Cluster
 with Cluster() as cluster:
     print(list(cluster.map(lambda n: n * n, range(4))))`;
 
+/** Kills the only node while calls with large results are in flight. Its supervisor starts it again. */
+const killedNode = `
+import json, os, signal, subprocess, time
+from das_node import Executor
+with Executor(2) as pool:
+    status = json.loads(subprocess.run(['das', 'status', '--json'], stdout=subprocess.PIPE).stdout)
+    results = pool.map(lambda n: time.sleep(0.1) or bytes([n]) * 200_000, range(40))
+    first = next(results)
+    os.kill(status['local']['nodes'][0]['process']['pid'], signal.SIGKILL)
+    print([first, *results] == [bytes([n]) * 200_000 for n in range(40)])`;
+
 describe('das_node without a running cluster', () => {
-  it('starts one, which outlives the program without holding its pipes', async () => {
+  it('starts one, which outlives the program without holding its pipes, and finds its node again after a crash', async () => {
     const folder = createTestFolder();
     const env = {
       PATH: addDasToPath(folder),
@@ -35,6 +46,7 @@ describe('das_node without a running cluster', () => {
         stderr: expect.stringContaining('started a cluster'),
       });
       expect(await runChecked(['das', 'nodes'], folder, env)).toContain('alive');
+      expect(await runChecked([pythons.debian, '-c', killedNode], folder, env)).toBe('True\n');
     } finally {
       await startProcess(['das', 'down'], folder, env).ended;
     }

@@ -1,6 +1,7 @@
 """Results and medium arguments pass through shared memory. The policy `sandbox` must be off."""
 
 import glob
+import multiprocessing
 import os
 import resource
 import signal
@@ -166,3 +167,22 @@ def test_a_worker_that_cannot_reach_the_memory_uses_the_cluster(cluster, downloa
     assert len(downloads) == 1
     # The pickles return to their items. Only a request that is being sent at the first failure stores them.
     assert sum(60_000 < size < 70_000 for size in uploads) < len(rows)
+
+
+@pytest.mark.filterwarnings('ignore:.*fork:DeprecationWarning')
+def test_a_fork_of_the_program_leaves_the_arguments_of_waiting_calls(pool):
+    futures = [pool.submit(numpy.sum, numpy.full(20_000, n)) for n in range(60)]
+    child = multiprocessing.get_context('fork').Process(target=int)
+    child.start()
+    child.join()
+    assert [future.result(TIMEOUT) for future in futures] == [20_000 * n for n in range(60)]
+
+
+def test_a_call_fails_if_its_arrays_cannot_be_stored(cluster, monkeypatch):
+    def refuse(item, store):
+        raise OSError('no room')
+
+    monkeypatch.setattr('das_node._client.pools.session.store_shared', refuse)
+    monkeypatch.setattr('das_node._client.api.objects.SharedArrays', lambda: None)
+    with Executor(1) as pool, pytest.raises(OSError, match='no room'):
+        pool.submit(abs, 1).result(TIMEOUT)

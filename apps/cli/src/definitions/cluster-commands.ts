@@ -59,6 +59,7 @@ export function addStatusCommands(program: Command, bound: Bind): void {
       'Print the variables with which programs reach the cluster, for `eval "$(das env)"`: DAS_URL, DAS_TOKEN, NATS_URL for a cluster on this machine, and DAS_CA_FILE for one with a certificate. DAS_LOCAL_URL repeats the address of a cluster that `das` may start again. That cluster no longer stops when it is idle, because another user could then open its port.',
     )
     .addOption(new Option('--for-client', 'print what the Python and TypeScript clients need, as JSON').hideHelp())
+    .addOption(new Option('--if-running', 'with --for-client: start no cluster').hideHelp())
     .addOption(
       new Option('-S, --sshlogin <hosts>', 'with --for-client: connect these hosts').argParser(collect).hideHelp(),
     )

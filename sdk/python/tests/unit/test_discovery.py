@@ -12,7 +12,7 @@ from unittest import mock
 from support import ClientTest, Handler
 
 from das_node import Cluster, NotReachable
-from das_node._client.api.connection import Connection
+from das_node._client.api.connection import Connection, retry_while
 from das_node._client.api.discovery import find_cluster, select_addresses
 
 NOWHERE = 'http://127.0.0.1:1'
@@ -126,6 +126,19 @@ class Discovery(ClientTest):
         node.wait()
         self.start_node(url)
         self.assertEqual(connection.list_nodes(), [])
+
+    def test_a_stream_finds_a_restarted_node_and_starts_no_cluster(self):
+        self.install_das()
+        url = self.serve(Node)
+        node = self.start_node(url)
+        connection = Connection(find_cluster())
+        connection.list_nodes()
+        node.kill()
+        node.wait()
+        self.start_node(url)
+        with retry_while(lambda: connection.breaks < 3):
+            connection.repeat(connection._check_owner, may_start=False)
+        self.assertEqual(self.list_calls()[1:], [f'env --for-client --home={self.home} --if-running secret'])
 
     def test_the_token_goes_neither_out_of_tls_nor_to_the_loopback_ports_of_another_machine(self):
         announced = ['http://127.0.0.1:1', 'http://[::1]:2', 'http://b:3', 'https://c']

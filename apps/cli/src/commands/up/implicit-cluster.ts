@@ -40,7 +40,7 @@ export function addImplicitCluster(
   const isRemote = findGivenUrl(options, io.env) !== undefined;
   let stopReports: Cancel | undefined;
   const release = (): void => stopReports?.();
-  if (isRemote || io.program === undefined || ![...submitting, ...reading].includes(command))
+  if (isRemote || 'ifRunning' in options || io.program === undefined || ![...submitting, ...reading].includes(command))
     return { context, release };
   const createClient: Context['createClient'] = async () => {
     if ((await findUsedLogin(options, io)) !== undefined) return context.createClient();

@@ -29,6 +29,7 @@ class Arena:
 
     def __init__(self) -> None:
         self._file, self.name = create_file()
+        self._pid = os.getpid()
         self.close = weakref.finalize(self, os.close, self._file)
         # Calls still run while the interpreter exits.
         self.close.atexit = False  # type: ignore[misc]
@@ -39,7 +40,8 @@ class Arena:
     @property
     def is_open(self) -> bool:
         """False after `close`, and in the child of a `fork`."""
-        return self.close.alive
+        # Other handlers of the `fork` can drop calls, and so run finalizers, before the child has closed this file.
+        return self.close.alive and self._pid == os.getpid()
 
     def read(self, reference: str) -> bytearray:
         """Returns a copy of a record. Raises `LookupError` if there is none."""

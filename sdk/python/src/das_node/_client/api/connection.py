@@ -21,7 +21,7 @@ from weakref import WeakSet, finalize
 from das_node._client.lifetime import reset_now_and_after_fork
 from das_node.errors import DasError, DasWarning, NotReachable, Refused
 
-from .discovery import Endpoint, select_addresses, start_cluster
+from .discovery import Endpoint, refresh_nodes, select_addresses, start_cluster
 from .models import Node
 from .trust import create_context, explain_certificate
 
@@ -35,6 +35,8 @@ WARN_AFTER = 10.0
 ROUND_PAUSE = 0.25
 ROUND_PAUSE_MAX = 3.0
 NODES_MAX_AGE = 5.0
+# Time between two questions to `das` while a local node is down (s). Each starts a process.
+REFRESH_PAUSE = 2.0
 RETRYABLE_STATUSES = (408, 502, 503, 504)
 NETWORK_ERRORS = (OSError, HTTPException)
 # Time for which a request is repeated if no caller waits for calls (s). A failover of the database takes up to 35 s.
@@ -54,6 +56,7 @@ class Connection:
         self._current = 0
         self._learned: set[str] = set()
         self._has_responded = False
+        self._refreshed_at = -REFRESH_PAUSE
         self._nodes: tuple[float, list[Node]] = (-NODES_MAX_AGE, [])
         self._all: WeakSet[HTTPConnection] = WeakSet()
         self._idle: dict[str, list[HTTPConnection]] = {}
@@ -141,6 +144,16 @@ class Connection:
             elif not self._pause(reason, time.monotonic() - (failed_at or 0), patience, unwarned):
                 hint = 'check the cluster with `das status`, or start it with `das up`'
                 raise refused or NotReachable(self._describe_break(reason), hint=hint)
+            else:
+                self._find_restarted_nodes()
+
+    def _find_restarted_nodes(self) -> None:
+        """A local node has a new process after a restart, and gets no request until `das` has named that process."""
+        endpoint = self.endpoint
+        is_down = endpoint.home is not None and not all(map(endpoint.is_running, endpoint.urls))
+        if is_down and time.monotonic() - self._refreshed_at >= REFRESH_PAUSE:
+            self._refreshed_at = time.monotonic()
+            self.endpoint = refresh_nodes(endpoint)
 
     def _pause(
         self, reason: Exception | None, failed_for: float, patience: float | None, unwarned: threading.Lock

@@ -90,6 +90,14 @@ def start_cluster(endpoint: Endpoint) -> Endpoint:
     return _ask([f'--home={endpoint.home}'], endpoint.token)
 
 
+def refresh_nodes(endpoint: Endpoint) -> Endpoint:
+    """Like `start_cluster`, but returns `endpoint` if the cluster does not run."""
+    try:
+        return _ask([f'--home={endpoint.home}', '--if-running'], endpoint.token)
+    except NotReachable:
+        return endpoint
+
+
 def connect_hosts(endpoint: Endpoint, hosts: str | Sequence[str]) -> dict[str, int | None] | None:
     """Waits until each host is ready or has failed, and returns the option `hosts` of a job. Raises `DasError`."""
     entries = [hosts] if isinstance(hosts, str) else list(hosts)

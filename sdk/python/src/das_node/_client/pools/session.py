@@ -82,6 +82,8 @@ class Session:
 
     def send(self, calls: Sequence[Call]) -> None:
         """Adds calls to the job. If this raises, the session must not get further calls."""
+        # This comes first, so that `take_unconfirmed` finds the calls after any error.
+        self.calls.update(enumerate(calls, self._count))
         if self._proof:
             self._proof.grant(text for call in calls if call.item for text in call.item.texts)
         for call in calls if self._objects.shared is None else ():
@@ -90,8 +92,6 @@ class Session:
         objects = {digest for item in items for digest in item.objects if digest[0] != SHARED_MARK} - self._named
         query = f'from={self._count}' + (f'&objects={",".join(objects)}' if objects else '')
         body = ('"' + '"\n"'.join([item.text for item in items]) + '"\n').encode()
-        # An outcome can arrive before the response.
-        self.calls.update(enumerate(calls, self._count))
         owners = {call.owner for call in calls}
         if any(owner.cell for owner in owners):
             self._watcher.printer.place(self._count, (call.owner.cell for call in calls))
