@@ -74,7 +74,8 @@ async function compare(run, { title, line, expected, ratioMax }) {
       checkOutput(product, result, reference);
       ms[product].push(result.ms);
     }
-  const [ours, theirs] = [median(ms.das), median(ms.parallel)];
+  const ours = median(ms.das);
+  const theirs = median(ms.parallel);
   const times = `DAS Node ${ours.toFixed()} ms, GNU parallel ${theirs.toFixed()} ms`;
   const summary = `${times}, ratio ${(ours / theirs).toFixed(2)} (goal: at most ${ratioMax})`;
   return { title, summary, isMet: ours <= theirs * ratioMax, ms };
@@ -92,7 +93,8 @@ async function measureGrowth(run) {
     const result = await run(`${products.das} ': {}; ${command}; sleep 1' ::: 1`).finally(memory.stop);
     return { ...result, peakMiB: memory.stop() };
   }
-  const [before, after] = [await watch('true'), await watch(printBlocks(20))];
+  const before = await watch('true');
+  const after = await watch(printBlocks(20));
   checkOutput('das', after, reference);
   const growthMB = Object.entries(after.peakMiB).map(([name, peak]) => ({
     name,

@@ -37,7 +37,8 @@ async function measureHome(home) {
     const newHome = await measure([das, 'run'], options);
     stop();
     const usedHome = await measure([das, 'run'], options);
-    const [warm, parallel] = [[], []];
+    const warm = [];
+    const parallel = [];
     for (let round = 0; round < warmRounds; round += 1) {
       warm.push(await measure([das, 'run'], options));
       parallel.push(await measure(['parallel', '--will-cite'], options));

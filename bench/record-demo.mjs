@@ -39,7 +39,8 @@ async function record({ laptop, signal }, bin, line) {
 async function recordBoth(site, login) {
   const bin = createPrograms(site, login);
   await record(site, bin, withLab);
-  const [one, two] = [await record(site, bin, alone), await record(site, bin, withLab)];
+  const one = await record(site, bin, alone);
+  const two = await record(site, bin, withLab);
   if (one.outputs !== two.outputs) throw new Error('the outputs of the two jobs differ');
   const gain = `${(one.seconds / two.seconds).toFixed(1)} times as fast`;
   two.terminal.frames.push({

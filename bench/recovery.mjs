@@ -162,7 +162,8 @@ async function recover(bus, term) {
   const context = { bus: counting, clock, node, log, events: new MemoryEventLog(), metrics: new Metrics() };
   const before = heap();
   const scheduler = new Scheduler(context, term, defaultAssignerConfig, Infinity, () => undefined);
-  const [from, cpu] = [performance.now(), process.cpuUsage()];
+  const from = performance.now();
+  const cpu = process.cpuUsage();
   scheduler.handle({ kind: 'poll' });
   await known;
   const ms = performance.now() - from;

@@ -42,7 +42,8 @@ function record(list, figures) {
 
 /** Kills the leader. Returns the time until its successor has loaded the job and sends its first assignment. */
 async function killLeader({ nodes }, { firstAssignments }) {
-  const [terms, from] = [firstAssignments.size, clock.monotonic()];
+  const terms = firstAssignments.size;
+  const from = clock.monotonic();
   await nodes.leader.kill('SIGKILL');
   await waitFor('an assignment of the next leader', async () => firstAssignments.size > terms, 120_000);
   return { failoverMs: Math.round([...firstAssignments.values()].at(-1) - from) };

@@ -49,7 +49,8 @@ async function measureSpeed(site, job, expected) {
     return runDas(site, job, expected);
   });
   const name = `h${(site.hosts += 1)}`;
-  const [lab, link] = [createMachine(join(folder, name), 1, signal), await openSlowLink(site.relayPort, 1)];
+  const lab = createMachine(join(folder, name), 1, signal);
+  const link = await openSlowLink(site.relayPort, 1);
   try {
     const { url, invitation } = JSON.parse(await laptop.das('node', 'invite', '--json'));
     await lab.das('join', url, invitation, '--name', name, '--detach', '--via', `127.0.0.1:${link.port}`);
@@ -80,7 +81,8 @@ async function measureEight(site) {
     count === 0
       ? time(() => site.laptop.das('node', 'add', ...logins))
       : withHost(site, { latencyMs: 200, megabits: 2 }, (login) => add(count - 1, [...logins, `1/${login}`]));
-  const [oneSeconds, eightSeconds] = [await add(1), await add(8)];
+  const oneSeconds = await add(1);
+  const eightSeconds = await add(8);
   return { oneSeconds, eightSeconds, eightOfOne: eightSeconds / oneSeconds };
 }
 

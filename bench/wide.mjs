@@ -68,7 +68,8 @@ const ownCases = {
 /** Returns the time of a line and the busy time of each core (s), and a text that stands for its files. @throws Error after a false note. */
 async function measure(machine, round, line) {
   await machine.shell('rm -rf out; mkdir out; sync');
-  const [began, busy] = [performance.now(), [0, 1].map(readCoreMs)];
+  const began = performance.now();
+  const busy = [0, 1].map(readCoreMs);
   const das = `das() { '${process.execPath}' '${program}' "$@"; }`;
   const notes = await machine.shell(
     `ROUND=${round}; ${das}; { ${line}; } 2> ../notes && cat ../notes || ! cat ../notes >&2`,
@@ -84,7 +85,8 @@ let rounds = 0;
 /** @param {Case} one */
 async function compare(machine, one) {
   rounds += 1;
-  const [ours, theirs] = [await measure(machine, rounds, one.das), await measure(machine, rounds, one.reference)];
+  const ours = await measure(machine, rounds, one.das);
+  const theirs = await measure(machine, rounds, one.reference);
   if (ours.files !== theirs.files)
     throw new Error(`the output of ${one.das} differs from the output of ${one.reference}`);
   const referenceSeconds = one.limitSeconds ?? theirs.seconds;

@@ -38,7 +38,8 @@ for (const [path, generate] of [
   // This page reads the module above.
   ['docs/reference/python.md', () => addNotice(formatPython())],
 ]) {
-  const [file, text] = [join(root, path), generate()];
+  const file = join(root, path);
+  const text = generate();
   const expected = path.endsWith('.py') ? text : await formatAs(file, text);
   if (!process.argv.includes('--check')) writeFileSync(file, expected);
   else if (readFileSync(file, 'utf8') !== expected) {

@@ -184,7 +184,8 @@ export const readCommit = () => (askGit('HEAD') || readHead(root)).slice(0, 8);
 
 /** The commit has a file of its own, so that a new commit needs no build. */
 function updateCommit() {
-  const [file, commit] = [join(root, 'dist', 'commit'), readCommit()];
+  const file = join(root, 'dist', 'commit');
+  const commit = readCommit();
   if (commit !== '' && commit !== readText(file)) writeStamp(file, commit);
 }
 

@@ -7,7 +7,8 @@ import { readCoreMs } from './pinned-machine.mjs';
 /** Runs a job into an empty folder. Returns its time, the busy time of each core (s), and a text that stands for all its outputs. */
 async function measure({ laptop }, run) {
   await laptop.shell('rm -rf out; mkdir -p out/in; sync');
-  const [began, busy] = [performance.now(), [0, 1].map(readCoreMs)];
+  const began = performance.now();
+  const busy = [0, 1].map(readCoreMs);
   const printed = await run();
   const seconds = (performance.now() - began) / 1_000;
   const cores = busy.map((before, core) => (readCoreMs(core) - before) / 1_000);

@@ -15,7 +15,8 @@ export async function withHost(site, options, use) {
   const { name = `h${(site.hosts += 1)}`, isBare = false, latencyMs = 1, megabits = Infinity } = options;
   const home = join(site.folder, name);
   mkdirSync(home);
-  const [port, stop] = [await findFreePort(), new AbortController()];
+  const port = await findFreePort();
+  const stop = new AbortController();
   const path = isBare ? join(site.folder, 'basics') : `${dirname(process.execPath)}:/usr/bin:/bin`;
   const settings = [`HostKey ${site.key}`, `AuthorizedKeysFile ${site.key}.pub`, 'StrictModes no', 'PidFile none'];
   writeFileSync(join(home, 'sshd_config'), [...settings, `SetEnv HOME=${home} PATH=${path}`, ''].join('\n'));
@@ -36,7 +37,8 @@ export async function withHost(site, options, use) {
 }
 
 export function createSite(folder, signal) {
-  const [key, config] = [join(folder, 'key'), join(folder, 'ssh_config')];
+  const key = join(folder, 'key');
+  const config = join(folder, 'ssh_config');
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
   writeFileSync(join(folder, 'known'), `bench ${readFileSync(`${key}.pub`, 'utf8')}`);
   writeFileSync(

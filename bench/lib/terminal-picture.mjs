@@ -75,7 +75,9 @@ const escapeXml = (text) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;'
 /** Draws the terminals one below the other. CSS animations show each text during its time. */
 export function draw(title, terminals) {
   const totalMs = Math.max(...terminals.map(({ frames }) => frames.at(-1).at)) + lastFrameMs;
-  const [fontSize, lineHeight, margin] = [15, 21, 16];
+  const fontSize = 15;
+  const lineHeight = 21;
+  const margin = 16;
   const width = Math.ceil(columns * fontSize * 0.602) + 2 * margin;
   const formatPercent = (ms) => `${((100 * ms) / totalMs).toFixed(2)}%`;
   const rules = [];

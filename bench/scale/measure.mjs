@@ -60,7 +60,8 @@ export async function measureJob(cluster, fleet, seconds, disturb = async () => 
   const items = fleet.slots * Math.ceil((seconds * 1000) / fleet.options.itemMs);
   const incidentsBefore = await readIncidents(cluster);
   const { id: job } = await das.call(api.submitJob, {}, { upload: createUpload(items), signal });
-  const [from, commits] = [clock.monotonic(), fleet.commits];
+  const from = clock.monotonic();
+  const commits = fleet.commits;
   const endMeter = await startMeter(cluster);
   const disturbed = pause((seconds * 1000) / 3, undefined, { signal }).then(disturb);
   disturbed.catch(() => undefined);

@@ -104,10 +104,8 @@ export class VirtualCluster {
   #createRunner() {
     const ask = (_caller, operation, request, _options, done) => this.#askStore(operation, request, noBytes, done);
     /** @type {any[]} */
-    const [cluster, process] = [
-      { store: { ask }, say: () => undefined },
-      { readClock: () => this.clock.monotonic(), runAfter: (ms, act) => this.clock.callAfter(ms, act) },
-    ];
+    const cluster = { store: { ask }, say: () => undefined };
+    const process = { readClock: () => this.clock.monotonic(), runAfter: (ms, act) => this.clock.callAfter(ms, act) };
     return new SchedulerRunner(
       cluster,
       process,

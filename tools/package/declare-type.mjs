@@ -13,7 +13,8 @@ function formatObject({ properties, required = [], additionalProperties }) {
 /** Converts a JSON Schema. Throws for a construct that it does not know, so that no type silently becomes `unknown`. */
 function format(schema) {
   const { type, items, prefixItems } = schema;
-  const [values, choices] = ['const' in schema ? [schema.const] : schema.enum, schema.anyOf ?? schema.oneOf];
+  const values = 'const' in schema ? [schema.const] : schema.enum;
+  const choices = schema.anyOf ?? schema.oneOf;
   if (values) return values.map((value) => JSON.stringify(value)).join(' | ');
   if (choices) return choices.map(format).join(' | ');
   if (Array.isArray(type)) return type.map((one) => format({ ...schema, type: one })).join(' | ');

@@ -72,8 +72,11 @@ export function deferValues(code, parse) {
   const candidates = findCandidates(program, code);
   const uses = findUses(program, candidates).map(rewriteUse);
   const edits = [...uses, ...[...candidates.values()].flatMap(rewriteDeclaration)];
-  let [result, done] = ['', 0];
-  for (const [start, end, text] of edits.sort((one, other) => one[0] - other[0]))
-    [result, done] = [result + code.slice(done, start) + text, end];
+  let result = '';
+  let done = 0;
+  for (const [start, end, text] of edits.sort((one, other) => one[0] - other[0])) {
+    result = result + code.slice(done, start) + text;
+    done = end;
+  }
   return result + code.slice(done);
 }

@@ -96,7 +96,8 @@ class CodeCache {
   compile(name) {
     const filename = join(__dirname, name);
     const source = fs.readFileSync(filename);
-    const [file, sourceSum] = [this.folder && join(this.folder, this.prefix + name), crc32(source)];
+    const file = this.folder && join(this.folder, this.prefix + name);
+    const sourceSum = crc32(source);
     const cachedData = file && attempt(() => readCache(file, sourceSum));
     const code = `(function (exports, require, module, __filename, __dirname) {\n${source}\n})`;
     const script = new Script(code, { filename, lineOffset: -1, cachedData });
@@ -143,7 +144,8 @@ module.exports = function loadBundle(program, entry) {
   const load = (id) => {
     if (!id.startsWith('./')) return require(id);
     if (modules.has(id)) return modules.get(id).exports;
-    const [name, chunk] = [id.slice(2), { exports: {} }];
+    const name = id.slice(2);
+    const chunk = { exports: {} };
     modules.set(id, chunk);
     try {
       cache.compile(name).call(chunk.exports, chunk.exports, load, chunk, join(__dirname, name), __dirname);

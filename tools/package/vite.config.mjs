@@ -16,7 +16,8 @@ const entries = {
   ...programs,
 };
 
-const [clientContracts, clientRoutes] = ['\0client-contracts', '\0client-routes'];
+const clientContracts = '\0client-contracts';
+const clientRoutes = '\0client-routes';
 
 /**
  * A client needs only the route of an operation. This plugin gives clients an `api` without schemas, so that `das` does not create all of

@@ -20,7 +20,8 @@ const runNode = (...words) =>
 /** The workflow publishes each `.tgz` to npm, so these archives have another ending. */
 async function archive(name, folder) {
   const { create } = await import('tar');
-  const [file, cwd] = [join(output, `das-node-${name}-${version}.tar.gz`), join(root, folder)];
+  const file = join(output, `das-node-${name}-${version}.tar.gz`);
+  const cwd = join(root, folder);
   await create({ file, cwd, prefix: 'das-node', gzip: true, portable: true }, readdirSync(cwd));
 }
 

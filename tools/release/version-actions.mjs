@@ -30,7 +30,8 @@ function listChanges(root, version) {
 
 /** Adds the files of record.mjs to the commit of the release. A dry run has none. An earlier record of the same migrations is kept. */
 function addRecord(tree, version) {
-  const [folder, names] = [`e2e/releases/${version}`, tree.children(recordFolder)];
+  const folder = `e2e/releases/${version}`;
+  const names = tree.children(recordFolder);
   const readMigrations = (record) => JSON.parse(tree.read(`${record}/migrations.json`, 'utf8'));
   if (!tree.exists(folder)) {
     for (const name of names) tree.write(`${folder}/${name}`, tree.read(`${recordFolder}/${name}`));

@@ -31,7 +31,8 @@ describe('tools/simulate.mjs', () => {
     assert.equal(code, 1);
     const [, replay] = /replay: node tools\/simulate\.mjs (.*)/.exec(output) ?? assert.fail(output);
     const args = [...replay.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, bare]) => quoted ?? bare);
-    const [first, second] = [await simulate(...args), await simulate(...args)];
+    const first = await simulate(...args);
+    const second = await simulate(...args);
     assert.equal(first.code, 1);
     assert.match(first.output, /store: savePlan of n\d/);
     assert.equal(

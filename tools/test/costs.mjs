@@ -46,7 +46,8 @@ export function checkBudgets(suites, costs) {
   return tiers.flatMap((tier) => {
     const entries = groupByEntry(suites, tier).map(([entry]) => entry);
     const unknown = entries.filter((entry) => costs[tier][entry] === undefined);
-    const [used, budget] = [sumOf(entries, (entry) => costs[tier][entry] ?? 0), budgetMinutes[tier] * 60 * lanes];
+    const used = sumOf(entries, (entry) => costs[tier][entry] ?? 0);
+    const budget = budgetMinutes[tier] * 60 * lanes;
     const excess = `the tier ${tier} costs ${used} s, but its budget is ${budget} s; delete a test, or make one cheaper`;
     return [
       ...unknown.map((entry) => `${entry} has no recorded cost; run: npm test -- --record ${entry}`),

@@ -12,7 +12,8 @@ const isRoot = process.getuid?.() === 0;
 const chooseFolder = (name) => (isRoot ? `/opt/das-test-${name}` : join(root, '.ci', name));
 const condaFolder = chooseFolder('programs');
 /** The oldest and the newest Python that sdk/python/pyproject.toml declares. A folder has the version as its name, so none gets outdated. */
-const [oldestVersion, newestVersion] = ['3.9', '3.15'];
+const oldestVersion = '3.9';
+const newestVersion = '3.15';
 const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(chooseFolder('pythons'), version));
 /** Older than the Postgres of Debian 12 and Ubuntu 24.04, so a home can be converted between the two. */
 const otherPostgresVersion = '14';

@@ -24,7 +24,7 @@ describe('das', () => {
       '--tolerate',
       '5%',
     ]);
-    expect([code, out]).toEqual([0, '1\n2\n3\n']);
+    expect({ code, out }).toEqual({ code: 0, out: '1\n2\n3\n' });
     expect(err).toBe('job j-1 succeeded in 1.2 s: 3 items\n');
     expect(uploads[0]).toContain('{"tolerate":"5%","timeoutMs":2000,"params":{"n":5},"input":{"range":[0,3]},');
     expect(uploads[0]).toContain('name="code"; filename="job.py"');
@@ -46,7 +46,7 @@ describe('das', () => {
       accept(request, response);
     };
     const { code, err } = await das(['run', 'job.py', '--input', 'a', 'b', 'c', '--retries', '1']);
-    expect([code, err]).toEqual([0, expect.stringContaining('3 items: JSON lines of 3 files\n')]);
+    expect({ code, err }).toEqual({ code: 0, err: expect.stringContaining('3 items: JSON lines of 3 files\n') });
     expect(uploads[0]).toMatch(/filename="a"[^]*\{"n":"a"\}\n[^]*filename="b"[^]*\{"n":"b"\}\n[^]*\{"n":"c"\}\n/);
   });
 
@@ -64,12 +64,17 @@ describe('das', () => {
 
   it('writes the result to a file', async () => {
     const { code, out } = await das(['run', 'job.py', '--range', '0:3', '--output', 'r.ndjson']);
-    expect([code, out, readFileSync(join(cwd, 'r.ndjson'), 'utf8')]).toEqual([0, '', '1\n2\n3\n']);
+    expect(code).toBe(0);
+    expect(out).toBe('');
+    expect(readFileSync(join(cwd, 'r.ndjson'), 'utf8')).toBe('1\n2\n3\n');
   });
 
   it('does not submit a job if the result could not be written', async () => {
     const { code, err } = await das(['run', 'job.py', '--range', '0:3', '--output', 'no/such/folder/x']);
-    expect([code, err]).toEqual([1, 'error: no/such/folder/x cannot be written (its folder does not exist)\n']);
+    expect({ code, err }).toEqual({
+      code: 1,
+      err: 'error: no/such/folder/x cannot be written (its folder does not exist)\n',
+    });
     expect(uploads).toEqual([]);
   });
 
@@ -105,7 +110,7 @@ describe('das', () => {
     routes['GET /v1/jobs/j-1/events'] = (_, response) => response.end(sse(newEndedEvent('failed')));
     routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('failed', { failure })));
     const { code, out, err } = await das(['run', 'job.py', '--range', '0:3']);
-    expect([code, out]).toEqual([1, '']);
+    expect({ code, out }).toEqual({ code: 1, out: '' });
     expect(err).toContain(
       'error: job j-1 failed in 1.2 s\n  boom\n  at: item 4712, on node-2\n  item: "x"\n    Traceback\n',
     );
@@ -128,7 +133,10 @@ describe('das', () => {
     };
     writeFileSync(join(cwd, 'big.ndjson'), 'x'.repeat(30_000_000));
     const { code, err } = await das(['run', 'job.py', '--input', 'big.ndjson']);
-    expect([code, err]).toEqual([2, 'error: line 1 is not JSON\n  field: --input\n  expected: JSON\n  line: 1\n']);
+    expect({ code, err }).toEqual({
+      code: 2,
+      err: 'error: line 1 is not JSON\n  field: --input\n  expected: JSON\n  line: 1\n',
+    });
     expect(JSON.parse((await das(['run', 'job.py', '--input', 'big.ndjson', '--json'])).err)).toMatchObject({
       error: { line: 1 },
     });
@@ -160,7 +168,7 @@ describe('das', () => {
   ])('rejects %p with exit code 2 and the reason', async (args, reason) => {
     writeFileSync(join(cwd, 'job.json'), '[1]');
     const { code, out, err } = await das(args);
-    expect([code, out]).toEqual([2, '']);
+    expect({ code, out }).toEqual({ code: 2, out: '' });
     expect(err).toMatch(reason);
     expect(err).not.toMatch(/ at .*\.ts/);
   });
@@ -168,7 +176,10 @@ describe('das', () => {
   it('reports a port that is in use, and the option that selects it, before any server starts', async () => {
     const { port } = new URL(stub.url);
     const { code, err } = await das(['up', '--nats-port', port], {});
-    expect([code, err]).toEqual([2, expect.stringContaining(`port ${port} is in use\n  field: --nats-port`)]);
+    expect({ code, err }).toEqual({
+      code: 2,
+      err: expect.stringContaining(`port ${port} is in use\n  field: --nats-port`),
+    });
     expect(err).not.toContain('starting');
   });
 
@@ -206,7 +217,7 @@ describe('das', () => {
 
   it('refuses the URL of a node with a password, and does not print it', async () => {
     const { code, err } = await das(['jobs'], { DAS_URL: 'http://anna:hush@127.0.0.1:1', DAS_TOKEN: 't' });
-    expect([code, err]).toEqual([2, expect.not.stringContaining('hush')]);
+    expect({ code, err }).toEqual({ code: 2, err: expect.not.stringContaining('hush') });
   });
 
   it('names the home of a cluster that no longer responds', async () => {
@@ -252,7 +263,7 @@ describe('das', () => {
 
   it('prints its help and version', async () => {
     const help = await das(['run', '--help']);
-    expect([help.code, help.out]).toEqual([0, expect.stringContaining('items-per-part')]);
+    expect({ code: help.code, out: help.out }).toEqual({ code: 0, out: expect.stringContaining('items-per-part') });
     expect((await das(['--version'])).out).toMatch(/^\d+\.\d+\.\d+/);
   });
 

@@ -43,7 +43,8 @@ const toUsageError = ({ code, message }: CommanderError): UsageError =>
   );
 
 async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Promise<void> {
-  const [path, options] = [getPath(command), command.optsWithGlobals<GlobalOptions>()];
+  const path = getPath(command);
+  const options = command.optsWithGlobals<GlobalOptions>();
   checkUrlApplies(path, options);
   const action = await load();
   const { context: given, release } = addImplicitCluster(createContext(io, options), path);

@@ -10,7 +10,7 @@ describe('das run with a command', () => {
   /** Runs a command with `das run`. Returns the submitted specification, and the file name and the text of the submitted code. */
   async function submitCommand(...words: string[]): Promise<[unknown, string | undefined, string | undefined]> {
     const { code, err } = await stub.das(['run', ...words, '--range', '0:3']);
-    expect([code, err]).toEqual([0, expect.any(String)]);
+    expect({ code, err }).toEqual({ code: 0, err: expect.any(String) });
     const sent = /application\/json\r\n\r\n(.*)\r\n[^]*name="code"; filename="([^"]*)"[^]*?\r\n\r\n([^]*?)\r\n--/;
     const [, spec, name, text] = sent.exec(stub.uploads[0] ?? '') ?? [];
     return [JSON.parse(spec ?? 'null'), name, text];
@@ -126,7 +126,7 @@ describe('das run with a command', () => {
     writeFileSync(join(stub.cwd, 'fit.jl'), 'println(1)\n', { mode: 0o755 });
     writeFileSync(join(stub.cwd, 'binary'), Buffer.from([0x7f, 0x45, 0]));
     const { code, err } = await stub.das(['run', ...words]);
-    expect([code, err]).toEqual([2, expect.stringContaining(reason)]);
+    expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining(reason) });
     expect(stub.uploads).toEqual([]);
   });
 });

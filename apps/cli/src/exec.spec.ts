@@ -46,7 +46,7 @@ describe('das exec', () => {
     const nodes = [{ name: 'node-1', id: 'a', state: 'alive', labels: {} }];
     stub.routes['GET /v1/nodes'] = (_, response) => void response.end(JSON.stringify({ nodes }));
     const { code, err } = await stub.das(['exec', '--each', ...options, '--', 'x']);
-    expect([code, err]).toEqual([125, expect.stringContaining(`no available node matches ${named}\n`)]);
+    expect({ code, err }).toEqual({ code: 125, err: expect.stringContaining(`no available node matches ${named}\n`) });
   });
 
   it.each<[string[], number, string]>([

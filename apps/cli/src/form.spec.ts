@@ -44,7 +44,7 @@ it.each([
   (options, terminal, output, lines, bars) => {
     const { context, shown } = open(options, terminal);
     context.openProgress({ clock: new FakeClock(), output }).showEvent(progress as JobEvent);
-    expect([shown.err.length, shown.bars.length]).toEqual([lines, bars]);
+    expect({ errLength: shown.err.length, bars: shown.bars.length }).toEqual({ errLength: lines, bars });
   },
 );
 

@@ -103,11 +103,13 @@ const toQuietForm = (form: Form): Form => ({ ...form, jobErrors: 'hidden' });
 function openHumanProgress(io: Streams, { clock, bar, output }: ProgressOptions): ProgressView {
   const hasBar = io.terminal || bar === true;
   const showsProgress = bar === true || output === undefined || (output === 'command' && hasBar);
-  let [lastLine, lastAt] = ['', -Infinity];
+  let lastLine = '';
+  let lastAt = -Infinity;
   const showLine = (line: string): void => {
     if (clock.monotonic() - lastAt < lineEveryMs) return;
     if (line !== lastLine) io.err(line);
-    [lastLine, lastAt] = [line, clock.monotonic()];
+    lastLine = line;
+    lastAt = clock.monotonic();
   };
   const shown: { progress?: JobProgress; shares?: readonly string[]; done?: number } = {};
   const showBar = (change: typeof shown): void => {

@@ -22,7 +22,7 @@ describe('an interrupted das run', () => {
     };
     routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view(state)));
     const { code, out, err } = await das(['run', 'job.py', '--range', '0:3']);
-    expect([code, out]).toEqual([130, '']);
+    expect({ code, out }).toEqual({ code: 130, out: '' });
     expect(err).toContain('cancelling job j-1');
     expect(err).toContain('job j-1 cancelled');
   });
@@ -30,7 +30,7 @@ describe('an interrupted das run', () => {
   it('says at Ctrl-Z that the job continues', async () => {
     routes['GET /v1/jobs/j-1/events'] = (_, response) => (stub.suspend?.(), response.end());
     const { code, err } = await das(['run', 'job.py', '--range', '0:3']);
-    expect([code, stub.suspend]).toEqual([0, undefined]);
+    expect({ code, suspend: stub.suspend }).toEqual({ code: 0, suspend: undefined });
     expect(err).toContain('note: job j-1 continues; to pause it, run: das job pause j-1\n');
   });
 
@@ -54,7 +54,7 @@ describe('an interrupted das run', () => {
     for (const detach of [[], ['--detach']]) {
       state = 'running';
       const { code, out, err } = await das(['run', 'job.py', '--range', '0:3', ...detach]);
-      expect([code, out, methods.splice(0)]).toEqual([130, '', ['POST']]);
+      expect({ code, out, methods: methods.splice(0) }).toEqual({ code: 130, out: '', methods: ['POST'] });
       expect(err).toContain('job j-1 cancelled');
       expect(err).not.toContain('before the job was submitted');
     }
@@ -77,7 +77,8 @@ describe('an interrupted das run', () => {
       cancel({ outputFiles: true });
       const { code, err } = await das(['run', 'job.py', '--range', '0:3', '--output-dir', "Ann's", '--output', 'all']);
       expect(err).toContain(`continue the job with: das retry j-1 --output all --output-dir 'Ann'\\''s'\n`);
-      expect([code, readFileSync(join(cwd, "Ann's", 'a.txt'), 'utf8')]).toEqual([130, 'text']);
+      expect(code).toBe(130);
+      expect(readFileSync(join(cwd, "Ann's", 'a.txt'), 'utf8')).toBe('text');
     });
 
     it('does not offer to continue a job whose items are not all known', async () => {
@@ -90,7 +91,7 @@ describe('an interrupted das run', () => {
     routes['POST /v1/jobs'] = (request) => void request.once('data', () => stub.interrupt?.());
     writeFileSync(join(cwd, 'big.ndjson'), '1\n'.repeat(15_000_000));
     const { code, out, err } = await das(['run', 'job.py', '--input', 'big.ndjson']);
-    expect([code, out, err]).toEqual([130, '', 'cancelled before the job was submitted\n']);
+    expect({ code, out, err }).toEqual({ code: 130, out: '', err: 'cancelled before the job was submitted\n' });
   });
 
   it('stops the download of files, says how to continue it, and exits with 130', async () => {
@@ -98,10 +99,10 @@ describe('an interrupted das run', () => {
     routes['GET /v1/jobs/j-1/files'] = (_, response) => response.end(JSON.stringify({ files: [file] }));
     routes['GET /v1/objects/abc'] = (_, response) => response.write('part', () => stub.interrupt?.());
     const { code, err } = await das(['run', 'job.py', '--range', '0:3', '--output-dir', 'out']);
-    expect([code, err.split('\n').at(-2)]).toEqual([
-      130,
-      'stopped the download; `das files j-1 --output-dir out` continues with the incomplete files (.das-*.part)',
-    ]);
+    expect({ code, err: err.split('\n').at(-2) }).toEqual({
+      code: 130,
+      err: 'stopped the download; `das files j-1 --output-dir out` continues with the incomplete files (.das-*.part)',
+    });
   });
 
   it('exits on the third interrupt and closes its connections', async () => {
@@ -115,10 +116,10 @@ describe('an interrupted das run', () => {
     routes['POST /v1/jobs/j-1/cancel'] = () => stub.interrupt?.();
     routes['POST /v1/jobs/j-1/cancel?now=1'] = () => stub.interrupt?.();
     const { code, err } = await das(['run', 'job.py', '--range', '0:3']);
-    expect([code, err.split('\n').at(-2)]).toEqual([
-      130,
-      'exited without waiting for the cancellation; check the job with `das job j-1`',
-    ]);
+    expect({ code, err: err.split('\n').at(-2) }).toEqual({
+      code: 130,
+      err: 'exited without waiting for the cancellation; check the job with `das job j-1`',
+    });
     await streamClosed;
   });
 });

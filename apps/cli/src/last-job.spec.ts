@@ -54,7 +54,7 @@ describe('das retry last', () => {
   ])('refuses a job %s, and names it', async (_, more, place) => {
     setJobs({ id: 'j-1', ...more });
     const { code, err } = await stub.das(['retry', 'last']);
-    expect([code, stub.uploads]).toEqual([2, []]);
+    expect({ code, uploads: stub.uploads }).toEqual({ code: 2, uploads: [] });
     expect(err).toMatch(new RegExp(`j-1 \\(job.py\\), ${place}\n.*das retry j-1\n`));
   });
 

@@ -43,7 +43,8 @@ describe('das nodes --wide and das cluster rotate-keys gossip', () => {
   let requests: string[];
 
   beforeEach(() => {
-    [requests, reply] = [[], members];
+    requests = [];
+    reply = members;
     for (const route of ['GET /v1/members', 'GET /v1/members?limit=50', 'GET /v1/gossip/keys', 'POST /v1/gossip/keys'])
       stub.routes[route] = (request, response) =>
         void text(request).then((body) => {
@@ -73,7 +74,7 @@ describe('das nodes --wide and das cluster rotate-keys gossip', () => {
   it('prints the fingerprints of the keys', async () => {
     reply = keys;
     const { code, out } = await das(['cluster', 'rotate-keys', 'gossip', '--list']);
-    expect([code, out]).toEqual([0, expect.stringMatching(/node-1 +done +1a2b3c4d \* \(AES-256\)/)]);
+    expect({ code, out }).toEqual({ code: 0, out: expect.stringMatching(/node-1 +done +1a2b3c4d \* \(AES-256\)/) });
     expect(requests).toEqual(['GET /v1/gossip/keys']);
   });
 
@@ -96,7 +97,7 @@ describe('das nodes --wide and das cluster rotate-keys gossip', () => {
     const silent = { node: parseNodeId('node-2'), outcome: 'unreachable' as const, reason: 'no answer', keys: [] };
     reply = { complete: false, nodes: [...keys.nodes, silent] };
     const { code, out, err } = await das(['cluster', 'rotate-keys', 'gossip']);
-    expect([code, err]).toEqual([1, 'error: failed on some nodes: node-2 (unreachable)\n']);
+    expect({ code, err }).toEqual({ code: 1, err: 'error: failed on some nodes: node-2 (unreachable)\n' });
     expect(out).toMatch(/node-2 +unreachable +no answer/);
   });
 

@@ -38,7 +38,8 @@ describe('a terminal', () => {
     [true, 'failed\\u000dsucceeded \\u001b[2J é'],
     [false, 'failed\rsucceeded \u001b[2J é'],
   ])('(%s) shows control characters of results and messages as text', async (isTerminal, shown) => {
-    [stdout.isTTY, stderr.isTTY] = [isTerminal, isTerminal];
+    stdout.isTTY = isTerminal;
+    stderr.isTTY = isTerminal;
     const written: Buffer[] = [];
     for (const stream of [stdout, stderr])
       jest.spyOn(stream, 'write').mockImplementation((data: unknown, done?: unknown) => {
@@ -57,16 +58,17 @@ describe('a terminal', () => {
 });
 
 describe('an interrupt that was ignored when the program started', () => {
-  const [hangup, interrupt] = ['0000000000000001', '0000000000000002'];
+  const hangup = '0000000000000001';
+  const interrupt = '0000000000000002';
 
   it('is read from the mask that the launcher passes', () => {
     const read = (mask?: string) => getIgnoredSignals({ DAS_IGNORED_SIGNALS: mask });
-    expect([read(hangup), read(interrupt), read('0000000000004003')]).toEqual([
-      ['SIGHUP'],
-      ['SIGINT'],
-      ['SIGINT', 'SIGTERM', 'SIGHUP'],
-    ]);
-    expect([read(), read(''), read('nonsense')]).toEqual([[], [], []]);
+    expect(read(hangup)).toEqual(['SIGHUP']);
+    expect(read(interrupt)).toEqual(['SIGINT']);
+    expect(read('0000000000004003')).toEqual(['SIGINT', 'SIGTERM', 'SIGHUP']);
+    expect(read()).toEqual([]);
+    expect(read('')).toEqual([]);
+    expect(read('nonsense')).toEqual([]);
   });
 
   it('stays ignored: it neither calls the listener nor terminates the process', () => {

@@ -147,7 +147,8 @@ function createOutput(): Pick<ProcessIo, 'out' | 'write' | 'err' | 'showStatus' 
   const { isShared, isPipe } = describeStdout();
   // A chunk can end within a character. The decoder keeps the first bytes of that character until the next chunk arrives.
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
-  let [hasPiped, isRequested] = [false, false];
+  let hasPiped = false;
+  let isRequested = false;
   let held: (() => void)[] | undefined;
   const unlessHeld = (stream: 'stdout' | 'stderr', print: () => void): void =>
     held && process[stream].isTTY ? void held.push(print) : print();

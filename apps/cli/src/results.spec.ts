@@ -28,23 +28,33 @@ describe('the result of a job', () => {
       response.end(sse(newEndedEvent('succeeded')));
     };
     const { code, out, err } = await stub.das(['results', 'j-1']);
-    expect([code, out, err]).toEqual([0, '1\n2\n3\n', expect.stringContaining('job j-1 is running; waiting')]);
+    expect({ code, out, err }).toEqual({
+      code: 0,
+      out: '1\n2\n3\n',
+      err: expect.stringContaining('job j-1 is running; waiting'),
+    });
   });
 
   describe('that has not succeeded', () => {
     const done = '{"item":0,"value":1}\n';
-    beforeEach(() => void (stub.routes['GET /v1/jobs/j-1/results?partial=1'] = (_, response) => response.end(done)));
+    beforeEach(() => {
+      stub.routes['GET /v1/jobs/j-1/results?partial=1'] = (_, response) => response.end(done);
+    });
 
     it.each(['failed', 'cancelled'])('has the items that are done, and then the verdict: %s', async (state) => {
       serveJob(state, { failure });
       const { code, out, err } = await stub.das(['results', 'j-1']);
-      expect([code, out, err]).toEqual([1, done, expect.stringContaining(`job j-1 ${state}`)]);
+      expect({ code, out, err }).toEqual({ code: 1, out: done, err: expect.stringContaining(`job j-1 ${state}`) });
     });
 
     it('is not written to a file, and a note names the flag for that', async () => {
       serveJob('failed', { failure });
       const { code, err } = await stub.das(['results', 'j-1', '--output', 'r']);
-      expect([code, err, readdirSync(stub.cwd)]).toEqual([1, expect.stringContaining('add --partial'), ['job.py']]);
+      expect({ code, err, entries: readdirSync(stub.cwd) }).toEqual({
+        code: 1,
+        err: expect.stringContaining('add --partial'),
+        entries: ['job.py'],
+      });
     });
   });
 
@@ -78,7 +88,7 @@ describe('the result of a job', () => {
   it('ends with the reason on standard error if a followed job fails', async () => {
     endWhileRead(`1\n${failureLine('ITEM_RAISED')}`, 'failed', { failure });
     const { code, out, err } = await stub.das(['results', 'j-1', '--follow']);
-    expect([code, out]).toEqual([1, '1\n']);
+    expect({ code, out }).toEqual({ code: 1, out: '1\n' });
     expect(err).toContain('error: job j-1 failed');
     expect(err).toContain('ValueError: no luck');
   });
@@ -86,20 +96,25 @@ describe('the result of a job', () => {
   it('leads to exit code 130 and no file if a followed job is cancelled', async () => {
     endWhileRead(`1\n${failureLine('JOB_CANCELLED')}`, 'cancelled');
     const { code, err } = await stub.das(['results', 'j-1', '--follow', '--output', 'r']);
-    expect([code, readdirSync(stub.cwd)]).toEqual([130, ['job.py']]);
+    expect(code).toBe(130);
+    expect(readdirSync(stub.cwd)).toEqual(['job.py']);
     expect(err).toContain('job j-1 cancelled');
   });
 
   it('leads to an error if a followed job restarts', async () => {
     endWhileRead(`1\n${failureLine('JOB_RESTARTED')}`, 'running', { generation: 2 });
     const { code, err } = await stub.das(['results', 'j-1', '--follow']);
-    expect([code, err]).toEqual([1, expect.stringContaining('restarted')]);
+    expect({ code, err }).toEqual({ code: 1, err: expect.stringContaining('restarted') });
   });
 
   it('leads to no file if its lines belong to two generations', async () => {
     endWhileRead('1\n2\n', 'succeeded', { generation: 2 });
     const { code, err } = await stub.das(['results', 'j-1', '--follow', '--output', 'r']);
-    expect([code, err, readdirSync(stub.cwd)]).toEqual([1, expect.stringContaining('restarted'), ['job.py']]);
+    expect({ code, err, entries: readdirSync(stub.cwd) }).toEqual({
+      code: 1,
+      err: expect.stringContaining('restarted'),
+      entries: ['job.py'],
+    });
   });
 
   it('is printed completely if its last line looks like a failure', async () => {
@@ -127,11 +142,9 @@ describe('the result of a job', () => {
       stub.interrupt?.();
     };
     const { code, err } = await stub.das(['run', 'job.py', '--range', '0:3', '--output', 'r']);
-    expect([code, readFileSync(join(stub.cwd, 'r'), 'utf8'), readdirSync(stub.cwd)]).toEqual([
-      130,
-      'old',
-      ['job.py', 'r'],
-    ]);
+    expect(code).toBe(130);
+    expect(readFileSync(join(stub.cwd, 'r'), 'utf8')).toBe('old');
+    expect(readdirSync(stub.cwd)).toEqual(['job.py', 'r']);
     expect(err).not.toContain('cancel');
   });
 

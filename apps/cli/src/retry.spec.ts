@@ -22,7 +22,9 @@ describe('das retry of a job that writes files', () => {
 
   it('downloads the files with --output-dir', async () => {
     const { code, out } = await stub.das(['retry', 'j-1', '--output-dir', 'out']);
-    expect([code, out, readFileSync(join(stub.cwd, 'out', 'a.txt'), 'utf8')]).toEqual([0, '', 'text']);
+    expect(code).toBe(0);
+    expect(out).toBe('');
+    expect(readFileSync(join(stub.cwd, 'out', 'a.txt'), 'utf8')).toBe('text');
   });
 
   it('names das failures if only files are downloaded, because no result shows the tolerated failures', async () => {
@@ -41,7 +43,7 @@ describe('das retry of a job that writes files', () => {
 
   it('says how to download the files without --output-dir', async () => {
     const { code, out, err } = await stub.das(['retry', 'j-1']);
-    expect([code, out]).toEqual([0, '1\n2\n3\n']);
+    expect({ code, out }).toEqual({ code: 0, out: '1\n2\n3\n' });
     expect(err).toContain('download the files of the job, if it wrote any: das files j-1 --output-dir DIR');
   });
 });
@@ -68,7 +70,8 @@ describe('das retry of a job that das run submitted', () => {
     write('out.json', 'old');
     expect((await stub.das(['retry', 'j-1', '--output', '-'])).out).toBe('1\n2\n3\n');
     const { out, err } = await stub.das(['retry', 'j-1']);
-    expect([out, readFileSync(join(stub.cwd, 'out.json'), 'utf8')]).toEqual(['', '1\n2\n3\n']);
+    expect(out).toBe('');
+    expect(readFileSync(join(stub.cwd, 'out.json'), 'utf8')).toBe('1\n2\n3\n');
     expect(err).toContain('the old job has --output');
     expect(readSpec(-1).origin?.output).toBe(join(stub.cwd, 'out.json'));
   });
@@ -76,7 +79,10 @@ describe('das retry of a job that das run submitted', () => {
   it('does not use the paths of another machine, and prints a note', async () => {
     await submit(['--output', 'out.json'], () => ({ client: 'other' }));
     const { out, err } = await stub.das(['retry', 'j-1']);
-    expect([out, err]).toEqual(['1\n2\n3\n', expect.stringContaining('out.json of the old job is not used')]);
+    expect({ out, err }).toEqual({
+      out: '1\n2\n3\n',
+      err: expect.stringContaining('out.json of the old job is not used'),
+    });
   });
 
   it('neither writes nor sends the files that the job of another user names', async () => {
@@ -87,7 +93,8 @@ describe('das retry of a job that das run submitted', () => {
     stub.routes['GET /v1/session'] = (_, response) => response.end('{"user":"admin"}');
     const { err } = await stub.das(['retry', 'j-1', '--script', 'job.py']);
     const isSent = stub.uploads.at(-1)?.includes('ref.txt');
-    expect([readFileSync(join(stub.cwd, 'Makefile'), 'utf8'), isSent]).toEqual(['mine', false]);
+    expect(readFileSync(join(stub.cwd, 'Makefile'), 'utf8')).toBe('mine');
+    expect(isSent).toBe(false);
     expect(err).toContain('Makefile of the old job is not used');
   });
 

@@ -46,7 +46,8 @@ describe('a command that waits', () => {
     expect(code).toBe(0);
     return err.split('\n').filter((line) => line.startsWith('note: waiting'));
   }
-  const [events, end] = ['GET /v1/jobs/j-1/events', sse(newEndedEvent('succeeded'))];
+  const events = 'GET /v1/jobs/j-1/events';
+  const end = sse(newEndedEvent('succeeded'));
   const commands = [
     ['run job.py --range 0:3', events, end],
     ['exec -- x', 'GET /v1/jobs/j-1/output?follow=1', ''],

@@ -100,7 +100,8 @@ describe('live data', () => {
     const row = (id: string, createdAt: number, state = 'running') => ({ id, createdAt, state }) as JobRow;
     const live = [row('c', 3), row('a', 1, 'succeeded'), row('old', 0)];
     const { rows, newer } = mergeRows([row('b', 2), row('a', 1)], live, []);
-    expect([rows.map(({ state }) => state), newer.map(({ id }) => id)]).toEqual([['running', 'succeeded'], ['c']]);
+    expect(rows.map(({ state }) => state)).toEqual(['running', 'succeeded']);
+    expect(newer.map(({ id }) => id)).toEqual(['c']);
     expect(mergeRows([row('b', 2), row('a', 1)], live, ['running']).rows).toHaveLength(1);
   });
 });
@@ -128,7 +129,11 @@ describe('texts', () => {
 
   it('parses the address of a page, also if it is not encoded correctly', () => {
     const { path, query } = parseRoute('#/jobs/j%2D1/logs?state=failed');
-    expect([path, query.get('state'), parseRoute('').path]).toEqual([['jobs', 'j-1', 'logs'], 'failed', []]);
+    expect({ path, query: query.get('state'), routePath: parseRoute('').path }).toEqual({
+      path: ['jobs', 'j-1', 'logs'],
+      query: 'failed',
+      routePath: [],
+    });
     expect(parseRoute('#/100%').path).toEqual(['100%']);
   });
 });

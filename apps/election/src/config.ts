@@ -40,8 +40,10 @@ export function createStrategyConfig(
   const timings = toTimings(settings);
   const faults = checkTimings(timings).map((message) => ({ variable: 'DAS_ELECTION_TIMEOUT_MS', message }));
   if (faults.length > 0) throw new ConfigError(faults);
-  const [strategy, voters] = [parsePolicy(texts, 'election'), parsePolicy(texts, 'election-voters')];
-  const [priorities, preempt] = [parsePolicy(texts, 'election-priority'), parsePolicy(texts, 'election-preempt')];
+  const strategy = parsePolicy(texts, 'election');
+  const voters = parsePolicy(texts, 'election-voters');
+  const priorities = parsePolicy(texts, 'election-priority');
+  const preempt = parsePolicy(texts, 'election-preempt');
   const warnings = strategy === 'raft' ? checkVoters(voters, self) : checkUnusedVoters(strategy, voters);
   const isAlone = settings.DAS_ALONE === 'true';
   return { config: { self, instance, priorities, voters, preempt, isAlone, timings }, warnings };

@@ -18,7 +18,8 @@ import { CoordinatorLog, FakeTermStore, sendSplitterHeartbeats } from './testing
 
 /** Runs the service on virtual time. Checks the settings, and which messages the node sends at which time. */
 describe('the election service', () => {
-  const [a, b] = [parseNodeId('node-a'), parseNodeId('node-b')];
+  const a = parseNodeId('node-a');
+  const b = parseNodeId('node-b');
   let clock: FakeClock;
   let hub: MemoryHub;
   let bus: TypedServiceBus;
@@ -160,7 +161,7 @@ describe('the election service', () => {
     bus.publish(memberJoined, { reportedBy: a, member: worker }, { node: a });
     sendSplitterHeartbeats(bus, clock, [a]);
     await clock.advanceAsync(2_000);
-    expect([asked, coordinators.all.at(-1)?.leader]).toEqual([[], a]);
+    expect({ asked, leader: coordinators.all.at(-1)?.leader }).toEqual({ asked: [], leader: a });
     bus.publish(
       memberJoined,
       { reportedBy: a, member: { ...foreign, address: '127.0.0.1:1', version: '1' } },

@@ -170,7 +170,10 @@ describe('the executor over NATS', () => {
       expect(commit.output.length).toBeGreaterThan(commit.rows.length);
       let at = 0;
       for (const row of commit.output) {
-        expect([row.from, row.text.length]).toEqual([at, (row.to - row.from) * 1_003]);
+        expect({ from: row.from, textLength: row.text.length }).toEqual({
+          from: at,
+          textLength: (row.to - row.from) * 1_003,
+        });
         at = row.to;
       }
     });
@@ -188,7 +191,8 @@ describe('the executor over NATS', () => {
         expect(new Set(staged.map((stage) => stage.runId))).toEqual(new Set([runId]));
         lives.push(runId);
       }
-      expect([lives.length, lives.every((life) => life !== undefined && life.length > 8)]).toEqual([2, true]);
+      expect(lives.length).toBe(2);
+      expect(lives.every((life) => life !== undefined && life.length > 8)).toBe(true);
       expect(lives[0]).not.toBe(lives[1]);
     });
 
@@ -248,7 +252,9 @@ describe('the executor over NATS', () => {
       for (; blocked.first.kept?.to !== to; blocked = await block(code, more, options)) await blocked.open();
       const { job, open, first } = blocked;
       expect(first).toMatchObject({ done: [{ from: 0, to: 1 }], kept: { from: 1, to } });
-      expect([getOutput(first), first.unfinished[0]?.from, first.unfinished.at(-1)?.to]).toEqual(['0\n', to, 100]);
+      expect(getOutput(first)).toBe('0\n');
+      expect(first.unfinished[0]?.from).toEqual(to);
+      expect(first.unfinished.at(-1)?.to).toBe(100);
       const part = `map:1-${to}`;
       expect((await waitForEnd(job)).children).toMatchObject([{ part }]);
       await heartbeats.first(({ attempts }) => attempts.some((one) => one.job === job && one.part === part));
@@ -262,7 +268,7 @@ describe('the executor over NATS', () => {
 
     it('leaves all durations to the first item if that item blocks it', async () => {
       const { job, open, first } = await block((gate) => python(gate).replace('n == 1', 'n == 0'));
-      expect([first.kept, first.timing]).toEqual([{ from: 0, to: 1 }, undefined]);
+      expect({ kept: first.kept, timing: first.timing }).toEqual({ kept: { from: 0, to: 1 }, timing: undefined });
       await open();
       const [, startMs] = (await waitForCommit(job, 'map:0-1')).timing?.phases ?? [];
       expect(startMs).toBeGreaterThan(0);
@@ -275,14 +281,16 @@ describe('the executor over NATS', () => {
 
     it('can be awaited for longer than the timeout of an item, and is released', async () => {
       const countRequests = () => store.calls.seen.filter((name) => name === 'store.acquire-lock').length;
-      const [before, { lock }] = [countRequests(), store];
+      const before = countRequests();
+      const { lock } = store;
       const by = { kind: 'client' as const, user: 'admin' };
       // Grant the lock only to the sixth request. The sixth request is sent after 50 + 100 + 200 + 400 + 800 ms, which is longer than the
       // timeout of the item.
       store.lock = () =>
         countRequests() - before < 6 ? { outcome: 'held', by, expiresAt: 1, leftMs: 60_000 } : lock();
       const commit = await run(locking, { options: { timeoutMs: 1_500 } });
-      expect([getOutput(commit), commit.failures]).toEqual(['7\n', []]);
+      expect(getOutput(commit)).toBe('7\n');
+      expect(commit.failures).toEqual([]);
       const { job } = commit.attempt;
       expect(await store.released.first(({ holder: by }) => by.kind === 'attempt' && by.job === job)).toMatchObject({
         name: 'stock',
@@ -325,7 +333,11 @@ describe('the executor over NATS', () => {
 
     it('returns the remaining items after 20 failed items', async () => {
       const commit = await run('def map(item): raise ValueError(item)\n', { to: 100 });
-      expect([commit.failures.length, commit.done, commit.unfinished]).toEqual([20, [], [{ from: 20, to: 100 }]]);
+      expect({ failures: commit.failures.length, done: commit.done, unfinished: commit.unfinished }).toEqual({
+        failures: 20,
+        done: [],
+        unfinished: [{ from: 20, to: 100 }],
+      });
     });
 
     it('reports the item that crashed, commits the earlier items, and returns the later ones', async () => {
@@ -378,7 +390,11 @@ describe('the executor over NATS', () => {
       Object.assign(store, { takesFatal: false, outcome: 'alreadyCommitted' });
       const commit = await run('import nothing_of_that_name\n', { to: 5 });
       const told = await waitForEnd(commit.attempt.job);
-      expect([commit.fatal?.code, told.outcome, told.fatal]).toEqual(['SCRIPT_IMPORT', 'alreadyCommitted', undefined]);
+      expect({ code: commit.fatal?.code, outcome: told.outcome, fatal: told.fatal }).toEqual({
+        code: 'SCRIPT_IMPORT',
+        outcome: 'alreadyCommitted',
+        fatal: undefined,
+      });
     });
 
     it('names the first item if the process exits during the import', async () => {
@@ -420,7 +436,11 @@ describe('the executor over NATS', () => {
       store.faults.set('store.commit-part', { fault: new Fault('REQUEST_INVALID', `no ${'x'.repeat(500)}`) });
       const spec = await assign(identity);
       const { outcome, reason } = await waitForEnd(spec.job);
-      expect([outcome, reason?.length, reason?.slice(0, 5)]).toEqual(['abandoned', 200, 'no xx']);
+      expect({ outcome, reasonLength: reason?.length, reason: reason?.slice(0, 5) }).toEqual({
+        outcome: 'abandoned',
+        reasonLength: 200,
+        reason: 'no xx',
+      });
     });
 
     it.each(['JOB_NOT_FOUND', 'JOB_ENDED'] as const)('reports the end of an ended job: %s', async (code) => {
@@ -741,7 +761,9 @@ describe('the executor over NATS', () => {
     it('sends heartbeats and publishes the number of its slots', async () => {
       expect(await attributes.first()).toBe(2);
       const { slots, draining, epoch } = await heartbeats.first();
-      expect([slots, draining, epoch.length > 10]).toEqual([2, false, true]);
+      expect(slots).toBe(2);
+      expect(draining).toBe(false);
+      expect(epoch.length > 10).toBe(true);
     });
 
     it('returns unfinished attempts when it stops, and leaves no process and no folder', async () => {

@@ -34,7 +34,10 @@ describe('the limits of a node', () => {
     const limit = jest.spyOn(process, 'constrainedMemory').mockReturnValue(gib);
     const limits = readNodeLimits(executorConfig.parse({}), createTestFolder());
     limit.mockRestore();
-    expect([limits.memoryBytes, limits.total.memoryBytes]).toEqual([gib / 2, gib / 2]);
+    expect({ limits: limits.memoryBytes, total: limits.total.memoryBytes }).toEqual({
+      limits: gib / 2,
+      total: gib / 2,
+    });
   });
 
   it('are lowered by the settings of the operator', () => {

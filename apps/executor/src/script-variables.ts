@@ -127,7 +127,8 @@ function findSpans(text: string, secrets: readonly string[]): Span[] {
 
 /** Spans that overlap get one replacement together. */
 function replaceSpans(text: string, spans: Span[]): string {
-  let [shown, end] = ['', 0];
+  let shown = '';
+  let end = 0;
   for (const [from, to] of spans.sort(([a], [b]) => a - b)) {
     if (from >= end) shown += text.slice(end, from) + replacement;
     end = Math.max(end, to);

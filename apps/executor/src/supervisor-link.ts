@@ -58,7 +58,10 @@ export class RetirementWatch {
   check(state: ExecutorState): void {
     const now = this.clock.monotonic();
     // Each event creates a new state, so this also notices an attempt that has run between two calls.
-    if (state !== this.#seen) [this.#seen, this.#seenAt] = [state, now];
+    if (state !== this.#seen) {
+      this.#seen = state;
+      this.#seenAt = now;
+    }
     const { DAS_IDLE_EXIT_MS: idleMs, DAS_DRAIN_AT_MS: drainAt } = this.settings;
     const idleForMs = state.attempts.size > 0 ? undefined : now - this.#seenAt;
     const decision = decideRetirement({ idleMs, drainAt }, idleForMs, this.clock.now());

@@ -17,13 +17,15 @@ describe('the highest term', () => {
       new TermFile(folder).write(term);
       expect(new TermFile(folder).read()).toBe(term);
     }
-    expect([fs.readdirSync(folder), fs.statSync(path()).mode & 0o777]).toEqual([['highest-term'], 0o600]);
+    expect(fs.readdirSync(folder)).toEqual(['highest-term']);
+    expect(fs.statSync(path()).mode & 0o777).toBe(0o600);
   });
 
   it('is written to disk in a safe order: the file is synced, renamed, and then its folder is synced', () => {
     const did: string[] = [];
     const getKind = (file: number): string => (fs.fstatSync(file).isDirectory() ? 'folder' : 'file');
-    const [sync, rename] = [fs.fsyncSync, fs.renameSync];
+    const sync = fs.fsyncSync;
+    const rename = fs.renameSync;
     jest.spyOn(fs, 'fsyncSync').mockImplementation((file) => (did.push(`sync ${getKind(file)}`), sync(file)));
     jest.spyOn(fs, 'renameSync').mockImplementation((from, to) => (did.push('rename'), rename(from, to)));
     new TermFile(folder).write(5);
@@ -39,7 +41,7 @@ describe('the highest term', () => {
     }
     for (const odd of ['\0\0\0\0', '-3', '1e9', '99999999999999999999', 'Infinity', '0x10', ' ']) {
       fs.writeFileSync(path(), odd);
-      expect([odd, file.read()]).toEqual([odd, 0]);
+      expect({ odd, content: file.read() }).toEqual({ odd, content: 0 });
     }
   });
 

@@ -13,7 +13,8 @@ const log = createTestLog();
 /** Runs only this service, with a real NATS server and real sockets. */
 describe('the membership service over NATS, UDP and TCP', () => {
   const nats = natsServer();
-  const [one, two] = [parseNodeId('node-1'), parseNodeId('node-2')];
+  const one = parseNodeId('node-1');
+  const two = parseNodeId('node-2');
   const services = new Map<NodeId, RunningService>();
   const told: string[] = [];
   let look = (): void => undefined;

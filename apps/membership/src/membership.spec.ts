@@ -10,7 +10,9 @@ import { GossipCluster } from './testing/gossip-cluster.js';
 
 /** Tests events, replies and their timing on virtual time. */
 describe('the membership service', () => {
-  const [a, b, c] = [parseNodeId('node-a'), parseNodeId('node-b'), parseNodeId('node-c')];
+  const a = parseNodeId('node-a');
+  const b = parseNodeId('node-b');
+  const c = parseNodeId('node-c');
   let clock: FakeClock;
   let cluster: GossipCluster;
 
@@ -73,10 +75,8 @@ describe('the membership service', () => {
     await together(a, b, c);
     await cluster.cut(c);
     await cluster.pass(60_000);
-    expect([await cluster.states(a), await cluster.states(c)]).toEqual([
-      { ...all('alive'), [c]: 'dead' },
-      { ...all('dead'), [c]: 'alive' },
-    ]);
+    expect(await cluster.states(a)).toEqual({ ...all('alive'), [c]: 'dead' });
+    expect(await cluster.states(c)).toEqual({ ...all('dead'), [c]: 'alive' });
     await cluster.cut();
     await cluster.until(async () => (await cluster.states(a))[c] === 'alive', membershipLimits.presenceEveryMs + 2_000);
     await cluster.pass(2_000);

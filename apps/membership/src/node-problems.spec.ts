@@ -6,7 +6,9 @@ import { GossipCluster, toAllNodes, someKey } from './testing/gossip-cluster.js'
 
 /** Problems between nodes, for example different keys. Each one is logged and counted, and the rest of the cluster continues to work. */
 describe('the membership service', () => {
-  const [a, b, c] = [parseNodeId('node-a'), parseNodeId('node-b'), parseNodeId('node-c')];
+  const a = parseNodeId('node-a');
+  const b = parseNodeId('node-b');
+  const c = parseNodeId('node-c');
   let clock: FakeClock;
   let cluster: GossipCluster;
   let keyring: string;

@@ -8,11 +8,16 @@ import { BusTransport } from './gossip/bus-transport.js';
 import { membershipLimits } from './limits.js';
 import { GossipCluster } from './testing/gossip-cluster.js';
 
-const [a, b, c, d] = [parseNodeId('node-a'), parseNodeId('node-b'), parseNodeId('node-c'), parseNodeId('node-d')];
+const a = parseNodeId('node-a');
+const b = parseNodeId('node-b');
+const c = parseNodeId('node-c');
+const d = parseNodeId('node-d');
 const overBus = { DAS_GOSSIP_NETWORK: 'bus' };
 let cluster: GossipCluster;
 
-beforeEach(async () => void (cluster = await new GossipCluster(new FakeClock()).begin()));
+beforeEach(async () => {
+  cluster = await new GossipCluster(new FakeClock()).begin();
+});
 afterEach(() => cluster.end());
 
 describe('a node that gossips over the bus', () => {
@@ -107,7 +112,7 @@ describe('a node of a loopback cluster', () => {
     ] as const)
       cluster.bus.publish(memberPresence, { node, address, startedAt: 1, label: '', revision: 0 });
     await cluster.pass(3_000);
-    expect([reached, cluster.lookups]).toEqual([[], []]);
+    expect({ reached, lookups: cluster.lookups }).toEqual({ reached: [], lookups: [] });
   });
 
   it('needs the bus only for nodes of other homes', async () => {
@@ -132,7 +137,9 @@ describe('streams over the bus', () => {
     const bus = new TypedServiceBus(cluster.hub.connect(), { node, service: 'test' }, cluster.clock, createId);
     const tools = { bus, createId, clock: new VirtualClock(cluster.time) };
     const transport = new BusTransport(createBusAddress(node), undefined, tools);
-    const [chunks, ends, accepted] = [[] as Uint8Array[], [] as string[], [] as Stream[]];
+    const chunks: Uint8Array[] = [];
+    const ends: string[] = [];
+    const accepted: Stream[] = [];
     const handler = {
       onData: (bytes: Uint8Array) => void chunks.push(bytes),
       onClosed: ({ reason = 'closed' }) => void ends.push(reason),
@@ -143,7 +150,8 @@ describe('streams over the bus', () => {
   }
 
   it('carry more than one message can hold, and a reply', async () => {
-    const [from, to] = [await openEnd(a), await openEnd(b)];
+    const from = await openEnd(a);
+    const to = await openEnd(b);
     const large = Buffer.alloc(busFrameBytesMax * 9 + 1, 'abcdefg');
     from.dial(b).send(large);
     await cluster.pass(10);
@@ -151,17 +159,21 @@ describe('streams over the bus', () => {
     to.accepted[0]?.close();
     await cluster.pass(10);
     expect(Buffer.concat(to.chunks).equals(large)).toBe(true);
-    expect([String(Buffer.concat(from.chunks)), from.ends, to.ends]).toEqual(['ok', ['closed'], []]);
+    expect(String(Buffer.concat(from.chunks))).toBe('ok');
+    expect(from.ends).toEqual(['closed']);
+    expect(to.ends).toEqual([]);
   });
 
   it('fail after a lost frame, and without a connection', async () => {
-    const [from, to] = [await openEnd(a), await openEnd(b)];
+    const from = await openEnd(a);
+    const to = await openEnd(b);
     const stream = from.dial(b);
     stream.send(Uint8Array.of(1));
     jest.spyOn(from.bus, 'publish').mockImplementationOnce(() => undefined);
     for (const byte of [2, 3]) stream.send(Uint8Array.of(byte));
     await cluster.pass(10);
-    expect([[...Buffer.concat(to.chunks)], to.ends]).toEqual([[1], ['the message bus lost a part of the stream']]);
+    expect([...Buffer.concat(to.chunks)]).toEqual([1]);
+    expect(to.ends).toEqual(['the message bus lost a part of the stream']);
     await from.bus.close();
     from.dial(b);
     await cluster.pass(10);
@@ -169,20 +181,29 @@ describe('streams over the bus', () => {
   });
 
   it('are limited, and expire if the other end vanishes', async () => {
-    const [from, to, later] = [await openEnd(a), await openEnd(b), await openEnd(c)];
+    const from = await openEnd(a);
+    const to = await openEnd(b);
+    const later = await openEnd(c);
     for (let count = 0; count <= busStreamsMax; count += 1) from.dial(b).send(Uint8Array.of(1));
     await cluster.pass(10);
-    expect([to.accepted.length, from.ends]).toEqual([busStreamsMax, ['closed']]);
+    expect({ acceptedLength: to.accepted.length, ends: from.ends }).toEqual({
+      acceptedLength: busStreamsMax,
+      ends: ['closed'],
+    });
     await from.bus.close();
     cluster.time.advance(busStreamIdleMs);
     later.dial(b).send(Uint8Array.of(1));
     await cluster.pass(10);
-    expect([to.ends.length, to.accepted.length]).toEqual([busStreamsMax, busStreamsMax + 1]);
+    expect({ ends: to.ends.length, acceptedLength: to.accepted.length }).toEqual({
+      ends: busStreamsMax,
+      acceptedLength: busStreamsMax + 1,
+    });
   });
 
   it('use one subject for both forms of an IPv4 address', () => {
     const address = { addr: Uint8Array.of(10, 0, 0, 1), port: 80 };
     const mapped = { ...address, addr: Uint8Array.of(...new Uint8Array(10), 255, 255, ...address.addr) };
-    expect([encodeAddress(mapped), decodeAddress('0a0000010050')]).toEqual(['0a0000010050', address]);
+    expect(encodeAddress(mapped)).toBe('0a0000010050');
+    expect(decodeAddress('0a0000010050')).toEqual(address);
   });
 });

@@ -8,7 +8,8 @@ describe('the services of a node', () => {
   it('are all six by default', () => expect(sortByStartOrder(parseServices())).toHaveLength(6));
   it('start with the results-store and end with the API', () => {
     const order = sortByStartOrder(parseServices());
-    expect([order[0], order.at(-1)]).toEqual(['results-store', 'job-splitter']);
+    expect(order[0]).toBe('results-store');
+    expect(order.at(-1)).toBe('job-splitter');
   });
   it('are the listed ones, each once', () => {
     expect(sortByStartOrder(parseServices('executor, membership,executor'))).toEqual(['membership', 'executor']);

@@ -43,7 +43,8 @@ describe('a built node', () => {
 
   it('starts its executor while Postgres starts, and stops if Postgres fails', async () => {
     needs('nats', 'python', 'bubblewrap');
-    const [bin, log] = [join(home, 'bin'), join(home, 'log', 'node-1.log')];
+    const bin = join(home, 'bin');
+    const log = join(home, 'log', 'node-1.log');
     mkdirSync(bin);
     writeFileSync(join(bin, 'postgres'), '#!/bin/sh\necho 15', { mode: 0o755 });
     writeFileSync(
@@ -118,7 +119,7 @@ describe('a built node', () => {
       });
       const [out, err, [exit]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'exit')]);
       const readable = err.split('\n').filter((line) => line !== '' && !line.startsWith('{'));
-      expect([exit, out, readable]).toEqual([code, '', [expect.stringMatching(reason)]]);
+      expect({ exit, out, readable }).toEqual({ exit: code, out: '', readable: [expect.stringMatching(reason)] });
     },
     30_000,
   );

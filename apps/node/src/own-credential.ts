@@ -16,7 +16,8 @@ import {
 
 /** If the node has the authority, writes its credential and renews it until the process exits. @throws ConfigError; StartError; Fault. */
 export async function keepOwnCredential(config: CommonConfig, env: Env, log: Logger): Promise<void> {
-  const [path, authority] = [getCredentialPath(config), config.DAS_AUTHORITY];
+  const path = getCredentialPath(config);
+  const authority = config.DAS_AUTHORITY;
   if (authority === undefined || path === undefined) return;
   const write = () => writeOwnCredential(config, env, { path, authority });
   await write();

@@ -44,7 +44,8 @@ it('a part searches its own block if a concurrent search has not found it', asyn
   const job = await scenario.createWithItems(createLines(0, 10), 10);
   const read = (from: number, to: number) => store.readItems({ job, generation: 1, from, to });
   const [beyond, inside] = await Promise.all([read(10, 11), read(2, 4)]);
-  expect([decodeText(beyond.raw), decodeText(inside.raw)]).toEqual(['', createLines(2, 4)]);
+  expect(decodeText(beyond.raw)).toBe('');
+  expect(decodeText(inside.raw)).toEqual(createLines(2, 4));
 });
 
 it('the commits of long parts wait for each other, and the commit of a short part does not wait', async () => {

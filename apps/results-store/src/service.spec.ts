@@ -112,7 +112,8 @@ describe('the results-store as a service', () => {
     const [request, raw] = shape.commitRequest(job, part, { node: parseNodeId('node-9') });
     expect((await bus.request(commitPart, request, { raw })).body.outcome).toBe('committed');
     const { body, raw: output } = await bus.request(readOutput, { job, kind: 'map', bucket: 0, skipFailed: false });
-    expect([body.rows.length, decodeText(output)]).toEqual([1, createLines(0, 10)]);
+    expect(body.rows.length).toBe(1);
+    expect(decodeText(output)).toEqual(createLines(0, 10));
     const done = await bus.request(advanceJob, { leaderRef: act(), job, generation: 1, to: 'succeeded', parts: [] });
     expect(done.body.outcome).toBe('advanced');
     await until(() => ended.some((end) => end.job === job && end.state === 'succeeded'));

@@ -33,10 +33,13 @@ describe('the collectors', () => {
   let isFrozen: (name: string) => boolean;
   const running: RunningService[] = [];
   let hub: MemoryHub;
-  let [ids, requests] = [0, 0];
+  let ids = 0;
+  let requests = 0;
 
   async function start(name: string): Promise<void> {
-    const [node, connection, heard] = [parseNodeId(name), hub.connect(), new Set<string>()];
+    const node = parseNodeId(name);
+    const connection = hub.connect();
+    const heard = new Set<string>();
     const subscribe = connection.subscribe.bind(connection);
     connection.subscribe = (subject, options, handler) =>
       subscribe(subject, options, (message, wantsReply) => {
@@ -76,7 +79,9 @@ describe('the collectors', () => {
     );
 
   beforeEach(async () => {
-    [clock, nodes, isFrozen] = [new FakeClock(), new Map(), () => false];
+    clock = new FakeClock();
+    nodes = new Map();
+    isFrozen = () => false;
     hub = new MemoryHub(clock);
     for (const name of names) await start(name);
     await pass(15);

@@ -5,7 +5,9 @@ import { emptyResource } from '@opentelemetry/resources';
 import { AggregationTemporality, DataPointType, type MetricData } from '@opentelemetry/sdk-metrics';
 import { toPrometheusName, type Metric, type Sample } from './core/metrics.js';
 
-const [withTimestamps, withoutTarget, withoutScope] = [false, true, true];
+const withTimestamps = false;
+const withoutTarget = true;
+const withoutScope = true;
 const serializer = new PrometheusSerializer(undefined, withTimestamps, undefined, withoutTarget, withoutScope);
 const noTime: HrTime = [0, 0];
 

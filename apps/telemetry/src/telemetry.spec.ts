@@ -15,7 +15,8 @@ interface Line {
 }
 
 describe('the telemetry service', () => {
-  const [a, b] = [parseNodeId('node-a'), parseNodeId('node-b')];
+  const a = parseNodeId('node-a');
+  const b = parseNodeId('node-b');
   let clock: FakeClock;
   let hub: MemoryHub;
   let bus: TypedServiceBus;

@@ -104,7 +104,8 @@ it('a token with a pin is not sent without TLS', async () => {
 });
 
 it('the port of a killed cluster gets no token', async () => {
-  const [rest, self] = [await serve(), await identify(process.pid)];
+  const rest = await serve();
+  const self = await identify(process.pid);
   const writeHome = (nodeProcess: unknown): Promise<void> => {
     const nodes = [{ name: 'node-1', rest, state: 'ready', process: nodeProcess }];
     const state = { version: 1, state: 'ready', supervisor: self, tokenFile: '', machine: identifyMachine(), nodes };

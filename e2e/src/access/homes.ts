@@ -12,7 +12,8 @@ export function runAtHome(
   env: NodeJS.ProcessEnv,
   input?: string,
 ): Promise<Ended> {
-  const [all, variables] = [['--home', home, ...words], { ...process.env, ...userHome, ...env }];
+  const all = ['--home', home, ...words];
+  const variables = { ...process.env, ...userHome, ...env };
   return words.some((word) => spawned.has(word))
     ? startProcess([process.execPath, dasProgram, ...all], folder, variables, input).ended
     : callDas(all, folder, variables, input);

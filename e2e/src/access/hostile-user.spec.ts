@@ -18,7 +18,9 @@ import { runAtHome } from './homes.js';
 
 needs('pip');
 
-const [folder, outside, wheels] = [createTestFolder(), createTestFolder(), createTestFolder()];
+const folder = createTestFolder();
+const outside = createTestFolder();
+const wheels = createTestFolder();
 const running = clusterForTests({
   sandbox: true,
   nodes: 2,
@@ -72,7 +74,8 @@ beforeAll(async () => {
   const admin = running.node(1);
   const createToken = async (user: string) => (await admin.call(api.createToken, { user, scopes: ['submit'] })).token;
   tokens = { ann: await createToken('ann'), eve: await createToken('eve') };
-  [ann, eve] = [running.node(1, tokens.ann), new Rest(admin.url, tokens.eve, fetchAndRecord)];
+  ann = running.node(1, tokens.ann);
+  eve = new Rest(admin.url, tokens.eve, fetchAndRecord);
   await store(ann, secret);
   const { id } = await submitBundle(ann, annsCode, { env: { PIN: secret }, objects: [guessed] });
   annsJob = await running.waitForEnd(id);

@@ -17,7 +17,9 @@ const victim = new Submitter('das up --nodes 1 --detach');
 const { run, shell } = victim;
 let admin: Awaited<ReturnType<Submitter['stealToken']>>;
 
-beforeEach(async () => void (admin ??= await victim.stealToken()));
+beforeEach(async () => {
+  admin ??= await victim.stealToken();
+});
 afterEach(() => expect(existsSync(join(victim.folder, 'hacked'))).toBe(false));
 
 const input = { items: [1] };
@@ -52,7 +54,8 @@ async function prove(words: string, meanwhile?: (proven: Proven) => Promise<void
 /** Stores a proof under a new key and without a job. A submission with this key reaches the node like an assignment that is forged. */
 function copyProof(proof: Proof, changes: Partial<Proof> = {}): { key: string; file: string } {
   const key = createWorkspaceKey();
-  const [file, { uid, gid }] = [join(victim.proofs, toWorkspaceId(key)), statSync(victim.home)];
+  const file = join(victim.proofs, toWorkspaceId(key));
+  const { uid, gid } = statSync(victim.home);
   writeFileSync(file, JSON.stringify({ ...proof, key, job: undefined, ...changes }), { mode: 0o600 });
   chownSync(file, uid, gid);
   return { key, file };
@@ -62,11 +65,11 @@ function copyProof(proof: Proof, changes: Partial<Proof> = {}): { key: string; f
 const noProof = /your account|\/dev\/fuse/;
 
 const expectRefusal = ({ state, failure }: JobView, reason: string | RegExp): void =>
-  expect([state, failure?.code, failure?.message]).toEqual([
-    'failed',
-    'WORKSPACE_UNAVAILABLE',
-    expect.stringMatching(reason),
-  ]);
+  expect({ state, code: failure?.code, message: failure?.message }).toEqual({
+    state: 'failed',
+    code: 'WORKSPACE_UNAVAILABLE',
+    message: expect.stringMatching(reason),
+  });
 
 describe('without the key', () => {
   it('no job starts in place, also not with the ID of a workspace as the key', async () => {

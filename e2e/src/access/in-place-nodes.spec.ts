@@ -51,7 +51,8 @@ it('a node of the same user in a container does not run in place', async () => {
 });
 
 it('a node of root does not run in place for another user, even with the home of that user', async () => {
-  const [{ url, invitation }, folder] = [await invite(), createTestFolder()];
+  const { url, invitation } = await invite();
+  const folder = createTestFolder();
   chmodSync(folder, 0o711);
   const env = {
     ...process.env,

@@ -29,7 +29,8 @@ describe('a cluster that das run has started', () => {
     await writeFiles(user.folder, { 'job.py': `import os\ndef map(n): return len(os.environ['PLAIN'])\n` });
     expect(await user.run(`${das} run --range 0:1 --command 'echo \${#PLAIN} {}'`)).toContain(`${secret.length}`);
     const { natsUrl, token, rest } = await user.stealToken();
-    const [nats, messages] = [await connect({ servers: natsUrl, token }), [] as string[]];
+    const nats = await connect({ servers: natsUrl, token });
+    const messages: string[] = [];
     try {
       nats.subscribe('>', {
         callback: (_, one) => void messages.push(...[...(one.headers ?? [])].flat(2), one.string()),
@@ -40,7 +41,8 @@ describe('a cluster that das run has started', () => {
       expect(failed).toMatchObject({ code: 7 });
       const job = await user.run(`${das} run --detach --range 0:1 --env GIVEN --command '${hold}; echo $GIVEN {} >&2'`);
       await user.waitForFile('held');
-      const [{ key }, processes] = [await user.readProof(job), readFolder('/proc', 'cmdline')];
+      const { key } = await user.readProof(job);
+      const processes = readFolder('/proc', 'cmdline');
       const paths = (await runAsRoot('find', user.home)).trim().split('\n');
       const loot = await runAsRoot('python3', join(__dirname, 'unix_user.py'), 'read', ...paths);
       await user.run('touch go');
@@ -49,10 +51,8 @@ describe('a cluster that das run has started', () => {
       await user.run('das run job.py --range 0:1 --env PLAIN=');
       const telemetry = JSON.stringify([receiver.spans, receiver.logs]);
       const places = { processes, loot, telemetry, messages: messages.join(), files: await findFiles(secret, key) };
-      expect([places.messages, await findFiles(job)]).toEqual([
-        expect.stringContaining(job),
-        expect.stringContaining('postgres'),
-      ]);
+      expect(places.messages).toEqual(expect.stringContaining(job));
+      expect(await findFiles(job)).toEqual(expect.stringContaining('postgres'));
       expect(
         Object.entries(places)
           .filter(([, text]) => text.includes(secret) || text.includes(key))
@@ -117,6 +117,7 @@ def map(n):
     expect(await running).toMatchObject({ code: 0, stdout: expect.not.stringContaining('planted') });
     expect(modes).toEqual(new Set([0o600, 0o700]));
     const loot = tryRead(join(user.folder, 'loot')) + tryRead(join(user.folder, 'link'));
-    expect([loot.includes('touch spying'), loot.includes(secret)]).toEqual([true, false]);
+    expect(loot.includes('touch spying')).toBe(true);
+    expect(loot.includes(secret)).toBe(false);
   });
 });

@@ -42,7 +42,8 @@ const waitForNode = (name: string) =>
     (await ask<{ nodes: NodeView[] }>('nodes')).nodes.find((node) => node.name === name && node.sandbox),
   );
 
-const [first, far] = [join(folder, 'first'), getJoinHome(join(folder, 'far'))];
+const first = join(folder, 'first');
+const far = getJoinHome(join(folder, 'far'));
 const clock = new SystemClock();
 const readToken = async () => (await readFile(join(first, 'token'), 'utf8')).trim();
 const recorded: Buffer[] = [];
@@ -67,7 +68,7 @@ async function runJobAt(node: string, printed: string): Promise<void> {
   await writeFiles(folder, { 'where.py': 'import das\ndef map(n): return das.node\n' });
   const env = { DAS_URL: url, DAS_TOKEN: await readToken(), DAS_CA_FILE: join(first, 'ca.crt') };
   const ended = await dasWith('client', ['run', 'where.py', '--range', '0:1', '--node', node], env);
-  expect([url, ended]).toMatchObject([expect.any(String), { code: 0, stdout: `"${node}"\n` }]);
+  expect({ url, ended }).toMatchObject({ url: expect.any(String), ended: { code: 0, stdout: `"${node}"\n` } });
 }
 
 beforeAll(async () => {
@@ -79,7 +80,8 @@ beforeAll(async () => {
 
 // The tests are one story, so each continues where the previous one has ended.
 describe('a machine that joins', () => {
-  let [url, invitation] = ['', ''];
+  let url = '';
+  let invitation = '';
 
   afterAll(async () => {
     await Promise.all(['far', 'twin', 'first'].map((home) => das(home, 'down')));
@@ -95,7 +97,8 @@ describe('a machine that joins', () => {
     });
     expect(await waitForNode('far')).toMatchObject({ role: 'worker', state: 'alive', leader: false });
 
-    const [item, variable] = ['a-private-item', 'a-private-variable'];
+    const item = 'a-private-item';
+    const variable = 'a-private-variable';
     await writeFiles(folder, { 'job.py': 'import os\ndef map(x): return [x, len(os.environ["API_KEY"])]\n' });
     const run = ['run', 'job.py', '--node', 'far', '--env', 'API_KEY'];
     const { stdout } = await dasWith('first', run, { API_KEY: variable }, `"${item}"\n`);
@@ -107,7 +110,7 @@ describe('a machine that joins', () => {
     const seen = Buffer.concat(recorded).toString('latin1');
     expect(seen).toMatch(/CONNECT api[^]*CONNECT bus/);
     expect([...secrets, ...(await readKeys(far, 'far'))].filter((secret) => seen.includes(secret))).toEqual([]);
-    expect([credential.tls, credential.busToken]).toEqual([undefined, undefined]);
+    expect({ tls: credential.tls, busToken: credential.busToken }).toEqual({ tls: undefined, busToken: undefined });
     await expect(readFile(join(far, 'token'))).rejects.toThrow('ENOENT');
   });
 

@@ -13,7 +13,8 @@ const folder = createTestFolder();
 const home = join(folder, 'home');
 
 it('shows no secret of a secured cluster in logs, processes, events, traces or JSON output', async () => {
-  const [receiver, password] = [await OtlpReceiver.listen(), createId()];
+  const receiver = await OtlpReceiver.listen();
+  const password = createId();
   await writeFiles(folder, {
     'job.py': 'def map(item): return item\n',
     hook: `alert-webhook=http://u:${password}@127.0.0.1:1/`,

@@ -114,5 +114,6 @@ it('restores the output files of an ended job', async () => {
   await das('new', 'up', '--detach');
   await das('new', 'files', id, '--output-dir', '../after');
   const read = (name: string) => readFileSync(join(folder, name, 'numbers'));
-  expect([read('after').length, read('after').equals(read('before'))]).toEqual([1_988_895, true]);
+  expect(read('after').length).toBe(1_988_895);
+  expect(read('after').equals(read('before'))).toBe(true);
 });

@@ -64,7 +64,8 @@ it('replaces every secret with one command, and a job with --env continues', asy
     gate.folder,
     '--detach',
   );
-  const [secrets, tryOld] = [listSecrets(home), await collectCredentials()];
+  const secrets = listSecrets(home);
+  const tryOld = await collectCredentials();
   expect(await tryOld()).not.toContain(false);
   await das('node', 'invite');
 

@@ -18,8 +18,10 @@ import { runAtHome } from './homes.js';
 needsCluster();
 
 const folder = createTestFolder();
-const [first, far] = [join(folder, 'first'), getJoinHome(join(folder, 'far'))];
-const [victim, worker] = [parseNodeId('node-1'), parseNodeId('far')];
+const first = join(folder, 'first');
+const far = getJoinHome(join(folder, 'far'));
+const victim = parseNodeId('node-1');
+const worker = parseNodeId('far');
 const env = {
   ...addSandboxPolicy(patientDetectors),
   XDG_CONFIG_HOME: join(folder, 'config'),
@@ -169,7 +171,10 @@ describe('a stolen worker credential, while another node runs a job', () => {
         unknown,
         unknown
       >;
-      expect([message.name, await send(operation)]).toEqual([message.name, 'BUS_FORBIDDEN']);
+      expect({ name: message.name, send: await send(operation) }).toEqual({
+        name: message.name,
+        send: 'BUS_FORBIDDEN',
+      });
     }
     expect(await send(contracts.claimTerm, { node: worker, above: 1 })).toBe('BUS_FORBIDDEN');
     expect(await send(contracts.currentTerm)).toBe('accepted');
@@ -210,7 +215,10 @@ describe('a stolen worker credential, while another node runs a job', () => {
       [contracts.commitPart, { ...commit, node: worker }],
     ] as const;
     for (const [operation, body] of requests)
-      expect([operation.name, await send(operation, body)]).toEqual([operation.name, 'NOT_YOUR_ATTEMPT']);
+      expect({ name: operation.name, send: await send(operation, body) }).toEqual({
+        name: operation.name,
+        send: 'NOT_YOUR_ATTEMPT',
+      });
     expect(await send(contracts.commitPart, { ...commit, node: victim })).toBe('BUS_FORBIDDEN');
     await until('the refusal is in the audit log', async () =>
       /"audit":true.*"store\.commit-part".*was not assigned to far/.test(await readLog(first)),
@@ -313,7 +321,12 @@ describe('a thief who also has the invitation of the worker', () => {
       const node = await findNode(twin);
       return node?.state === 'alive' && node.warning !== undefined && node;
     });
-    expect([slots, labels, id, warning]).toEqual([1, {}, undefined, expect.stringContaining('1024 slots')]);
+    expect({ slots, labels, id, warning }).toEqual({
+      slots: 1,
+      labels: {},
+      id: undefined,
+      warning: expect.stringContaining('1024 slots'),
+    });
   });
 
   it('gets no job with the label or the ID of another node', async () => {
@@ -354,7 +367,8 @@ describe('a thief who also has the invitation of the worker', () => {
     expect(await das('first', 'node', 'remove', worker, '--json')).toMatch(/same invitation.*twin/);
     await das('first', 'node', 'remove', twin);
     await Promise.all([thief, second].map(({ nats }) => nats.closed()));
-    expect([await findNode(worker), await findNode(twin)]).toEqual([undefined, undefined]);
+    expect(await findNode(worker)).toBeUndefined();
+    expect(await findNode(twin)).toBeUndefined();
   });
 
   it('has seen no token and no secret of another job', async () => {
@@ -365,13 +379,15 @@ describe('a thief who also has the invitation of the worker', () => {
 });
 
 describe('a running worker that is admitted again as reserved', () => {
-  const [host, home] = [parseNodeId('host'), getJoinHome(join(folder, 'host'))];
+  const host = parseNodeId('host');
+  const home = getJoinHome(join(folder, 'host'));
   const secret = 'a-secret-of-an-unnamed-job';
   const received: string[] = [];
   let thief: Awaited<ReturnType<typeof connectAs>>;
 
   async function post(path: string, body: object, status: number): Promise<unknown> {
-    const [token, { ca }] = [await readFile(join(first, 'token'), 'utf8'), await readCredential(home, host)];
+    const token = await readFile(join(first, 'token'), 'utf8');
+    const { ca } = await readCredential(home, host);
     const sent = request(invited.url).post(path).ca(ca).auth(token.trim(), { type: 'bearer' });
     return (await sent.send(body).expect(status)).body;
   }

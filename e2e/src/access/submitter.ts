@@ -20,7 +20,9 @@ export class Submitter {
 
   constructor(firstLine: string) {
     const open = machineForTests(firstLine);
-    beforeEach(() => void (this.#terminal = open()));
+    beforeEach(() => {
+      this.#terminal = open();
+    });
   }
 
   get folder(): string {

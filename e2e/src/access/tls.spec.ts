@@ -12,7 +12,8 @@ import { createCertificate, expectClients, runAsUser } from './three-clients.js'
 needs('python');
 
 const folder = createTestFolder();
-const [admin, ada] = [join(folder, 'admin'), join(folder, 'ada')];
+const admin = join(folder, 'admin');
+const ada = join(folder, 'ada');
 let grpcPort = 0;
 beforeAll(async () => {
   grpcPort = await findFreePorts(1);

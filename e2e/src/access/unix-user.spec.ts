@@ -49,7 +49,8 @@ async function listPaths({ home }: TestCluster): Promise<string[]> {
 async function expectNoAccess(running: TestCluster, ...secrets: string[]): Promise<void> {
   const paths = await listPaths(running);
   const loot = await attack('read', ...paths);
-  expect([loot.includes(tryRead(published)), loot.includes(running.home)]).toEqual([true, true]);
+  expect(loot.includes(tryRead(published))).toBe(true);
+  expect(loot.includes(running.home)).toBe(true);
   expect([...secrets, ...listSecrets(running.home)].filter((secret) => loot.includes(secret))).toEqual([]);
   expect(await attack('write', ...paths)).toBe('');
 }
@@ -70,7 +71,8 @@ describe('another user next to a private cluster', () => {
     await writeFiles(folder, {
       'job.py': `import contextlib, os, time\ndef map(item):\n    ${steps.join('\n    ')}\n`,
     });
-    const [KEY, words] = [createId(), ['--range', '0:1', '--env', 'KEY', '--read', gate.folder, '--detach']];
+    const KEY = createId();
+    const words = ['--range', '0:1', '--env', 'KEY', '--read', gate.folder, '--detach'];
     const job = await das(running, ['run', 'job.py', ...words], { KEY });
     await until('the script has tried', async () => (await das(running, ['logs', job])).includes('tried'));
     await expectNoAccess(running, KEY);

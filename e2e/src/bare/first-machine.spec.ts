@@ -16,7 +16,8 @@ import { startMirror } from './mirror.js';
 needs('mount', 'bare-debian', 'mirror');
 jest.setTimeout(600_000);
 
-const [work, clone] = [createTestFolder(), resolve(locateFile('.'))];
+const work = createTestFolder();
+const clone = resolve(locateFile('.'));
 
 /** Resolves with the output of shell commands. All processes of the machine end with them. */
 function run(commands: string): Promise<string> {

@@ -44,11 +44,12 @@ describe('das run', () => {
   it('reports no error if the reader of its results closes the pipe early', async () => {
     await file('wide.py', 'def map(n):\n    return "x" * 100\n');
     const { code, stdout, stderr } = await shell('set -o pipefail; das run wide.py --range 0:50000 | head -2');
-    expect([code, stdout]).toEqual([0, `"${'x'.repeat(100)}"\n`.repeat(2)]);
+    expect({ code, stdout }).toEqual({ code: 0, stdout: `"${'x'.repeat(100)}"\n`.repeat(2) });
     expect(stderr).toMatch(/succeeded in .*: 50,000 items \(.*\)\n$/);
     expect(stderr).not.toMatch(/error|warning|EPIPE/i);
     const whole = await shell(`das results ${readJobId({ stderr })} | wc -l`);
-    expect([whole.stdout.trim(), withoutWaitNotes(whole.stderr)]).toEqual(['50000', '']);
+    expect(whole.stdout.trim()).toBe('50000');
+    expect(withoutWaitNotes(whole.stderr)).toBe('');
   });
 
   it.each<[string, string[], string]>([
@@ -71,7 +72,7 @@ describe('das run', () => {
     child.kill('SIGHUP');
     gate.open();
     const { code, stdout } = await ended;
-    expect([code, stdout]).toEqual([0, lines(8, (item) => item * 2)]);
+    expect({ code, stdout }).toEqual({ code: 0, stdout: lines(8, (item) => item * 2) });
   });
 });
 
@@ -92,7 +93,7 @@ describe('das', () => {
 describe('das up --detach', () => {
   it('does not change the log of a running cluster', async () => {
     const { code, stderr } = await spawnDas(running, folder, '--home', running.home, 'up', '--detach');
-    expect([code, stderr]).toEqual([1, expect.stringContaining('a cluster already runs')]);
+    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('a cluster already runs') });
     await expect(readFile(join(running.home, 'log/supervisor.log'))).rejects.toThrow('ENOENT');
   });
 });

@@ -34,9 +34,15 @@ describe('das run', () => {
       });
       const script = join(repository, 'examples/das-quality/das_quality.py');
       const refused = await das(['run', script]);
-      expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('url')]);
+      expect({ code: refused.code, stderr: refused.stderr }).toEqual({
+        code: 2,
+        stderr: expect.stringContaining('url'),
+      });
       const offline = await das(['run', script, '--sandbox', '--retries', '1', '--param', `url=${url}`]);
-      expect([offline.code, offline.stderr]).toEqual([1, expect.stringContaining('--network')]);
+      expect({ code: offline.code, stderr: offline.stderr }).toEqual({
+        code: 1,
+        stderr: expect.stringContaining('--network'),
+      });
       const { code, stdout } = await das(['run', script, '--param', `url=${url}`]);
       const ranked = parseLines<{ quality: number }>(stdout);
       expect(code).toBe(0);
@@ -71,6 +77,7 @@ describe('docs/reference/nats.md', () => {
 
   it('contains a program that keeps a character at the end of a page intact', async () => {
     const printed = await runExample((program) => program.replace('n * n', '"é" * 3_000_000').replace('100_000', '1'));
-    expect([printed.length, printed.replaceAll('é', '')]).toEqual([3_000_003, '""\n']);
+    expect(printed.length).toBe(3_000_003);
+    expect(printed.replaceAll('é', '')).toBe('""\n');
   });
 });

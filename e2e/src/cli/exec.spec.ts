@@ -54,11 +54,11 @@ describe('a command that runs once', () => {
     const loop = `while read n; do das exec --node $n -- printenv DAS_NODE; done < nodes`;
     expect(await runInShell(loop)).toEqual([0, 'node-1\nnode-2\nnode-3\n', '']);
     const [code, out, err] = await run(`das exec --each -- sh -c 'echo on $DAS_NODE; test $DAS_NODE != node-2'`);
-    expect([code, err, out.split('\n').sort()]).toEqual([
-      1,
-      'note: node-2: exit code 1\n',
-      ['', 'node-1: on node-1', 'node-2: on node-2', 'node-3: on node-3'],
-    ]);
+    expect({ code, err, out: out.split('\n').sort() }).toEqual({
+      code: 1,
+      err: 'note: node-2: exit code 1\n',
+      out: ['', 'node-1: on node-1', 'node-2: on node-2', 'node-3: on node-3'],
+    });
   });
 
   it('can be started, followed and stopped by command line, REST and the bus', async () => {
@@ -75,11 +75,9 @@ describe('a command that runs once', () => {
       command: { exitCode: 0, node: 'node-3' },
     });
     // Clients that begin to read late still get all output, from the first byte or from the requested one.
-    expect([await read(id), await read(id, '?stream=stdout&from=8'), await read(id, '?stream=stderr')]).toEqual([
-      numbers(5),
-      numbers(5).slice(8),
-      '',
-    ]);
+    expect(await read(id)).toEqual(numbers(5));
+    expect(await read(id, '?stream=stdout&from=8')).toEqual(numbers(5).slice(8));
+    expect(await read(id, '?stream=stderr')).toBe('');
     const bare = await ask<JobView>('submit', { command: { words: counter(3, 0.2), once: true } });
     let text = '';
     for (let from = '0', end: string | undefined; end === undefined;) {

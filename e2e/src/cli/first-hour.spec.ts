@@ -98,6 +98,7 @@ describe('the command line for new users', () => {
       headers: { authorization: `Bearer ${running.cluster.token}`, accept: 'application/x-ndjson' },
       body: form,
     });
-    expect([response.status, await response.text()]).toEqual([200, '9007199254740994\n']);
+    expect(response.status).toBe(200);
+    expect(await response.text()).toBe('9007199254740994\n');
   });
 });

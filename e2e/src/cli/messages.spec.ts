@@ -26,7 +26,8 @@ beforeAll(() =>
 it('a program that fails for one file shows the cause, the file and the next step', async () => {
   const { code, stderr } = await das('run', '--command', 'gcc -fsyntax-only {}', '--files', 'gcc', '--retries', '1');
   const report = stderr.slice(stderr.indexOf('error: job'));
-  expect([code, report.split('\n')[1]]).toEqual([1, expect.stringMatching(/error: expected .;./)]);
+  expect(code).toBe(1);
+  expect(report.split('\n')[1]).toEqual(expect.stringMatching(/error: expected .;./));
   expect(report).toContain('int main() { return 0 }');
   expect(report).toMatch(/item: \S*bad\./);
   expect(report.match(/das \w+ j-/g)).toEqual(['das retry j-']);
@@ -54,7 +55,9 @@ it('shows a limited part of much standard error, and none of the standard output
     'import sys\ndef map(n):\n    print("plain")\n    sys.stderr.write("\\33]0;title\\aloud\\n" * 90)\n    return 1\n';
   await writeFiles(folder, { 'loud.py': text });
   const { code, stdout, stderr } = await das('run', 'loud.py', '--range', '0:30', '--set', 'items-per-part=1');
-  expect([code, stdout, stderr.match(/loud/g)?.length]).toEqual([0, '1\n'.repeat(30), 1_000]);
+  expect(code).toBe(0);
+  expect(stdout).toEqual('1\n'.repeat(30));
+  expect(stderr.match(/loud/g)?.length).toBe(1_000);
   for (const hidden of ['plain', '\u001b']) expect(stderr).not.toContain(hidden);
 });
 

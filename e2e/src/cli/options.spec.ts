@@ -49,10 +49,8 @@ const kinds = {
   command: ['--command', shellText],
 };
 type Kind = keyof typeof kinds;
-const [scripts, commands] = [
-  ['script', 'bundle'],
-  ['program', 'command'],
-] as const;
+const scripts = ['script', 'bundle'] as const;
+const commands = ['program', 'command'] as const;
 
 beforeAll(() =>
   writeFiles(folder, {
@@ -257,7 +255,7 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
         program: /--line-by-line can only/,
         command: /--set language cannot/,
       }[kind];
-      expect([exitCode, err]).toEqual([2, expect.stringMatching(reason)]);
+      expect({ exitCode, err }).toEqual({ exitCode: 2, err: expect.stringMatching(reason) });
     });
   });
 
@@ -268,19 +266,16 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
   });
 
   it('writes to --output and --output-dir, also as a retry, and replaces files only with --overwrite', async () => {
-    const [output, made] = [join(folder, `${kind}.out`), join(folder, kind, 'made.txt')];
+    const output = join(folder, `${kind}.out`);
+    const made = join(folder, kind, 'made.txt');
     const { err } = await run('--output', output, '--output-dir', kind);
-    expect([await readFile(output, 'utf8'), await readFile(made, 'utf8')]).toEqual([
-      '1\n',
-      expect.stringMatching(/^new/),
-    ]);
+    expect(await readFile(output, 'utf8')).toBe('1\n');
+    expect(await readFile(made, 'utf8')).toEqual(expect.stringMatching(/^new/));
     await writeFiles(folder, { [`${kind}.out`]: 'old', [`${kind}/made.txt`]: 'old' });
     const retried = await das('retry', findJob({ err }), '--all', '--overwrite');
     expect(retried).toMatchObject({ code: 0, out: '' });
-    expect([await readFile(output, 'utf8'), await readFile(made, 'utf8')]).toEqual([
-      '1\n',
-      expect.stringMatching(/^new/),
-    ]);
+    expect(await readFile(output, 'utf8')).toBe('1\n');
+    expect(await readFile(made, 'utf8')).toEqual(expect.stringMatching(/^new/));
   });
 });
 
@@ -303,7 +298,10 @@ describe('results with their items', () => {
       '--output',
       't.csv',
     );
-    expect([code, out.split('\n').slice(2)]).toEqual([0, ['{"a":"y","b":0,"c":4}', '{"a":"y","b":1,"c":2}', '']]);
+    expect({ code, out: out.split('\n').slice(2) }).toEqual({
+      code: 0,
+      out: ['{"a":"y","b":0,"c":4}', '{"a":"y","b":1,"c":2}', ''],
+    });
     expect(await read('t.csv')).toBe('a,b,c\nx,0,4\nx,1,2\ny,0,4\ny,1,2\n');
     expect(await das('run', '--command', 'cat', '--range', '0:2', '--follow')).toMatchObject({
       code: 0,
@@ -443,7 +441,10 @@ describe('a retry of the failed items', () => {
     const changed = await again(same, '--param', 'k=100');
     expect(changed.err).toContain('1 item come from other parameters;');
     const { out, err } = await again(changed, '--command', 'echo {}', '--json');
-    expect([out, err]).toEqual(['0\n1\n', expect.stringContaining('1 item come from other code or other parameters')]);
+    expect({ out, err }).toEqual({
+      out: '0\n1\n',
+      err: expect.stringContaining('1 item come from other code or other parameters'),
+    });
     expect((await again(changed, '--all')).err).not.toContain('come from');
     const withVariable = await again(await das('run', ...failSecond, '--env', 'A=1'));
     expect(withVariable.err).not.toContain('come from');
@@ -519,7 +520,7 @@ describe('--resume in a sandbox', () => {
     ] as const) {
       await expect(running.node(1).submit({ ...job, ...more })).rejects.toThrow(error);
       const { notes, reused } = await running.runJob({ ...job, ...more, resume: true });
-      expect([notes, reused]).toEqual([[expect.stringContaining(note)], undefined]);
+      expect({ notes, reused }).toEqual({ notes: [expect.stringContaining(note)], reused: undefined });
     }
   });
 

@@ -9,11 +9,14 @@ import { readLines } from '../support/processes.js';
 
 const running = clusterForTests(shared.twoNodes);
 let folder = '';
-beforeEach(() => void (folder = createTestFolder()));
+beforeEach(() => {
+  folder = createTestFolder();
+});
 
 /** An item fails if a file with its name and `.bad` exists. */
 const command = `'echo {} >> ran; [ ! -e {}.bad ] && echo {}'`;
-const [run, resume] = [`das run ${command}`, `das run --resume ${command}`];
+const run = `das run ${command}`;
+const resume = `das run --resume ${command}`;
 
 /** Runs a line that ends in a call of `das`, and returns the items that have started. */
 async function trace(line: string, env = {}) {
@@ -75,10 +78,7 @@ describe('--resume in place', () => {
     const line = `das run --resume 'echo {}$WORD >> ran' ::: a`;
     const ran = [];
     for (const WORD of ['1', '2', '1']) ran.push((await runDasLine(running, folder, line, { WORD })).code);
-    expect([ran, readLines(join(folder, 'ran'))]).toEqual([
-      [0, 0, 0],
-      ['a1', 'a2'],
-    ]);
+    expect({ ran, lines: readLines(join(folder, 'ran')) }).toEqual({ ran: [0, 0, 0], lines: ['a1', 'a2'] });
   });
 
   it('compares the groups of -n line by line', async () => {
@@ -96,7 +96,8 @@ describe('--resume in place', () => {
     const lines = ['das run --resume job.py --files in', `das run --resume --command ${command} --files in`];
     for (const line of lines) await trace(line);
     await writeFiles(folder, { 'in/a': 'changed' });
-    expect([(await trace(lines[0]!)).ran, (await trace(lines[1]!)).ran]).toEqual(['changed', '']);
+    expect((await trace(lines[0]!)).ran).toBe('changed');
+    expect((await trace(lines[1]!)).ran).toBe('');
   });
 
   it('refuses if {#} would see an earlier item at another position', async () => {

@@ -23,7 +23,7 @@ describe('das retry', () => {
     const first = await runDas(running, folder, 'run', 'first.py', '--range', '0:1000');
     const second = await runDas(running, folder, 'retry', readJobId(first), '--script', 'second.py');
     const third = await runDas(running, folder, 'retry', readJobId(second), '--script', 'third.py');
-    expect([first.code, second.code, third.code]).toEqual([1, 1, 0]);
+    expect({ first: first.code, second: second.code, third: third.code }).toEqual({ first: 1, second: 1, third: 0 });
     const findCorrection = (n: number): number => (n < 500 ? 2 : 3);
     expect(third.stdout).toBe(lines(1_000, (n) => [n, n % 50 === 7 ? findCorrection(n) : 1]));
   });
@@ -41,7 +41,10 @@ describe('das retry', () => {
     });
     await expect(retry(job.id, { buckets: 1 })).rejects.toMatchObject({ status: 400, problem: { field: 'buckets' } });
     const fixed = await retry(job.id, { code: withReduce('yield "sum", 1000') });
-    expect([fixed.retryOf, await readResults(fixed)]).toEqual([job.id, '{"key":"sum","value":1099}\n']);
+    expect({ retryOf: fixed.retryOf, results: await readResults(fixed) }).toEqual({
+      retryOf: job.id,
+      results: '{"key":"sum","value":1099}\n',
+    });
   });
 
   it('does not call map again if only gather failed', async () => {

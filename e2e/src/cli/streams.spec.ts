@@ -39,10 +39,12 @@ it('unordered results are complete and unique, and continue from a cursor on ano
   expect(all.at(-1)).toEqual({ end: { state: 'succeeded' } });
   for (const [at, { cursor }] of all.entries())
     if (cursor !== undefined) expect(toItems(await follow(2, cursor))).toEqual(toItems(all.slice(at)));
-  let [pages, headers] = ['', {} as Record<string, string | undefined>];
+  let pages = '';
+  let headers = {} as Record<string, string | undefined>;
   while (headers['das-end'] === undefined) {
     const reply = await requestOverBus(running, 'jobs.follow', { job, after: headers['das-next'] });
-    [pages, headers] = [pages + reply.text, reply.headers];
+    pages = pages + reply.text;
+    headers = reply.headers;
   }
   expect(parseLines(pages)).toEqual([...toItems(all), all.at(-1)]);
 });

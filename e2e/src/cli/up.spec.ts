@@ -15,7 +15,10 @@ describe('das up --detach', () => {
   it('prints the complete reason of a failed start, and logs it with a timestamp', async () => {
     const nowhere = { DAS_DATABASE_URL: 'postgres://das:x@127.0.0.1:9/das', DAS_CONNECT_TIMEOUT_MS: '200' };
     const { code, stderr } = await das(['--home', 'failing', 'up', '--detach', '--nodes', '1'], nowhere);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/^error: the cluster did not start: .*127\.0\.0\.1:9/m)]);
+    expect({ code, stderr }).toEqual({
+      code: 1,
+      stderr: expect.stringMatching(/^error: the cluster did not start: .*127\.0\.0\.1:9/m),
+    });
     const log = await readFile(join(folder, 'failing/log/supervisor.log'), 'utf8');
     // The variables of the test run begin with DAS_, so they cause warnings.
     const lines = log.replaceAll(/^warning: DAS_\w+ is not a setting.*\n/gm, '');

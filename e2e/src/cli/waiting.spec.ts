@@ -14,7 +14,8 @@ async function run(text: string, items: number, options: object) {
 }
 
 it('has more requests open than slots, and spaces them by the rate of the job, retries included', async () => {
-  const [arrivals, held]: [number[], ServerResponse[]] = [[], []];
+  const arrivals: number[] = [];
+  const held: ServerResponse[] = [];
   // The server replies only after it has ten open requests. The cluster has four slots.
   const server = createServer((_, response) => {
     held.push(response);
@@ -28,7 +29,7 @@ def map(n):
     return n`;
   const submittedAt = Date.now();
   const results = await run(text, 40, { network: true, itemsPerSlot: 10, rate: '20/s' }).finally(() => server.close());
-  expect([results, arrivals.length]).toEqual([[...Array(40).keys()], 44]);
+  expect({ results, arrivals: arrivals.length }).toEqual({ results: [...Array(40).keys()], arrivals: 44 });
   // Load can only delay a request, so it cannot make this check fail.
   expect(arrivals.filter((at, i) => at < submittedAt + i * 50)).toEqual([]);
 });

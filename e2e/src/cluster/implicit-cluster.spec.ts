@@ -54,7 +54,10 @@ describe('commands without a running cluster', () => {
     const id = readJobId(await das('run square.py --range 0:1'));
     await das('down');
     const { stdout, stderr } = await das('jobs');
-    expect([stdout, stderr]).toEqual([expect.stringMatching(`${id}.*succeeded`), expect.stringContaining(started)]);
+    expect({ stdout, stderr }).toEqual({
+      stdout: expect.stringMatching(`${id}.*succeeded`),
+      stderr: expect.stringContaining(started),
+    });
   });
 
   it('start it again after `das env`, also on another port, and run items in place', async () => {

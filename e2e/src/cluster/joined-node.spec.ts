@@ -76,6 +76,6 @@ describe('the value of a variable', () => {
     expect((await run('das run job.mjs --range 0:1 --node far --env API_KEY')).stdout).toBe(`"${reversed}"\n`);
     expect((await run(`das exec --node far -- sh -c 'echo "$OF_NODE,$NOT_NAMED,$API_KEY"'`)).stdout).toBe('abc,,\n');
     const search = spawnSync('grep', ['-rlF', secret.slice(0, 14), home], { encoding: 'utf8' });
-    expect([search.error, search.stdout]).toEqual([undefined, '']);
+    expect({ error: search.error, stdout: search.stdout }).toEqual({ error: undefined, stdout: '' });
   });
 });

@@ -33,14 +33,17 @@ it('a lock prevents lost updates if scripts on several nodes increment one count
   for (const { name } of running.cluster.nodes) await waitForHeldParts(running.node(1), id, name);
   gate.open();
   const job = await running.waitForEnd(id);
-  expect([job.state, job.items.failed]).toEqual(['succeeded', 0]);
+  expect({ state: job.state, failed: job.items.failed }).toEqual({ state: 'succeeded', failed: 0 });
   const fences = (await running.node(2).results(job.id)).trim().split('\n').map(Number);
   const nodes = new Set((await running.node(1).parts(job.id)).flatMap((part) => part.attempts.map(({ node }) => node)));
-  expect([await readFile(path, 'utf8'), new Set(fences).size, nodes.size > 1]).toEqual([`${items}`, items, true]);
+  expect(await readFile(path, 'utf8')).toBe(`${items}`);
+  expect(new Set(fences).size).toEqual(items);
+  expect(nodes.size > 1).toBe(true);
 });
 
 it('a lock can be acquired and released over REST and NATS, and has only one holder', async () => {
-  const [one, two] = [running.node(1), running.node(2)];
+  const one = running.node(1);
+  const two = running.node(2);
   const mine = await lock(one, 'by-hand', { ttl: 60 });
   expect((await getRejection(lock(two, 'by-hand', {}))).problem).toMatchObject({ code: 'LOCK_HELD', status: 409 });
   const nats = await connect({ servers: running.cluster.natsUrl, token: running.cluster.token });

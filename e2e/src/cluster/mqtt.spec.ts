@@ -61,6 +61,6 @@ describe('a cluster on mosquitto', () => {
   it('refuses `das up` with two brokers', async () => {
     const { code, stderr } = await startDas('up --home two', { DAS_MQTT_URL: 'mqtt://a', DAS_NATS_URL: 'nats://b:1' })
       .ended;
-    expect([code, stderr]).toEqual([2, expect.stringContaining('only one broker')]);
+    expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('only one broker') });
   });
 });

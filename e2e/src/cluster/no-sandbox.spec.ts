@@ -38,7 +38,7 @@ describe('a cluster whose sandbox cannot mount /proc', () => {
   it('warns in each job, and in das doctor', async () => {
     const warning = /on node-1, the sandbox has no \/proc.*systempaths=unconfined/;
     const { stdout, stderr } = await runDas(running, folder, 'run', 'cat <(echo {}) || echo failed', ':::', 'a');
-    expect([stdout, stderr]).toEqual(['failed\n', expect.stringMatching(warning)]);
+    expect({ stdout, stderr }).toEqual({ stdout: 'failed\n', stderr: expect.stringMatching(warning) });
     expect((await runDas(running, folder, 'doctor')).stdout).toMatch(warning);
   });
 });

@@ -84,7 +84,10 @@ describe('the installed package', () => {
     const [, docs] = /These pages are in (.*)/.exec(await installed.run('das --help')) ?? [];
     expect(await installed.run(`cat '${docs}/reference/settings.md'`)).toContain('DAS_SLOTS');
     const { code, stderr } = await installed.start('NODE_OPTIONS="-r ./old-node.cjs" das --help').ended;
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/needs Node.js 20.19 or newer, but .* is 18.20.4/)]);
+    expect({ code, stderr }).toEqual({
+      code: 1,
+      stderr: expect.stringMatching(/needs Node.js 20.19 or newer, but .* is 18.20.4/),
+    });
   });
 
   it('has no decision records, and no links to them', async () => {
@@ -137,7 +140,8 @@ describe('the installed package', () => {
   });
 
   it('reads an archive that is large enough for a thread', async () => {
-    const [rest, form] = [await connect(), new FormData()];
+    const rest = await connect();
+    const form = new FormData();
     form.set('spec', JSON.stringify({ input: { range: [0, 3] } }));
     form.set(
       'code',

@@ -16,7 +16,8 @@ const slots = { 'node-1': 2, 'node-2': 2, 'lab-2': 4 };
 const site = new CopySite(slots['lab-2'], { nodes: 2, slots: slots['node-1'], detectors: {} });
 
 /** `tools/reliability.mjs` asks for more faults, and for a longer outage. */
-const [faultCount, outageSeconds] = [Number(process.env['FAULTS'] ?? 4), Number(process.env['OUTAGE_SECONDS'] ?? 0)];
+const faultCount = Number(process.env['FAULTS'] ?? 4);
+const outageSeconds = Number(process.env['OUTAGE_SECONDS'] ?? 0);
 const faultsPerJob = 20;
 /** The slots finish about this many items from one fault to the next. */
 const itemsPerFault = 50;
@@ -51,7 +52,8 @@ describe('items that must not repeat, under random faults', () => {
   const jobs = planJobs(createRng(testSeed)).map((names, run) => ({ names, run }));
 
   it.each(jobs)('each runs once unless das names it, and no slot stays idle (job $run)', async ({ names, run }) => {
-    const [job, rng] = [new MovingJob(site, (names.length + 1) * itemsPerFault), createRng(testSeed + run)];
+    const job = new MovingJob(site, (names.length + 1) * itemsPerFault);
+    const rng = createRng(testSeed + run);
     explainFailures(
       () => `faults: ${names.join('; ')}\n${job.countWaiting()} items wait\n${job.readNotes().slice(-4_000)}`,
     );
@@ -79,7 +81,8 @@ describe('a cut link', () => {
     const line = `das run --node lab-2 --set items-per-part=1 'sleep ${seconds}; echo x >> o{}' ::: 1 2 3 4`;
     const ended = site.terminal.shell(line);
     await until('all items run', async () => listSleeping().length === 4);
-    const [sleeping, before] = [listSleeping(), await site.listAttempts()];
+    const sleeping = listSleeping();
+    const before = await site.listAttempts();
     {
       using _cut = cutLink(site.machines);
       await until('the leader has given the node up', async () => (await countAttempts('live')) === 0);
@@ -91,7 +94,8 @@ describe('a cut link', () => {
     signalAll(sleeping.slice(2), 'SIGKILL');
     await waitForEnd(site.rest, 'last');
     expect(await site.listAttempts()).toHaveLength(before.length);
-    expect([(await ended).code, await site.run('cat o1 o2 o3 o4')]).toEqual([0, 'x\nx\nx\nx']);
+    expect((await ended).code).toBe(0);
+    expect(await site.run('cat o1 o2 o3 o4')).toBe('x\nx\nx\nx');
   });
 });
 
@@ -115,6 +119,6 @@ describe('a paused submitter', () => {
       return parts.length === items && parts.every(isSettled);
     }).finally(release);
     const { code, stdout } = await ended;
-    expect([code, stdout.trim().split('\n').length]).toEqual([0, items]);
+    expect({ code, stdoutLength: stdout.trim().split('\n').length }).toEqual({ code: 0, stdoutLength: items });
   });
 });

@@ -48,7 +48,8 @@ describe('a cluster with 1 GB of memory and a small disk (needs root and cgroups
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'das-small-'));
     chmodSync(folder, 0o755);
-    [group, home] = [join(parentGroup, basename(folder)), join(folder, 'disk', 'home')];
+    group = join(parentGroup, basename(folder));
+    home = join(folder, 'disk', 'home');
     mkdirSync(group);
     writeFileSync(join(group, 'memory.limit_in_bytes'), '1G');
     // A tmpfs would count as memory.

@@ -12,7 +12,8 @@ needs('apparmor', 'bubblewrap');
 
 const site = new CopySite();
 const folder = createTestFolder();
-const [local, profiles] = [join(folder, 'local'), join(folder, 'profiles')];
+const local = join(folder, 'local');
+const profiles = join(folder, 'profiles');
 const launcher = join(local, 'libexec/das-node/2/env');
 const parser = '/usr/sbin/apparmor_parser';
 
@@ -31,7 +32,9 @@ beforeAll(install);
 
 it('installs a launcher that root owns and one group may run, and loads a valid profile for it', () => {
   const { uid, gid, mode } = statSync(launcher);
-  expect([uid, gid, mode & 0o7777]).toEqual([0, 2, 0o750]);
+  expect(uid).toBe(0);
+  expect(gid).toBe(2);
+  expect(mode & 0o7777).toBe(0o750);
   expect(readFileSync(join(profiles, 'loaded'), 'utf8')).toBe('-r /etc/apparmor.d/das-node\n');
   const profile = readFileSync(join(profiles, 'das-node'), 'utf8');
   expect(profile).toMatch(/ \/usr\/local\/libexec\/das-node\/\*\/env .*\{ userns, \}/);

@@ -14,7 +14,8 @@ const { run, machines } = site;
 const job = new ReturningJob(site);
 
 /** The throttled link needs 16 s for the large file. The fault happens after an eighth of it. */
-const [fileBytes, faultBytes] = [16_000_000, 2_000_000];
+const fileBytes = 16_000_000;
+const faultBytes = 2_000_000;
 
 /** In both commands, only item 1 has the large file. `<item>.in` are the inputs, and `large` is what `1.out` must be. */
 const transfers: Record<string, { direction: keyof Traffic; setup: string; command: string }> = {
@@ -66,7 +67,8 @@ describe.each([
     const first = await ended;
     const { code, stdout } = name === 'the file service' ? await job.retry() : first;
 
-    expect([code, stdout.match(/\d+/g)]).toEqual([0, ['0', '1', '2']]);
+    expect(code).toBe(0);
+    expect(stdout.match(/\d+/g)).toEqual(['0', '1', '2']);
     expect(job.listProject()).toEqual(['0.in', '0.out', '1.in', '1.out', '2.in', '2.out']);
     await run('cmp ~/large ~/project/1.out');
     await site.waitUntilUnmounted();

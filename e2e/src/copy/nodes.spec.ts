@@ -41,10 +41,8 @@ it('a node keeps its view of the software for the next job, until the software c
     return [output.trim(), listSoftwareProcesses(site.machines).some((pid) => !before.includes(pid))];
   };
   await site.run('mkdir -p ~/.local/bin ~/kept; echo echo old > ~/.local/bin/greet; chmod +x ~/.local/bin/greet');
-  expect([await runJob(), await runJob()]).toEqual([
-    ['old', true],
-    ['old', false],
-  ]);
+  expect(await runJob()).toEqual(['old', true]);
+  expect(await runJob()).toEqual(['old', false]);
   await site.run('echo echo new > ~/.local/bin/greet');
   expect(await runJob()).toEqual(['new', true]);
 });

@@ -42,7 +42,8 @@ export const onBoth =
 
 /** Holds the items in place, so that `lab-2` gets the others. An item begins with `eval "$HOLD"`. */
 export function holdInPlace({ terminal }: CopySite) {
-  const [gate, notes] = [join(terminal.folder, 'go'), join(terminal.folder, 'notes')];
+  const gate = join(terminal.folder, 'go');
+  const notes = join(terminal.folder, 'notes');
   return {
     /** Shell lines that precede `das run`. */
     prelude: `export HOLD='[ $DAS_NODE = lab-2 ] || until [ -e ${gate} ]; do sleep 0.05; done'; exec 2> ${notes}`,

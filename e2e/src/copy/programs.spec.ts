@@ -38,7 +38,7 @@ it.each([
   await saveHome(site.terminal, { files: { 'notes/a': 'landscape\n' } });
   const line = `das exec --node lab-2 -- sh -c 'touch made; ${command}; true' 2>&1`;
   const { code, stdout, tree } = await runOnFreshCopy(site.terminal, {}, line);
-  expect([code, stdout]).toEqual([125, expect.stringMatching(reason)]);
+  expect({ code, stdout }).toEqual({ code: 125, stdout: expect.stringMatching(reason) });
   expect(Object.keys(tree)).not.toContain('project/made');
 });
 

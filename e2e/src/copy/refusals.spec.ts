@@ -44,7 +44,8 @@ describe('an item that fails on a copy runs again in place', () => {
 });
 
 it('grep stays on the copy, although it answers with an exit code', async () => {
-  const [items, gate] = [300, `${site.terminal.folder}/go`];
+  const items = 300;
+  const gate = `${site.terminal.folder}/go`;
   const slowInPlace = `[ $DAS_NODE = lab-2 ] || [ -e ${gate} ] || sleep 1`;
   await saveHome(site.terminal, { files: { 'project/wanted': `${items - 1}\n` } });
   // Until the next job exists, the test sees this one, in which lab-2 has no part.
@@ -54,7 +55,7 @@ it('grep stays on the copy, although it answers with an exit code', async () => 
   );
   await until('lab-2 has counted a failure', site.hasCommitted).finally(() => writeFileSync(gate, ''));
   const { stdout, stderr } = await ended;
-  expect([stdout, stderr]).toEqual([`${items - 1}\n`, expect.not.stringContaining('[lab-2]')]);
+  expect({ stdout, stderr }).toEqual({ stdout: `${items - 1}\n`, stderr: expect.not.stringContaining('[lab-2]') });
 });
 
 it('a node deletes a permitted secret with the job, also if its last worker has ended long before', async () => {

@@ -60,9 +60,12 @@ export class ReturningJob {
   }
 
   async expectOnce({ code, stdout, stderr }: Ended): Promise<void> {
-    expect([code, stdout.match(/\d+/g), code === 0 || stderr]).toEqual([0, ['0', '1', '2'], true]);
+    expect(code).toBe(0);
+    expect(stdout.match(/\d+/g)).toEqual(['0', '1', '2']);
+    expect(code === 0 || stderr).toBe(true);
     expect(this.listProject()).toEqual(['0.out', '1.out', '2.out', 'log', 'many']);
-    expect([this.listProject('many').length, await this.site.run('sort ~/project/log')]).toEqual([files, '0\n1\n2']);
+    expect(this.listProject('many').length).toEqual(files);
+    expect(await this.site.run('sort ~/project/log')).toBe('0\n1\n2');
     await this.site.waitUntilUnmounted();
   }
 

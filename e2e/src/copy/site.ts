@@ -61,7 +61,9 @@ export class CopySite {
       await this.#connect();
       this.lab = (await this.addLab('lab-2', { slots: labSlots, detectors, openFiles: labOpenFiles })).lab;
     });
-    beforeEach(() => void (this.terminal = open()));
+    beforeEach(() => {
+      this.terminal = open();
+    });
     // The job of a failed test must not keep the only slot of a node. In a folder without jobs, `last` is the newest of all.
     afterEach(() => this.terminal.shell('cd /; das cancel last'));
   }

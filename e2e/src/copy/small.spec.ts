@@ -30,7 +30,8 @@ async function runAndDetectStall(line: string): Promise<boolean> {
 it('the second machine has neither the account, the files nor the programs of the submitter', async () => {
   const found = `ls -d /home/ada ${site.home} /usr/lib/locale/*; sort --version; tar --version`;
   const { stdout } = await site.lab.shell(`id -u; test -w /dev/fuse && echo fuse; ${found}`);
-  expect([await site.run('id -u'), stdout]).toEqual(['65534', '1\nfuse\n']);
+  expect(await site.run('id -u')).toBe('65534');
+  expect(stdout).toBe('1\nfuse\n');
 });
 
 it('a first and a second job on a copy cost the recorded requests and bytes', async () => {

@@ -18,7 +18,8 @@ async function findApi(name: string): Promise<URL> {
 it('a new stream continues a return after a cut link, and the item runs once', async () => {
   const submit = `das run --node lab-2 'tac {} > {}.out' :::`;
   await run(`mkdir -p ~/cut; cd ~/cut; echo > small; seq 700000 > large; ${submit} small`);
-  const [before, { port }] = [readTraffic(machines).sent, await findApi('node-1')];
+  const before = readTraffic(machines).sent;
+  const { port } = await findApi('node-1');
   let ended;
   {
     using _slow = throttle(machines);

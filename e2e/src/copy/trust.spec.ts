@@ -23,7 +23,8 @@ it('no machine stores a variable, during the job or after it', async () => {
   const job = await run(`cd ~/project; API_KEY=${spell(secret)} das run --detach --node lab-2 '${command}' ::: 1`);
   const readCommands = () => spawnSync('ps', ['-e', '-ww', '-o', 'args']).stdout.toString();
   await until('the item runs', async () => site.hasView() && /^sleep 600$/m.test(readCommands()));
-  expect([search().toString(), readCommands().includes(secret)]).toEqual(['', false]);
+  expect(search().toString()).toBe('');
+  expect(readCommands().includes(secret)).toBe(false);
   await run(`das cancel ${job}`);
   await site.waitUntilUnmounted();
   expect(search().toString()).toBe('');
@@ -43,7 +44,8 @@ except BlockingIOError:
 print(count)`;
   await saveHome(site.terminal, { files: { 'project/fork.py': program } });
   const count = Number(await run(`cd ~/project; das run --node lab-2 --limit processes=20 'python3 fork.py {}' ::: 1`));
-  expect([count > 5, count < 20]).toEqual([true, true]);
+  expect(count > 5).toBe(true);
+  expect(count < 20).toBe(true);
 });
 
 describe('a user who has only logged in', () => {

@@ -19,8 +19,10 @@ subscribe('http.client.request.start', () => (counts.requests += 1));
 
 fs.readFileSync = (path, ...rest) => {
   const content = readFileSync(path, ...rest);
-  if (/\/dist\/[^/]+\.js$/.test(path))
-    [counts.chunks, counts.bytes] = [counts.chunks + 1, counts.bytes + content.length];
+  if (/\/dist\/[^/]+\.js$/.test(path)) {
+    counts.chunks = counts.chunks + 1;
+    counts.bytes = counts.bytes + content.length;
+  }
   return content;
 };
 

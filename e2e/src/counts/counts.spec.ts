@@ -29,7 +29,8 @@ const getEnv = (): NodeJS.ProcessEnv => ({ PATH: process.env['PATH'], HOME: runn
 
 /** Runs `das run echo ::: a`, and returns what the command has done. */
 async function countCommand(): Promise<Record<'chunks' | 'bytes' | 'requests' | 'fileCalls', number>> {
-  const [folder, file] = [join(running.home, 'work'), join(running.home, 'command-counts.json')];
+  const folder = join(running.home, 'work');
+  const file = join(running.home, 'command-counts.json');
   await mkdir(folder, { recursive: true });
   const das = [process.execPath, '--require', join(__dirname, 'command-probe.cjs'), dasProgram];
   const env = { ...getEnv(), DAS_HOME: running.home, COUNTS_FILE: file };

@@ -27,7 +27,8 @@ export function expectCounts(scenario: string, counts: Readonly<Record<string, C
   const table = JSON.parse(readFileSync(file, 'utf8')) as Table;
   const recorded = table[scenario] ?? {};
   const settle = (name: string): number => {
-    const [{ value, min, max }, known] = [counts[name] ?? exactly(0), recorded[name] ?? 0];
+    const { value, min, max } = counts[name] ?? exactly(0);
+    const known = recorded[name] ?? 0;
     return min <= known && known <= max ? known : value;
   };
   const names = Object.keys({ ...recorded, ...counts }).sort();

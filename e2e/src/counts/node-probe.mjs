@@ -8,7 +8,9 @@ import { SystemClock } from '@das/platform';
 import pg from 'pg';
 
 const counts = {};
-const count = (name) => void (counts[name] = (counts[name] ?? 0) + 1);
+const count = (name) => {
+  counts[name] = (counts[name] ?? 0) + 1;
+};
 
 /** Counts the calls of a method under the name that `getName` returns for its arguments. */
 function countCalls({ prototype }, method, getName) {

@@ -8,7 +8,8 @@ import { createTestFolder } from '@das/testing/folder';
 import { FileService, type Proof, ProofFolder, readPlace } from '@das/workspace';
 import { type Count, exactly } from './gate.js';
 
-const [node, content] = ['lab-2', Buffer.from('x')];
+const node = 'lab-2';
+const content = Buffer.from('x');
 
 async function openService(home: string, folder: string, onQuestion: () => void): Promise<FileService> {
   fs.mkdirSync(folder);
@@ -24,7 +25,8 @@ async function openService(home: string, folder: string, onQuestion: () => void)
     umask: 0o022,
     limits: {},
   };
-  const [proofs, clock] = [new ProofFolder({ HOME: home }), new FakeClock()];
+  const proofs = new ProofFolder({ HOME: home });
+  const clock = new FakeClock();
   (await proofs.create(proof, clock))();
   const findNodes = async (attempts: unknown[]) => (onQuestion(), attempts.map(() => node));
   return FileService.open(proof, { proofs, clock, findNodes, tokens: [], note: () => undefined });
@@ -66,12 +68,14 @@ export async function countService(
   parts: number,
 ): Promise<Record<'HTTP request' | 'flush' | 'walk from the root', Count>> {
   const home = fs.realpathSync(createTestFolder());
-  const [folder, onQuestion] = [join(home, 'project'), jest.fn()];
+  const folder = join(home, 'project');
+  const onQuestion = jest.fn();
   const service = await openService(home, folder, onQuestion);
   try {
     const countFlushes = await watchFlushes(join(home, 'flushes'));
     await runPart(service, folder, parts);
-    const [earlier, open] = [countFlushes(), jest.spyOn(fs, 'openSync')];
+    const earlier = countFlushes();
+    const open = jest.spyOn(fs, 'openSync');
     onQuestion.mockClear();
     await Promise.all(Array.from({ length: parts }, (_, item) => runPart(service, folder, item)));
     return {

@@ -64,7 +64,10 @@ describe('the page of a job', () => {
     expect(counts.failed).toBe(1);
     const parts = await running.node(1).parts(job.id);
     const countParts = (wanted: string): number => parts.filter(({ state }) => state === wanted).length;
-    expect([counts.done, counts.failed]).toEqual([countParts('committed'), countParts('failed')]);
+    expect({ done: counts.done, failed: counts.failed }).toEqual({
+      done: countParts('committed'),
+      failed: countParts('failed'),
+    });
     expect(marks.filter(({ kind, text }) => kind === 'bad' && text.includes(lost))).not.toEqual([]);
     expect((await running.node(1).results(job.id)).trim().split('\n')).toHaveLength(items);
   });

@@ -38,7 +38,8 @@ describe('a command that runs once', () => {
   it('runs once if the leader is killed, and is reported as lost if its node is killed', async () => {
     const leader = (await running.node(1).leader()).leader!;
     const [survivor = 0, victim = 0] = [1, 2, 3].filter((node) => `node-${node}` !== leader);
-    const [kept, lost] = [await start('kept', `node-${survivor}`), await start('lost', `node-${victim}`)];
+    const kept = await start('kept', `node-${survivor}`);
+    const lost = await start('lost', `node-${victim}`);
     await running.cluster.getNode(leader).kill('SIGKILL');
     await until(
       'another node leads',

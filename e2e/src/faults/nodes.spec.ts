@@ -26,10 +26,13 @@ it('a job loses no result if a node is killed that only works on it', async () =
 
 it('das run prints all results in order, although the leader and its contact node are killed', async () => {
   using gate = new Gate();
-  const [folder, job, freeItems] = [createTestFolder(), work(80, 0), 16];
+  const folder = createTestFolder();
+  const job = work(80, 0);
+  const freeItems = 16;
   await writeFiles(folder, { 'job.py': gate.createJob(freeItems).code.text });
   const { leader, term, others } = await findRoles(running.node(1));
-  const [contact, survivor] = [others[0], running.node(parseNodeNumber(others[1]))];
+  const contact = others[0];
+  const survivor = running.node(parseNodeNumber(others[1]));
   const words = ['job.py', '--format', 'ndjson', '--set', 'items-per-part=4'];
   const { child, ended } = startPipedRun(running, folder, words, parseNodeNumber(contact));
   child.stdin.end(lines(job.items, (item) => item));

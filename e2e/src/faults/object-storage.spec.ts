@@ -49,7 +49,7 @@ describe('a cluster with its objects in S3 storage', () => {
     await storage.kill();
     gate.open();
     const other = await das("das run --command 'echo {}' --range 0:4");
-    expect([other.code, other.stdout]).toEqual([0, '0\n1\n2\n3\n']);
+    expect({ code: other.code, stdout: other.stdout }).toEqual({ code: 0, stdout: '0\n1\n2\n3\n' });
     await until('the job waits for its files', async () => {
       const { state, waiting } = await rest.view(id);
       return (state === 'running' && waiting?.code === 'files') || undefined;

@@ -7,7 +7,9 @@ needsCluster();
 
 describe('a job that only the primary has stored', () => {
   let postgres: ReplicatedPostgres;
-  beforeAll(async () => void (postgres = await ReplicatedPostgres.start()));
+  beforeAll(async () => {
+    postgres = await ReplicatedPostgres.start();
+  });
   const running = clusterForTests(() => ({ nodes: 1, databaseUrl: postgres.url, detectors: 'real' }));
   afterAll(() => postgres?.stop());
 
@@ -25,7 +27,8 @@ describe('a job that only the primary has stored', () => {
 
     const { code, stdout } = await das.ended;
     const id = stdout.trim();
-    expect([code, await queryOnce(postgres.standby.url, 'select id from jobs')]).toEqual([0, [{ id }]]);
+    expect(code).toBe(0);
+    expect(await queryOnce(postgres.standby.url, 'select id from jobs')).toEqual([{ id }]);
     expect(await running.waitForEnd(id)).toMatchObject({ state: 'succeeded', items: { committed: 3 } });
   });
 });

@@ -19,7 +19,8 @@ export const work = (items: number, seconds: number, itemsPerPart = 4): Work => 
 });
 
 /** The size of a job with a gate. It has more waiting parts than any cluster has slots, so every node gets one. */
-const [itemCount, freeItemCount] = [160, 16];
+const itemCount = 160;
+const freeItemCount = 16;
 
 /**
  * Submits a job, and calls `causeFault` when some items are committed and `victim` (default: any node) holds parts that wait for a gate.
@@ -71,7 +72,8 @@ export async function expectCompleteResult(rest: Rest, id: string, { items, expe
   expect(view.state).toBe('succeeded');
   expect(await until('the node returns the results', () => rest.results(id))).toBe(expected);
   const parts = await until('the node lists the parts', () => rest.parts(id));
-  for (const part of parts) expect([part.part, commits(part)]).toEqual([part.part, 1]);
+  for (const part of parts)
+    expect({ part: part.part, commits: commits(part) }).toEqual({ part: part.part, commits: 1 });
   const ranges = parts.map(({ part }) => parseRange(part)).sort(([one], [other]) => one - other);
   expect(ranges.map(([from]) => from)).toEqual([0, ...ranges.slice(0, -1).map(([, to]) => to)]);
   expect(ranges.at(-1)?.[1]).toBe(items);

@@ -53,7 +53,8 @@ describe('das run --files', () => {
     );
     expect(first.stderr).toContain('sent 5 files (5.1 MiB)');
     const again = await das('run', 'hash.py', '--files', 'in', '--json');
-    expect([again.stdout, again.stderr.includes('sent')]).toEqual([first.stdout, false]);
+    expect(again.stdout).toEqual(first.stdout);
+    expect(again.stderr.includes('sent')).toBe(false);
     for (const node of ['node-1', 'node-2'])
       await until(`${node} has removed the files`, async () => {
         const paths = await readdir(join(running.home, 'code', node, 'workers'), { recursive: true });

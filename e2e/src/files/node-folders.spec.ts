@@ -8,7 +8,9 @@ import { type Ended, runDasLine } from '../support/command-line.js';
 import { clusterForTests, writeFiles } from '../support/harness.js';
 
 // Without a mount namespace, the users of the workers need access to the real paths.
-const [folder, root, work] = [createTestFolder(), createTestFolder(), createTestFolder()];
+const folder = createTestFolder();
+const root = createTestFolder();
+const work = createTestFolder();
 const home = join(root, 'me');
 for (const path of ['me/.ssh', 'out', 'other']) mkdirSync(join(root, path), { recursive: true });
 execFileSync('chmod', ['a+rx', root, work]);

@@ -65,7 +65,11 @@ describe('the files that a script writes', () => {
     await writeFile(join(folder, 'notes/a.txt'), 'alpha\n');
     await writeFile(join(folder, 'notes/2024/b.txt'), 'beta\n');
     const { code, stdout, stderr } = await das('run', 'compress.py', '--files', 'notes', '--output-dir', 'packed');
-    expect([code, stdout, stderr]).toEqual([0, '', expect.stringContaining('2 files in packed')]);
+    expect({ code, stdout, stderr }).toEqual({
+      code: 0,
+      stdout: '',
+      stderr: expect.stringContaining('2 files in packed'),
+    });
     expect(await list('packed')).toEqual(['2024/b.txt.xz', 'a.txt.xz']);
   });
 
@@ -76,11 +80,15 @@ describe('the files that a script writes', () => {
     expect(files).toHaveLength(4);
     for (const { item, sha256, bytes } of files as OutputFile[]) {
       const content = await readFile(join(folder, `sizes/${Number(item) + 1}/data.bin`));
-      expect([content.length, createHash('sha256').update(content).digest('hex')]).toEqual([bytes, sha256]);
+      expect({ contentLength: content.length, digest: createHash('sha256').update(content).digest('hex') }).toEqual({
+        contentLength: bytes,
+        digest: sha256,
+      });
     }
     const range = { headers: { range: 'bytes=1399998-' } };
     const rest = await running.node(2).raw(`/v1/jobs/${job}/files/data.bin?item=2`, range);
-    expect([rest.status, await rest.text()]).toEqual([206, '22']);
+    expect(rest.status).toBe(206);
+    expect(await rest.text()).toBe('22');
     const archive = await running.node(2).raw(`/v1/jobs/${job}/files.tar`);
     expect((await archive.arrayBuffer()).byteLength).toBeGreaterThan(6 * 700_000);
   });
@@ -95,7 +103,10 @@ describe('the files that a script writes', () => {
       '--output-dir',
       'same',
     );
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir 'same\/\{#\}'/)]);
+    expect({ code, stderr }).toEqual({
+      code: 1,
+      stderr: expect.stringMatching(/das files j-\w+ --output-dir 'same\/\{#\}'/),
+    });
     const job = readJobId({ stderr });
     await expect(stat(join(folder, 'same'))).rejects.toThrow('ENOENT');
     expect((await das('files', job, '--output-dir', 'same/{#}')).code).toBe(0);
@@ -141,7 +152,10 @@ describe('the files that a script writes', () => {
       '--output-dir',
       'own',
     );
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir own --overwrite/)]);
+    expect({ code, stderr }).toEqual({
+      code: 1,
+      stderr: expect.stringMatching(/das files j-\w+ --output-dir own --overwrite/),
+    });
     expect((await das('files', readJobId({ stderr }), '--output-dir', 'own', '--overwrite')).code).toBe(0);
     expect(await readFile(join(folder, 'own/0.txt'), 'utf8')).toBe('new\n');
   });
@@ -150,7 +164,7 @@ describe('the files that a script writes', () => {
     const id = await succeed('run', '--command', 'echo new > {}.txt', '--range', '0:1', '--output-dir', 'deleted');
     const retry = await succeed('retry', id, '--all', '--output-dir', 'deleted', '--overwrite');
     const { code, stderr } = await das('job', 'delete', id, '--yes');
-    expect([code, stderr]).toEqual([1, expect.stringContaining(`das job delete ${retry}`)]);
+    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining(`das job delete ${retry}`) });
     expect((await requestOverBus(running, 'jobs.delete', { job: retry })).json()).toEqual({ deleted: retry });
     expect((await das('job', 'delete', id, '--yes')).code).toBe(0);
     expect((await running.node(2).raw(`/v1/jobs/${id}/files`)).status).toBe(404);

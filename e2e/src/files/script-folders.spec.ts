@@ -130,7 +130,7 @@ describe('the folders that a script controls', () => {
     [['--command', 'echo > {}.txt'], /note: "0.txt" is not returned.* --output-dir/],
   ])('lose no file without a note: das run %j', async (args, note) => {
     const { code, stderr } = await das('run', ...args, ...once);
-    expect([code, stderr]).toEqual([0, expect.stringMatching(note)]);
+    expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringMatching(note) });
   });
 
   it('cannot be created: the node is not ready and raises an alert, until a worker starts again', async () => {

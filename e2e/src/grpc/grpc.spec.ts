@@ -33,7 +33,8 @@ const countScript =
 
 describe('gRPC', () => {
   const guide = new GrpcGuide();
-  const [{ folder }, shared] = [guide, createTestFolder()];
+  const { folder } = guide;
+  const shared = createTestFolder();
   beforeAll(async () => {
     expect(await runLine(folder, wrongCertificates)).toMatchObject({ code: 0 });
     await runLine(folder, `${python} -m grpc_tools.protoc -I. --python_out=. --grpc_python_out=. das.proto`);
@@ -121,11 +122,9 @@ describe('gRPC', () => {
     ]);
     const failed = { state: 'failed', done: true, exit_code: 3, error: expect.stringContaining('3') };
     expect(await call('JobService/Query', { id }, 2)).toMatchObject(failed);
-    expect([await readText(id), await readText(id, 6), await readText(id, 99)]).toEqual([
-      'one\ntwo\nend\n',
-      'o\nend\n',
-      '',
-    ]);
+    expect(await readText(id)).toBe('one\ntwo\nend\n');
+    expect(await readText(id, 6)).toBe('o\nend\n');
+    expect(await readText(id, 99)).toBe('');
     expect(await fail('JobService/Stop', { id })).toMatch(/FailedPrecondition\n.*can no longer be cancelled/);
   });
 
@@ -201,7 +200,8 @@ describe('gRPC', () => {
     const grown = readBytes() - before;
     stalled.resume();
     const [offset, size] = (await stalled.lines).at(-2)!.split(' ').map(Number);
-    expect([fast.at(-1), offset! + size!]).toEqual(['OK', 2e8]);
+    expect(fast.at(-1)).toBe('OK');
+    expect(offset! + size!).toBe(2e8);
     expect(grown).toBeLessThan(50e6);
   });
 

@@ -14,8 +14,10 @@ for (const { mode, key } of modes) {
   describe(`members with libs/memberlist and with HashiCorp memberlist, compressed, ${mode}`, () => {
     const address = loopbackNetwork();
     const peers = new Map<string, Peer>();
-    const [our1, our2] = [() => peers.get('our-1')!, () => peers.get('our-2')!];
-    const [go1, go2] = [() => peers.get('go-1')!, () => peers.get('go-2')!];
+    const our1 = () => peers.get('our-1')!;
+    const our2 = () => peers.get('our-2')!;
+    const go1 = () => peers.get('go-1')!;
+    const go2 = () => peers.get('go-2')!;
 
     beforeAll(async () => {
       const go = await original();
@@ -40,7 +42,7 @@ for (const { mode, key } of modes) {
       for (const peer of peers.values()) {
         for (const [name, { address: where }] of peers) {
           const seen = await peer.saw('join', name);
-          expect([seen.address, text(seen.data)]).toEqual([where, `meta of ${name}`]);
+          expect({ address: seen.address, text: text(seen.data) }).toEqual({ address: where, text: `meta of ${name}` });
         }
       }
     });
@@ -153,7 +155,8 @@ describe('a member whose UDP packets are all lost', () => {
     async (library) => {
       const network = await new Namespace('own').open();
       const address = loopbackNetwork();
-      const [tcpOnlyAddress, otherAddress] = [address(), address()];
+      const tcpOnlyAddress = address();
+      const otherAddress = address();
       const programs = library === 'libs/memberlist' ? [ours, await original()] : [await original(), ours];
       const [tcpOnlyProgram, otherProgram] = programs.map((program) => network.enter(program)) as [string[], string[]];
       const tcpOnly = await Peer.start(tcpOnlyProgram, { name: 'tcp-only', bind: tcpOnlyAddress, profile: 'lan' });

@@ -31,7 +31,8 @@ export class SerfAgent extends LineProcess {
   /** Starts an agent and resolves when it accepts commands. */
   static async start(options: SerfOptions): Promise<SerfAgent> {
     const { name, bind, key } = options;
-    const [address, rpc] = [`${bind}:${await freePort(bind)}`, `${bind}:${await freePort(bind)}`];
+    const address = `${bind}:${await freePort(bind)}`;
+    const rpc = `${bind}:${await freePort(bind)}`;
     const command = [
       findProgram('serf')!,
       'agent',

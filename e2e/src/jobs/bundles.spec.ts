@@ -73,9 +73,15 @@ describe('das run with several files', () => {
     );
     expect((await das('run', 'a.zip', '--entry', 'b/run.py', '--range', '0:1')).stdout).toBe('7\n');
     const nothing = await das('run', 'parts/job.py', '--include', '*.txt', '--range', '0:1');
-    expect([nothing.code, nothing.stderr]).toEqual([2, expect.stringContaining('--include *.txt matches no file')]);
+    expect({ code: nothing.code, stderr: nothing.stderr }).toEqual({
+      code: 2,
+      stderr: expect.stringContaining('--include *.txt matches no file'),
+    });
     const unclear = await das('run', 'a.zip', '--range', '0:1');
-    expect([unclear.code, unclear.stderr]).toEqual([2, expect.stringContaining('which of b/c.py, b/run.py')]);
+    expect({ code: unclear.code, stderr: unclear.stderr }).toEqual({
+      code: 2,
+      stderr: expect.stringContaining('which of b/c.py, b/run.py'),
+    });
   });
 });
 

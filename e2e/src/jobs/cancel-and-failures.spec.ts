@@ -52,7 +52,7 @@ describe('a script that fails', () => {
     const job = await running.runJob({ code: script(text), input: { items: [1, 0, 2] }, tolerate: '40%', retries: 1 });
     expect(job).toMatchObject({ state: 'succeeded', items: { committed: 2, failed: 1 } });
     const [first, second, third] = parseLines(await running.node(2).results(job.id));
-    expect([first, third]).toEqual([10, 5]);
+    expect({ first, third }).toEqual({ first: 10, third: 5 });
     expect(second).toMatchObject({ $error: { message: expect.stringContaining('ZeroDivisionError') } });
   });
 });
@@ -78,7 +78,7 @@ it('a job with failed items runs all items, and reports which files failed and t
   await Promise.all(names.map((name) => writeFile(join(folder, 'notes', name), bad.includes(name) ? 'x' : '7')));
   await writeFile(join(folder, 'read.py'), 'def map(file):\n    return int(file["text"])\n');
   const { code, stderr } = await das('run read.py --files notes --retries 2');
-  expect([code, stderr]).toEqual([1, expect.stringContaining('das failures')]);
+  expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('das failures') });
   const id = readJobId({ stderr });
   const partial = parseLines<{ item: number; value: number }>((await das(`results ${id} --partial`)).stdout);
   expect(partial.map(({ item }) => item)).toEqual(names.flatMap((name, n) => (bad.includes(name) ? [] : [n])));

@@ -64,7 +64,8 @@ it('runs a job with the interpreter and the packages of its virtual environment'
 it('gives a job only the folders of the node that it requests', async () => {
   await writeFiles(folder, { 'in/a': 'found' });
   const text = `import shutil\ndef map(item): shutil.copyfile("${folder}/in/a", "${folder}/out/a")\n`;
-  const [read, write] = [[join(folder, 'in')], [join(folder, 'out')]];
+  const read = [join(folder, 'in')];
+  const write = [join(folder, 'out')];
   const errors = [{ $error: { message: expect.stringContaining(`${folder}/in/a`) } }];
   expect(await run(text, 1, { write, retries: 0, tolerate: 1 })).toMatchObject(errors);
   await run(text, 1, { read, write });

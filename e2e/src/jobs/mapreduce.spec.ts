@@ -164,7 +164,8 @@ def map(item):
       const answer = await rest.raw(`/v1/jobs/${job.id}/results`);
       const body = await answer.text();
       if (view.state === 'succeeded') done += 1;
-      if (view.state === 'succeeded' || answer.ok) expect([answer.status, body.split('\n').length]).toEqual([200, 41]);
+      if (view.state === 'succeeded' || answer.ok)
+        expect({ status: answer.status, bodyLength: body.split('\n').length }).toEqual({ status: 200, bodyLength: 41 });
       else early.add(String(answer.status));
     }
     gate.open();

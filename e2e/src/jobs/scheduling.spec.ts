@@ -21,7 +21,8 @@ it('parts begin with one item, and grow when the items prove to be quick', async
 
 it('a slow item gets a second attempt in the sandbox, but not in place', async () => {
   using gate = new Gate();
-  const [rest, last] = [running.node(1), 11];
+  const rest = running.node(1);
+  const last = 11;
   await writeFiles(folder, { 'slow.py': gate.createJob(last).code.text });
   const submit = async (flags: string): Promise<string> => {
     const id = await das(`run slow.py --detach --range 0:${last + 1} --set items-per-part=1 ${flags}`);
@@ -55,7 +56,8 @@ def map(item):
     const { id } = await running.runJob({ code, input: { range: [0, parts] }, itemsPerPart: 1 });
     return [...new Set(parseLines<string>(await running.node(1).results(id)))];
   };
-  const [first, second] = [await listWorkers(), await listWorkers()];
+  const first = await listWorkers();
+  const second = await listWorkers();
   expect(first).not.toContain('has read the token');
   expect(first.length).toBeLessThan(parts / 2);
   expect(second.filter((worker) => first.includes(worker))).toEqual([]);

@@ -57,7 +57,8 @@ const listProcessesWithSecret = (): string[] =>
 
 /** Starts a service that replies after 0.4 s to requests with the key. It searches the process list during the first request. */
 async function startService() {
-  const [arrivals, processes]: [number[], string[]] = [[], []];
+  const arrivals: number[] = [];
+  const processes: string[] = [];
   const server = createServer(({ headers }, response) => {
     if (arrivals.push(Date.now()) === 1) processes.push(...listProcessesWithSecret());
     response.statusCode = headers.authorization === `Bearer ${secret}` ? 200 : 401;
@@ -176,7 +177,10 @@ describe('the value of a variable', () => {
     expect(stdout).toBe(lines(count, (n) => ({ id: String(n) })));
     // Load can only delay a request, so it cannot make this check fail.
     expect(arrivals.filter((at, i) => at < startedAt + i * 10)).toEqual([]);
-    expect([processes, await listResponsesWithSecret(/^job (\S+)/m.exec(stderr)![1]!)]).toEqual([[], []]);
+    expect({ processes, responsesWithSecret: await listResponsesWithSecret(/^job (\S+)/m.exec(stderr)![1]!) }).toEqual({
+      processes: [],
+      responsesWithSecret: [],
+    });
   });
 
   it('is in no process list while its job runs, and in no file of a home', async () => {

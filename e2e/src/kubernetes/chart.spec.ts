@@ -72,7 +72,8 @@ describe('the API server', () => {
 describe('the pods of the chart, as plain processes', () => {
   const setUp = `${process.execPath} ${dasProgram} cluster setup --kubernetes das --out secrets | kubectl apply --server-side -f -`;
   let pods: Pods;
-  let [admin, worker] = ['', ''];
+  let admin = '';
+  let worker = '';
   const das = (...words: string[]) => readOutput(pods.exec(admin, ['das', ...words]));
   const listNodes = async () =>
     (JSON.parse(await das('nodes', '--json')) as { nodes: { name: string }[] }).nodes.map(({ name }) => name);
@@ -135,9 +136,12 @@ describe('the pods of the chart, as plain processes', () => {
   it('reach only the servers that they need', async () => {
     const canConnect = async (pod: string, address: string) =>
       (await pods.exec(pod, ['bash', '-c', `: </dev/tcp/${address}`])).code === 0;
-    const [bus, database] = ['das-bus-0.das-bus/4222', 'das-db-rw/5432'];
-    expect([await canConnect(worker, bus), await canConnect('das-control-0', database)]).toEqual([true, true]);
-    expect([await canConnect(admin, bus), await canConnect(worker, database)]).toEqual([false, false]);
+    const bus = 'das-bus-0.das-bus/4222';
+    const database = 'das-db-rw/5432';
+    expect(await canConnect(worker, bus)).toBe(true);
+    expect(await canConnect('das-control-0', database)).toBe(true);
+    expect(await canConnect(admin, bus)).toBe(false);
+    expect(await canConnect(worker, database)).toBe(false);
     const rights = `--as system:serviceaccount:${namespace}:das-admin`;
     expect((await plane.run(`kubectl auth can-i get secret/das-authority ${rights}`)).stdout).toBe('no\n');
   });

@@ -16,7 +16,8 @@ export async function provideDatabase(plane: ControlPlane, objects: readonly Api
   const { database, owner: role, secret } = spec.bootstrap.initdb;
   const { data } = listKind(objects, 'Secret').find((each) => each.metadata.name === secret.name)!;
   const password = Buffer.from(data!['password']!, 'base64').toString();
-  const [folder, service] = [join(plane.folder, 'db'), `${metadata.name}-rw`];
+  const folder = join(plane.folder, 'db');
+  const service = `${metadata.name}-rw`;
   await mkdir(folder);
   await chown(folder, owner, owner);
   await writeFile(join(folder, 'hba'), 'hostssl all all all scram-sha-256\n');

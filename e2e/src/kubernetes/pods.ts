@@ -135,7 +135,8 @@ export class Pods {
   async #startPod(pod: Pod): Promise<void> {
     const { name } = pod.metadata;
     const [{ command, env, workingDir = '/', volumeMounts }] = pod.spec.containers;
-    const [host, folder] = [this.#getHost(name), join(this.plane.folder, name)];
+    const host = this.#getHost(name);
+    const folder = join(this.plane.folder, name);
     const fields: Record<string, string> = { 'metadata.name': name, 'status.podIP': this.plane.network.address(host) };
     const variables: Record<string, string> = { PATH: '/usr/local/bin:/usr/bin:/usr/sbin', NODE_ENV: 'production' };
     const expand = (text: string): string =>

@@ -18,7 +18,10 @@ needs('root', 'tun', 'iproute', 'mount');
 needsCluster();
 
 const testMs = 900_000;
-const [worker, control, removed, laptop] = ['worker', 'control', 'removed', 'laptop'];
+const worker = 'worker';
+const control = 'control';
+const removed = 'removed';
+const laptop = 'laptop';
 const hostName = 'first.lab.test';
 
 let site: Site;

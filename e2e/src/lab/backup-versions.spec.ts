@@ -9,7 +9,9 @@ import { type Build, Installation, versions } from './next-version.js';
 needsCluster();
 
 const installations = { current: new Installation('current'), next: new Installation('next') };
-const [oldFolder, newFolder, files] = [createTestFolder(), createTestFolder(), createTestFolder()];
+const oldFolder = createTestFolder();
+const newFolder = createTestFolder();
+const files = createTestFolder();
 const use = (build: Build, folder: string) => {
   const { env, program } = installations[build];
   return createHomeRunner(folder, () => ['env', `DAS_NODE_PROGRAM=${env.DAS_NODE_PROGRAM}`, process.execPath, program]);
@@ -19,7 +21,8 @@ let job: string;
 afterAll(() => Promise.all([oldFolder, newFolder].map((folder) => use('next', folder).attempt(['down']))));
 
 it('backs up a running and a stopped home of an older version, and does not migrate it', async () => {
-  const [current, next] = [use('current', oldFolder), use('next', oldFolder)];
+  const current = use('current', oldFolder);
+  const next = use('next', oldFolder);
   await writeFiles(oldFolder, { 'job.py': 'def map(item):\n    return item * 2\n' });
   await current.run(['up', '--detach']);
   job = await current.run(['run', 'job.py', '--range', '0:3', '--detach']);
@@ -33,12 +36,14 @@ it('backs up a running and a stopped home of an older version, and does not migr
 });
 
 it('migrates an older backup at the first start, so that the older version refuses a backup of the result', async () => {
-  const [next, back] = [use('next', newFolder), use('current', createTestFolder())];
+  const next = use('next', newFolder);
+  const back = use('current', createTestFolder());
   await next.run(['cluster', 'restore', join(files, 'running.tar.gz')]);
   await next.run(['up', '--detach']);
   await next.run(['cluster', 'backup', join(files, 'next.tar.gz')]);
   const { code, stderr } = await back.attempt(['cluster', 'restore', join(files, 'next.tar.gz')]);
-  expect([code, existsSync(back.home)]).toEqual([1, false]);
+  expect(code).toBe(1);
+  expect(existsSync(back.home)).toBe(false);
   expect(stderr).toContain(`nothing was restored; install version ${versions.next}`);
   expect(await next.run(['results', job])).toBe('0\n2\n4');
 });

@@ -14,7 +14,8 @@ needsCluster();
 type HomeRecord = Awaited<ReturnType<typeof readHomeRecord>>;
 
 const testMs = 600_000;
-const [worker, twin] = ['worker', 'twin'];
+const worker = 'worker';
+const twin = 'twin';
 const [hostName = ''] = hostname().split('.');
 
 let site: Site;
@@ -22,7 +23,9 @@ const das = (host: string, ...args: string[]) => site.run(host, typeDas(site, ho
 const setAddress = (change: 'add' | 'del', address: string) =>
   site.run(root, ['ip', 'address', change, `${address}/32`, 'dev', 'lo']);
 
-beforeAll(async () => void (site = await Site.of([root, worker, twin], patientDetectors)), testMs);
+beforeAll(async () => {
+  site = await Site.of([root, worker, twin], patientDetectors);
+}, testMs);
 afterAll(async () => {
   for (const host of [root, worker, twin]) await site.halt(host);
   await site.remove();
@@ -55,7 +58,8 @@ it(
   'a laptop runs jobs without the address of --bind, and serves other machines when it returns',
   async () => {
     const address = '10.99.0.1';
-    const [started, gate] = [`${site.getHome(root)}-started`, `${site.getHome(root)}-gate`];
+    const started = `${site.getHome(root)}-started`;
+    const gate = `${site.getHome(root)}-gate`;
     const isServing = async (): Promise<boolean> => {
       const { natsPort, restPorts } = JSON.parse(
         readFileSync(join(site.getHome(root), 'home.json'), 'utf8'),

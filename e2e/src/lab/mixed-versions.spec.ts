@@ -9,7 +9,8 @@ import { Installation, versions } from './next-version.js';
 needs('tun', 'iproute', 'nftables');
 needsCluster();
 
-const [early, late] = ['node-2', 'node-3'];
+const early = 'node-2';
+const late = 'node-3';
 const hosts = [root, early, late];
 const items = { input: { range: [0, 6] }, itemsPerPart: 1 };
 const installations = new Map(hosts.map((host) => [host, new Installation(host === early ? 'next' : 'current')]));

@@ -60,7 +60,10 @@ afterAll(async () => {
 
 it('names one line that downloads the version of the home, which then runs without a conversion', async () => {
   const { code, stderr } = await attempt(upWithoutOld, downloads);
-  expect([code, stderr]).toEqual([1, expect.stringMatching(`lacks Postgres ${oldVersion};[^]*das doctor --install`)]);
+  expect({ code, stderr }).toEqual({
+    code: 1,
+    stderr: expect.stringMatching(`lacks Postgres ${oldVersion};[^]*das doctor --install`),
+  });
   await run(['doctor', '--install'], { ...downloads, ...(await startMirror()), DAS_PG_BIN: '' });
   await run(['cluster', 'backup', 'old.tar.gz'], { ...downloads, DAS_PG_BIN: '' });
   expect(readVersion()).toBe(oldVersion);
@@ -72,7 +75,8 @@ it('keeps the data if the disk becomes full during the conversion', async () => 
   const { stderr } = await attempt(upWithoutOld, toNew);
   rmSync(locate('filler'));
   expect(stderr).toMatch(/the data is unchanged[^]*No space left[^]*set DAS_PG_BIN=/);
-  expect([readVersion(), existsSync(locate('converting'))]).toEqual([oldVersion, false]);
+  expect(readVersion()).toEqual(oldVersion);
+  expect(existsSync(locate('converting'))).toBe(false);
 });
 
 it('converts the home after a killed conversion, and completes its unfinished job', async () => {
@@ -92,7 +96,10 @@ it('converts the home after a killed conversion, and completes its unfinished jo
 it('refuses the older version that DAS_PG_BIN names, and keeps the data', async () => {
   await run(['down']);
   const { code, stderr } = await attempt(['up', '--detach'], { DAS_PG_BIN: oldBin });
-  expect([code, stderr]).toEqual([1, expect.stringContaining(`cannot move to the older ${oldVersion}`)]);
+  expect({ code, stderr }).toEqual({
+    code: 1,
+    stderr: expect.stringContaining(`cannot move to the older ${oldVersion}`),
+  });
   await run(upWithoutOld);
   await expectResults();
 });

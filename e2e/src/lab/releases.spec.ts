@@ -11,7 +11,8 @@ import { createHomeRunner } from './home-runner.js';
 needsCluster();
 
 const folder = createTestFolder();
-const [releases, fresh] = [join(repository, 'e2e/releases'), join(folder, 'this build')];
+const releases = join(repository, 'e2e/releases');
+const fresh = join(folder, 'this build');
 const records = [...(existsSync(releases) ? readdirSync(releases) : []).map((name) => join(releases, name)), fresh];
 const readJson = <T>(record: string, name: string) => JSON.parse(readFileSync(join(record, name), 'utf8')) as T;
 

@@ -5,7 +5,8 @@ import { until } from '../support/harness.js';
 import { ageCredential, bootUntilReady, bootUntilRefused, typeDas } from './absence.js';
 
 const withServers = serversForTests();
-const [moved, other] = ['node-3', 'node-1'];
+const moved = 'node-3';
+const other = 'node-1';
 
 it(
   'replaces a server that has a new address as its hint says, and a login and a worker follow',

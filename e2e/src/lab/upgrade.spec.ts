@@ -32,7 +32,10 @@ const listVersions = async (): Promise<string[]> =>
 /** Starts this version in the home, with a job that has two results and then waits for the gate. Resolves with the job. */
 async function startJob(gate: Gate): Promise<string> {
   await das('up', '--detach');
-  expect([await das('--version'), await listVersions()]).toEqual([versions.current, [versions.current]]);
+  expect({ das: await das('--version'), versions: await listVersions() }).toEqual({
+    das: versions.current,
+    versions: [versions.current],
+  });
   await writeFiles(folder, { 'job.py': gate.createJob(2).code.text });
   const options = ['--range', '0:6', '--set', 'items-per-part=1', '--read', gate.folder];
   const job = await das('run', 'job.py', ...options, '--detach');

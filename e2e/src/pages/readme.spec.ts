@@ -17,7 +17,8 @@ describe('each page works alone in an empty folder (needs bubblewrap)', () => {
   });
 
   it('runs only the missing item again', async () => {
-    const [{ shell }, [, retry]] = [openTerminal(), /`(das retry [^`]*)`/.exec(text)!];
+    const { shell } = openTerminal();
+    const [, retry] = /`(das retry [^`]*)`/.exec(text)!;
     await shell(`touch a c; das run 'echo {} >>runs; ls {}' ::: a b c; touch b`);
 
     expect(await shell(`${retry} && sort runs | xargs`)).toMatchObject({ code: 0, stdout: 'a\nb\nc\na b b c\n' });

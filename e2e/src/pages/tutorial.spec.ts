@@ -29,7 +29,8 @@ describe('a new user', () => {
   it('adds a second machine', () => follow('docs/tutorial/second-machine.md'), 300_000);
 
   it('gets the complete result although the second machine is switched off during the job', async () => {
-    const [page, green] = ['docs/tutorial/kill-a-machine.md', site.getServer('green')];
+    const page = 'docs/tutorial/kill-a-machine.md';
+    const green = site.getServer('green');
     await follow(page, 'Start a slow job');
     await waitForGreen('has work', ({ running }) => running > 0);
     // Without its network, not even the closed connections of the machine inform the first one.

@@ -14,7 +14,8 @@ describe('workflow tools on two nodes (needs bubblewrap)', () => {
   const steps = listSteps(readPage(page));
 
   it('build the same files as without the cluster, with a job for each step', async () => {
-    const [cluster, local] = [openTerminal(), openTerminal()];
+    const cluster = openTerminal();
+    const local = openTerminal();
     await followSteps(steps, cluster.folder, cluster.shell);
     const { stdout: jobs } = await cluster.shell('das jobs');
     expect(jobs.match(/succeeded +one step/g)).toHaveLength(8);

@@ -56,7 +56,8 @@ describe('after a reboot', () => {
 
     for (const line of [startCluster, 'das jobs']) {
       const { stdout, stderr } = await person.run(line);
-      expect([line, stdout + stderr]).toEqual([line, expect.stringContaining(`das job resume ${job}`)]);
+      expect(line).toEqual(line);
+      expect(stdout + stderr).toEqual(expect.stringContaining(`das job resume ${job}`));
     }
     const results = await person.start(`das results ${job}`);
     await until('das results names the command', async () => results.readNotes().includes(`das job resume ${job}`));
@@ -76,7 +77,8 @@ it('Ctrl-C in the retry of a waiting job cancels that job', async () => {
 
   expect(await person.pressCtrlC(await person.hold(`das retry ${job}`))).toMatchObject({ code: 130 });
 
-  expect([await person.readState(job), person.listStarts()]).toEqual(['cancelled', ['a.txt', 'b.txt', held, held]]);
+  expect(await person.readState(job)).toBe('cancelled');
+  expect(person.listStarts()).toEqual(['a.txt', 'b.txt', held, held]);
 });
 
 describe('--resume with a job log', () => {

@@ -27,11 +27,9 @@ it('a second Ctrl-C names its item, and --resume keeps the others after a new fi
   });
   const { code, stderr } = await person.finish(toLine(edit, '--resume'));
 
-  expect([code, stderr, stderr]).toEqual([
-    0,
-    expect.stringMatching(/resumed 3 of 5 items/),
-    expect.stringMatching(runsAgain),
-  ]);
+  expect(code).toBe(0);
+  expect(stderr).toEqual(expect.stringMatching(/resumed 3 of 5 items/));
+  expect(stderr).toEqual(expect.stringMatching(runsAgain));
   person.expectOnce(edit, [held]);
 });
 
@@ -53,7 +51,9 @@ it('no retry runs an interrupted item whose input has changed, and the printed l
 
   const first = await person.run('das retry last');
   const second = await person.run(toLine(edit, '--resume'));
-  expect([first.code, second.code, person.readFiles()[held]]).toEqual([1, 1, 'half']);
+  expect(first.code).toBe(1);
+  expect(second.code).toBe(1);
+  expect(person.readFiles()[held]).toBe('half');
 
   person.open();
   const lines = second.stderr.match(/(?<= run: ).*das run.*/g) ?? [];

@@ -54,7 +54,8 @@ it.each([
 
   const { code, stderr } = await person.run(next);
 
-  expect([code, person.readFiles()]).toEqual([0, archived]);
+  expect(code).toBe(0);
+  expect(person.readFiles()).toEqual(archived);
   expect(stderr).toMatch(/items 1-\d count as interrupted and run again/);
 });
 
@@ -66,7 +67,8 @@ it.each(['a power cut', 'a shutdown'])('repeats the items of a function after %s
   if (event === 'a shutdown') await person.shutDown();
   await cutPower(person);
 
-  expect([(await person.run('das retry last')).code, person.readFiles()]).toEqual([0, archived]);
+  expect((await person.run('das retry last')).code).toBe(0);
+  expect(person.readFiles()).toEqual(archived);
 });
 
 it.each(['', '--detach'])(
@@ -123,6 +125,6 @@ it.each([0, 255])('repeats only the running item after a shutdown, although it h
 
   const { code, stderr } = await person.run(line);
 
-  expect([code, stderr]).toEqual([0, expect.not.stringMatching(/count as interrupted|may have run/)]);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: expect.not.stringMatching(/count as interrupted|may have run/) });
   person.expectOnce(edit, [held]);
 });

@@ -60,11 +60,10 @@ async function interrupt(person: Person, command: string, fault: string, starts:
 
 /** Runs one command with a fault. Each step draws the same number of values, so a seed repeats the sequence. */
 async function takeStep(person: Person, words: string, rng: Rng): Promise<void> {
-  const [glob, fault] = [choose(globs, rng), choose(Object.keys(faults), rng)];
-  const [starts, job] = [
-    startsMax - Math.floor(rng() * (startsMax + 4)),
-    choose(person.listJobs(), rng) as string | undefined,
-  ];
+  const glob = choose(globs, rng);
+  const fault = choose(Object.keys(faults), rng);
+  const starts = startsMax - Math.floor(rng() * (startsMax + 4));
+  const job = choose(person.listJobs(), rng) as string | undefined;
   const resume = `das run --resume ${words} ::: "$@"`;
   const run = `das run ${words} ::: "$@"`;
   const command = choose([run, run, resume, resume, ...(job ? ['das retry last', `das retry ${job}`] : [])], rng);
@@ -90,7 +89,8 @@ async function finish(person: Person, words: string): Promise<void> {
 it.each(Array.from({ length: seriesCount }, (_, index) => index))(
   'each input is processed once, unless das names it or the person repeats it (series %d)',
   async (index) => {
-    const [person, rng] = [new Person(openTerminal()), createRng(testSeed + index)];
+    const person = new Person(openTerminal());
+    const rng = createRng(testSeed + index);
     const words = `${choose(['', '', '--joblog log'], rng)} ${index % 2 === 0 ? commands.pack : commands.edit}`;
     await person.createInputs(inputs);
     for (let step = 0; step < faultsPerSeries; step += 1) await takeStep(person, words, rng);

@@ -14,7 +14,8 @@ const readState = async (): Promise<string> =>
  * The item on the server ends during the fault.
  */
 async function survive(name: string, fault: (finishItem: () => void) => Promise<unknown>): Promise<void> {
-  const [laptop, m2] = [site.laptop, site.getServer('m2')];
+  const laptop = site.laptop;
+  const m2 = site.getServer('m2');
   const held = new HeldItems([laptop, m2]);
   const job = laptop.start(
     `mkdir ${name}; cd ${name}; das run -S 1/m2 '${hold} echo {} | tee -a {}.txt' ::: ${items.join(' ')}`,
@@ -64,7 +65,8 @@ describe('a job over SSH', () => {
     }));
 
   it('ends with its killed client, although only the server has slots, and a retry runs the rest', async () => {
-    const [laptop, m2] = [site.laptop, site.getServer('m2')];
+    const laptop = site.laptop;
+    const m2 = site.getServer('m2');
     const held = new HeldItems([m2]);
     const line = `das run -S 0/:,1/m2 '${hold} echo {} >> log' ::: 1 2 3`;
     const job = laptop.shell(`mkdir client; cd client; ${line}`);
@@ -92,7 +94,8 @@ describe('a job over SSH', () => {
   );
 
   it('leaves no process on the server after the laptop has vanished', async () => {
-    const [laptop, m2] = [site.laptop, site.getServer('m2')];
+    const laptop = site.laptop;
+    const m2 = site.getServer('m2');
     await laptop.run('das down; cd cut; DAS_SSH_IDLE_MS=15000 das run -S 0/:,1/m2 true ::: 1');
     expect(await readState()).toBe('ready');
 

@@ -109,13 +109,15 @@ describe('a server that has only sshd', () => {
 
     const { stdout, stderr } = await laptop.shell('cd videos; das run -S 0/: echo ::: a');
 
-    expect([stdout, await listRunners()]).toEqual(['a\n', ['m2']]);
+    expect(stdout).toBe('a\n');
+    expect(await listRunners()).toEqual(['m2']);
     expect(stderr).not.toMatch(/uploading|any other machine/);
     expect(await laptop.run('das status')).toContain('hosts   m2: 1 slot, for all jobs');
   });
 
   it('runs an item again whose second run was cancelled there, and keeps no older result', async () => {
-    const [{ laptop }, held] = [site, new HeldItems([site.getServer('m2')])];
+    const { laptop } = site;
+    const held = new HeldItems([site.getServer('m2')]);
     const runWith = (text: string) =>
       laptop.shell(`cd videos; echo ${text} >text; das run -S 0/: '${hold} cat text' ::: 1`);
     await held.releaseUntil(runWith('old'));
@@ -138,7 +140,8 @@ with das_node.Executor(hosts=['0/:', 'm2']) as executor:
       PYTHONPATH=/home/.clone/sdk/python/src python3 -B -c "${program}"`,
     );
 
-    expect([output, await listRunners()]).toEqual(['[32, 9]', ['m2']]);
+    expect(output).toBe('[32, 9]');
+    expect(await listRunners()).toEqual(['m2']);
     const m2 = site.getServer('m2');
     expect(await m2.run('stat -c %a ~/.cache/das/ssh/nodes/*')).toBe('700');
     const findModule = () => m2.shell('find ~/.cache/das -name own_module.py');

@@ -63,7 +63,7 @@ describe('a host that cannot take part', () => {
     const job = run(`cd work; das run -S ${login} '${hold} echo {}' ::: 1`);
     await until(`${name} has a note`, async () => (job.stdout() + job.stderr()).includes('takes no part'));
     const { code, stdout, stderr } = await new HeldItems([site.laptop]).releaseUntil(job.ended);
-    expect([code, stdout]).toEqual([0, expect.stringMatching(/(^|\s|\[K)1\s/)]);
+    expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringMatching(/(^|\s|\[K)1\s/) });
     return (stdout + stderr).match(new RegExp(`note: ${name}\\b(?!: (up|down)load| ran no item).*`, 'g')) ?? [];
   }
   const once = (text: string | RegExp) => [expect.stringMatching(text)];
@@ -116,6 +116,9 @@ describe('a host that cannot take part', () => {
     await site.getServer('m2').run('mkdir slurm; ln -s /bin/true slurm/sbatch');
     const { code, stdout } = await site.laptop.shell(`DAS_SSH_SETUP='PATH=~/slurm:$PATH' das node add m2`);
 
-    expect([code, stdout]).toEqual([1, expect.stringMatching(/^m2: it has sbatch.*das alloc.* 2\/m2\n$/)]);
+    expect({ code, stdout }).toEqual({
+      code: 1,
+      stdout: expect.stringMatching(/^m2: it has sbatch.*das alloc.* 2\/m2\n$/),
+    });
   });
 });

@@ -13,7 +13,9 @@ const listBuilds = async (): Promise<string[]> => (await listPrograms()).filter(
 
 describe('two hosts with one home', () => {
   it('serve two laptops at the same time, from one copy of each program', async () => {
-    const [laptop, m2, m3] = [site.laptop, site.getServer('m2'), site.getServer('m3')];
+    const laptop = site.laptop;
+    const m2 = site.getServer('m2');
+    const m3 = site.getServer('m3');
     await site.addUser('amy');
     const held = new HeldItems([m2, m3]);
     const line = (name: string) =>
@@ -53,7 +55,8 @@ describe('two hosts with one home', () => {
 
 describe('a hostile server', () => {
   it('reaches only the bus and the API, and gets the credential of a reserved worker', async () => {
-    const [laptop, m2] = [site.laptop, site.getServer('m2')];
+    const laptop = site.laptop;
+    const m2 = site.getServer('m2');
     const run = (line: string) => laptop.shell(`cd work; ssh-agent ${line}`, 'amy');
     await laptop.run("printf ' ForwardAgent yes\\n RemoteForward 9000 127.0.0.1:8062\\n' >>.ssh/config", 'amy');
     expect(await run('das run -S 0/:,1/eve@m2 true ::: 1')).toMatchObject({ code: 0 });

@@ -30,7 +30,8 @@ async function copyOn(
   meanwhile: () => Promise<unknown>,
   { jobs = 1, user, wrap = String }: Copying = {},
 ) {
-  const [held, before] = [new HeldItems([site.getServer('m2')], user), countLogins()];
+  const held = new HeldItems([site.getServer('m2')], user);
+  const before = countLogins();
   const toLine = (item: number) => wrap(`das run -S 0/:,2/${host} '${hold} cp large {}' ::: ${item}`);
   const items = Array.from({ length: jobs }, (_, at) => at + 1);
   const ended = Promise.all(

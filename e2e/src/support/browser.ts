@@ -10,7 +10,9 @@ const args = ['--disable-quic', '--disable-background-networking', '--disable-co
 export function browserForTests(): () => Browser {
   needs('chromium');
   let browser: Browser;
-  beforeAll(async () => void (browser = await chromium.launch({ executablePath: findProgram('chromium'), args })));
+  beforeAll(async () => {
+    browser = await chromium.launch({ executablePath: findProgram('chromium'), args });
+  });
   afterAll(() => browser?.close());
   return () => browser;
 }

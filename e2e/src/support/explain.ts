@@ -22,7 +22,8 @@ export function explainByLogs({ nodes }: Cluster): () => void {
   let explain = read;
   explainFailures(() => explain());
   return () => {
-    const [text, test] = [read(), expect.getState().currentTestName];
+    const text = read();
+    const test = expect.getState().currentTestName;
     explain = () => (expect.getState().currentTestName === test ? text : '');
   };
 }

@@ -5,7 +5,9 @@ import { OtlpReceiver } from './otlp-receiver.js';
 /** Receives the traces of a cluster during the tests of a file. Call it before `clusterForTests`. */
 export function tracesForTests() {
   let receiver: OtlpReceiver;
-  beforeAll(async () => void (receiver = await OtlpReceiver.listen()));
+  beforeAll(async () => {
+    receiver = await OtlpReceiver.listen();
+  });
   afterAll(() => receiver.close());
   return {
     /** Returns the settings with which nodes send their spans to the receiver. */

@@ -11,7 +11,9 @@ needs('jaeger');
 
 const { getSettings, readTrace } = tracesForTests();
 let jaeger: Jaeger;
-beforeAll(async () => void (jaeger = await startJaeger('jaeger-all-in-one', freePort)));
+beforeAll(async () => {
+  jaeger = await startJaeger('jaeger-all-in-one', freePort);
+});
 afterAll(() => jaeger?.stop());
 const running = clusterForTests(() => ({
   nodes: 2,
@@ -52,7 +54,8 @@ const lengthMs = ({ startTimeUnixNano, endTimeUnixNano }: Span): number =>
   Number(BigInt(endTimeUnixNano) - BigInt(startTimeUnixNano)) / 1e6;
 
 it('the trace of a job continues the trace of the client, and contains the parents of the spans of scripts', async () => {
-  const [traceId, client] = ['4bf92f3577b34da6a3ce929d0e0e4701', '00f067aa0ba902b7'];
+  const traceId = '4bf92f3577b34da6a3ce929d0e0e4701';
+  const client = '00f067aa0ba902b7';
   // The slow items make the executors divide their parts.
   const text =
     'import os, time\ndef map(x):\n    time.sleep(3 if x in (30, 31) else 0)\n    return os.environ["TRACEPARENT"]\n';

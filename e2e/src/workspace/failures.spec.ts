@@ -6,7 +6,8 @@ import { readJobId, runDasWith, startProgram } from '../support/command-line.js'
 import { clusterForTests, dasProgram, until } from '../support/harness.js';
 
 describe('the failures of a job in place', () => {
-  const [home, otherHome] = [createTestFolder(), createTestFolder()];
+  const home = createTestFolder();
+  const otherHome = createTestFolder();
   const toEnv = (HOME: string) => ({ HOME, XDG_STATE_HOME: join(HOME, '.local/state') });
   // node-2 does not see the proofs, and a node under Landlock runs no copy.
   const running = clusterForTests({
@@ -20,10 +21,12 @@ describe('the failures of a job in place', () => {
 
   it('repeat an error only with --retries, also in a retry', async () => {
     const failed = await runOnce('echo {} >> plain; exit 3');
-    expect([failed.code, countLines('plain')]).toEqual([1, 1]);
+    expect(failed.code).toBe(1);
+    expect(countLines('plain')).toBe(1);
     await das('retry', readJobId(failed));
     await runOnce('echo {} >> explicit; exit 3', '--retries', '2');
-    expect([countLines('plain'), countLines('explicit')]).toEqual([2, 2]);
+    expect(countLines('plain')).toBe(2);
+    expect(countLines('explicit')).toBe(2);
   });
 
   it.each([

@@ -10,7 +10,8 @@ import { clusterForTests, until, waitForEnd } from '../support/harness.js';
 import type { Rest } from '../support/rest.js';
 
 /** More items wait for the gate than the cluster has slots, so every node gets some. */
-const [itemCount, freeItemCount] = [40, 8];
+const itemCount = 40;
+const freeItemCount = 8;
 
 const env = { HOME: createTestFolder() };
 const running = clusterForTests({
@@ -24,7 +25,8 @@ const running = clusterForTests({
  */
 async function runWithFault(rest: Rest, victim: string, causeFault: () => unknown): Promise<void> {
   using gate = new Gate();
-  const [folder, marks] = [createTestFolder(), createTestFolder()];
+  const folder = createTestFolder();
+  const marks = createTestFolder();
   const command = `if [ {} -ge ${freeItemCount} ]; then
   touch ${marks}/$DAS_NODE-{}-$$
   while [ -e ${gate.file} ]; do sleep 0.05; done

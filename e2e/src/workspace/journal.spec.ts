@@ -66,21 +66,31 @@ held 110; cancel_with_node 110; wait $! || das retry last`);
     const terminal = await prepare(openTerminal(), 20, [10]);
     const { stdout, stderr } = await terminal.shell(`${run} --resume :::: ~/items > /dev/null &
 held 10; cancel_with_node 10; wait $!; tac ~/items > ~/reversed; ${run} --resume :::: ~/reversed | tac`);
-    expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(20), [10], [10]]);
+    expect({ stdout, repeated: listRepeated(terminal), named: listNamed(stderr) }).toEqual({
+      stdout: count(20),
+      repeated: [10],
+      named: [10],
+    });
   });
 
   it('keeps the finished items of a worker that is killed behind a long one', async () => {
     const terminal = await prepare(openTerminal(), 20, [3]);
     const { stdout, stderr } = await terminal.shell(`${run} --items-per-slot 4 :::: ~/items &
 held 3; wait_for '[ $(cat $(journals)/* | grep -c "{.end") = 19 ]'; kill_worker 3; open 3; wait $!`);
-    expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(20), [3], [3]]);
+    expect({ stdout, repeated: listRepeated(terminal), named: listNamed(stderr) }).toEqual({
+      stdout: count(20),
+      repeated: [3],
+      named: [3],
+    });
   });
 
   it('does not repeat the item of a killed worker if its input is missing', async () => {
     const terminal = await prepare(openTerminal(), 5, [3]);
     const { code, stdout, stderr } = await terminal.shell(`${run} :::: ~/items &
 held 3; mv in/3 out; kill_worker 3; open 3; wait $!`);
-    expect([code, stdout, listRepeated(terminal)]).toEqual([1, '1\n2\n4\n5\n', []]);
+    expect(code).toBe(1);
+    expect(stdout).toBe('1\n2\n4\n5\n');
+    expect(listRepeated(terminal)).toEqual([]);
     expect(stderr).toContain('check item 3');
   });
 
@@ -90,6 +100,10 @@ held 3; mv in/3 out; kill_worker 3; open 3; wait $!`);
     const { stdout, stderr } =
       await terminal.shell(`das run --set items-per-part=20 --command '${failing}; '"$(cat item)" :::: ~/items >&2
 open_after_stop 30; das retry last`);
-    expect([stdout, listRepeated(terminal), listNamed(stderr)]).toEqual([count(40), [30], [30]]);
+    expect({ stdout, repeated: listRepeated(terminal), named: listNamed(stderr) }).toEqual({
+      stdout: count(40),
+      repeated: [30],
+      named: [30],
+    });
   });
 });

@@ -97,10 +97,8 @@ das results last --json 2> /dev/null; das failures last --json | grep -o '"outpu
 das results last -o out.csv 2> /dev/null; cat out.csv
 das run --resume -o ../first ${command} ::: bytes large; cmp ../first <(printf '\\377'; seq 300000)
 das run --resume ${command} ::: large bytes 2> ../note | cmp - <(seq 300000; printf '\\377'); grep -c 'resumed 2 of 2' ../note`);
-  const [error, bytes] = [
-    '"code":"COMMAND_FAILED","message":"the command ended with exit code 3 after printing: b"',
-    '{"$bytes":1,"base64":"/w=="}',
-  ];
+  const error = '"code":"COMMAND_FAILED","message":"the command ended with exit code 3 after printing: b"';
+  const bytes = '{"$bytes":1,"base64":"/w=="}';
   expect(printed.split('\n')).toEqual([
     `{"item":"text","result":"a","exitCode":3,"stderr":"b","$error":{${error}}}`,
     `{"item":"bytes","result":${bytes},"exitCode":0}`,

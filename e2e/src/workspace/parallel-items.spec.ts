@@ -66,7 +66,8 @@ describe('no item is run as shell text', () => {
     '-0 --wd in --nice 19 show :::: items',
   ])('das run %s', async (line) => {
     const { stdout, tree } = await run(`${prelude}; set -- ${words}\ndas run ${line}`);
-    expect([stdout.replaceAll(/\s/g, ''), Object.keys(tree).filter((path) => path.endsWith('ran'))]).toEqual([hex, []]);
+    expect(stdout.replaceAll(/\s/g, '')).toEqual(hex);
+    expect(Object.keys(tree).filter((path) => path.endsWith('ran'))).toEqual([]);
   });
 
   it('the blocks of --pipe are exact', async () => {

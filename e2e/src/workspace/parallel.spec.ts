@@ -50,8 +50,8 @@ it('no item becomes shell text or leaves the folder of --results', async () => {
     `das run --tag -v -t --joblog r.log --results r echo ::: ${formatShellWords(items)}`,
   );
   const files = Object.keys(tree).filter((path) => /(^|\/)(ran|stdout)$/.test(path));
-  expect([hasSucceeded, files]).toEqual([
-    true,
-    items.map(() => expect.stringMatching(/^project\/r\/1\/[^/]+\/stdout$/) as string),
-  ]);
+  expect({ hasSucceeded, files }).toEqual({
+    hasSucceeded: true,
+    files: items.map(() => expect.stringMatching(/^project\/r\/1\/[^/]+\/stdout$/) as string),
+  });
 });

@@ -14,7 +14,8 @@ echo "das run '${command}' ::: a b c; echo exit \\$?; sleep 600" > line
 t new-session -d -x 120 -y 30 "trap : INT; . ./line"
 show '^item 3.*errc'; show '2/3 items'; t send-keys C-c; show Ctrl-C; t send-keys C-c; show '^exit'; t capture-pane -p | grep .; t kill-server`);
   const lines = stdout.trim().replaceAll(/j-\w+/g, 'ID').split('\n');
-  const [own, ofItems] = [lines.filter((line) => line.includes('ID')), lines.filter((line) => !line.includes('ID'))];
+  const own = lines.filter((line) => line.includes('ID'));
+  const ofItems = lines.filter((line) => !line.includes('ID'));
   expect(ofItems.sort()).toEqual([
     'ending the running items … (press Ctrl-C again to exit immediately)',
     'exit 130',

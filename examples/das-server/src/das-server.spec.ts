@@ -25,7 +25,7 @@ describe('over HTTP', () => {
   it.each(['/function/query-engine', '/prod/query-engine'])('handles requests at %s', async (path) => {
     const post = await start();
     const response = await post({ action: 'ping', input: {} }, path);
-    expect([response.status, response.body]).toEqual([200, { message: 'pong' }]);
+    expect({ status: response.status, body: response.body }).toEqual({ status: 200, body: { message: 'pong' } });
     expect(response.headers['content-type']).toMatch('application/json');
   });
 
@@ -73,7 +73,10 @@ describe('faults over HTTP', () => {
     const numbers = [0, 0.1, 0, 0.9, 1];
     const post = await start({ faults: { latencyMs: 0, failRate: 0.5 }, rng: () => numbers.shift() ?? 1 });
     const failed = await post(ping);
-    expect([failed.status, failed.body]).toEqual([500, { error: 'the server failed (imitated: --fail-rate)' }]);
+    expect({ status: failed.status, body: failed.body }).toEqual({
+      status: 500,
+      body: { error: 'the server failed (imitated: --fail-rate)' },
+    });
     await expect(post(ping)).rejects.toThrow(/socket hang up|ECONNRESET/);
     expect((await post(ping)).status).toBe(200);
   });
@@ -95,7 +98,10 @@ describe('faults over HTTP', () => {
     const log = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
     const post = await start({ table: broken });
     const response = await post({ action: 'count_atoms', input: {} });
-    expect([response.status, response.body]).toEqual([500, { error: 'internal error' }]);
+    expect({ status: response.status, body: response.body }).toEqual({
+      status: 500,
+      body: { error: 'internal error' },
+    });
     expect(log).toHaveBeenCalled();
     log.mockRestore();
   });

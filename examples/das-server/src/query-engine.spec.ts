@@ -100,7 +100,12 @@ describe('get_links', () => {
       number,
       unknown[],
     ];
-    expect([next, end, first.length, rest.length]).toEqual([20, 0, 20, 6]);
+    expect({ next, end, firstLength: first.length, restLength: rest.length }).toEqual({
+      next: 20,
+      end: 0,
+      firstLength: 20,
+      restLength: 6,
+    });
     expect([...first, ...rest]).toEqual(ask('get_links', { link_type: '*' }));
   });
 });

@@ -96,7 +96,8 @@ function checkPath(route: Route, request: object): void {
   for (const { field } of parseRoute(route).parameters) {
     const value = String(Reflect.get(request, field));
     if (!(field === 'job' ? /^(\.{0,2}|summary)$/i : /^\.{0,2}$/).test(value)) continue;
-    const [code, detail] = ['REQUEST_INVALID', `${JSON.stringify(value)} is not a valid ${field}`];
+    const code = 'REQUEST_INVALID';
+    const detail = `${JSON.stringify(value)} is not a valid ${field}`;
     throw new ProblemError({
       type: `urn:das-node:error:${code}`,
       title: 'Invalid request',

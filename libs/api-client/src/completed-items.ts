@@ -47,7 +47,10 @@ export async function* followCompletedLines(
       }
       const cursor = /^\{"cursor":"(.*)"\}$/.exec(line)?.[1];
       if (cursor === undefined) batch.push(line);
-      else [after, stalls] = [cursor, 0];
+      else {
+        after = cursor;
+        stalls = 0;
+      }
       if (cursor !== undefined && batch.length > 0) yield batch.splice(0);
     }
     signal?.throwIfAborted();

@@ -96,7 +96,8 @@ export class JobFeeder {
     for (;;) {
       await this.#changes.waitUntil(() => this.#batch.length > 0);
       const lines = this.#batch;
-      [this.#batch, this.#batchBytes] = [[], 0];
+      this.#batch = [];
+      this.#batchBytes = 0;
       this.#changes.notify();
       const upload = `${lines.join('\n')}\n`;
       await finish(client.open(api.addItems, { job, from: this.#stored }, { upload, signal, headers }));

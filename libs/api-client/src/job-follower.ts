@@ -134,7 +134,8 @@ export async function* readWithFailover<R extends Route>(
         const fresh = next.value.subarray(Math.max(0, returned - position));
         position += next.value.length;
         if (position <= returned) continue;
-        [returned, stalls] = [position, 0];
+        returned = position;
+        stalls = 0;
         yield fresh;
       }
     } finally {

@@ -17,7 +17,8 @@ it('reads the response that has arrived while the process was suspended', async 
 });
 
 it('reports silence on time, and can be cancelled until then', () => {
-  const [clock, fire] = [new FakeClock(), jest.fn()];
+  const clock = new FakeClock();
+  const fire = jest.fn();
   callAfterSilence(clock, responseTimeoutMs, fire);
   const cancel = callAfterSilence(clock, responseTimeoutMs, fire);
   clock.advance(responseTimeoutMs - 1);

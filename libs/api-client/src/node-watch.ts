@@ -17,7 +17,9 @@ const catchUpMs = 1_000;
  * the last second has a timer of its own.
  */
 export function callAfterSilence(clock: Pick<Clock, 'callAfter'>, ms: number, fire: () => void): Cancel {
-  let cancel = clock.callAfter(ms - catchUpMs, () => void (cancel = clock.callAfter(catchUpMs, fire)));
+  let cancel = clock.callAfter(ms - catchUpMs, () => {
+    cancel = clock.callAfter(catchUpMs, fire);
+  });
   return () => cancel();
 }
 
@@ -43,7 +45,9 @@ export function watchNode(nodes: Nodes, url: string, onLost: (hasOther: boolean)
     if (responding === url) wait();
     else onLost(responding !== undefined);
   };
-  const wait = (): void => void (cancel = nodes.clock.callAfter(quietMs, () => void check()));
+  const wait = (): void => {
+    cancel = nodes.clock.callAfter(quietMs, () => void check());
+  };
   wait();
   return () => cancel();
 }

@@ -12,7 +12,9 @@ const createClient = (...urls: string[]) => new ClusterClient({ urls, token: 'se
 describe('the feeder of an open job', () => {
   let requests: [target: string, body: string][];
   let feeder: JobFeeder;
-  beforeEach(() => void (requests = []));
+  beforeEach(() => {
+    requests = [];
+  });
   afterEach(() => feeder.close());
 
   /** Starts a node that records each request, and replies when `gate` resolves. */
@@ -62,7 +64,7 @@ describe('the feeder of an open job', () => {
     feeder = new JobFeeder(createClient(url), 'j-1', 30_000);
     await feeder.add('1');
     await expect(feeder.seal()).rejects.toMatchObject({ problem });
-    expect([feeder.signal.reason, feeder.stored]).toMatchObject([{ problem }, 0]);
+    expect({ reason: feeder.signal.reason, stored: feeder.stored }).toMatchObject({ reason: { problem }, stored: 0 });
   });
 
   it('renews the lease until it is closed', async () => {
@@ -76,7 +78,8 @@ describe('the feeder of an open job', () => {
 });
 
 it('completed items continue on another node after the last cursor, and none is repeated', async () => {
-  const [first, second] = ['{"item":1,"value":1}\n', '{"item":0,"value":0}\n'];
+  const first = '{"item":1,"value":1}\n';
+  const second = '{"item":0,"value":0}\n';
   const breaking = await serve((_, response) => {
     response.write(`${first}{"cursor":"a"}\n${second}{"it`, () => response.end());
   });

@@ -27,7 +27,8 @@ export async function* splitLines(body: AsyncIterable<Uint8Array>): AsyncGenerat
 
 /** Yields the events of a stream, without comments (keep-alives). @throws Error if an event is too long. */
 export async function* readServerEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<ServerEvent, void> {
-  const [decoder, events] = [new TextDecoder(), [] as ServerEvent[]];
+  const decoder = new TextDecoder();
+  const events: ServerEvent[] = [];
   const parser = createParser({
     maxBufferSize: eventCharsMax,
     onEvent: ({ id, event = 'message', data }) => events.push({ id, event, data }),

@@ -72,7 +72,8 @@ it('does not connect to the server of another authority', async () => {
 });
 
 it('keeps a revocation when the server restarts', async () => {
-  const [removed, other] = [await enrol('a', 'worker'), await enrol('b', 'worker')];
+  const removed = await enrol('a', 'worker');
+  const other = await enrol('b', 'worker');
   await (await removed.connect()).close();
   await revokeNatsKeys(authority, [removed.known.natsKey], { url: server.url }, now);
   await expect(removed.connect()).rejects.toThrow(/authorization|authentication/i);
@@ -82,7 +83,8 @@ it('keeps a revocation when the server restarts', async () => {
 });
 
 it('forgets a revocation after its end, so that temporary nodes do not fill the account', async () => {
-  const [ended, later] = [await enrol('a', 'worker'), await enrol('b', 'worker')];
+  const ended = await enrol('a', 'worker');
+  const later = await enrol('b', 'worker');
   await revokeNatsKeys(authority, [ended.known.natsKey], { url: server.url }, now, 3_600_000);
   await expect(ended.connect()).rejects.toThrow(/authorization|authentication/i);
   await revokeNatsKeys(authority, [later.known.natsKey], { url: server.url }, now + 7_200_000);

@@ -9,7 +9,8 @@ import { enrolNode, terms } from './testing/enrol-node.js';
 import { createPrivateKeyPem, createRequest } from './x509.js';
 
 const { now } = terms;
-const [serverAuth, clientAuth] = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
+const serverAuth = '1.3.6.1.5.5.7.3.1';
+const clientAuth = '1.3.6.1.5.5.7.3.2';
 let authority: Authority;
 let a: Awaited<ReturnType<typeof enrolNode>>;
 
@@ -52,12 +53,12 @@ it('gives a client credentials that name its token, expire with it, and cannot s
   expect(decode(jwt)).toMatchObject({ name: token.tokenId, iss, exp: token.expiresAt / 1_000 });
   const certificateRequest = await createRequest(createPrivateKeyPem(), 'cluster', ['a']);
   const issued = new X509Certificate(await issueClientCertificate(authority, { ...token, certificateRequest, now }));
-  expect([issued.subject, issued.subjectAltName, issued.keyUsage, issued.ca]).toEqual([
-    'CN=abcdefghij',
-    undefined,
-    [clientAuth],
-    false,
-  ]);
+  expect({
+    subject: issued.subject,
+    subjectAltName: issued.subjectAltName,
+    keyUsage: issued.keyUsage,
+    ca: issued.ca,
+  }).toEqual({ subject: 'CN=abcdefghij', subjectAltName: undefined, keyUsage: [clientAuth], ca: false });
   expect(Date.parse(issued.validTo)).toBe(token.expiresAt);
 });
 
@@ -67,7 +68,10 @@ it('renews with the same hosts, and only for the known key', async () => {
   const renewed = new X509Certificate(
     open(await renewNodeCredential(authority, request, a.known, terms)).tls?.certificate ?? '',
   );
-  expect([renewed.subjectAltName, renewed.keyUsage]).toEqual(['DNS:a, IP Address:10.0.0.5', [serverAuth]]);
+  expect({ subjectAltName: renewed.subjectAltName, keyUsage: renewed.keyUsage }).toEqual({
+    subjectAltName: 'DNS:a, IP Address:10.0.0.5',
+    keyUsage: [serverAuth],
+  });
   for (const known of [undefined, { ...a.known, natsKey: b.known.natsKey }])
     await expect(renewNodeCredential(authority, request, known, terms)).rejects.toThrow('was removed');
   const promoted = { ...a.known, role: 'authority' as const };

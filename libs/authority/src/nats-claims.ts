@@ -39,7 +39,8 @@ export async function signUser({ nats }: Authority, { name, role, natsKey, expir
 /** Returns whether a credential ends at `expiresAt` (ms since 1970), and has the signer and the key of an earlier one. Never throws. */
 export function isRenewedUser(jwt: string, earlier: string, expiresAt: number): boolean {
   try {
-    const [claims, { iss, sub }] = [decode(jwt), decode(earlier)];
+    const claims = decode(jwt);
+    const { iss, sub } = decode(earlier);
     return claims.iss === iss && claims.sub === sub && claims.exp === toSeconds(expiresAt);
   } catch {
     return false;
@@ -89,7 +90,8 @@ export const isSameAccount = (one: string, other: string): boolean =>
 
 /** Signs the operator, and the account in which the server accepts changes. */
 export async function signSystem({ nats }: Authority): Promise<{ operator: string; system: string }> {
-  const [signer, system] = [toKeyPair(nats.operator), toNatsKey(nats.system)];
+  const signer = toKeyPair(nats.operator);
+  const system = toNatsKey(nats.system);
   return {
     operator: await encodeOperator('das', signer, { system_account: system }),
     system: await encodeAccount('SYS', system, { limits }, { signer }),

@@ -18,7 +18,8 @@ export async function issueBusIdentity({ ca }: Authority, now: number, expiresAt
 
 /** Creates the identity with which the servers of a NATS cluster recognize each other. Its CA signs nothing else, so no client can pose as a server. */
 export async function issueRouteIdentity(hosts: readonly string[], now: number): Promise<Identity & { ca: string }> {
-  const [ca, key] = [await createCa('DAS routes', now), createPrivateKeyPem()];
+  const ca = await createCa('DAS routes', now);
+  const key = createPrivateKeyPem();
   const content = { commonName: 'routes', hosts, publicKey: toPublicKey(key), now, expiresAt: Infinity };
   return { key, certificate: await signCertificate(ca, { usage: 'peer', ...content }), ca: ca.certificate };
 }
@@ -78,7 +79,8 @@ export async function renderNatsAccess(
   paths: NatsPaths,
   revokedKeys: readonly string[] = [],
 ): Promise<string> {
-  const [accountKey, systemKey] = [toNatsKey(authority.nats.account), toNatsKey(authority.nats.system)];
+  const accountKey = toNatsKey(authority.nats.account);
+  const systemKey = toNatsKey(authority.nats.system);
   const stored = await readStoredAccounts(authority, [paths.accountsFolder, ...(paths.otherFolders ?? [])]);
   const revocations = stored.flatMap((jwt) => Object.entries(readRevocations(authority, jwt)));
   for (const key of revokedKeys) revocations.push([key, forever]);

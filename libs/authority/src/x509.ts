@@ -40,10 +40,8 @@ export const toPublicKey = (key: string): string =>
   createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
 
 async function importKeys(key: string) {
-  const [pkcs8, spki] = [
-    createPrivateKey(key).export({ type: 'pkcs8', format: 'der' }),
-    createPublicKey(key).export({ type: 'spki', format: 'der' }),
-  ];
+  const pkcs8 = createPrivateKey(key).export({ type: 'pkcs8', format: 'der' });
+  const spki = createPublicKey(key).export({ type: 'spki', format: 'der' });
   return {
     privateKey: await webcrypto.subtle.importKey('pkcs8', pkcs8, algorithm, false, ['sign']),
     publicKey: await webcrypto.subtle.importKey('spki', spki, algorithm, true, ['verify']),

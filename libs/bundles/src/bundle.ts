@@ -75,7 +75,8 @@ export function* encodeBundle({ manifest, contents }: Bundle): Generator<Uint8Ar
       at += part.length;
       if (bytes < limits.pageBytesMax) continue;
       yield Buffer.concat(pieces);
-      [pieces, bytes] = [[], 0];
+      pieces = [];
+      bytes = 0;
     }
   }
   if (bytes > 0) yield Buffer.concat(pieces);

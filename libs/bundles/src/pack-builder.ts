@@ -57,7 +57,8 @@ export class PackBuilder<T> {
   take(): [BuiltPack<T>] | [] {
     const added = this.#files;
     if (added.length === 0) return [];
-    [this.#files, this.#bytes] = [[], 0];
+    this.#files = [];
+    this.#bytes = 0;
     const content = Buffer.concat(added.map((file) => file.content));
     const object = sha256(content);
     let end = 0;

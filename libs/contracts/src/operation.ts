@@ -67,7 +67,8 @@ export function defineNodeOperation<Request, Reply>(
   reply: z.ZodType<Reply>,
   declared: Access<NoInfer<Request>> = {},
 ): Operation<Request, Reply> {
-  const [name, access] = [`${area}.${verb}`, completeAccess(declared, receivers[area])];
+  const name = `${area}.${verb}`;
+  const access = completeAccess(declared, receivers[area]);
   return { kind: 'operation', name, subject: `${prefix}.${area}.{node}.${verb}`, queue: false, request, reply, access };
 }
 

@@ -5,14 +5,17 @@ import { replaceFile } from './write.js';
 
 describe('replaceFile', () => {
   let folder: string;
-  beforeEach(() => void (folder = createTestFolder()));
+  beforeEach(() => {
+    folder = createTestFolder();
+  });
 
   it('writes the new text with mode 0600 and leaves no other file', async () => {
     const path = join(folder, 'secret');
     await writeFile(path, 'old', { mode: 0o644 });
     await writeFile(`${path}.new`, 'left by a crash', { mode: 0o666 });
     await replaceFile(path, 'new');
-    expect([await readFile(path, 'utf8'), (await stat(path)).mode & 0o777]).toEqual(['new', 0o600]);
+    expect(await readFile(path, 'utf8')).toBe('new');
+    expect((await stat(path)).mode & 0o777).toBe(0o600);
     expect(await readdir(folder)).toEqual(['secret']);
   });
 

@@ -44,9 +44,11 @@ export async function takeOverJournals(
 
 /** Returns the results that copies have recorded as JSON, and the parts of which only some changes were made. @throws file system errors. */
 export async function readRecordedItems(files: readonly RecordFile[]) {
-  const [results, uncertain]: [Array<{ item: number; json: string }>, Range[]] = [[], []];
+  const results: Array<{ item: number; json: string }> = [];
+  const uncertain: Range[] = [];
   for (const { record, from, to } of files.filter(({ part }) => part.startsWith('map:'))) {
-    const [outcome, { results: bytes }] = [await record.readOutcome(), await record.read()];
+    const outcome = await record.readOutcome();
+    const { results: bytes } = await record.read();
     const rows = outcome && tryOr(() => decodeResults(bytes, outcome.failure).rows, undefined);
     if (rows === undefined) uncertain.push({ from, to });
     for (const [item, pieces] of splitRecordedRows(rows ?? []))

@@ -43,7 +43,8 @@ describe('a spool in a folder', () => {
     const spool = new FolderSpool(folder);
     expect(await spool.open()).toEqual({ found: [], torn: [] });
     const size = await spool.write(name, { head: '{"ü":1}', raw: [Buffer.from('one'), Buffer.from('two')] });
-    expect([await spool.read(name), await readRaw(spool)]).toMatchObject([{ head: '{"ü":1}' }, 'onetwo']);
+    expect(await spool.read(name)).toMatchObject({ head: '{"ü":1}' });
+    expect(await readRaw(spool)).toBe('onetwo');
     const later = new FolderSpool(folder);
     expect((await later.open()).found).toEqual([{ name, head: '{"ü":1}', bytes: size }]);
     expect(await readRaw(later)).toBe('onetwo');
@@ -103,7 +104,8 @@ describe('a spool in a folder', () => {
     } finally {
       process.umask(mask);
     }
-    expect([(await stat(folder)).mode & 0o777, (await stat(path())).mode & 0o777]).toEqual([0o700, 0o600]);
+    expect((await stat(folder)).mode & 0o777).toBe(0o700);
+    expect((await stat(path())).mode & 0o777).toBe(0o600);
   });
 
   it('detects a truncated file of any length', async () => {
@@ -113,7 +115,7 @@ describe('a spool in a folder', () => {
     for (let length = 0; length < whole; length += 1) {
       await spool.write(name, file);
       await truncate(path(), length);
-      expect([length, (await new FolderSpool(folder).open()).found]).toEqual([length, []]);
+      expect({ length, found: (await new FolderSpool(folder).open()).found }).toEqual({ length, found: [] });
       await rm(`${path()}.torn`);
     }
   });
@@ -165,7 +167,8 @@ describe('a spool in a folder', () => {
   it('treats a folder with the name of a file as torn', async () => {
     await run('mkdir', ['-p', path()]);
     const { found, torn } = await new FolderSpool(folder).open();
-    expect([found, torn.map((each) => each.name)]).toEqual([[], [name]]);
+    expect(found).toEqual([]);
+    expect(torn.map((each) => each.name)).toEqual([name]);
   });
 
   it('rejects an output that would be too large to read', async () => {

@@ -84,7 +84,8 @@ export class FolderSpool {
     if (bytes === undefined) return { name, reason: 'the file is missing' };
     const header = decodeHeader(bytes);
     const rawAt = headerBytes + (header?.headBytes ?? 0);
-    const [head, raw] = [bytes.subarray(headerBytes, rawAt), bytes.subarray(rawAt)];
+    const head = bytes.subarray(headerBytes, rawAt);
+    const raw = bytes.subarray(rawAt);
     if (header === undefined || !isHeaderIntact(header, head) || !isPayloadIntact(header, raw))
       return this.#setTornAside({ name, reason: 'its content does not match its checksum' });
     return { head: head.toString(), raw };

@@ -121,11 +121,16 @@ const toText = (typed: string, { count, bytes, format }: Sequence): Sequence =>
 /** Divides a list at its commas. A value that begins like a JSON string, array or object can contain commas. */
 function splitValues(name: string, list: string): string[] {
   const values: string[] = [];
-  let [value, depth, isQuoted, isJson] = ['', 0, false, false];
+  let value = '';
+  let depth = 0;
+  let isQuoted = false;
+  let isJson = false;
   for (const [token] of list.matchAll(/\\[^,]|./gs)) {
     if (token === ',' && depth <= 0 && !isQuoted) {
       values.push(value.trim());
-      [value, depth, isJson] = ['', 0, false];
+      value = '';
+      depth = 0;
+      isJson = false;
       continue;
     }
     if (value === '' && token === ' ') continue;

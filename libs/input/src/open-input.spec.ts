@@ -19,7 +19,8 @@ describe('an opened input', () => {
   });
 
   it('is refused if its small gzip files together unpack to a huge size', async () => {
-    const [file, options] = [gzipSync('a'.repeat(1_000_000)), { format: 'lines', chunkBytes: 10_000 } as const];
+    const file = gzipSync('a'.repeat(1_000_000));
+    const options = { format: 'lines', chunkBytes: 10_000 } as const;
     const count = async (files: Record<string, Buffer>) => (await readFiles(files, options)).items.length;
     expect(await count({ a: file })).toBe(1);
     await expect(count({ a: file, b: file })).rejects.toThrow('b unpacks to more than 200 times its size');

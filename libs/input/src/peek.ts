@@ -15,7 +15,8 @@ export async function peek(
 ): Promise<Peeked> {
   const chunks: Uint8Array[] = [];
   const reader = source[Symbol.asyncIterator]();
-  let [length, isWhole] = [0, false];
+  let length = 0;
+  let isWhole = false;
   while (length < bytesMax) {
     const next = await reader.next();
     isWhole = next.done === true;

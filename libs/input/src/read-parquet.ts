@@ -33,7 +33,9 @@ async function* readGroups(file: AsyncBuffer): AsyncGenerator<Uint8Array, void> 
   for (const group of stored.row_groups) {
     const rowEnd = rowStart + Number(group.num_rows);
     let rows: unknown[][] = [];
-    const onComplete = (read: unknown[][]): void => void (rows = read);
+    const onComplete = (read: unknown[][]): void => {
+      rows = read;
+    };
     await parquetRead({ file, metadata, rowStart, rowEnd, compressors, parsers, utf8: false, onComplete });
     for (let at = 0; at < rows.length; at += batchRows)
       yield Buffer.from(

@@ -114,7 +114,10 @@ describe('a table of awkward values', () => {
           rows.map((row) => [undefined, row]),
         ).catch((error: Error) => error);
         if (!Buffer.isBuffer(written))
-          return expect([written, rows.some(mayBeRefused)]).toEqual([expect.any(TableError), true]);
+          return expect({ written, some: rows.some(mayBeRefused) }).toEqual({
+            written: expect.any(TableError),
+            some: true,
+          });
         const file = name.endsWith('.gz') ? gzipSync(written) : written;
         const items = await read(name, file).catch((error: Error) => {
           // If a name is a number and the next row has only quoted cells, nothing shows that there is a header. The reader then asks.

@@ -21,7 +21,8 @@ export function shareBatches<Task, Result>(
     isBusy = true;
     while (waiting.length > 0) {
       await pause?.();
-      const [batch, members]: [Task[], typeof waiting] = [[], []];
+      const batch: Task[] = [];
+      const members: typeof waiting = [];
       for (const one of waiting.splice(0)) {
         const joins = batch.length === 0 || mayJoin(batch, one.task);
         (joins ? members : waiting).push(one);

@@ -13,7 +13,8 @@ describe('withTimeout', () => {
   });
 
   it('settles like `onTimeout` if the work is late', async () => {
-    const [value, error] = [withTimeout(clock, 5, never, () => 2), withTimeout(clock, 5, never, fail)];
+    const value = withTimeout(clock, 5, never, () => 2);
+    const error = withTimeout(clock, 5, never, fail);
     for (const fire of timers) fire();
     timers.clear();
     await Promise.all([expect(value).resolves.toBe(2), expect(error).rejects.toThrow('failed')]);

@@ -8,7 +8,8 @@ import type { Memberlist } from './memberlist.js';
 /** Starts the nodes `a` and `b`, which know each other. */
 async function startPair(): Promise<{ lab: Lab; a: Memberlist; b: Memberlist }> {
   const lab = new Lab();
-  const [a, b] = [lab.startNode('a', '10.0.0.1'), lab.startNode('b', '10.0.0.2')];
+  const a = lab.startNode('a', '10.0.0.1');
+  const b = lab.startNode('b', '10.0.0.2');
   await lab.settle(b.join(['10.0.0.1']));
   return { lab, a, b };
 }
@@ -27,7 +28,8 @@ describe('joining', () => {
   ])('contacts the nodes at %s: %i', async (address, contacts) => {
     const lab = new Lab();
     lab.hosts.set('seed.example', ['10.0.0.1']).set('both.example', ['10.0.0.1', '10.0.0.3']);
-    const [a, b] = [lab.startNode('a', '10.0.0.1'), lab.startNode('b', '10.0.0.2')];
+    const a = lab.startNode('a', '10.0.0.1');
+    const b = lab.startNode('b', '10.0.0.2');
     lab.startNode('c', '10.0.0.3');
     expect(await lab.settle(b.join([address]))).toBe(contacts);
     expect(names(a)).toContain('b');
@@ -91,7 +93,8 @@ describe('user messages', () => {
     const hears = (name: string): object => ({
       notifyMessage: (bytes: Uint8Array) => heard.push(`${name} ${String.fromCharCode(...bytes)}`),
     });
-    const [a, b] = [lab.startNode('a', '10.0.0.1', {}, hears('a')), lab.startNode('b', '10.0.0.2', {}, hears('b'))];
+    const a = lab.startNode('a', '10.0.0.1', {}, hears('a'));
+    const b = lab.startNode('b', '10.0.0.2', {}, hears('b'));
     await lab.settle(b.join(['10.0.0.1']));
     for (const [from, to] of [[a, b] as const, [b, a] as const]) {
       from.sendBestEffort(to.self.name, encodeAscii('datagram'));
@@ -119,7 +122,8 @@ describe('the lifetime of a node', () => {
     const { lab, a, b } = await startPair();
     await lab.settle(b.leave(5_000));
     await lab.settle(b.leave(5_000));
-    expect([names(a), a.known.find(({ name }) => name === 'b')?.state]).toEqual([['a'], 'left']);
+    expect(names(a)).toEqual(['a']);
+    expect(a.known.find(({ name }) => name === 'b')?.state).toBe('left');
     await Promise.all([b.shutdown(), b.shutdown()]);
     await expect(b.leave(1)).rejects.toMatchObject({ code: 'CLOSED' });
     await expect(lab.settle(b.join(['10.0.0.1']))).rejects.toThrow(/the node was closed/);
@@ -212,20 +216,16 @@ describe('the lifetime of a node', () => {
     await lab.settle(b.join(['10.0.0.1']));
     lab.time.advance(3_000);
     // The queue contains the announcements of both nodes. They are not sent, because gossip is disabled.
-    expect([depths.slice(2), names(a)]).toEqual([
-      [2, 2, 2],
-      ['a', 'b'],
-    ]);
+    expect(depths.slice(2)).toEqual([2, 2, 2]);
+    expect(names(a)).toEqual(['a', 'b']);
   });
 
   it('does not probe a member over TCP if the delegate excludes it', async () => {
     const lab = new Lab();
     const delegates = { noStreamPing: (name: string) => name === 'b' };
-    const [a, b, c] = [
-      lab.startNode('a', '10.0.0.1', localConfig, delegates),
-      lab.startNode('b', '10.0.0.2', localConfig, { noStreamPing: () => true }),
-      lab.startNode('c', '10.0.0.3', localConfig, { noStreamPing: () => true }),
-    ];
+    const a = lab.startNode('a', '10.0.0.1', localConfig, delegates);
+    const b = lab.startNode('b', '10.0.0.2', localConfig, { noStreamPing: () => true });
+    const c = lab.startNode('c', '10.0.0.3', localConfig, { noStreamPing: () => true });
     await lab.settle(Promise.all([b.join(['10.0.0.1']), c.join(['10.0.0.1'])]));
     lab.time.advance(2_000);
     const ip = parseIp('10.0.0.1');

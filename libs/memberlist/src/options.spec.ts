@@ -12,7 +12,12 @@ describe('the options of a node', () => {
   it('have the LAN profile and protocol 2 as defaults', () => {
     const { config, wire } = resolve({ probeIntervalMs: undefined });
     expect(config).toMatchObject({ ...lanConfig, name: 'a', protocolVersion: 2 });
-    expect([wire.keyring.keys, wire.encryptionVersion, wire.compression, wire.label.length]).toEqual([[], 1, true, 0]);
+    expect({
+      keys: wire.keyring.keys,
+      encryptionVersion: wire.encryptionVersion,
+      compression: wire.compression,
+      labelLength: wire.label.length,
+    }).toEqual({ keys: [], encryptionVersion: 1, compression: true, labelLength: 0 });
     expect([...encodeVersions(config)]).toEqual([1, 5, 2, 0, 0, 0]);
     expect(resolve({ protocolVersion: 1 }).wire.encryptionVersion).toBe(0);
   });
@@ -57,10 +62,8 @@ describe('the hooks for delegates', () => {
   it('exist only if there is a delegate for them', () => {
     expect(Object.keys(createHooks({})).sort()).toEqual(['ackPayload', 'localState']);
     const hooks = createHooks({ noStreamPing: (name) => name === 'b', broadcasts: () => [] });
-    expect([hooks.noStreamPing?.('b'), hooks.noStreamPing?.('c'), hooks.userBroadcasts?.(1, 2)]).toEqual([
-      true,
-      false,
-      [],
-    ]);
+    expect(hooks.noStreamPing?.('b')).toBe(true);
+    expect(hooks.noStreamPing?.('c')).toBe(false);
+    expect(hooks.userBroadcasts?.(1, 2)).toEqual([]);
   });
 });

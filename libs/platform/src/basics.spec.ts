@@ -54,7 +54,9 @@ describe('SystemClock', () => {
   it('accepts times longer than the maximum of setTimeout', () => {
     const cancel = clock.callAfter(2 ** 40, () => undefined);
     cancel();
-    const [before, now, after] = [Date.now(), clock.now(), Date.now()];
+    const before = Date.now();
+    const now = clock.now();
+    const after = Date.now();
     expect(now).toBeGreaterThanOrEqual(before);
     expect(now).toBeLessThanOrEqual(after);
   });

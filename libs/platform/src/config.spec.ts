@@ -79,7 +79,7 @@ describe('loadCommonConfig', () => {
 
   it('describes every setting', () => {
     for (const [name, setting] of Object.entries(commonConfig.shape)) {
-      expect([name, setting.description]).toEqual([name, expect.stringMatching(/.{10}/)]);
+      expect({ name, description: setting.description }).toEqual({ name, description: expect.stringMatching(/.{10}/) });
     }
   });
 });

@@ -34,7 +34,8 @@ export const secretSettings = [
 
 /** Returns a setting. If it is not set, returns the text of the file `<name>_FILE`. @throws ConfigError if that file is unreadable or empty. */
 export function readSecretSetting(env: Env, name: (typeof secretSettings)[number]): string | undefined {
-  const [variable, path] = [`${name}_FILE`, env[`${name}_FILE`]];
+  const variable = `${name}_FILE`;
+  const path = env[`${name}_FILE`];
   if (env[name] || !path) return env[name] || undefined;
   let text: string;
   try {

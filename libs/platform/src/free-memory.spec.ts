@@ -1,10 +1,12 @@
 import { freeMemory } from './free-memory.js';
 
 it('frees a large buffer, also twice, and never the pool that small buffers share', async () => {
-  const [large, small] = [Buffer.alloc(100_000), Buffer.from('kept')];
+  const large = Buffer.alloc(100_000);
+  const small = Buffer.from('kept');
   freeMemory([large, large.subarray(1), small]);
   freeMemory([large]);
-  expect([large.length, String(small)]).toEqual([0, 'kept']);
+  expect(large.length).toBe(0);
+  expect(String(small)).toBe('kept');
   // The port has closed completely by now.
   await new Promise((resolve) => setTimeout(resolve));
   const later = Buffer.alloc(100_000);

@@ -52,7 +52,8 @@ export function createLogger(options: LoggerOptions): Logger {
   const write = (at: LogLevel, given: LogFields, text: string): void => {
     const out = given['audit'] === true ? unfiltered : filtered;
     if (!out.isLevelEnabled(at) && at !== 'warn') return;
-    const [fields, message] = [redact(given) as LogFields, redactText(text)];
+    const fields = redact(given) as LogFields;
+    const message = redactText(text);
     out[at](fields, message);
     if (out.isLevelEnabled(at)) onLine?.(at, fields, message);
     if (at === 'warn' || at === 'error') onWarning?.(at, message);

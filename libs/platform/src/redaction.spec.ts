@@ -20,7 +20,8 @@ it('keeps secrets out of the log, its export and the warnings for the cluster', 
 
 it('reads a secret setting from its file, unless the setting has a value', () => {
   const folder = mkdtempSync(join(tmpdir(), 'das-secret-'));
-  const [schema, env] = [z.object({ DAS_DATABASE_URL: z.string() }), { DAS_DATABASE_URL_FILE: join(folder, 'url') }];
+  const schema = z.object({ DAS_DATABASE_URL: z.string() });
+  const env = { DAS_DATABASE_URL_FILE: join(folder, 'url') };
   writeFileSync(env.DAS_DATABASE_URL_FILE, 'stored\n');
   expect(loadConfig(schema, env)).toEqual({ DAS_DATABASE_URL: 'stored' });
   rmSync(folder, { recursive: true });

@@ -1,7 +1,8 @@
 import { SecretBox } from './secret-box.js';
 
 describe('a secret box', () => {
-  const [box, stranger] = [new SecretBox('token'), new SecretBox('another token')];
+  const box = new SecretBox('token');
+  const stranger = new SecretBox('another token');
   const sealed = box.seal('j-1', 'sécret');
 
   it('opens on every node that has the token', () => expect(new SecretBox('token').open('j-1', sealed)).toBe('sécret'));
@@ -9,7 +10,8 @@ describe('a secret box', () => {
   it('does not reveal that two texts are equal', () => expect(box.seal('j-1', 'sécret')).not.toBe(sealed));
 
   it('opens nothing for another token or owner, or after a change', () => {
-    expect([stranger.open('j-1', sealed), box.open('j-2', sealed)]).toEqual([undefined, undefined]);
+    expect(stranger.open('j-1', sealed)).toBeUndefined();
+    expect(box.open('j-2', sealed)).toBeUndefined();
     const bytes = Buffer.from(sealed, 'base64');
     for (let at = 0; at < bytes.length; at += 1) {
       const changed = Buffer.from(bytes.map((byte, index) => (index === at ? byte ^ 1 : byte)));

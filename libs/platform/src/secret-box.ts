@@ -1,7 +1,9 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 
 const algorithm = 'aes-256-gcm';
-const [keyBytes, nonceBytes, tagBytes] = [32, 12, 16];
+const keyBytes = 32;
+const nonceBytes = 12;
+const tagBytes = 16;
 
 /** Encrypts the secrets of jobs. Every node has the key, but the database does not. */
 export class SecretBox {

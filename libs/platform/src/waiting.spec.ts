@@ -13,7 +13,8 @@ describe('sleep', () => {
     expect(hasResolved).toBe(false);
     clock.advance(1);
     await pause;
-    expect([clock.pending, getEventListeners(signal, 'abort')]).toEqual([0, []]);
+    expect(clock.pending).toBe(0);
+    expect(getEventListeners(signal, 'abort')).toEqual([]);
   });
 
   it('resolves when the signal is aborted, even if it was aborted before the call', async () => {

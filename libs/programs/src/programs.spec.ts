@@ -19,7 +19,8 @@ function readArchive(url: string): Buffer {
 }
 
 async function prepare(reply = (response: ServerResponse, content: Buffer): unknown => response.end(content)) {
-  const [folder, requests] = [createTestFolder(), [] as string[]];
+  const folder = createTestFolder();
+  const requests: string[] = [];
   const url = await startTestServer((request, response) => {
     requests.push(request.url!);
     reply(response, readArchive(request.url!));
@@ -31,7 +32,8 @@ async function prepare(reply = (response: ServerResponse, content: Buffer): unkn
 it('downloads once for all calls of a process', async () => {
   const { env, requests, isInstalled } = await prepare();
   await Promise.all([1, 2].map(() => installPrograms([pin], { env })));
-  expect([isInstalled(), requests.length]).toEqual([true, pin.archives.length]);
+  expect(isInstalled()).toBe(true);
+  expect(requests.length).toEqual(pin.archives.length);
 });
 
 it('keeps the mode of a folder that it has not created', async () => {
@@ -65,7 +67,8 @@ it('leaves nothing after an abort', async () => {
 });
 
 it('uses a proxy, except for the hosts of NO_PROXY', async () => {
-  const [proxy, direct] = [await prepare(), await prepare()];
+  const proxy = await prepare();
+  const direct = await prepare();
   await installPrograms([pin], { env: { ...direct.env, HTTP_PROXY: proxy.url, NO_PROXY: '127.0.0.1' } });
   expect(proxy.requests).toEqual([]);
   await installPrograms([pin], { env: { ...proxy.env, DAS_CONDA_MIRROR: direct.url, HTTP_PROXY: proxy.url } });

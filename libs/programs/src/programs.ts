@@ -33,7 +33,8 @@ export async function installPrograms(pins: readonly Pin[], options: InstallOpti
   if (listMissing().length === 0) return;
   // The libraries for downloads and archives load only here.
   const { installPins } = await import('./install.js');
-  const [before, { signal }] = [lastInstallation, options];
+  const before = lastInstallation;
+  const { signal } = options;
   const installation = before.then(() =>
     signal?.aborted || listMissing().length === 0 ? undefined : installPins(listMissing(), folder, options),
   );

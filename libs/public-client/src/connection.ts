@@ -91,7 +91,9 @@ export class Connection extends ClusterClient {
     // The request outlives the signal for a moment. Otherwise the caller could not cancel a job that is already created.
     const late = new AbortController();
     let cancel = (): void => undefined;
-    const abortLater = (): void => void (cancel = this.clock.callAfter(abandonMs, () => late.abort(signal.reason)));
+    const abortLater = (): void => {
+      cancel = this.clock.callAfter(abandonMs, () => late.abort(signal.reason));
+    };
     signal.throwIfAborted();
     signal.addEventListener('abort', abortLater);
     try {

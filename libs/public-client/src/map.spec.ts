@@ -60,7 +60,8 @@ describe('map', () => {
   const negate = (cluster: FakeCluster) => mapItems(cluster, (n: number) => -n, [1, 2, 3, 4, 5], { readAhead: 1 });
 
   it('runs the items that came too late for a job in the next job, each once', async () => {
-    const [cluster, results] = [new FakeCluster('succeeded'), [] as unknown[]];
+    const cluster = new FakeCluster('succeeded');
+    const results: unknown[] = [];
     for await (const result of negate(cluster)) results.push(result.status === 'fulfilled' && result.value);
     expect(results).toEqual([-1, -2, -3, -4, -5]);
     expect(cluster.jobs).toEqual([[1, 2], [3, 4], [5]]);

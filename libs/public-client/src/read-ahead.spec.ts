@@ -24,7 +24,8 @@ describe('the items between the input and the consumer', () => {
   });
 
   it('are read only when a result is consumed, and the input is closed at the end', async () => {
-    let [read, isClosed] = [0, false];
+    let read = 0;
+    let isClosed = false;
     function* count() {
       try {
         for (;;) yield read++;

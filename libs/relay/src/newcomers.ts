@@ -45,7 +45,9 @@ export class Newcomers {
       });
     let cancel = checkAfter(target === 'api' ? apiMs : provenMs);
     socket.once('close', () => cancel());
-    return (reply) => void (canStay ||= reply.toString('latin1', 0, upgraded.length) === upgraded);
+    return (reply) => {
+      canStay ||= reply.toString('latin1', 0, upgraded.length) === upgraded;
+    };
   }
 
   #forget(address: string, socket: Socket): void {

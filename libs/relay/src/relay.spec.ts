@@ -44,10 +44,8 @@ async function startRoot(tunnelsMax?: number, greeting = 'API') {
     socket.write('INFO ');
     socket.on('data', (data) => (String(data) === 'quit' ? socket.end(data) : socket.write(data)));
   });
-  const [plain, api] = [
-    await serve((socket) => socket.write('PLAIN')),
-    await serve((socket) => socket.write(greeting) && greeting !== 'API' && socket.pipe(socket)),
-  ];
+  const plain = await serve((socket) => socket.write('PLAIN'));
+  const api = await serve((socket) => socket.write(greeting) && greeting !== 'API' && socket.pipe(socket));
   const servers = {
     listBrokerUrls: () => [`mqtt://${host}:${broker}`],
     listApiUrls: () => [`http://${host}:${plain}`, `https://${host}:${api}`],
@@ -103,7 +101,8 @@ describe('a relay', () => {
 
   it('closes a silent tunnel, and keeps a used one', async () => {
     const { port, clock } = await startRoot();
-    const [silent, used] = [openTunnel(port), openTunnel(port)];
+    const silent = openTunnel(port);
+    const used = openTunnel(port);
     await Promise.all([silent.receive('INFO'), used.receive('INFO')]);
     used.socket.write('one');
     await used.receive('one');
@@ -140,7 +139,8 @@ describe('a relay', () => {
   it('loses a neighbour that is silent for 1.5 s, and tells its followers', async () => {
     const leaf = await startRelay('leaf', [await serveNeighbour(`${ok}["a"]\n`, ok)]);
     await waitForRoute(leaf, 'leaf,a');
-    const [tunnel, follower] = [openTunnel(leaf.port), send(leaf.port, 'GET /v1/route HTTP/1.1\r\nHost: x\r\n\r\n')];
+    const tunnel = openTunnel(leaf.port);
+    const follower = send(leaf.port, 'GET /v1/route HTTP/1.1\r\nHost: x\r\n\r\n');
     await Promise.all([tunnel.receive(ok), follower.receive('["leaf","a"]\n')]);
     await leaf.clock.advanceAsync(1_500);
     expect(leaf.relay.route).toEqual(['leaf', 'a']);
@@ -216,7 +216,8 @@ describe('a hostile neighbour', () => {
 
 describe('the relay of a cluster', () => {
   function start(ports: number[]) {
-    const [home, clock] = [join(createTestFolder(), 'long'.repeat(30)), new FakeClock()];
+    const home = join(createTestFolder(), 'long'.repeat(30));
+    const clock = new FakeClock();
     mkdirSync(home);
     const servers = { listBrokerUrls: () => [] };
     const via = ports.map((port) => ({ host, port }));

@@ -3,10 +3,8 @@ import { createServerSettings, formatDatabaseUrl, listServerFiles } from '@das/s
 import { listEtcdArguments, renderNatsRoutes, renderPatroni } from './configuration.js';
 
 const files = listServerFiles('/home');
-const [first, second] = [
-  { name: 'm1', address: '10.0.0.1' },
-  { name: 'm2', address: '10.0.0.2' },
-];
+const first = { name: 'm1', address: '10.0.0.1' };
+const second = { name: 'm2', address: '10.0.0.2' };
 const record = {
   ...first,
   members: [first],

@@ -19,7 +19,8 @@ export const formatUrl = (address: string, port: number): string => `https://${f
 
 /** Returns the arguments of etcd. It uses `members` only at its first start. */
 export function listEtcdArguments(self: ServerMember, members: readonly ServerMember[], files: ServerFiles): string[] {
-  const [clients, peers] = [formatUrl(self.address, serverPorts.etcd), formatUrl(self.address, serverPorts.etcdPeers)];
+  const clients = formatUrl(self.address, serverPorts.etcd);
+  const peers = formatUrl(self.address, serverPorts.etcdPeers);
   const formatMember = ({ name, address }: ServerMember): string =>
     `${address === self.address ? self.name : name}=${formatUrl(address, serverPorts.etcdPeers)}`;
   const tls = { 'cert-file': files.certificate, 'key-file': files.key, 'trusted-ca-file': files.ca };

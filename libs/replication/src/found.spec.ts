@@ -11,7 +11,8 @@ beforeEach(async () => (home = await mkdtemp(join(tmpdir(), 'das-found-'))));
 afterEach(() => rm(home, { recursive: true }));
 
 it('copies the objects of earlier starts, also if new ones go to S3', async () => {
-  const [own, shared] = [join(home, 'objects'), join(home, 'shared')];
+  const own = join(home, 'objects');
+  const shared = join(home, 'shared');
   await mkdir(own);
   await saveStart({ DAS_OBJECTS: shared });
   await expect(listObjectFolders(home, 's3://new')).rejects.toThrow('the folder is missing');

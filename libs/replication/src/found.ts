@@ -35,7 +35,8 @@ export async function foundServers(founding: Founding): Promise<ServerRecord> {
   const { home, env, clock, name, address } = founding;
   await checkHomeHasDatabase(home);
   await checkServerMachine(address, env);
-  const [dir, ownObjects] = [join(home, 'postgres'), join(home, 'objects')];
+  const dir = join(home, 'postgres');
+  const ownObjects = join(home, 'objects');
   const storage = env['DAS_OBJECTS'] || ownObjects;
   const folders = await listObjectFolders(home, storage);
   const readPassword = async (file: string) => (await readFile(join(dir, file), 'utf8')).trim();
@@ -65,7 +66,8 @@ export async function foundServers(founding: Founding): Promise<ServerRecord> {
  * @throws StartError if objects would be out of reach, because the storage of a server machine cannot change.
  */
 export async function listObjectFolders(home: string, storage: string): Promise<string[]> {
-  const [own, before] = [join(home, 'objects'), (await readHomeRecord(home)).up?.settings['DAS_OBJECTS']];
+  const own = join(home, 'objects');
+  const before = (await readHomeRecord(home)).up?.settings['DAS_OBJECTS'];
   if (before?.startsWith('s3:') && before !== storage)
     throw new StartError(`the objects of this cluster are in ${before}`, { hint: 'keep this value of DAS_OBJECTS' });
   const folders = [...new Set([own, before ?? own, storage])].filter((folder) => folder.startsWith('/'));

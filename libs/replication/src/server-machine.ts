@@ -44,7 +44,10 @@ export class ServerMachine {
   #onFailed!: (error: StartError) => void;
   #onRefused!: (error: CredentialError) => void;
   /** Resolves when a database accepts writes. Rejects if the first machine cannot start a server. */
-  readonly primary = new Promise<void>((resolve, reject) => ([this.#onPrimary, this.#onFailed] = [resolve, reject]));
+  readonly primary = new Promise<void>((resolve, reject) => {
+    this.#onPrimary = resolve;
+    this.#onFailed = reject;
+  });
   /** Resolves if the other machines have no place for this one. */
   readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
   #hasPrimary = false;
@@ -112,7 +115,9 @@ export class ServerMachine {
         () => this.#endProblem(),
         (thrown: unknown) => this.#noteProblem(thrown),
       )
-      .then(() => void (this.#cancelRound = this.options.clock.callAfter(this.#pauseMs, () => this.start())));
+      .then(() => {
+        this.#cancelRound = this.options.clock.callAfter(this.#pauseMs, () => this.start());
+      });
   }
 
   /** Stops the servers. A primary first hands its role to a standby, so that commits pause only for a moment. */
@@ -178,7 +183,8 @@ export class ServerMachine {
   async #saveMembers(view: EtcdView): Promise<void> {
     const members = view.members.map(({ name, address }) => ({ name: name || address, address }));
     if (isDeepStrictEqual(members, this.record.members)) return;
-    const [{ home }, record] = [this.options, { ...this.record, members }];
+    const { home } = this.options;
+    const record = { ...this.record, members };
     await replaceFile(listServerFiles(home).databaseUrl, formatDatabaseUrl(home, record));
     await writeServerRecord(home, record);
     this.record = record;

@@ -17,8 +17,10 @@ jest.mock('@das/authority', () => {
 
 it('checks only changed accounts, and revokes a key again if an account without it has replaced the stored one', async () => {
   needs('nats');
-  const [home, clock] = [await mkdtemp(join(tmpdir(), 'das-shared-')), new SystemClock()];
-  const [authorityFile, accounts] = [getAuthorityFile(home, {}), join(home, 'nats', 'accounts')];
+  const home = await mkdtemp(join(tmpdir(), 'das-shared-'));
+  const clock = new SystemClock();
+  const authorityFile = getAuthorityFile(home, {});
+  const accounts = join(home, 'nats', 'accounts');
   const authority = await secureHome(home, {}, clock.now());
   const renderAccess = (dir: string) => prepareNatsAccess(authority, dir, clock.now());
   const server = await startNatsServer({ dir: join(home, 'nats'), renderAccess });
@@ -32,7 +34,8 @@ it('checks only changed accounts, and revokes a key again if an account without 
     await shared.restoreRevocations();
     expect(listRevokedKeys).not.toHaveBeenCalled();
     // The server starts as if it were a machine that has never heard of the key.
-    const [record, aside] = [join(home, 'nats', 'revoked'), join(home, 'aside')];
+    const record = join(home, 'nats', 'revoked');
+    const aside = join(home, 'aside');
     await rm(accounts, { recursive: true });
     await rename(record, aside);
     await server.restart();

@@ -186,7 +186,9 @@ class AllocatorRun {
 
   /** A request is only delayed if Slurm is away, or has accepted others: sites limit the number of jobs of a user. */
   async #handleRefusal(reason: string, invitation: string): Promise<void> {
-    [this.#queueProblem, this.#queueReadAt, this.#changedAt] = [reason, this.host.clock.monotonic(), -Infinity];
+    this.#queueProblem = reason;
+    this.#queueReadAt = this.host.clock.monotonic();
+    this.#changedAt = -Infinity;
     const before = new Set(this.ledger.allocations.map(({ job }) => job));
     await this.#readQueue().finally(() => this.#settleInvitation(invitation, before));
     if (this.ledger.allocations.length > 0) return;

@@ -23,7 +23,8 @@ async function startNode() {
   const child = spawn(process.execPath, [program, 'serve-ssh'], { detached: true, stdio: ['ignore', log, log] });
   child.unref();
   for (;;) {
-    const [hasEnded, socket] = [child.exitCode !== null || child.signalCode !== null, await dial()];
+    const hasEnded = child.exitCode !== null || child.signalCode !== null;
+    const socket = await dial();
     if (socket || hasEnded) return socket;
     await sleep(dialEveryMs);
   }

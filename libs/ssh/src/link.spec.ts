@@ -23,7 +23,9 @@ async function openSockets(): Promise<[Socket, Socket]> {
 /** Each tunnel is an echo. */
 function createLink() {
   const clock = new FakeClock();
-  const [targets, reports, stopped] = [[] as string[], [] as Report[], new AbortController()];
+  const targets: string[] = [];
+  const reports: Report[] = [];
+  const stopped = new AbortController();
   const uplink = new SshUplink(clock, { stop: () => stopped.abort() });
   const openTunnel = async (target: string) => (targets.push(target), new PassThrough());
   const attach = async (): Promise<LinkServer> => {
@@ -57,7 +59,8 @@ describe('a link', () => {
 
     const echo = await buffer(uplink.request('/bus').end(bytes));
 
-    expect([echo.equals(bytes), targets]).toEqual([true, ['api', 'bus']]);
+    expect(echo.equals(bytes)).toBe(true);
+    expect(targets).toEqual(['api', 'bus']);
   });
 
   it('opens nothing else, and limits the size and the number of reports', async () => {
@@ -65,7 +68,7 @@ describe('a link', () => {
     await attach();
     for (const path of ['/127.0.0.1:22', '/bus/', '/constructor']) await post(path, ready);
     await post('/report', { ...ready, padding: 'x'.repeat(100_000) });
-    expect([targets, reports]).toEqual([[], []]);
+    expect({ targets, reports }).toEqual({ targets: [], reports: [] });
 
     for (let count = 0; count < 10; count += 1) await post('/report', ready);
 
@@ -80,7 +83,9 @@ describe('a link', () => {
 
     await Promise.all([old.closed, post('/report', ready)]);
 
-    expect([route, uplink.share(() => undefined).route, reports]).toEqual([null, ['over-ssh'], [ready]]);
+    expect(route).toBe(null);
+    expect(uplink.share(() => undefined).route).toEqual(['over-ssh']);
+    expect(reports).toEqual([ready]);
   });
 
   it('shows the host that the supervisor is there, and stops its node only on request', async () => {
@@ -89,7 +94,10 @@ describe('a link', () => {
     await post('/report', ready);
     clock.advance(pingEveryMs);
     await post('/report', ready);
-    expect([uplink.heardAt, stopped.signal.aborted]).toEqual([clock.monotonic(), false]);
+    expect({ heardAt: uplink.heardAt, aborted: stopped.signal.aborted }).toEqual({
+      heardAt: clock.monotonic(),
+      aborted: false,
+    });
 
     server.stopNode();
 

@@ -45,7 +45,8 @@ describe('LockClient.acquire', () => {
   it('sends one request if the caller does not wait', async () => {
     const { acquire, clock, acquires } = setUp(() => held);
     expect(await acquire(0)).toEqual(held);
-    expect([acquires(), clock.pending]).toEqual([1, 0]);
+    expect(acquires()).toBe(1);
+    expect(clock.pending).toBe(0);
   });
 
   it('returns the holder when the wait time expires, after a limited number of requests', async () => {
@@ -71,7 +72,9 @@ describe('LockClient.acquire', () => {
       return result;
     });
     expect(await acquire(60_000)).toEqual(acquired);
-    expect([acquires(), clock.monotonic(), clock.pending]).toEqual([2, 0, 0]);
+    expect(acquires()).toBe(2);
+    expect(clock.monotonic()).toBe(0);
+    expect(clock.pending).toBe(0);
   });
 
   it('notifies one waiting caller per release, in turn', async () => {
@@ -143,7 +146,8 @@ describe('LockClient.acquire', () => {
     stop.abort();
     reply(nextReply());
     expect(await waiting).toEqual({ outcome: 'stopped' });
-    expect([requests.at(-1), clock.pending]).toEqual(['store.release-lock@0', 0]);
+    expect(requests.at(-1)).toBe('store.release-lock@0');
+    expect(clock.pending).toBe(0);
   });
 });
 
@@ -154,7 +158,10 @@ describe('LockClient.releaseUncertain', () => {
     await flushPromises();
     stop.abort();
     expect(await waiting).toEqual({ outcome: 'stopped' });
-    expect([requests, clock.pending]).toEqual([['store.acquire-lock@0', 'store.release-lock@0'], 0]);
+    expect({ requests, pending: clock.pending }).toEqual({
+      requests: ['store.acquire-lock@0', 'store.release-lock@0'],
+      pending: 0,
+    });
   });
 
   it('retries for a limited time, releases a limited number of locks at the same time, and never throws', async () => {
@@ -164,10 +171,10 @@ describe('LockClient.releaseUncertain', () => {
     const client = new LockClient({ request: rejectRequest } as never, clock);
     const all = Promise.all(Array.from({ length: 300 }, () => client.releaseUncertain(request)));
     await flushPromises();
-    expect([requests, clock.pending]).toEqual([256, 256]);
+    expect({ requests, pending: clock.pending }).toEqual({ requests: 256, pending: 256 });
     await clock.advanceAsync(10_000);
     await all;
-    expect([requests, clock.pending]).toEqual([256 * 15, 0]);
+    expect({ requests, pending: clock.pending }).toEqual({ requests: 256 * 15, pending: 0 });
     void client.releaseUncertain(request);
     expect(requests).toBe(256 * 15 + 1);
     await clock.advanceAsync(10_000);

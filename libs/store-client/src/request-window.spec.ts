@@ -4,7 +4,8 @@ import { RequestWindow } from './request-window.js';
 
 /** Starts 64 requests at once. Returns the largest number of them that awaited a reply together. */
 async function findPeak(window: RequestWindow, clock: FakeClock, replyMs: number): Promise<number> {
-  let [running, peak] = [0, 0];
+  let running = 0;
+  let peak = 0;
   const request = async (): Promise<void> => {
     peak = Math.max(peak, (running += 1));
     await new Promise<void>((resolve) => clock.callAfter(replyMs, resolve));

@@ -17,7 +17,8 @@ describe('retry', () => {
   });
 
   it('stops as soon as its signal is aborted', async () => {
-    const [clock, stop] = [new FakeClock(), new AbortController()];
+    const clock = new FakeClock();
+    const stop = new AbortController();
     const ended = retry(clock, { signal: stop.signal }, () => Promise.reject(away)).catch((error: unknown) => error);
     await flushPromises();
     stop.abort();

@@ -5,7 +5,8 @@ import { findBoundAddress, watchAddress } from './address-watch.js';
 
 /** Starts a watch at the address `a`. `step` sets the addresses of the machine and the one to use, and returns the events. */
 async function startWatch(first = {}, isMissing = false) {
-  const [clock, events] = [new FakeClock(), [] as string[]];
+  const clock = new FakeClock();
+  const events: string[] = [];
   const machine = { own: ['a'], found: 'a' as string | undefined, isReady: true, ...first };
   watchAddress({
     isMissing,
@@ -44,12 +45,14 @@ it('waits until the name has the new address and the cluster is ready, and then 
 
 it('reports an address that has returned between the start of the nodes and the first check', async () => {
   const step = await startWatch({}, true);
-  expect([await step({}), await step({})]).toEqual([['moved a'], []]);
+  expect(await step({})).toEqual(['moved a']);
+  expect(await step({})).toEqual([]);
 });
 
 it('keeps searching for a name that has had no address yet', async () => {
   const step = await startWatch({ own: [], found: undefined }, true);
-  expect([await step({ own: ['a'] }), await step({ found: 'a' })]).toEqual([[], ['moved a']]);
+  expect(await step({ own: ['a'] })).toEqual([]);
+  expect(await step({ found: 'a' })).toEqual(['moved a']);
 });
 
 it('keeps the address of a wildcard while it exists, and takes none of a bridge or a tunnel', async () => {

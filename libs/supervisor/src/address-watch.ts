@@ -42,7 +42,10 @@ export function watchAddress(options: Options): Cancel {
   const { clock, find, onLost, onMoved, onReturned, listOwn = listOwnAddresses } = options;
   let used: string | undefined;
   let settled: string | undefined;
-  let [isFirst, isBusy, isLost, isCancelled] = [true, false, false, false];
+  let isFirst = true;
+  let isBusy = false;
+  let isLost = false;
+  let isCancelled = false;
   const check = async (): Promise<void> => {
     const own = listOwn();
     if (own.join() === settled) return;

@@ -84,7 +84,8 @@ describe('a local cluster', () => {
   it('starts its nodes on different ports and gives each node its name', async () => {
     const { nodes, tokenFile } = await start({ split: true });
     const [first, second] = await Promise.all(nodes.map((node) => readEnvironment(node.rest)));
-    expect([first?.['DAS_NODE'], second?.['DAS_NODE']]).toEqual(['node-1', 'node-2']);
+    expect(first?.['DAS_NODE']).toBe('node-1');
+    expect(second?.['DAS_NODE']).toBe('node-2');
     expect(first).toMatchObject({ DAS_NODE_PROCESSES: 'split', DAS_TOKEN_FILE: tokenFile, DAS_BIND: '127.0.0.1' });
     expect(new Set(nodes.map((node) => node.rest)).size).toBe(2);
   });
@@ -93,7 +94,7 @@ describe('a local cluster', () => {
     const node = (await start({ nodes: ['node-1'], revive: true })).getNode('node-1');
     await fetch(`${node.rest}/refuse`).catch(() => undefined);
     expect(await node.refusal).toMatchObject({ message: 'revoked' });
-    expect([node.state, node.pid]).toEqual(['down', 0]);
+    expect({ state: node.state, pid: node.pid }).toEqual({ state: 'down', pid: 0 });
   });
 
   it('runs no results-store on nodes that join another cluster', async () => {
@@ -118,14 +119,16 @@ describe('a local cluster', () => {
   });
 
   it('keeps a given token only if the start succeeds', async () => {
-    const [right, wrong] = ['r'.repeat(20), 'w'.repeat(20)];
+    const right = 'r'.repeat(20);
+    const wrong = 'w'.repeat(20);
     const file = join(folder, 'home', 'token');
     const fail = () => expect(start({ token: wrong, env: { FAKE: 'fails' } })).rejects.toThrow('did not start');
     await fail();
     expect(existsSync(file)).toBe(false);
     await (await start({ token: right })).stop();
     await fail();
-    expect([readFileSync(file, 'utf8'), statSync(file).mode & 0o777]).toEqual([`${right}\n`, 0o600]);
+    expect(readFileSync(file, 'utf8')).toBe(`${right}\n`);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
   it('keeps its REST ports after a restart, and reports a port that another program uses', async () => {
@@ -140,7 +143,8 @@ describe('a local cluster', () => {
     try {
       const notes: string[] = [];
       const third = await start({ note: (line) => notes.push(line) });
-      expect([third.urls[0] === urls[0], third.urls[1] === urls[1]]).toEqual([true, false]);
+      expect(third.urls[0] === urls[0]).toBe(true);
+      expect(third.urls[1] === urls[1]).toBe(false);
       expect(notes).toEqual([
         expect.stringMatching(/^port \d+, which node-2 used before, is in use by another program/),
       ]);
@@ -156,7 +160,8 @@ describe('a local cluster', () => {
   });
 
   it('can run at the same time as a cluster in another home', async () => {
-    const [a, b] = [await start(), await start({ home: join(folder, 'other') })];
+    const a = await start();
+    const b = await start({ home: join(folder, 'other') });
     expect(new Set([...a.urls, ...b.urls]).size).toBe(4);
     expect(a.token).not.toBe(b.token);
   });
@@ -257,9 +262,10 @@ describe('a local cluster', () => {
     const node = nodes[1]!;
     const { pid, rest } = node;
     await node.kill('SIGKILL');
-    expect([node.state, await identify(pid)]).toEqual(['down', undefined]);
+    expect(node.state).toBe('down');
+    expect(await identify(pid)).toBeUndefined();
     await node.restart();
-    expect([node.state, node.rest]).toEqual(['ready', rest]);
+    expect({ state: node.state, rest: node.rest }).toEqual({ state: 'ready', rest });
     expect(node.pid).not.toBe(pid);
   });
 
@@ -348,7 +354,8 @@ describe('a cluster with its own servers', () => {
       program: join(folder, 'node.mjs'),
     });
     try {
-      const [nats, postgres] = [cluster.nats!, cluster.postgres!];
+      const nats = cluster.nats!;
+      const postgres = cluster.postgres!;
       const before = [nats.pid ?? 0, postgres.pid ?? 0];
       await Promise.all([nats.restart(), postgres.restart()]);
       expect(await Promise.all(before.map(identify))).toEqual([undefined, undefined]);
@@ -413,7 +420,8 @@ describe('a node that does not reply to its supervisor', () => {
   it('is killed and restarted', async () => {
     const folder = createTestFolder();
     writeFileSync(join(folder, 'node.mjs'), program);
-    const [stepped, notes] = [new SteppedClock(), [] as string[]];
+    const stepped = new SteppedClock();
+    const notes: string[] = [];
     const node = new NodeProcess({
       name: parseNodeId('node-1'),
       program: join(folder, 'node.mjs'),

@@ -7,7 +7,9 @@ import { HomeWatch, type HomeWatchOptions } from './home-watch.js';
 
 describe('HomeWatch', () => {
   let home: string;
-  beforeEach(() => void (home = createTestFolder()));
+  beforeEach(() => {
+    home = createTestFolder();
+  });
 
   const watch = (more: Partial<HomeWatchOptions> = {}): HomeWatch =>
     new HomeWatch({

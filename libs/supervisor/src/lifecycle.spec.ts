@@ -2,7 +2,9 @@ import { flushPromises } from '@das/testing';
 import { BackgroundStart, type Component, Lifecycle, Resource } from './lifecycle.js';
 
 let events: string[];
-beforeEach(() => void (events = []));
+beforeEach(() => {
+  events = [];
+});
 
 const record = (name: string, start: () => unknown = () => undefined): Component => ({
   start: () => (events.push(`start ${name}`), start()),

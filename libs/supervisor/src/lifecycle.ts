@@ -60,7 +60,9 @@ export class Resource<T> implements Component {
   ) {}
 
   start(signal: AbortSignal): Promise<void> {
-    return (this.#opening ??= (async () => void (this.value = await this.open(signal)))());
+    return (this.#opening ??= (async () => {
+      this.value = await this.open(signal);
+    })());
   }
 
   async stop(): Promise<void> {

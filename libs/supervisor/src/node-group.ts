@@ -66,7 +66,8 @@ export class NodeGroup implements Component {
 
   /** Each restart calls it, because addresses can change. */
   #createEnv(name: string, index: number, port: number | undefined): Env {
-    const [{ options, home, address, getGpus }, { broker, database, nodeEnv }] = [this.context, this.machine];
+    const { options, home, address, getGpus } = this.context;
+    const { broker, database, nodeEnv } = this.machine;
     const node = { name, index, port, home, tokenFile: getTokenFile(home), gpus: getGpus() };
     const servers = { natsUrl: broker.url, natsFallbackUrl: broker.fallbackUrl, databaseUrl: database.url };
     return {

@@ -222,7 +222,11 @@ export class NodeProcess implements NodeHandle {
         env: { ...createEnv(), ...(this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port }) },
       });
       child.once('exit', () => {
-        if (this.#child === child) [this.#child, this.report, this.services] = [undefined, undefined, {}];
+        if (this.#child === child) {
+          this.#child = undefined;
+          this.report = undefined;
+          this.services = {};
+        }
       });
       this.#child = child;
       this.options.onChange();

@@ -3,9 +3,11 @@ import { FakeClock } from './fake-clock.js';
 describe('FakeClock', () => {
   it('does not advance by itself', () => {
     const clock = new FakeClock(1_000);
-    expect([clock.now(), clock.monotonic()]).toEqual([1_000, 0]);
+    expect(clock.now()).toBe(1_000);
+    expect(clock.monotonic()).toBe(0);
     clock.advance(5);
-    expect([clock.now(), clock.monotonic()]).toEqual([1_005, 5]);
+    expect(clock.now()).toBe(1_005);
+    expect(clock.monotonic()).toBe(5);
   });
 
   it('fires timers at their due time, and timers with the same due time in the order in which they were set', () => {

@@ -28,7 +28,8 @@ export async function startMosquitto(
 ): Promise<Mosquitto> {
   if (program === undefined) throw new Error('mosquitto is not installed; run `sudo apt-get install mosquitto`');
   const dir = await mkdtemp(join(tmpdir(), 'das-mosquitto-'));
-  const [port, token] = [await findStablePort(), `token-of-${basename(dir)}`];
+  const port = await findStablePort();
+  const token = `token-of-${basename(dir)}`;
   const config = await writeConfig(dir, token, [`listener ${port} 127.0.0.1`, ...settings]);
   let child: ChildProcess | undefined;
   const broker = {
@@ -56,7 +57,8 @@ export async function startMosquitto(
 }
 
 async function writeConfig(dir: string, token: string, settings: readonly string[]): Promise<string> {
-  const [config, passwords] = [join(dir, 'mosquitto.conf'), join(dir, 'passwords')];
+  const config = join(dir, 'mosquitto.conf');
+  const passwords = join(dir, 'passwords');
   execFileSync('mosquitto_passwd', ['-b', '-c', passwords, 'das', token], { stdio: 'pipe' });
   const recommended = ['set_tcp_nodelay true', 'max_queued_messages 10000', 'max_inflight_messages 1000'];
   const lines = [`user ${userInfo().username}`, `password_file ${passwords}`, ...recommended, ...settings];
@@ -82,7 +84,9 @@ function waitUntilRunning(child: ChildProcess): Promise<void> {
 export function mosquittoServer(): () => Mosquitto {
   needs('mosquitto');
   let broker: Mosquitto | undefined;
-  beforeAll(async () => void (broker = await startMosquitto()), 20_000);
+  beforeAll(async () => {
+    broker = await startMosquitto();
+  }, 20_000);
   afterAll(() => broker?.stop());
   return () => {
     if (broker === undefined) throw new Error('mosquitto has not started; call the function in tests and hooks only');

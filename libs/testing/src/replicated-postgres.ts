@@ -73,7 +73,8 @@ export class ReplicatedPostgres {
 
 /** Copies the files of the stopped primary, and configures the copy as its standby. The owner and the modes of the files do not change. */
 async function copyAsStandby(folder: string, primaryUrl: string): Promise<void> {
-  const [from, to] = [join(folder, 'primary'), join(folder, 'standby')];
+  const from = join(folder, 'primary');
+  const to = join(folder, 'standby');
   await cp(from, to, { recursive: true, preserveTimestamps: true });
   const { uid, gid } = await stat(join(from, 'data'));
   await changeOwner(join(to, 'data'), uid, gid);

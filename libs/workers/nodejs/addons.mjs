@@ -8,7 +8,9 @@ const advice = `install the packages on a machine like this node, or with npm in
 let packageFolder;
 
 /** `bundle`: the folder with the files of the job's code, if it has one. */
-export const setPackageFolder = (bundle) => void (packageFolder = bundle && join(bundle, 'node_modules'));
+export const setPackageFolder = (bundle) => {
+  packageFolder = bundle && join(bundle, 'node_modules');
+};
 
 /** Returns a hint if a native addon is the probable cause of an error, and otherwise undefined. */
 export function explainAddon(thrown) {

@@ -64,7 +64,8 @@ export function compare(a, b) {
 function compareText(a, b) {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i += 1) {
-    const [x, y] = [a.charCodeAt(i), b.charCodeAt(i)];
+    const x = a.charCodeAt(i);
+    const y = b.charCodeAt(i);
     if (x === y) continue;
     if (x >= 0xd800 && y >= 0xd800) return a.codePointAt(i) - b.codePointAt(i);
     return x - y;

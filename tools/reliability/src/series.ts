@@ -5,7 +5,9 @@ import { formatSample } from './checks.js';
  * one needs a note after the previous start, which names the item as interrupted.
  */
 function listRepeated(events: string): string[] {
-  const [started, asked, unexplained] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const started = new Set<string>();
+  const asked = new Set<string>();
+  const unexplained = new Set<string>();
   const named = new Set<string>();
   // The part before each `$` belongs to one command.
   for (const command of events.split(/^\$ /m))
@@ -14,7 +16,8 @@ function listRepeated(events: string): string[] {
       if (word === 'asks' && !/^refused$/m.test(command)) for (const name of names) asked.add(name);
       const [name] = word === 'start' ? names : [];
       if (name !== undefined) {
-        const [isAsked, isNamed] = [asked.delete(name), named.delete(name)];
+        const isAsked = asked.delete(name);
+        const isNamed = named.delete(name);
         if (started.has(name) && !isAsked && !isNamed) unexplained.add(name);
         started.add(name);
       }

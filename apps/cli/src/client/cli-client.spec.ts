@@ -43,7 +43,8 @@ describe('the client of a command', () => {
   });
 
   it('follows the cluster of its home to a new address', async () => {
-    const [home, self] = [createTestFolder(), await identify(process.pid)];
+    const home = createTestFolder();
+    const self = await identify(process.pid);
     const start = async (): Promise<string> => {
       const rest = await serve((_, response) => response.end('{"nodes":[]}'));
       const nodes = [{ name: 'node-1', state: 'ready', process: self, rest }];

@@ -54,7 +54,8 @@ describe('a node that loses power', () => {
 
   it.each([true, false])('is replaced by another node for results (headers sent: %s)', async (begin) => {
     const { client, notes, note } = await startNodes('/v1/jobs/j-1/results', begin);
-    expect([await readText(readWithFailover(client, api.getResults, { job: 'j-1' })), notes]).toEqual(['1\n', [note]]);
+    expect(await readText(readWithFailover(client, api.getResults, { job: 'j-1' }))).toBe('1\n');
+    expect(notes).toEqual([note]);
   });
 
   it('is replaced by another node for a submission', async () => {
@@ -68,8 +69,11 @@ describe('a node that loses power', () => {
 describe('a node whose response pauses', () => {
   it('is not replaced while the other nodes are even slower', async () => {
     let following: ServerResponse | undefined;
-    const [probes, notes] = [[] as ServerResponse[], [] as string[]];
-    let [text, comparisons, responses] = ['', 0, 0];
+    const probes: ServerResponse[] = [];
+    const notes: string[] = [];
+    let text = '';
+    let comparisons = 0;
+    let responses = 0;
     // The node responds to a check only after the client has begun to check the other node.
     const respond = (): void => {
       if (comparisons === responses || probes.length === responses) return;
@@ -85,7 +89,7 @@ describe('a node whose response pauses', () => {
     const client = createClient([url, slower], () => text !== '', notes);
     for await (const bytes of readWithFailover(client, api.getResults, { job: 'j-1' }))
       text += Buffer.from(bytes).toString();
-    expect([text, notes]).toEqual(['1\n2\n', []]);
+    expect({ text, notes }).toEqual({ text: '1\n2\n', notes: [] });
   });
 });
 

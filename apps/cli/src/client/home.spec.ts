@@ -80,17 +80,20 @@ describe('a home that other users can write to', () => {
     ['down'],
   ])('is rejected by `das %s`, which sends no token and signals no process', async (...args) => {
     const { code, err } = await stub.das(args, { DAS_TOKEN: 'secret' });
-    expect([code, err]).toEqual([
-      1,
-      expect.stringMatching(/^error: other users can write to .*\/home.*\n {2}hint: .*chmod/),
-    ]);
+    expect({ code, err }).toEqual({
+      code: 1,
+      err: expect.stringMatching(/^error: other users can write to .*\/home.*\n {2}hint: .*chmod/),
+    });
     expect(stub.requests).toEqual([]);
     expect(victim.exitCode ?? victim.signalCode).toBeNull();
   });
 
   it('is reported by `das doctor`, which does not use the home', async () => {
     const { code, out } = await stub.das(['doctor'], { DAS_TOKEN: 'secret', PATH: '/usr/bin' });
-    expect([code, out]).toEqual([1, expect.stringMatching(/^fault {4}home: other users can write to /m)]);
+    expect({ code, out }).toEqual({
+      code: 1,
+      out: expect.stringMatching(/^fault {4}home: other users can write to /m),
+    });
     expect(out).toMatch(/^\w+ +python: 3\./m);
     expect(stub.requests).toEqual([]);
   });
@@ -113,10 +116,8 @@ describe('a home whose cluster runs on another machine', () => {
     const home = join(stub.cwd, 'home');
     mkdirSync(home, { mode: 0o711 });
     const nodes = [{ name: 'node-1', rest: stub.url, state: 'ready' }];
-    const [machine, supervisor] = [
-      { host: 'login-1', boot: 'other' },
-      { pid: 1, started: '1' },
-    ];
+    const machine = { host: 'login-1', boot: 'other' };
+    const supervisor = { pid: 1, started: '1' };
     stateFile = join(home, 'cluster.json');
     writeFileSync(stateFile, JSON.stringify({ version: 1, state: 'ready', machine, supervisor, tokenFile: '', nodes }));
   });
@@ -125,8 +126,10 @@ describe('a home whose cluster runs on another machine', () => {
     'is refused by `das %s`, which names that machine',
     async (...args) => {
       const { code, out, err } = await stub.das(args, { DAS_TOKEN: 'secret' });
-      expect([code, out + err]).toEqual([1, expect.stringContaining('was started on the machine login-1')]);
-      expect([stub.requests, existsSync(stateFile)]).toEqual([[], true]);
+      expect(code).toBe(1);
+      expect(out + err).toEqual(expect.stringContaining('was started on the machine login-1'));
+      expect(stub.requests).toEqual([]);
+      expect(existsSync(stateFile)).toBe(true);
     },
   );
 

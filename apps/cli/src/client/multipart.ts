@@ -67,7 +67,8 @@ export async function readAhead(input: readonly InputPart[]): Promise<InputPart[
   const parts: InputPart[] = [];
   let bytes = 0;
   for (const { name, open } of input) {
-    const [chunks, rest] = [[] as Uint8Array[], open()[Symbol.asyncIterator]()];
+    const chunks: Uint8Array[] = [];
+    const rest = open()[Symbol.asyncIterator]();
     for (let next; bytes <= keptBytesMax && (next = await rest.next()).done !== true; bytes += next.value.length)
       chunks.push(Buffer.from(next.value));
     async function* readAll(): AsyncGenerator<Uint8Array, void> {

@@ -17,7 +17,8 @@ describe('the own nodes of a submitter', () => {
     ];
     const state = { version: 1, state: 'ready', supervisor: { pid: 1, started: '1' }, tokenFile: 'token', nodes };
     writeFileSync(getStateFile(home), JSON.stringify({ ...state, machine: identifyMachine() }));
-    expect([await list([rest]), await list(['http://other:7000'])]).toEqual([['node-1', 'node-2'], []]);
+    expect(await list([rest])).toEqual(['node-1', 'node-2']);
+    expect(await list(['http://other:7000'])).toEqual([]);
   });
 
   it('include a stopped node that has joined the cluster with the same CA', async () => {
@@ -31,6 +32,8 @@ describe('the own nodes of a submitter', () => {
     } as const;
     await updateHomeRecord(getJoinHome(home), { joined });
     writeFileSync(join(getJoinHome(home), 'ca.crt'), 'ours\n');
-    expect([await list([], 'ours'), await list([], 'theirs'), await list([])]).toEqual([['laptop'], [], []]);
+    expect(await list([], 'ours')).toEqual(['laptop']);
+    expect(await list([], 'theirs')).toEqual([]);
+    expect(await list([])).toEqual([]);
   });
 });

@@ -31,7 +31,8 @@ describe('a submission', () => {
   let abort: AbortController;
   let sent: number;
   beforeEach(async () => {
-    [abort, sent] = [new AbortController(), 0];
+    abort = new AbortController();
+    sent = 0;
     url = await startTestServer((request, response) =>
       request.method === 'GET' ? response.end('{}') : answer(request, response),
     );
@@ -48,7 +49,7 @@ describe('a submission', () => {
     const input = new PassThrough();
     answer = (request) => void request.once('data', () => abort.abort());
     await expect(submit(input)).rejects.toMatchObject({ name: 'AbortError' });
-    expect([input.destroyed, sent]).toEqual([true, 0]);
+    expect({ destroyed: input.destroyed, sent }).toEqual({ destroyed: true, sent: 0 });
   });
 
   it('reports an error response that arrives while the input is idle', async () => {
@@ -59,7 +60,7 @@ describe('a submission', () => {
       response.writeHead(400).end(JSON.stringify(problem));
     };
     await expect(submit(input)).rejects.toMatchObject({ problem: { detail: 'no such function' } });
-    expect([input.destroyed, sent]).toEqual([true, 0]);
+    expect({ destroyed: input.destroyed, sent }).toEqual({ destroyed: true, sent: 0 });
   });
 
   it.each([
@@ -130,7 +131,8 @@ describe('a submission', () => {
     it('while the cluster is unavailable, also if its input is piped', async () => {
       answer = answers('away', 'busy', 'away', 'take');
       expect(await send(pipe('1\n2\n'))).toMatchObject({ id: 'j-1' });
-      expect([keys, new Set(bodies).size]).toEqual([['das-1', 'das-1', 'das-1', 'das-1'], 1]);
+      expect(keys).toEqual(['das-1', 'das-1', 'das-1', 'das-1']);
+      expect(new Set(bodies).size).toBe(1);
       expect(bodies[0]).toContain('1\n2\n');
     });
 

@@ -112,7 +112,8 @@ export async function printJob(
 async function readLocalFacts(job: JobView, { env }: Context['io']) {
   if (job.workspace === undefined) return {};
   const proofs = new ProofFolder(env);
-  const [foldersRead, interrupted] = [proofs.getGrants(job.workspace).listReads(), await listInterrupted(proofs, job)];
+  const foldersRead = proofs.getGrants(job.workspace).listReads();
+  const interrupted = await listInterrupted(proofs, job);
   return {
     ...(Object.keys(foldersRead).length > 0 && { foldersRead }),
     ...(interrupted.length > 0 && { interrupted }),

@@ -5,7 +5,9 @@ import type { ProcessIo } from '../process-io.js';
 import { keepProofs } from './keep-proofs.js';
 
 it('serves its program after SIGTERM, until the program ends', async () => {
-  const [stdin, cwd, out] = [new PassThrough(), createTestFolder(), jest.fn(async () => undefined)];
+  const stdin = new PassThrough();
+  const cwd = createTestFolder();
+  const out = jest.fn(async () => undefined);
   let interrupt!: (signal: NodeJS.Signals) => void;
   const onInterrupt: ProcessIo['onInterrupt'] = (listener) => ((interrupt = listener), () => undefined);
   const io = {

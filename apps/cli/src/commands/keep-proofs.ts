@@ -140,7 +140,8 @@ class ProofWriter {
     await sleep(this.context.clock, serveAfterMs, stop.signal);
     if (stop.signal.aborted) return;
     try {
-      const [{ serveProof, adviseProgram }, client] = [await import('./serve-files.js'), await this.#createClient()];
+      const { serveProof, adviseProgram } = await import('./serve-files.js');
+      const client = await this.#createClient();
       const served = [this.context, client, { ...proof, job }, stop.signal] as const;
       await Promise.all([serveProof(...served), adviseProgram(...served)]);
     } catch (error) {

@@ -114,7 +114,8 @@ class Delivery {
 
   /** Prints the results of a job that has failed or was cancelled. A file would look complete, so only `--partial` writes one. */
   async #printExisting(): Promise<void> {
-    const [{ functions, items }, { output = '-', outputDir }] = [this.job, this.plan];
+    const { functions, items } = this.job;
+    const { output = '-', outputDir } = this.plan;
     if (!functions.map || functions.reduce || items.committed === 0 || outputDir !== undefined) return;
     if (output === '-') return this.#openResults().copyPartial();
     this.context.note(`${output} is not written, because results are missing; add --partial to write the others`);

@@ -155,7 +155,8 @@ async function recallIncludes(
   old: Submission,
 ): Promise<Pick<ProgramPlan, 'include'>> {
   if (script === undefined || include !== undefined) return {};
-  const [paths, full] = [listIncludes(old).map(({ path }) => path), resolve(cwd, script)];
+  const paths = listIncludes(old).map(({ path }) => path);
+  const full = resolve(cwd, script);
   if (paths.length === 0 || isArchive(script) || (await isFolder(full))) return {};
   const hasPackages = async (): Promise<boolean> =>
     detectLanguage(script) === 'javascript' && existsSync(full) && importsPackages({ path: basename(full), full });

@@ -30,9 +30,12 @@ describe('an interrupt of das run', () => {
     const { deletions, interrupt } = setUp();
     interrupt.onSent();
     interrupt.press();
-    expect([interrupt.signal.aborted, deletions.length]).toEqual([false, 0]);
+    expect({ aborted: interrupt.signal.aborted, deletions: deletions.length }).toEqual({
+      aborted: false,
+      deletions: 0,
+    });
     interrupt.onAccepted('j-1');
-    expect([interrupt.cancelled, deletions.length]).toEqual([true, 1]);
+    expect({ cancelled: interrupt.cancelled, deletions: deletions.length }).toEqual({ cancelled: true, deletions: 1 });
   });
 
   it('reports that the job may be running if the cluster does not respond', async () => {
@@ -58,13 +61,18 @@ describe('an interrupt of das run', () => {
     interrupt.onAccepted('j-1');
     interrupt.press();
     interrupt.press();
-    expect([interrupt.signal.aborted, deletions.length]).toEqual([false, 2]);
+    expect({ aborted: interrupt.signal.aborted, deletions: deletions.length }).toEqual({
+      aborted: false,
+      deletions: 2,
+    });
     interrupt.press();
     await expect(never).rejects.toThrow(new ExitError(130));
     expect(messages.at(-1)).toBe('exited without waiting for the cancellation; check the job with `das job j-1`');
   });
 
-  const [soon, plain, now] = [{ job: 'j-1', soon: true }, { job: 'j-1' }, { job: 'j-1', now: true }];
+  const soon = { job: 'j-1', soon: true };
+  const plain = { job: 'j-1' };
+  const now = { job: 'j-1', now: true };
 
   it.each([
     ['INT', [soon]],
@@ -79,7 +87,7 @@ describe('an interrupt of das run', () => {
     for (const signal of signals.split(' '))
       if (signal === 'INT') interrupt.press(true);
       else interrupt.terminate();
-    expect([requests, interrupt.signal.aborted]).toEqual([expected, false]);
+    expect({ requests, aborted: interrupt.signal.aborted }).toEqual({ requests: expected, aborted: false });
     expect(messages[0]!.includes('waiting for the running ones')).toBe(expected[0] === soon);
   });
 
@@ -103,7 +111,10 @@ describe('an interrupt of das run', () => {
         `job j-1 could not be cancelled: the store is unavailable (press Ctrl-C to ${next})`,
       );
     }
-    expect([interrupt.cancelled, interrupt.signal.aborted]).toEqual([false, false]);
+    expect({ cancelled: interrupt.cancelled, aborted: interrupt.signal.aborted }).toEqual({
+      cancelled: false,
+      aborted: false,
+    });
     interrupt.press();
     expect(interrupt.signal.aborted).toBe(true);
   });

@@ -101,7 +101,8 @@ export class RunInterrupt {
     this.#pressed.abort();
     if (this.#cancelling && this.#job !== undefined && !this.#isUrgent) return this.#hurry(this.#job);
     if (this.#cancelling || this.#tries >= cancelTriesMax) return this.#leave(this.#describeJob());
-    [this.#cancelling, this.#isPatient] = [true, isPatient];
+    this.#cancelling = true;
+    this.#isPatient = isPatient;
     if (this.#job !== undefined) return this.#cancel(this.#job);
     if (!this.#sent) return this.#leave('cancelled before the job was submitted');
     this.context.say('waiting for the job ID to cancel the job … (press Ctrl-C again to exit immediately)');

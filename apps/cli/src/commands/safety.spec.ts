@@ -40,9 +40,12 @@ describe('a command that destroys data', () => {
     it('names the loss and --yes without a terminal, and takes no answer from a pipe', async () => {
       Object.assign(stub, { piped: 'y\n', typed: '' });
       const { code, err } = await stub.das(line.split(' '));
-      expect([code, destroyed, err]).toEqual([2, 0, expect.stringContaining('with --yes')]);
+      expect({ code, destroyed, err }).toEqual({ code: 2, destroyed: 0, err: expect.stringContaining('with --yes') });
       expect(err).toContain(loss);
-      expect([(await stub.das([...line.split(' '), '--yes'])).code, destroyed]).toEqual([0, 1]);
+      expect({ code: (await stub.das([...line.split(' '), '--yes'])).code, destroyed }).toEqual({
+        code: 0,
+        destroyed: 1,
+      });
     });
 
     it.each([
@@ -54,7 +57,8 @@ describe('a command that destroys data', () => {
     ])('asks on a terminal, and gets %j', async (typed, count) => {
       stub.typed = typed;
       const { code, err } = await stub.das(line.split(' '));
-      expect([code === 0, destroyed]).toEqual([count === 1, count]);
+      expect(code === 0).toEqual(count === 1);
+      expect(destroyed).toEqual(count);
       expect(err).toContain(`${loss}. Continue? [y/N]`);
     });
   });
@@ -80,7 +84,7 @@ it('asks before a join replaces the credential of another cluster, but not after
 it('asks before DAS_TOKEN overwrites the token of a home', async () => {
   writeFileSync(join(stub.cwd, 'token'), 'old\n');
   const { code, err } = await stub.das(['up', '--home', stub.cwd], { DAS_TOKEN: 'new' });
-  expect([code, err]).toEqual([2, expect.stringContaining('would overwrite the admin token')]);
+  expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining('would overwrite the admin token') });
 });
 
 describe('a home that has joined a cluster', () => {
@@ -91,10 +95,10 @@ describe('a home that has joined a cluster', () => {
 
   it('asks before das up starts a second cluster, and names das join', async () => {
     const { code, err } = await stub.das(['--home', stub.cwd, 'up', '--detach'], {});
-    expect([code, err]).toEqual([
-      2,
-      expect.stringContaining(`\`das --home ${stub.cwd} join --detach\` starts that node`),
-    ]);
+    expect({ code, err }).toEqual({
+      code: 2,
+      err: expect.stringContaining(`\`das --home ${stub.cwd} join --detach\` starts that node`),
+    });
   });
 
   it('warns that its backup is not one of that cluster', async () => {
@@ -106,19 +110,22 @@ describe('a home that has joined a cluster', () => {
 
   it('uses a login despite --home, but only one at that cluster', async () => {
     const createCa = async () => (await createAuthority(0)).ca.certificate;
-    const [own, env] = [await createCa(), { HOME: stub.cwd }];
+    const own = await createCa();
+    const env = { HOME: stub.cwd };
     writeFileSync(join(getJoinHome(stub.cwd), 'ca.crt'), own);
     const isUsed = async (ca: string): Promise<boolean> => {
       await writeLogin(env, { urls: [joined.url], token: 't', ca });
       return (await findUsedLogin({ home: stub.cwd }, { cwd: stub.cwd, env })) !== undefined;
     };
-    expect([await isUsed(await createCa()), await isUsed(own)]).toEqual([false, true]);
+    expect(await isUsed(await createCa())).toBe(false);
+    expect(await isUsed(own)).toBe(true);
   });
 });
 
 describe('a command after `das env`', () => {
   it('does not send the token of a stopped cluster to the cluster of a login', async () => {
-    const [own, url] = [{ HOME: stub.cwd }, 'http://127.0.0.1:1'];
+    const own = { HOME: stub.cwd };
+    const url = 'http://127.0.0.1:1';
     await writeLogin(own, { urls: [joined.url], token: 't' });
     const findUrls = async (env: object) =>
       (await resolveEndpoint({}, { cwd: stub.cwd, env: { ...own, ...env } })).urls;
@@ -132,7 +139,7 @@ describe('a command on the wrong machine', () => {
     'das %s does not ignore --url',
     async (line) => {
       const { code, err } = await stub.das(['--url', stub.url, ...line.split(' ')]);
-      expect([code, err]).toEqual([2, expect.stringContaining('works on a home, not on a URL')]);
+      expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining('works on a home, not on a URL') });
     },
   );
 
@@ -144,7 +151,11 @@ describe('a command on the wrong machine', () => {
     ['alloc remove a', 'only on the machine of `das up`'],
   ])('das %s names the right one', async (line, hint) => {
     const { code, err } = await stub.das(line.split(' '), { DAS_URL: stub.url });
-    expect([code, err, stub.requests]).toEqual([2, expect.stringContaining(hint), []]);
+    expect({ code, err, requests: stub.requests }).toEqual({
+      code: 2,
+      err: expect.stringContaining(hint),
+      requests: [],
+    });
   });
 
   it('does not rotate the secrets of a database that belongs to another home', async () => {

@@ -22,7 +22,8 @@ const outageMsMax = 24 * 3_600_000;
  */
 export async function serveFiles(context: Context, job: string, [, workspace = '']: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
-  const [proofs, stop] = [new ProofFolder(io.env), new AbortController()];
+  const proofs = new ProofFolder(io.env);
+  const stop = new AbortController();
   const proof = await findOwnProof(proofs, job, workspace);
   if (proof === undefined) return io.out(`job ${job} has ended, or was not submitted from this machine and account\n`);
   const endpoint = await resolveEndpoint(options, io);

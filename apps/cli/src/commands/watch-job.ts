@@ -44,7 +44,8 @@ function followAccount(
   { showShares }: ProgressView,
   signal: AbortSignal,
 ): void {
-  const [{ clock }, advise] = [context, createAdviser(context)];
+  const { clock } = context;
+  const advise = createAdviser(context);
   let adviceDueMs = clock.monotonic() + earlyNotesMs;
   let isHere: boolean | undefined;
   void pollAccount(client, job, { everyMs: showShares ? sharesMs : earlyNotesMs, signal }, async (view) => {

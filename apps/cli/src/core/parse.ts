@@ -16,7 +16,8 @@ export const createValueError = (
 /** Parses a range `A:B`, which contains the integers A to B-1, or `A..B`, which also contains B. @throws UsageError. */
 export function parseRange(text: string): [number, number] {
   const match = /^(-?\d{1,15})(:|\.\.)(-?\d{1,15})$/.exec(text.trim());
-  const [from, to] = [Number(match?.[1]), Number(match?.[3])];
+  const from = Number(match?.[1]);
+  const to = Number(match?.[3]);
   if (!match || from > to) {
     throw createValueError(
       text,

@@ -14,7 +14,8 @@ export async function* alignToLines(
     const end = piece.lastIndexOf(0x0a) + 1 || (heldBytes + piece.length > heldBytesMax ? piece.length : 0);
     if (end > 0) {
       yield heldBytes === 0 ? piece.subarray(0, end) : Buffer.concat([...held, piece.subarray(0, end)]);
-      [held, heldBytes] = [[], 0];
+      held = [];
+      heldBytes = 0;
     }
     // The source may reuse its memory for the next piece.
     held.push(Buffer.from(piece.subarray(end)));

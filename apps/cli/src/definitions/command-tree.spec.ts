@@ -14,7 +14,7 @@ describe('the commands', () => {
   it('are all on the one screen that das prints without arguments', async () => {
     const { code, out, err } = await stub.das([]);
     const lines = out.trimEnd().split('\n');
-    expect([code, err, lines.filter((line) => line.length > 80)]).toEqual([0, '', []]);
+    expect({ code, err, lines: lines.filter((line) => line.length > 80) }).toEqual({ code: 0, err: '', lines: [] });
     expect(lines.length).toBeLessThan(24);
     expect(out.split(/\s+/)).toEqual(expect.arrayContaining(listNames()));
   });
@@ -48,7 +48,7 @@ describe('the commands', () => {
         sent = JSON.parse(body);
         response.end(job);
       });
-    expect([(await das(`job ${word} j-1`)).code, sent]).toEqual([0, { concurrency }]);
+    expect({ code: (await das(`job ${word} j-1`)).code, sent }).toEqual({ code: 0, sent: { concurrency } });
   });
 
   it('refuse das job set 7 paused=true', async () =>

@@ -33,7 +33,9 @@ describe('das run --help', () => {
 it('das run -h fits on one screen, and names only flags that exist', async () => {
   const { code, out } = await stub.das(['run', '-h']);
   const lines = out.trimEnd().split('\n');
-  expect([code, lines.length <= 24, lines.filter((line) => line.length > 80)]).toEqual([0, true, []]);
+  expect(code).toBe(0);
+  expect(lines.length <= 24).toBe(true);
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
   expect(listFlags(out)).toHaveLength(12);
   expect(listFlags(await readHelp('run'))).toEqual(expect.arrayContaining(listFlags(out)));
 });
@@ -49,7 +51,8 @@ it.each([
   ['--header maybe', 'on or off'],
 ])('das run refuses %s', async (words, text) => {
   const { code, err } = await stub.das(['run', 'job.py', '--range', '0:1', ...words.split(' ')]);
-  expect([code, `${err}\n`]).toEqual([2, expect.stringContaining(text)]);
+  expect(code).toBe(2);
+  expect(`${err}\n`).toEqual(expect.stringContaining(text));
 });
 
 describe('a flag of several commands', () => {

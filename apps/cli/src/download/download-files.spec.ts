@@ -26,7 +26,11 @@ describe('the download of output files', () => {
   let breakAfter: number;
   beforeEach(async () => {
     folder = createTestFolder();
-    [starts, breakAfter, paths, errors, sent] = [[], content.length, ['a.bin'], [], content];
+    starts = [];
+    breakAfter = content.length;
+    paths = ['a.bin'];
+    errors = [];
+    sent = content;
     url = await startTestServer((request, response) => {
       const files = paths.map((path, item) => ({ item, path, bytes: content.length, sha256, executable: true }));
       if (!request.url?.startsWith('/v1/objects/')) return response.end(JSON.stringify({ files }));
@@ -57,9 +61,11 @@ describe('the download of output files', () => {
     // The second request continues after the bytes that were saved. Their number varies, because the last bytes before the interruption can
     // be lost.
     expect(starts[1]).toBeGreaterThan(0);
-    expect([starts.length, readFileSync(join(folder, 'a.bin')).equals(content)]).toEqual([2, true]);
+    expect(starts.length).toBe(2);
+    expect(readFileSync(join(folder, 'a.bin')).equals(content)).toBe(true);
     await download();
-    expect([starts.length, readdirSync(folder)]).toEqual([2, ['a.bin']]);
+    expect(starts.length).toBe(2);
+    expect(readdirSync(folder)).toEqual(['a.bin']);
   });
 
   it('saves no file whose bytes have another digest, and begins again in the next download', async () => {
@@ -68,7 +74,8 @@ describe('the download of output files', () => {
     expect(readdirSync(folder)).toEqual([]);
     sent = content;
     await download();
-    expect([starts, readFileSync(join(folder, 'a.bin')).equals(content)]).toEqual([[0, 0], true]);
+    expect(starts).toEqual([0, 0]);
+    expect(readFileSync(join(folder, 'a.bin')).equals(content)).toBe(true);
   });
 
   it('accepts a name that begins with two dots, and no path outside of the folder', async () => {
@@ -93,7 +100,8 @@ describe('the download of output files', () => {
   ])('refuses %j, also with --overwrite, and downloads the other files', async (path) => {
     paths = [path, '.gitignore'];
     expect(await download(true)).toMatchObject({ files: 1, refused: 1 });
-    expect([readdirSync(folder), errors[0]]).toEqual([['.gitignore'], expect.stringContaining('was not downloaded')]);
+    expect(readdirSync(folder)).toEqual(['.gitignore']);
+    expect(errors[0]).toEqual(expect.stringContaining('was not downloaded'));
   });
 
   it.each([
@@ -103,7 +111,8 @@ describe('the download of output files', () => {
   ])('does not let %j become a bare Git repository, whose settings can run programs', async (all, refused) => {
     paths = all;
     expect(await download(true)).toMatchObject({ refused: 1 });
-    expect([existsSync(join(folder, refused)), errors]).toEqual([false, [expect.stringContaining('Git repository')]]);
+    expect(existsSync(join(folder, refused))).toBe(false);
+    expect(errors).toEqual([expect.stringContaining('Git repository')]);
   });
 
   it('neither completes nor changes a bare Git repository that is on the disk', async () => {
@@ -127,14 +136,17 @@ describe('the download of output files', () => {
     symlinkSync(join(outside, 'missing'), join(folder, 'broken'));
     paths = ['a.bin', path];
     await expect(download(true)).rejects.toThrow('exit 1');
-    expect([readdirSync(outside), starts, errors[0]]).toEqual([[], [], expect.stringContaining('is a link')]);
+    expect(readdirSync(outside)).toEqual([]);
+    expect(starts).toEqual([]);
+    expect(errors[0]).toEqual(expect.stringContaining('is a link'));
   });
 
   it('replaces a file with other content only with --overwrite', async () => {
     writeFileSync(join(folder, 'a.bin'), 'mine');
     paths = ['new', 'a.bin'];
     await expect(download()).rejects.toThrow('exit 1');
-    expect([readFileSync(join(folder, 'a.bin'), 'utf8'), starts]).toEqual(['mine', []]);
+    expect(readFileSync(join(folder, 'a.bin'), 'utf8')).toBe('mine');
+    expect(starts).toEqual([]);
     expect(errors[1]).toContain(`das files j --output-dir . --overwrite`);
     await download(true);
     expect(readFileSync(join(folder, 'a.bin')).equals(content)).toBe(true);
@@ -143,7 +155,8 @@ describe('the download of output files', () => {
   it('downloads nothing if a path is needed as a file and as a folder', async () => {
     mkdirSync(join(folder, 'mine'));
     for (paths of [['a', 'a/b'], ['a/b', 'a'], ['mine']]) await expect(download(true)).rejects.toThrow('exit 1');
-    expect([readdirSync(folder), starts]).toEqual([['mine'], []]);
+    expect(readdirSync(folder)).toEqual(['mine']);
+    expect(starts).toEqual([]);
   });
 
   it('leaves no part of a file if the local disk is full', async () => {

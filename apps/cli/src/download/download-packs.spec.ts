@@ -46,7 +46,8 @@ describe('the download of files in packs', () => {
     replies = ['on', 'onetwo'];
     await download();
     await download();
-    expect([read(), statSync(join(folder, 'a')).mode & 0o100]).toEqual([['one', '', 'two'], 0o100]);
+    expect(read()).toEqual(['one', '', 'two']);
+    expect(statSync(join(folder, 'a')).mode & 0o100).toBe(0o100);
     rmSync(join(folder, 'sub/b'));
     replies = ['onetwo'];
     await download();

@@ -65,7 +65,8 @@ function cutFile(content: Uint8Array, { path, pack, ...file }: OutputFile): Uint
 
 /** Writes a file under a temporary name, and renames it when it is complete. `folders`: the folders that are known to exist. */
 function saveFile([path, file]: Target, content: Uint8Array, folders: Set<string>): void {
-  const [folder, part] = [dirname(path), toPartPath(path, file)];
+  const folder = dirname(path);
+  const part = toPartPath(path, file);
   try {
     if (!folders.has(folder)) mkdirSync(folder, { recursive: true });
     folders.add(folder);

@@ -13,7 +13,10 @@ const serve = (route: string, body: unknown): void => {
 it('a hangup ends das run with the command that resumes it, and does not cancel the job', async () => {
   stub.routes['GET /v1/jobs/j-1/events'] = (_, response) => (stub.interrupt?.('SIGHUP'), response.end());
   const { code, err } = await run('--output', 'r', '--output-dir', 'out');
-  expect([code, err]).toEqual([129, expect.stringContaining(': das results j-1 --output r --output-dir out\n')]);
+  expect({ code, err }).toEqual({
+    code: 129,
+    err: expect.stringContaining(': das results j-1 --output r --output-dir out\n'),
+  });
   expect(stub.requests).not.toContain('/v1/jobs/j-1');
 });
 
@@ -70,7 +73,9 @@ describe('das run during an outage of an hour', () => {
   it('says once that it waits, and then prints the result', async () => {
     startOutage();
     const { code, out, err } = await run();
-    expect([code, out, err.match(/no node responds.*waiting until/g)?.length]).toEqual([0, '1\n2\n3\n', 1]);
+    expect(code).toBe(0);
+    expect(out).toBe('1\n2\n3\n');
+    expect(err.match(/no node responds.*waiting until/g)?.length).toBe(1);
   });
 
   it('ends after Ctrl-C, and says that the job is not cancelled', async () => {

@@ -20,7 +20,8 @@ export async function askOnTerminal(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { createInterface } = await import('node:readline/promises');
-  const [reading, writing] = [openTerminal(), openTerminal()];
+  const reading = openTerminal();
+  const writing = openTerminal();
   if (reading === undefined || writing === undefined) return undefined;
   const print = (output: string | Buffer): void => void tryOr(() => writeSync(writing, Buffer.from(output)), 0);
   const input = new ReadStream(reading);

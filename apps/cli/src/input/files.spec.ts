@@ -140,7 +140,7 @@ describe('input from files', () => {
     expect(formatSkipped(['pipe (not a regular file)'])).not.toContain('hidden');
     for (const folder of ['data', './data', join(cwd, 'data')]) {
       const { files, skipped } = await listFiles([folder, `${folder}/**/.*`], { cwd }, '--files');
-      expect([files.length, skipped]).toEqual([4, []]);
+      expect({ files: files.length, skipped }).toEqual({ files: 4, skipped: [] });
     }
   });
 
@@ -182,7 +182,7 @@ describe('input from files', () => {
       (await findFiles(path, cwd, '--files')).files.map(({ name }) => name),
     );
     const [all, both] = await Promise.all(given);
-    expect([all, both?.sort()]).toEqual([expect.arrayContaining(['%E8', '%E9']), ['%E8', '%E9']]);
+    expect({ all, both: both?.sort() }).toEqual({ all: expect.arrayContaining(['%E8', '%E9']), both: ['%E8', '%E9'] });
   });
 
   it.each([[['n']], [['n/*']], [['n/\ufffd', 'n/\ufffd']]])(
@@ -191,7 +191,7 @@ describe('input from files', () => {
       mkdirSync(join(cwd, 'n'));
       for (const name of ['\xe8', '\xe9', '\xef\xbf\xbd']) writeFileSync(Buffer.from(`${cwd}/n/${name}`, 'latin1'), '');
       const { files, skipped } = await listFiles(given, { cwd }, '--files');
-      expect([files.length, skipped]).toEqual([3, []]);
+      expect({ files: files.length, skipped }).toEqual({ files: 3, skipped: [] });
     },
   );
 

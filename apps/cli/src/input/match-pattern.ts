@@ -41,7 +41,8 @@ async function removeLinkedCopies(paths: readonly string[], base: string): Promi
   for (const folder of new Set([base, ...paths.map(dirname)]))
     realFolders.set(folder, await realpath(folder).catch(() => folder));
   const files = paths.map((path) => {
-    const [name, real] = [relative(base, path), join(realFolders.get(dirname(path)) ?? '', basename(path))];
+    const name = relative(base, path);
+    const real = join(realFolders.get(dirname(path)) ?? '', basename(path));
     return { path, name, real, rank: real === join(realFolders.get(base) ?? '', name) ? 0 : name.split('/').length };
   });
   const kept = new Map<string, string>();
@@ -76,7 +77,8 @@ export async function walkFolder(root: string): Promise<Matches> {
   const skipped: string[] = [];
   const skip = (path: string, reason: string): void => void skipped.push(`${relative(root, path)} (${reason})`);
   const seen = new Map<string, string>();
-  const [folders, links]: [string[], string[]] = [[root], []];
+  const folders: string[] = [root];
+  const links: string[] = [];
   for (let folder = folders.pop(); folder !== undefined; folder = folders.pop() ?? links.shift()) {
     const real = await realpath(folder);
     if (seen.has(real)) {

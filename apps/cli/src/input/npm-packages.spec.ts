@@ -5,7 +5,9 @@ import { findIncludedFiles } from './include.js';
 import { findPackageFiles } from './npm-packages.js';
 
 let root: string;
-beforeEach(() => void (root = createTestFolder()));
+beforeEach(() => {
+  root = createTestFolder();
+});
 
 function write(path: string, text = ''): void {
   mkdirSync(dirname(join(root, path)), { recursive: true });

@@ -15,7 +15,8 @@ async function sendFiles(given: string[], io: ProcessIo) {
 
 /** Creates a project whose links lead to the folder `place` of the home. */
 function createProject(place: string): ProcessIo {
-  const [home, cwd] = [createTestFolder(), createTestFolder()];
+  const home = createTestFolder();
+  const cwd = createTestFolder();
   const target = join(home, place);
   mkdirSync(target, { recursive: true });
   for (const name of ['key.py', 'package.json']) writeFileSync(join(target, name), '{}');
@@ -98,7 +99,8 @@ describe('a link in an input', () => {
   );
 
   it('does not reveal a key that is a link itself', async () => {
-    const [io, key] = [createProject('.ssh'), join(createTestFolder(), 'key')];
+    const io = createProject('.ssh');
+    const key = join(createTestFolder(), 'key');
     writeFileSync(key, '');
     symlinkSync(key, join(io.cwd, 'data/id'));
     await expect(send('data/id', io)).rejects.toThrow('is never sent');

@@ -19,7 +19,8 @@ function setPolicy(sandbox: boolean): void {
 }
 
 beforeEach(() => {
-  [proofs, workspace] = [[], undefined];
+  proofs = [];
+  workspace = undefined;
   setPolicy(false);
   stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('succeeded', { workspace })));
   stub.routes['POST /v1/jobs/j-1/retry'] = stub.routes['POST /v1/jobs'] = (request, response) =>
@@ -77,7 +78,8 @@ describe('a job in place', () => {
   it('leaves no proof if the cluster refuses it', async () => {
     stub.routes['POST /v1/jobs'] = (request, response) => void text(request).then(() => response.writeHead(400).end());
     expect(await das('run', 'job.py', '--range', '0:3')).toMatchObject({ code: 2 });
-    expect([await getFolder().list('open'), await getFolder().list('ended')]).toEqual([[], []]);
+    expect(await getFolder().list('open')).toEqual([]);
+    expect(await getFolder().list('ended')).toEqual([]);
   });
 
   it.each([

@@ -82,7 +82,8 @@ export class InPlaceMode implements JobMode {
     const draft = await drainPipe(given, submission.signal);
     const proof = await createProof(draft, this.source);
     const mayCopy = await isTrusted({ io: this.source.io, options: this.options }, client, proof.cluster);
-    const [id, { signal }] = [toWorkspaceId(proof.key), submission];
+    const id = toWorkspaceId(proof.key);
+    const { signal } = submission;
     this.#key = proof.key;
     this.#joblog = draft.joblog;
     let isSent = false;
@@ -133,7 +134,9 @@ export class InPlaceMode implements JobMode {
 
   /** Writes the proof, and adds the job to its series. */
   async #store(client: ClusterClient, proof: Proof, draft: Draft, signal: AbortSignal): Promise<Joined | undefined> {
-    const [proofs, id, { earlier, io }] = [this.#proofs, toWorkspaceId(proof.key), this.source];
+    const proofs = this.#proofs;
+    const id = toWorkspaceId(proof.key);
+    const { earlier, io } = this.source;
     try {
       this.#release = await proofs.create(proof, client.clock);
       if (earlier !== undefined) proofs.getGrants(id).inherit(proofs.getGrants(earlier.id));
@@ -173,7 +176,8 @@ export class InPlaceMode implements JobMode {
 
   /** A job that has not ended is cancelled after this call, unless it is detached. */
   async leave(job: JobView): Promise<void> {
-    const [service, { io, isDetached }] = [this.#service, this.source];
+    const service = this.#service;
+    const { io, isDetached } = this.source;
     if (service === undefined) return;
     await Promise.all([this.#housework, service.stop()]);
     if (isJobEnded(job.state))
@@ -185,7 +189,8 @@ export class InPlaceMode implements JobMode {
   }
 
   async #end(job: JobView, { client, proof }: ServedJob): Promise<void> {
-    const [id, ending] = [toWorkspaceId(proof.key), toEnding(job, client.clock.now())];
+    const id = toWorkspaceId(proof.key);
+    const ending = toEnding(job, client.clock.now());
     // A command of `das exec` that has succeeded is neither retried nor resumed, and make can run thousands of them.
     if (job.command !== undefined && ending.isComplete) return this.#proofs.remove(id);
     // A note without its job would hide the finished items, for example after a full disk.

@@ -38,5 +38,6 @@ it('the client stores the folders and the files of --files', async () => {
 it('the client stores the beginning of a range for a command', async () => {
   const program = { spec: { command: {} }, code: {} } as never;
   const items = await listGranted({ range: [7, 1e12] }, '', { program });
-  expect([items[0], items.length]).toEqual([7, 100_000]);
+  expect(items[0]).toBe(7);
+  expect(items.length).toBe(100_000);
 });

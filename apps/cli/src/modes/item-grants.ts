@@ -72,7 +72,8 @@ async function grantInput(
   for await (const { format, lines } of readItems(files, all)) {
     const toJson = (line: string): string => (format === 'lines' ? JSON.stringify(line) : line);
     const add = (text: string): void => paths.addItems(text.split(/\r?\n/).slice(0, -1).map(toJson).filter(Boolean));
-    let [rest, bytes] = [Buffer.of(), 0];
+    let rest = Buffer.of();
+    let bytes = 0;
     for await (const chunk of lines) {
       const joined = Buffer.concat([rest, chunk]);
       const end = joined.lastIndexOf('\n') + 1;

@@ -13,7 +13,8 @@ const createJob = (...causes: object[]) =>
   view('succeeded', { workspace, hosts: { m1: null }, account: createAccount({ m1: 0 }, { causes }) }) as JobView;
 
 function createReader() {
-  const [env, note] = [{ HOME: createTestFolder() }, jest.fn()];
+  const env = { HOME: createTestFolder() };
+  const note = jest.fn();
   return { env, note, context: { io: { env }, note } as unknown as Context };
 }
 

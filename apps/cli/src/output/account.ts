@@ -37,7 +37,8 @@ const printNote = ({ warn, note }: Context, { level, text }: CauseNote): void =>
 
 /** Prints the closing notes of a job. Keeps the reasons for late hosts for `das job`. */
 export function printCauses(context: Context, job: JobView, lateHosts: LateHosts = []): void {
-  const [{ workspace }, local] = [job, readLocalCauses(context.io, job)];
+  const { workspace } = job;
+  const local = readLocalCauses(context.io, job);
   if (workspace !== undefined && lateHosts.length > 0)
     tryOr(() => new ProofFolder(context.io.env).getGrants(workspace).append('hosts', lateHosts), undefined);
   for (const one of listCauseNotes(job, { ...local, lateHosts: [...local.lateHosts, ...lateHosts] }, true))

@@ -103,7 +103,8 @@ export class JobResults {
 
   /** Reads the result in the form that the plan requests. Followed results are lines, even if a table is written later. */
   #read(signal: AbortSignal, mode: { follow?: true; partial?: true } = {}): AsyncIterable<Uint8Array> {
-    const [{ client, plan }, job] = [this, this.job.id];
+    const { client, plan } = this;
+    const job = this.job.id;
     const table = mode.follow ? undefined : parseOutputName(plan.output).table;
     const format = table ?? (plan.withItems === true ? 'ndjson' : undefined);
     if (format !== undefined) return readWholeLines(client, api.getRows, { job, format, ...mode }, { signal });

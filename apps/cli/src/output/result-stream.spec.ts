@@ -4,7 +4,9 @@ import { FollowedResult, NullResults } from './result-stream.js';
 
 async function follow(pieces: readonly string[]) {
   let written = '';
-  const followed = new FollowedResult(async (bytes) => void (written += Buffer.from(bytes).toString()));
+  const followed = new FollowedResult(async (bytes) => {
+    written += Buffer.from(bytes).toString();
+  });
   for (const piece of pieces) await followed.take(Buffer.from(piece));
   return written;
 }
@@ -42,5 +44,7 @@ it('a result with only null lines leads to a note about das logs', () => {
     return results.note({ id: 'j-1' as JobId });
   };
   expect(noteFor('null\nnu', 'll\n')).toContain('das logs j-1');
-  expect([noteFor('null\n', '0\n'), noteFor('"null"\n'), noteFor()]).toEqual([undefined, undefined, undefined]);
+  expect(noteFor('null\n', '0\n')).toBeUndefined();
+  expect(noteFor('"null"\n')).toBeUndefined();
+  expect(noteFor()).toBeUndefined();
 });

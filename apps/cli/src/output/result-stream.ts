@@ -17,7 +17,8 @@ export class FollowedResult {
     const all = Buffer.concat([this.#kept, bytes]);
     const cut = this.#findFailureLine(all);
     const line = cut === 0 ? this.#atLineStart : all[cut - 1] === newline;
-    [this.#kept, this.#atLineStart] = [all.subarray(cut), line];
+    this.#kept = all.subarray(cut);
+    this.#atLineStart = line;
     if (cut > 0) await this.write(all.subarray(0, cut));
   }
 

@@ -1,7 +1,8 @@
 import { type ResultForm, ResultWindow, parseOutcome } from './result-window.js';
 
 const take = (window: ResultWindow, line: string): string => window.take(line, parseOutcome(line)!);
-const [failed, big] = ['{"item":1,"error":{"code":"X","message":"m"}}', '{"item":2,"value":12345678901234567890}'];
+const failed = '{"item":1,"error":{"code":"X","message":"m"}}';
+const big = '{"item":2,"value":12345678901234567890}';
 const error = '"$error":{"code":"X","message":"m","item":1}';
 
 it.each<[ResultForm, string[]]>([

@@ -16,7 +16,8 @@ export interface Outcome {
 export function parseOutcome(line: string): Outcome | undefined {
   const [head, number, field] = /^\{"item":(\d+),"(value|error)":/.exec(line) ?? [];
   if (head === undefined) return undefined;
-  const [item, text] = [Number(number), line.slice(head.length, -1)];
+  const item = Number(number);
+  const text = line.slice(head.length, -1);
   if (field === 'value') return { item, result: text };
   const error = JSON.parse(text) as NonNullable<Outcome['error']>;
   return { item, error, result: JSON.stringify({ $error: { ...error, item } }) };

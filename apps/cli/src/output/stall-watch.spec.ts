@@ -8,7 +8,8 @@ const running = { step: 'map', item: 7, part: 'map:4-9', node: 'node-2', ms: 61_
 const text = 'item 8 has been running on node-2 for 1 min 01 s';
 
 function startWatch(mode: { terminal?: boolean; json?: boolean } = {}, job: object = { running: [running] }) {
-  const [clock, lines] = [new FakeClock(), [] as string[]];
+  const clock = new FakeClock();
+  const lines: string[] = [];
   const io = {
     out: async () => undefined,
     err: (line: string) => void lines.push(line),
@@ -30,7 +31,9 @@ describe('StallWatch', () => {
     const { watch } = startWatch();
     const before = watch.takeAdvance();
     watch.handleEvent(progress as JobEvent);
-    expect([before, watch.takeAdvance(), watch.takeAdvance()]).toEqual([false, true, false]);
+    expect(before).toBe(false);
+    expect(watch.takeAdvance()).toBe(true);
+    expect(watch.takeAdvance()).toBe(false);
   });
 
   it('gives the item as data with --json', async () => {
@@ -46,7 +49,9 @@ describe('StallWatch', () => {
     watch.handleEvent(progress as JobEvent);
     expect(await countAfter(50_000)).toBe(0);
     watch.handleEvent({ ...progress, running: 1 } as JobEvent);
-    expect([await countAfter(10_000), await countAfter(119_000), await countAfter(1_000)]).toEqual([1, 1, 2]);
+    expect(await countAfter(10_000)).toBe(1);
+    expect(await countAfter(119_000)).toBe(1);
+    expect(await countAfter(1_000)).toBe(2);
     watch.close();
     expect(await countAfter(3_600_000)).toBe(2);
   });

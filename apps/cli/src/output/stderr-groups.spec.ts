@@ -5,7 +5,8 @@ import { StderrGroups, stderrLimits } from './stderr-groups.js';
 
 describe('the standard error of a running job', () => {
   function start() {
-    const [clock, shown] = [new FakeClock(), [] as string[]];
+    const clock = new FakeClock();
+    const shown: string[] = [];
     const err = (text: string): void => void shown.push(...text.split('\n'));
     const view = chooseForm({}, { out: async () => undefined, err, terminal: false }).openProgress({ clock });
     const groups = new StderrGroups(clock, (event) => view.showEvent(event));

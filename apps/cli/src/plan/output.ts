@@ -37,7 +37,8 @@ export function planOutput(flags: OutputFlags): Complete<OutputPlan> {
       field: '--follow',
       hint: 'use `das results ID --follow`',
     });
-  const [follow, gnu] = [flags.follow ?? unordered, flags.gnu ?? {}];
+  const follow = flags.follow ?? unordered;
+  const gnu = flags.gnu ?? {};
   return {
     output,
     outputDir,

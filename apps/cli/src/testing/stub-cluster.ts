@@ -99,10 +99,15 @@ export class StubCluster {
       piped: this.piped !== undefined,
       terminal: this.typed !== undefined,
       screen: this.screen,
-      out: async (data) => void (printed.out += typeof data === 'string' ? data : Buffer.from(data).toString()),
-      write: async (stream, bytes) =>
-        void (printed[stream === 'stdout' ? 'out' : 'err'] += Buffer.from(bytes).toString()),
-      err: (line) => void (printed.err += `${line}\n`),
+      out: async (data) => {
+        printed.out += typeof data === 'string' ? data : Buffer.from(data).toString();
+      },
+      write: async (stream, bytes) => {
+        printed[stream === 'stdout' ? 'out' : 'err'] += Buffer.from(bytes).toString();
+      },
+      err: (line) => {
+        printed.err += `${line}\n`;
+      },
       onSuspend: (listener) => {
         this.suspend = listener;
         return () => (this.suspend = undefined);

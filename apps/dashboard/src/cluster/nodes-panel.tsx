@@ -24,7 +24,8 @@ export function NodesPanel() {
 }
 
 /** Number of nodes that the list of a large cluster shows at first, and at most. */
-const [firstRows, rowsMax] = [20, 200];
+const firstRows = 20;
+const rowsMax = 200;
 
 /** The nodes of a large cluster: groups that are also filters, and the first nodes that match. */
 function ManyNodesPanel({ all }: { readonly all: NodeSummary }) {

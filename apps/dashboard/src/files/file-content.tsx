@@ -13,7 +13,8 @@ import styles from './files.module.css';
  * which runs no scripts, and all other files only as text. Files are requested by their digest: the node need not search the list of the
  * job, and no address contains a name that a script chose.
  */
-const [objectRoute, packRoute] = ['GET /v1/objects/{sha256}', 'GET /v1/objects/{object}/{sha256}'] as const;
+const objectRoute = 'GET /v1/objects/{sha256}';
+const packRoute = 'GET /v1/objects/{object}/{sha256}';
 
 function toFileUrl({ sha256, bytes, pack }: OutputFile): string {
   if (bytes === 0) return 'data:,';

@@ -20,7 +20,8 @@ export function listMachineRows({ machines, unlisted }: Account, keptItems: numb
 
 /** Only the submitter's machine knows which flags permit a path. */
 export function describeCause(cause: Account['causes'][number], job: string): string {
-  const [names, text] = [cause.machines.join(', '), `${[cause.message, cause.hint].filter(Boolean).join('. ')}.`];
+  const names = cause.machines.join(', ');
+  const text = `${[cause.message, cause.hint].filter(Boolean).join('. ')}.`;
   if (cause.kind === 'clash') return `Warning from ${names}: ${text}`;
   const remedy = cause.kind === 'access' ? ` On the submitter's machine, das job ${job} shows how to permit that.` : '';
   const isRefusal = ['access', 'refused', 'slow'].includes(cause.kind);

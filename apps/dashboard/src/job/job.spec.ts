@@ -20,7 +20,8 @@ describe('the shares of time in a report', () => {
       ['idle', '1.0 s', '33.3 %'],
       ['fetch', '1.0 s', '33.3 %'],
     ]);
-    expect([total, sum(rows.map(({ percent }) => percent))]).toEqual(['3.1 s', 1_000]);
+    expect(total).toBe('3.1 s');
+    expect(sum(rows.map(({ percent }) => percent))).toBe(1_000);
     expect(toShareRows(report({ code: 3_390_000, idle: 200_000 })).total).toBe('59.8 min');
     expect(toShareRows(report({})).rows).toEqual([]);
   });
@@ -127,7 +128,9 @@ describe('results', () => {
       columns: ['n', 'tags'],
       rows: [{ cells: ['1', '[2]'] }, { error: 'Item 8 failed: bad luck' }],
     });
-    expect([toTable(['{"n":1}', '2']), toTable([failed]), toTable([])]).toEqual([undefined, undefined, undefined]);
+    expect(toTable(['{"n":1}', '2'])).toBeUndefined();
+    expect(toTable([failed])).toBeUndefined();
+    expect(toTable([])).toBeUndefined();
   });
 });
 

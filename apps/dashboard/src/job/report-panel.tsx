@@ -10,7 +10,8 @@ import { describeSpeedUp, shareTexts, toShareRows } from './shares.js';
 import { hasEnded } from '../live/use-job.js';
 
 /** Limits for the interval at which the report of a running job is read again (ms). */
-const [pollMsMin, pollMsMax] = [10_000, 30_000];
+const pollMsMin = 10_000;
+const pollMsMax = 30_000;
 /** Returns that interval. The older a job is, the more slowly its report changes. This does not apply before the job uses its first slot. */
 const toPollMs = ({ slotMs, wallMs }: Report): number =>
   slotMs === 0 ? pollMsMin : Math.min(pollMsMax, Math.max(pollMsMin, wallMs / 10));

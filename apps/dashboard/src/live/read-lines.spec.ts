@@ -19,6 +19,9 @@ describe('readLines', () => {
   it('returns the start of a line that is longer than a preview', async () => {
     const chunks = Array.from({ length: 30 }, () => 'x'.repeat(100_000));
     const { lines, isComplete, isCut } = await readLines(new Response(toStream(chunks)), 5);
-    expect([lines.length, lines[0]?.length, isComplete, isCut]).toEqual([1, 100_000, false, true]);
+    expect(lines.length).toBe(1);
+    expect(lines[0]?.length).toBe(100_000);
+    expect(isComplete).toBe(false);
+    expect(isCut).toBe(true);
   });
 });

@@ -4,7 +4,8 @@ import { client } from '../api.js';
 import { useLive } from './connection.js';
 
 /** Intervals at which the page requests nodes of a large cluster (ms): a few nodes, and all of them. */
-const [fewMs, allMs] = [2_000, 60_000];
+const fewMs = 2_000;
+const allMs = 60_000;
 
 /** Requests nodes of a large cluster, because its live state contains only some of them. Requests nothing in a small cluster. */
 export function useNodeList(query: NodeQuery, isWanted = true) {

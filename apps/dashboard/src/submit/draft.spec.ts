@@ -19,7 +19,8 @@ describe('the draft of a job', () => {
   it('does not take the items of a job in place', () => {
     const clone = (input?: Submission['input']) =>
       createDraft({ params: {}, input }, fields, { ...source, isInPlace: true });
-    expect([clone(), clone({ range: [0, 5] })]).toMatchObject([{ input: 'lines' }, { input: 'numbers', to: '5' }]);
+    expect(clone()).toMatchObject({ input: 'lines' });
+    expect(clone({ range: [0, 5] })).toMatchObject({ input: 'numbers', to: '5' });
   });
 
   it('has the values of variables only in its submission', () => {

@@ -113,7 +113,9 @@ export default function Editor({ text, kind, marked, onChange }: Props) {
     void languages[kind]().then((loaded) => {
       if (isCurrent) view.current?.dispatch({ effects: language.current.reconfigure(loaded) });
     });
-    return () => void (isCurrent = false);
+    return () => {
+      isCurrent = false;
+    };
   }, [kind]);
   useEffect(() => {
     const { current } = view;

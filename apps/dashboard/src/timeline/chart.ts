@@ -148,7 +148,9 @@ export class TimelineChart {
   }
 
   #find(x: number, y: number): number {
-    const [axis, data, row] = [this.#layout?.axis, this.#input?.data, this.#findRow(y)];
+    const axis = this.#layout?.axis;
+    const data = this.#input?.data;
+    const row = this.#findRow(y);
     if (axis === undefined || data === undefined || row?.slot === undefined || x < axis.left || x > axis.right)
       return -1;
     const time = toTime(axis, x);
@@ -172,7 +174,8 @@ export class TimelineChart {
   }
 
   #selectNext(from: number, key: string): void {
-    const [layout, data] = [this.#layout, this.#input?.data];
+    const layout = this.#layout;
+    const data = this.#input?.data;
     if (layout === undefined || data === undefined) return;
     const { attempts } = data;
     const start = this.#view?.from ?? 0;
@@ -259,7 +262,8 @@ function drawScene(scene: Scene, picture: HTMLCanvasElement): void {
 
 /** Sets the size of the canvas only if it has changed, because setting it deletes the picture. */
 function resize(canvas: HTMLCanvasElement, { width, height }: Layout, ratio: number): void {
-  const [columns, lines] = [Math.round(width * ratio), Math.round(height * ratio)];
+  const columns = Math.round(width * ratio);
+  const lines = Math.round(height * ratio);
   if (canvas.width === columns && canvas.height === lines) return;
   canvas.width = columns;
   canvas.height = lines;

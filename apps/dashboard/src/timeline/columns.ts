@@ -82,7 +82,9 @@ export function shareAttempts(
   const tones = rows.map(() => new Float32Array(count));
   for (let i = 0; i < attempts.count; i += 1) {
     const row = rowOfLane[attempts.lane[i] ?? 0] ?? 0;
-    const [columns, weighted, slots] = [busy[row], tones[row], rows[row]?.lanes.length];
+    const columns = busy[row];
+    const weighted = tones[row];
+    const slots = rows[row]?.lanes.length;
     if (columns === undefined || weighted === undefined || slots === undefined || !isShown(attempts.out[i] ?? 0))
       continue;
     const from = toColumn(axis, attempts.start[i] ?? 0, count);
@@ -102,7 +104,8 @@ export function shareBins(axis: Axis, row: Row, bins: Bins, startedAt: number, c
   const tone = new Uint8Array(count);
   for (let x = 0; x < count; x += 1) {
     const bin = findBin(axis, bins, startedAt, (x + 0.5) / count);
-    let [percent, weighted] = [0, 0];
+    let percent = 0;
+    let weighted = 0;
     for (const lane of row.lanes) {
       const share = bins.busy[lane]?.[bin] ?? 0;
       percent += share;

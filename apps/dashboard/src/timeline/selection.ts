@@ -99,11 +99,15 @@ export function moveSelection(attempts: Attempts, { rowOfLane }: Rows, from: num
 
 /** Returns the position of the slot's attempt that is nearest to `time`. Returns -1 if the slot has no attempts. */
 function findNearest(attempts: Attempts, lane: number, time: number): number {
-  let [found, distance] = [-1, Infinity];
+  let found = -1;
+  let distance = Infinity;
   for (let i = 0; i < attempts.count; i += 1) {
     if (attempts.lane[i] !== lane) continue;
     const away = Math.max((attempts.start[i] ?? 0) - time, time - (attempts.end[i] ?? 0), 0);
-    if (away < distance) [found, distance] = [i, away];
+    if (away < distance) {
+      found = i;
+      distance = away;
+    }
   }
   return found;
 }

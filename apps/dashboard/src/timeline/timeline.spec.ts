@@ -63,10 +63,8 @@ describe('axis', () => {
     const zoomed = createAxis(view!, [], 0, 100);
     expect(toTime(zoomed, 20)).toBe(200);
     expect(zoomView(zoomed, 2, 20, whole)).toBeUndefined();
-    expect([panView(zoomed, 10, whole), panView(zoomed, -500, whole)]).toEqual([
-      { from: 150, to: 650 },
-      { from: 0, to: 500 },
-    ]);
+    expect(panView(zoomed, 10, whole)).toEqual({ from: 150, to: 650 });
+    expect(panView(zoomed, -500, whole)).toEqual({ from: 0, to: 500 });
   });
 
   it('labels round times at a readable distance', () => {
@@ -78,12 +76,11 @@ describe('axis', () => {
 
   it('keeps its length while the expected end changes only a little', () => {
     const end = chooseEnd(0, 10, 100);
-    expect([chooseEnd(end, 20, 98), chooseEnd(end, 20, 105)]).toEqual([end, end]);
-    expect([chooseEnd(end, 20, 60) < end, chooseEnd(end, 20, 200) > end, chooseEnd(end, 90, undefined)]).toEqual([
-      true,
-      true,
-      90,
-    ]);
+    expect(chooseEnd(end, 20, 98)).toEqual(end);
+    expect(chooseEnd(end, 20, 105)).toEqual(end);
+    expect(chooseEnd(end, 20, 60) < end).toBe(true);
+    expect(chooseEnd(end, 20, 200) > end).toBe(true);
+    expect(chooseEnd(end, 90, undefined)).toBe(90);
   });
 });
 
@@ -101,17 +98,18 @@ describe('rows', () => {
 
   it('shows one row for each node if there are more than 64 slots, but all slots of an open node', () => {
     const { rows, rowOfLane } = placeRows(slotsOf(20, 4), new Set(['node-2']), 0);
-    expect([rows.length, rows[0]?.lanes, rows[1]?.slot, rowOfLane[8]]).toEqual([23, [0, 1, 2, 3], 0, 5]);
+    expect(rows.length).toBe(23);
+    expect(rows[0]?.lanes).toEqual([0, 1, 2, 3]);
+    expect(rows[1]?.slot).toBe(0);
+    expect(rowOfLane[8]).toBe(5);
   });
 
   it('shows one row for each group of nodes if there are more than 64 nodes', () => {
     const { rows, rowOfLane, bottom } = placeRows(slotsOf(1_000, 1), new Set(), 0, true);
-    expect([rows.length, rows[1]?.node, rows.at(-1)?.node, rowOfLane[999]]).toEqual([
-      32,
-      'node-33 +31',
-      'node-993 +7',
-      31,
-    ]);
+    expect(rows.length).toBe(32);
+    expect(rows[1]?.node).toBe('node-33 +31');
+    expect(rows.at(-1)?.node).toBe('node-993 +7');
+    expect(rowOfLane[999]).toBe(31);
     expect(bottom).toBeLessThan(600);
     expect(groupNodes(slotsOf(64, 2)).map(({ nodes }) => nodes.length)).toEqual(Array(64).fill(1));
   });
@@ -145,7 +143,9 @@ describe('colours', () => {
     );
     paintAttempts({ width: 20, height: 20, data }, { axis, rows, top: 0, ratio: 1 }, attempts, [7, 8, 9]);
     const line = (y: number): string => data.slice(20 * y, 20 * y + 20).join('');
-    expect([line(0), line(18), line(19)]).toEqual(['07777777770070000000', line(0), '0'.repeat(20)]);
+    expect(line(0)).toBe('07777777770070000000');
+    expect(line(18)).toEqual(line(0));
+    expect(line(19)).toEqual('0'.repeat(20));
   });
 
   it('draws the busy share of a node as the height', () => {
@@ -154,7 +154,8 @@ describe('colours', () => {
     const frame = { axis: createAxis({ from: 0, to: 1 }, [], 0, 2), rows, top: 0, ratio: 1 };
     const shares = { busy: Float32Array.of(0.5, 0), tone: Uint8Array.of(1, 0) };
     paintShares({ width: 2, height: 24, data }, frame, rows.rows[0]!, shares, [7, 8]);
-    expect([data.filter((pixel) => pixel === 8).length, data.filter((pixel) => pixel === 7).length]).toEqual([12, 0]);
+    expect(data.filter((pixel) => pixel === 8).length).toBe(12);
+    expect(data.filter((pixel) => pixel === 7).length).toBe(0);
   });
 });
 
@@ -232,7 +233,12 @@ describe('data', () => {
       ]),
     };
     const { spans, slots: merged, now, counts: counted } = mergeSpans(before, event);
-    expect([merged.length, now, spans.lane, spans.ms]).toEqual([3, 3_000, [1, 2, 0], [100, 200, 10]]);
+    expect({ mergedLength: merged.length, now, lane: spans.lane, ms: spans.ms }).toEqual({
+      mergedLength: 3,
+      now: 3_000,
+      lane: [1, 2, 0],
+      ms: [100, 200, 10],
+    });
     expect(counted).toEqual({ ...counts, done: counts.done + 1, running: 1 });
     // A response from the cache of the node, which lacks these attempts.
     expect(addLatest(before, event).spans).toEqual(spans);
@@ -284,15 +290,17 @@ describe('selection', () => {
 
   it('moves in time with the horizontal arrows, and between slots with the vertical ones', () => {
     const move = (from: number, key: string): number => moveSelection(data.attempts, rows, from, key);
-    expect([move(0, 'ArrowRight'), move(3, 'ArrowLeft'), move(0, 'ArrowDown'), move(0, 'ArrowUp')]).toEqual([
-      2, 2, 1, 0,
-    ]);
+    expect(move(0, 'ArrowRight')).toBe(2);
+    expect(move(3, 'ArrowLeft')).toBe(2);
+    expect(move(0, 'ArrowDown')).toBe(1);
+    expect(move(0, 'ArrowUp')).toBe(0);
   });
 
   it('finds the selected attempt again after its end', () => {
     const details = readDetails(data, 3)!;
     const later = prepareTimeline(timelineOf([[0, 103, 300, 'done', 101]]));
-    expect([findAgain(data, details), findAgain(later, details)]).toEqual([3, 0]);
+    expect(findAgain(data, details)).toBe(3);
+    expect(findAgain(later, details)).toBe(0);
   });
 });
 

@@ -76,7 +76,8 @@ function drawTexts(): Set<string> {
     fillRect: (x: number, y: number, width: number, height: number) =>
       areas.push({ colour: known.fillStyle, x, y, width, height }),
     fillText: (_: string, left: number, bottom: number) => {
-      const [x, y] = [origin.x + left + 1, origin.y + bottom - 4];
+      const x = origin.x + left + 1;
+      const y = origin.y + bottom - 4;
       const behind = areas.findLast(
         (area) => x > area.x && x < area.x + area.width && y > area.y && y < area.y + area.height,
       );

@@ -38,7 +38,11 @@ export class FakeTermStore {
       await this.#waitUntilAvailable();
       const now = this.clock.monotonic();
       const granted = above === this.term && (ifExpired !== true || now - this.#renewedAt >= limits.termLeaseMs);
-      if (granted) [this.term, this.leader, this.#renewedAt] = [above + 1, node, now];
+      if (granted) {
+        this.term = above + 1;
+        this.leader = node;
+        this.#renewedAt = now;
+      }
       return { granted, term: this.term, leader: this.leader };
     });
     await this.bus.handle(renewTerm, async ({ node, term }) => {

@@ -149,7 +149,7 @@ describe('an attempt without progress', () => {
     void run.run();
     await flushPromises();
     await clock.advanceAsync(hourMs);
-    expect([killed, run.getProgress().importing]).toEqual([isKilled, true]);
+    expect({ killed, importing: run.getProgress().importing }).toEqual({ killed: isKilled, importing: true });
   });
 
   it('reports for how long its current item has been running', async () => {
@@ -331,7 +331,10 @@ describe('an attempt', () => {
     const locks = { acquire: async () => ({ outcome: 'staleAttempt' }) };
     const tools = toolsWith(new FakeClock(), worker, { locks } as never);
     const run = new AttemptRun(tools, createSpec(), toAssignment('main'));
-    expect([(await run.run()).request.usesLocks, run.getProgress().usesLocks]).toEqual([true, true]);
+    expect({ request: (await run.run()).request.usesLocks, usesLocks: run.getProgress().usesLocks }).toEqual({
+      request: true,
+      usesLocks: true,
+    });
   });
 
   it('commits after its log lines are stored, or after a short wait if the event log is unavailable', async () => {
@@ -354,7 +357,8 @@ describe('an attempt', () => {
       const { read, staging } = await one.finish(commit);
       return sendCommit(ask as never, read, staging);
     };
-    const [spec, assignment] = [createSpec(), toAssignment('main')];
+    const spec = createSpec();
+    const assignment = toAssignment('main');
 
     const run = new AttemptRun(tools, spec, assignment);
     const committing = commitRun(run, await run.run());
@@ -381,7 +385,8 @@ describe('an attempt that ends with an error', () => {
     ['a refusal', new RefusedError('staleAttempt'), 'staleAttempt'],
     ['any other error', new Error('broken'), 'abandoned'],
   ])('frees its slot and reports after %s', async (_, error, outcome) => {
-    const [publish, environments] = [jest.fn(), { open: () => Promise.reject(error) }];
+    const publish = jest.fn();
+    const environments = { open: () => Promise.reject(error) };
     const shell = new ExecutorShell(
       { node, log: quietLog, bus: { publish, subscribe: async () => quiet } } as never,
       toolsWith(new FakeClock(), printing(), { environments }),
@@ -409,11 +414,13 @@ describe('a take-back', () => {
     const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
     const publish = jest.fn();
     const context = { node, log: quietLog, bus: { publish, subscribe: async () => quiet } };
-    const [terms, outbox] = [{ read: () => 1 }, { start: quiet, drop: quiet }];
+    const terms = { read: () => 1 };
+    const outbox = { start: quiet, drop: quiet };
     const shell = new ExecutorShell(context as never, tools, terms as never, outbox as never, 1, []);
     const { options: defaults, ...rest } = createSpec();
     const spec = { ...rest, input: { kind: 'range', from: 0, to: 1 }, options: { ...defaults, ...options } } as JobSpec;
-    const [assignment, leaderRef] = [{ ...toAssignment('map'), copy: use }, { term: 1 } as never];
+    const assignment = { ...toAssignment('map'), copy: use };
+    const leaderRef = { term: 1 } as never;
     shell.assign({ leaderRef, spec, assignments: [assignment] });
     await flushPromises();
     shell.drop({ leaderRef, attempts: [assignment], isTakeBack: true });
@@ -469,5 +476,6 @@ it('lets a copy fetch the inputs of a queued part, and start it while one part r
   const listPhases = (): string[] => shell.attempts.list().map(({ phase }) => phase);
   await until(() => listPhases()[1] === 'running');
   for (let turn = 0; turn < 20; turn += 1) await drainEventLoop();
-  expect([listPhases(), prefetch.mock.calls.length]).toEqual([['committing', 'running', 'queued'], 2]);
+  expect(listPhases()).toEqual(['committing', 'running', 'queued']);
+  expect(prefetch.mock.calls.length).toBe(2);
 });

@@ -103,7 +103,8 @@ export class AttemptStack {
     const { node, clock, logs, createId, outputStorage, writePage } = this.context;
     const log = { node, clock, logs, assignment: this.assignment, bounds: this.#bounds };
     const onLost = (item: number): void => this.stopper.stop('disk', item);
-    const [{ command }, findItemText] = [this.spec, this.items.findText];
+    const { command } = this.spec;
+    const findItemText = this.items.findText;
     return new LoggingRunner(inner, { ...log, command, createId, outputStorage, writePage, findItemText, onLost });
   }
 

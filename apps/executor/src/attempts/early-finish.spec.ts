@@ -3,7 +3,8 @@ import { EarlyFinish } from './early-finish.js';
 
 /** Returns the calls that a blocked worker gets after these requests, each with its time (ms). */
 function listCalls(overlaps: boolean, ...graces: (number | undefined)[]): string[] {
-  const [clock, calls] = [new FakeClock(), [] as string[]];
+  const clock = new FakeClock();
+  const calls: string[] = [];
   const early = new EarlyFinish(clock);
   const record = (call: string): void => void calls.push(`${call} ${clock.monotonic()}`);
   early.open({ requestStop: record, cutRun: () => (record('cut'), early.close()) }, overlaps);

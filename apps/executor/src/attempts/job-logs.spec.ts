@@ -48,10 +48,10 @@ describe('the log lines of an ended attempt', () => {
       Array.from({ length: 100 }, () => 'of another'),
     );
     await flushPromises();
-    expect([over, stores.length]).toEqual([false, 2]);
+    expect({ over, stores: stores.length }).toEqual({ over: false, stores: 2 });
     stores[0]?.();
     await flushPromises();
-    expect([over, stores.length]).toEqual([true, 2]);
+    expect({ over, stores: stores.length }).toEqual({ over: true, stores: 2 });
     stores[1]?.();
     await ending;
     await logs.flush();

@@ -26,7 +26,7 @@ async function listCalls(facts: readonly Fact[]): Promise<string[]> {
   const worker = { loaded: !facts.includes('notLoaded'), kill: record('kill'), cancel: record('cancel') };
   const signal = facts.includes('isStopped') ? AbortSignal.abort() : new AbortController().signal;
   await runner.run({ worker, signal } as unknown as RunRequest).catch(record('throw'));
-  expect([runner.worker, inputReads.signal.aborted]).toEqual([undefined, true]);
+  expect({ worker: runner.worker, aborted: inputReads.signal.aborted }).toEqual({ worker: undefined, aborted: true });
   return calls;
 }
 

@@ -34,12 +34,14 @@ it('reserves simultaneous requests together, and gives each permit at its time',
   await flushPromises();
   stop.abort();
   await flushPromises();
-  expect([given, requests]).toMatchObject([[50, 50, expect.any(StoppedError)], [{ count: 3 }]]);
+  expect({ given, requests }).toMatchObject({ given: [50, 50, expect.any(StoppedError)], requests: [{ count: 3 }] });
 });
 
 it('lets a permit expire if its reply is late, and then requests a time that it can meet', async () => {
   const { waitLeftMs } = setup(0, 300, 300);
-  expect([await waitLeftMs(), await waitLeftMs(), await waitLeftMs()]).toEqual([50, -250, 25]);
+  expect(await waitLeftMs()).toBe(50);
+  expect(await waitLeftMs()).toBe(-250);
+  expect(await waitLeftMs()).toBe(25);
 });
 
 it('gives up a distant start time when the rate of the job has changed', async () => {

@@ -29,7 +29,9 @@ export class StartTimes {
     // If the store is slow, the times must lie in the future. Otherwise they would always expire before the reply arrives.
     const leadMs = Math.min(startLimits.leadMsMax, Math.max(0, Math.ceil(this.#roundTripMs - startToleranceMs / 2)));
     let sentMs: number = this.clock.monotonic();
-    const onFailed = (): void => void (sentMs = this.clock.monotonic());
+    const onFailed = (): void => {
+      sentMs = this.clock.monotonic();
+    };
     const request = { job, count, leadMs };
     const { body } = await this.store.askUntilReply(reserveStarts, request, signal, undefined, onFailed);
     const receivedMs = this.clock.monotonic();

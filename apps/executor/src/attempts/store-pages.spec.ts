@@ -28,6 +28,7 @@ it('the pages of a part know the text of an item, also after the worker has read
     { ...part, kind: 'map', lines: '"a\\nb"\n{"1":"c"}\n' },
     new AbortController().signal,
   );
-  expect([(await pages.next())?.count, await pages.next()]).toEqual([2, undefined]);
+  expect((await pages.next())?.count).toBe(2);
+  expect(await pages.next()).toBeUndefined();
   expect([2, 3, 4, 5].map((item) => pages.findText(item))).toEqual([undefined, 'a\nb', '{"1":"c"}', undefined]);
 });

@@ -11,10 +11,8 @@ it('passes the number of the try to a script, and counts retries of an item as w
     const assignment = { part, kind: 'map', from: 3, to: 4, tries, attempt } as unknown as Assignment;
     return toWork(spec, assignment, { signal: new AbortController().signal } as Parameters<typeof toWork>[2]).attempt;
   };
-  expect([
-    getTryNumber('map:3-4', 0, 1),
-    getTryNumber('map:3-4', 0, 2),
-    getTryNumber('map:3-4~1', 1, 1),
-    getTryNumber('map:3-4~2', 2, 1),
-  ]).toEqual([1, 2, 2, 3]);
+  expect(getTryNumber('map:3-4', 0, 1)).toBe(1);
+  expect(getTryNumber('map:3-4', 0, 2)).toBe(2);
+  expect(getTryNumber('map:3-4~1', 1, 1)).toBe(2);
+  expect(getTryNumber('map:3-4~2', 2, 1)).toBe(3);
 });

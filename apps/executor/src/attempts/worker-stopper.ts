@@ -145,7 +145,8 @@ export function watchItemTime(
     // After a failure, a command starts again with fewer items. The time of the failed process was not the time of its first item.
     if (item !== last.item || startedUpTo < (last.startedUpTo ?? 0)) ranMs = 0;
     else if (!worker.waitsForUs && !isWaiting()) ranMs += nowMs - checkedMs;
-    [last, checkedMs] = [position, nowMs];
+    last = position;
+    checkedMs = nowMs;
     if (ranMs < itemMs * Math.max(1, startedUpTo - (item ?? startedUpTo))) return;
     cancel();
     onExceeded(item);

@@ -220,6 +220,6 @@ describe('the executor and code bundles', () => {
     const files = { 'pkg/job.py': text, 'pkg/b.py': 'X = 1', 'pkg/data.txt': 'd', 'top.py': 'Y = 2' };
     const [commit] = await run(createSpec(storeBundle(bundle(files)), 'pkg/job.py'));
     const [first, second, third, , fifth] = JSON.parse(commit?.output[0]?.text ?? '[]') as unknown[];
-    expect([first, second, third, fifth]).toEqual([1, 2, 'd', true]);
+    expect({ first, second, third, fifth }).toEqual({ first: 1, second: 2, third: 'd', fifth: true });
   });
 });

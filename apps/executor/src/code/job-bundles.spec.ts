@@ -8,7 +8,8 @@ import { createTestFolder } from '@das/testing/folder';
 import { JobBundles } from './job-bundles.js';
 
 const bundle = createBundle([{ path: 'private.py', executable: false, data: Buffer.from('KEY = 1') }]);
-const [first, second] = [parseJobId('j-1'), parseJobId('j-2')];
+const first = parseJobId('j-1');
+const second = parseJobId('j-2');
 
 function create() {
   const folder = createTestFolder();
@@ -26,7 +27,8 @@ it('deletes a bundle after its last job and its last worker', async () => {
   expect(String(await worker.readBytes('private.py'))).toBe('KEY = 1');
   worker.release();
   await bundles.close();
-  expect([readdirSync(folder), fetch.mock.calls.length]).toEqual([[], 1]);
+  expect(readdirSync(folder)).toEqual([]);
+  expect(fetch.mock.calls.length).toBe(1);
 });
 
 it('repeats a failed fetch, and deletes a bundle whose job has ended during the fetch', async () => {

@@ -45,7 +45,8 @@ describe.each(['bwrap', 'landlock'] as const)('pip in the sandbox %s', (choice) 
     createWheel(join(folder, 'wheels'), { 'tiny_data/großes.txt': data });
     const uid = process.getuid?.() === 0 ? getProbeUid(uidBase) : undefined;
     const python = await findPython({ chosen: '/usr/bin/python3', path: '', uid, clock });
-    const [root, codeRoot] = [join(folder, 'scratch'), join(folder, 'code')];
+    const root = join(folder, 'scratch');
+    const codeRoot = join(folder, 'code');
     const places = { root, codeRoot, shared: { readable: [join(folder, 'shared')], writable: [] } };
     opened = await openSandbox({
       ...places,

@@ -11,7 +11,8 @@ it.each([
   [{ path: '../outside', type: 'File' }, "contains '..'"],
   [{ path: 'large', type: 'File', size: 2_048 }, 'more than 1024 bytes'],
 ] as const)('an archive of packages must not contain %j', async (entry, reason) => {
-  const [folder, archive] = [createTestFolder(), Buffer.alloc(4_096)];
+  const folder = createTestFolder();
+  const archive = Buffer.alloc(4_096);
   new Header({ size: 0, ...entry }).encode(archive);
   expect(await unpackPackages(Readable.from([archive]), join(folder, 'target'), 1_024)).toContain(reason);
   expect(readdirSync(folder, { recursive: true })).toEqual(['target']);

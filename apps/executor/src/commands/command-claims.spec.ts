@@ -15,7 +15,8 @@ describe('the claim of a command', () => {
   };
 
   it('succeeds once for each attempt, also after a restart', () => {
-    expect([open().claim(attempt), open().claim(attempt)]).toEqual([true, false]);
+    expect(open().claim(attempt)).toBe(true);
+    expect(open().claim(attempt)).toBe(false);
     expect(open().claim({ ...attempt, attempt: 2 })).toBe(true);
   });
 

@@ -100,7 +100,9 @@ describe('the run of a command', () => {
   it('has possibly started if it is returned after its start', async () => {
     const run = open();
     run.start(createWorker());
-    expect([run.preventStart(), open().preventStart(), open().start(createWorker())]).toEqual([false, false, false]);
+    expect(run.preventStart()).toBe(false);
+    expect(open().preventStart()).toBe(false);
+    expect(open().start(createWorker())).toBe(false);
     await run.end();
     await run.waitUntilSent();
   });

@@ -84,7 +84,8 @@ it('a refused object fails its item, and stops a command that keeps writing', as
 
 describe('live output', () => {
   it('has the position of each piece, and ends with the first lost event', async () => {
-    const [clock, sent] = [new FakeClock(), [] as OutputPiece[]];
+    const clock = new FakeClock();
+    const sent: OutputPiece[] = [];
     const live = new LiveOutput(clock, (pieces) =>
       sent.push(...pieces) > 2 ? Promise.reject(new Error()) : Promise.resolve(),
     );

@@ -74,7 +74,8 @@ export class ItemOutputs {
 
   #create(): RunningItem {
     const { startUpload, mask } = this.context;
-    const [stdout, stderr] = [new StreamCollector(startUpload), new StreamCollector(startUpload)];
+    const stdout = new StreamCollector(startUpload);
+    const stderr = new StreamCollector(startUpload);
     return { stdout, stderr, mask: mask.createStream('latin1') };
   }
 

@@ -41,14 +41,20 @@ export class LiveOutput {
   flush(): void {
     const pieces = this.#pieces;
     this.#timer?.();
-    [this.#pieces, this.#bytes, this.#timer] = [[], 0, undefined];
+    this.#pieces = [];
+    this.#bytes = 0;
+    this.#timer = undefined;
     if (pieces.length === 0) return;
     this.#sending = this.#sending
       .then(() => (this.#isBroken ? undefined : this.send(pieces)))
-      .catch(() => void (this.#isBroken = true));
+      .catch(() => {
+        this.#isBroken = true;
+      });
   }
 
   #waitForEvents(): Promise<void> {
-    return withTimeout(this.clock, delayMsMax, this.#sending, () => void (this.#isBroken = true));
+    return withTimeout(this.clock, delayMsMax, this.#sending, () => {
+      this.#isBroken = true;
+    });
   }
 }

@@ -40,7 +40,10 @@ describe('the output file of a command', () => {
     const file = open(5);
     for (const text of ['abc', 'def', 'ghi']) file.add('stdout', Buffer.from(text));
     await file.flush();
-    expect([(await readAll(file)).text, file.droppedBytes]).toEqual(['abcde', 4]);
+    expect({ text: (await readAll(file)).text, droppedBytes: file.droppedBytes }).toEqual({
+      text: 'abcde',
+      droppedBytes: 4,
+    });
     await file.delete();
   });
 
@@ -48,6 +51,7 @@ describe('the output file of a command', () => {
     const file = open(1e9, 'missing/out');
     file.add('stdout', Buffer.from('abc'));
     await file.flush();
-    expect([await file.read(), file.droppedBytes]).toMatchObject([{ raw: { length: 0 }, isLast: true }, 3]);
+    expect(await file.read()).toMatchObject({ raw: { length: 0 }, isLast: true });
+    expect(file.droppedBytes).toBe(3);
   });
 });

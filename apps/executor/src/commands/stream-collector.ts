@@ -23,7 +23,10 @@ export class StreamCollector {
   /** If this returns a promise, the command must wait for it. */
   add(chunk: Uint8Array): void | Promise<void> {
     this.#bytes += chunk.length;
-    if (this.#upload?.hasFailed === true) return void (this.#lostBytes += chunk.length);
+    if (this.#upload?.hasFailed === true) {
+      this.#lostBytes += chunk.length;
+      return;
+    }
     if (this.#upload !== undefined) return this.#upload.write(chunk);
     this.#chunks.push(chunk);
     if (this.#bytes > inlineOutput.textBytesMax) return this.#spill().write(this.#takeChunks());

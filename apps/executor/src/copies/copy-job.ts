@@ -50,7 +50,9 @@ export class CopyJob {
 
   constructor(private readonly context: CopyJobContext) {
     const { link, cache, owner } = context;
-    [this.link, this.extents, this.batcher] = [link, new ExtentFetcher(link, cache, owner), new FactBatcher(link)];
+    this.link = link;
+    this.extents = new ExtentFetcher(link, cache, owner);
+    this.batcher = new FactBatcher(link);
     this.extentPrefixes = this.extents.prefixes.map((prefix) => cache.locate(prefix));
   }
 

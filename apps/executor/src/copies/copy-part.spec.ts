@@ -25,7 +25,8 @@ afterEach(() => Promise.all(closers.splice(0).map((close) => close())));
 
 /** Creates a project with the real file service, and a node whose views are played by the test. */
 async function createMachines() {
-  const [home, node] = [realpathSync(createTestFolder()), createTestFolder()];
+  const home = realpathSync(createTestFolder());
+  const node = createTestFolder();
   const folder = join(home, 'project');
   for (const path of [folder, join(home, 'bin/conda-meta')]) mkdirSync(path, { recursive: true });
   for (const name of ['project/a.txt', 'project/b.txt', 'bin/a.py', 'bin/b.py', 'notes'])
@@ -78,7 +79,8 @@ let attempts = 0;
 
 /** The requests pass a real stream, and reach the service in their order. */
 function createJob(machines: Machines, owner = 'ann'): CopyJob {
-  const [clock, { cache, profiles }] = [new FakeClock(), machines];
+  const clock = new FakeClock();
+  const { cache, profiles } = machines;
   let turn: Promise<unknown> = Promise.resolve();
   const dialer = new FakeDialer(clock, async (call) => {
     machines.asked.push(call.request.ask);
@@ -119,7 +121,8 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
     return 'file' in extent ? readFileSync(extent.file, 'utf8') : extent.error;
   };
   const write = async (name: string, bytes: Buffer): Promise<void> => {
-    const [path, content] = [join(machines.folder, name), join(machines.node, name)];
+    const path = join(machines.folder, name);
+    const content = join(machines.node, name);
     writeFileSync(content, bytes);
     const fields = { path, set: { mode: 0o644 }, attributes: [], bytes: bytes.length, dataBytes: bytes.length };
     changes.push({
@@ -167,7 +170,8 @@ it('returns its files although the next part of its worker has deleted them', as
   await write('out', Buffer.from('text'));
   const beginNext = jest.fn(() => rmSync(join(machines.node, 'out')));
   await complete(succeeded, beginNext);
-  expect([beginNext.mock.calls.length, readFileSync(join(machines.folder, 'out'), 'utf8')]).toEqual([1, 'text']);
+  expect(beginNext.mock.calls.length).toBe(1);
+  expect(readFileSync(join(machines.folder, 'out'), 'utf8')).toBe('text');
 });
 
 it('does not kill the worker of the next part if its own files are refused', async () => {
@@ -185,7 +189,8 @@ it('does not ask for a library that a listing of software lacks', async () => {
   await read('bin/a.py');
   const stat = (name: string) => part.source.stat(join(machines.home, name));
   machines.asked.length = 0;
-  expect([await stat('bin/libm.so.6'), machines.asked]).toEqual([{ zone: 'software', error: 'ENOENT' }, []]);
+  expect(await stat('bin/libm.so.6')).toEqual({ zone: 'software', error: 'ENOENT' });
+  expect(machines.asked).toEqual([]);
   await part.source.list(machines.folder);
   expect(await stat('bin/__pycache__')).toMatchObject({ zone: 'cache' });
   expect(await stat('project/new.so')).toMatchObject({ zone: 'work' });
@@ -193,7 +198,8 @@ it('does not ask for a library that a listing of software lacks', async () => {
 
 it('asks for a missing hidden path again in each part', async () => {
   const machines = await createMachines();
-  const [job, path] = [createJob(machines), join(machines.home, '.later')];
+  const job = createJob(machines);
+  const path = join(machines.home, '.later');
   const stat = async () => (await startPart(machines, job)).part.source.stat(path);
   expect(await stat()).toEqual({ zone: 'state', error: 'ENOENT' });
   mkdirSync(path);
@@ -214,7 +220,8 @@ it('keeps answers about software for the job, and about the project for one part
 
 it('forgets a folder of software on all nodes when a part falls back to change it', async () => {
   const machines = await createMachines();
-  const [writer, other] = [createJob(machines), createJob(machines)];
+  const writer = createJob(machines);
+  const other = createJob(machines);
   const read = async (job: CopyJob) => {
     const { revision, read } = await startPart(machines, job);
     return [revision, await read('bin/a.py')];
@@ -258,14 +265,16 @@ it('fetches nothing for a second job', async () => {
     for (const name of ['bin/a.py', 'bin/b.py']) await read(name);
     return part.fetchedBytes;
   };
-  expect([await fetch(createJob(machines)), await fetch(createJob(machines))]).toEqual([16, 0]);
+  expect(await fetch(createJob(machines))).toBe(16);
+  expect(await fetch(createJob(machines))).toBe(0);
   expect(await fetch(createJob(machines, 'bob'))).toBe(16);
 });
 
 it('never gives the profile of a program to another user', () => {
   const profiles = new Profiles();
   profiles.open('ann', 'p').readsItems = true;
-  expect([profiles.open('ann', 'p').readsItems, profiles.open('bob', 'p').readsItems]).toEqual([true, false]);
+  expect(profiles.open('ann', 'p').readsItems).toBe(true);
+  expect(profiles.open('bob', 'p').readsItems).toBe(false);
 });
 
 it('needs two requests for a later part, and no guess about a private item counts', async () => {
@@ -283,15 +292,14 @@ it('needs two requests for a later part, and no guess about a private item count
   await part.source.readAttributes(machines.folder);
   await write('b.out', Buffer.from(await read('project/b.txt')));
   await complete();
-  expect([machines.asked, readFileSync(join(machines.folder, 'b.out'), 'utf8')]).toEqual([
-    ['begin', 'end'],
-    'project/b.txt',
-  ]);
+  expect(machines.asked).toEqual(['begin', 'end']);
+  expect(readFileSync(join(machines.folder, 'b.out'), 'utf8')).toBe('project/b.txt');
 });
 
 it('asks for many items only if items have named files', async () => {
   const machines = await createMachines();
-  const [job, asked] = [createJob(machines), [] as boolean[]];
+  const job = createJob(machines);
+  const asked: boolean[] = [];
   const names = Array.from({ length: 100 }, (_, at) => `${at}.txt`);
   machines.before = async (request) => void (request.ask === 'begin' && asked.push(request.paths.length > 100));
   await (await startPart(machines, job, names)).part.source.stat(join(machines.folder, '7.txt'));
@@ -305,7 +313,8 @@ it('asks for the derived path of the first item in its first request, also in a 
   const first = await startPart(machines, job);
   await first.read('project/a.txt');
   await first.part.source.stat(join(machines.folder, 'a.out'));
-  const [names, asked] = [Array.from({ length: 1_000 }, (_, at) => `${at}.txt`), [] as string[]];
+  const names = Array.from({ length: 1_000 }, (_, at) => `${at}.txt`);
+  const asked: string[] = [];
   machines.before = async (request) => void (request.ask === 'begin' && asked.push(...request.paths));
   await startPart(machines, job, names);
   expect(asked).toContain(join(machines.folder, '0.out'));
@@ -313,7 +322,8 @@ it('asks for the derived path of the first item in its first request, also in a 
 
 it('gets an input only once if several parts name it', async () => {
   const machines = await createMachines();
-  const [job, wanted] = [createJob(machines), [] as number[]];
+  const job = createJob(machines);
+  const wanted: number[] = [];
   machines.before = async (request) => void (request.ask === 'begin' && wanted.push(request.inputs.length));
   for (const name of ['a.txt', 'b.txt', 'b.txt'])
     await (await startPart(machines, job, [name])).read(`project/${name}`);
@@ -322,7 +332,8 @@ it('gets an input only once if several parts name it', async () => {
 
 it('renews an old guess, so an item finds a file that has appeared since its part began', async () => {
   const machines = await createMachines();
-  const [job, flag] = [createJob(machines), join(machines.folder, 'flag')];
+  const job = createJob(machines);
+  const flag = join(machines.folder, 'flag');
   await (await startPart(machines, job)).part.source.stat(flag);
   const { part, read } = await startPart(machines, job, ['b.txt']);
   await read('project/b.txt');
@@ -371,13 +382,18 @@ it('kills the worker and commits nothing after a refusal', async () => {
 it('lets the other parts continue after a refusal, and names the path to the submitter', async () => {
   const machines = await createMachines();
   const job = createJob(machines);
-  const [refused, running] = [await startPart(machines, job), await startPart(machines, job)];
+  const refused = await startPart(machines, job);
+  const running = await startPart(machines, job);
   await refused.read('notes').catch(() => undefined);
   await running.write('out', Buffer.from('x'));
   await running.complete();
   for (const { part } of [refused, running]) await part.requestHint();
-  expect([refused.part.failure, running.signal.mock.calls]).toMatchObject([{ failure: 'COPY_REFUSED' }, []]);
-  expect([machines.asked.filter((ask) => ask === 'explain'), machines.notes]).toEqual([['explain'], []]);
+  expect({ failure: refused.part.failure, calls: running.signal.mock.calls }).toMatchObject({
+    failure: { failure: 'COPY_REFUSED' },
+    calls: [],
+  });
+  expect(machines.asked.filter((ask) => ask === 'explain')).toEqual(['explain']);
+  expect(machines.notes).toEqual([]);
 });
 
 it('returns large files and many small ones, also if the service restarts meanwhile', async () => {
@@ -398,7 +414,8 @@ it('returns large files and many small ones, also if the service restarts meanwh
 
 it('permits the exclusive lock of a file only if an item names it', async () => {
   const machines = await createMachines();
-  const [naming, other] = [await startPart(machines), await startPart(machines)];
+  const naming = await startPart(machines);
+  const other = await startPart(machines);
   await naming.write('a.txt', Buffer.from('edited'));
   await other.write('b.txt', Buffer.from('edited'));
   naming.locked.push(join(machines.folder, 'a.txt'));
@@ -411,7 +428,8 @@ it('permits the exclusive lock of a file only if an item names it', async () => 
 
 it('leaves a failure to a node in place, unless the attempt is final', async () => {
   const machines = await createMachines();
-  const [trial, final] = [await startPart(machines), await startPart(machines, undefined, [], 'final')];
+  const trial = await startPart(machines);
+  const final = await startPart(machines, undefined, [], 'final');
   await trial.write('of-trial', Buffer.of());
   await final.write('of-final', Buffer.of());
   await expect(trial.complete(failed)).rejects.toMatchObject({
@@ -434,7 +452,8 @@ it.each(['memory', 'processes'] as const)(
 
 it('falls back after a doubt, unless the attempt is final', async () => {
   const machines = await createMachines();
-  const [trial, final] = [await startPart(machines), await startPart(machines, undefined, [], 'final')];
+  const trial = await startPart(machines);
+  const final = await startPart(machines, undefined, [], 'final');
   for (const { part } of [trial, final]) part.doubt('prints');
   await expect(trial.complete()).rejects.toMatchObject({ failure: 'COPY_REFUSED', message: 'an item prints' });
   await final.complete();
@@ -450,10 +469,12 @@ it('gives its view the distance to the clock of the submitter', async () => {
 it('counts as waiting while another part fetches the file that it needs', async () => {
   const machines = await createMachines();
   const job = createJob(machines);
-  const [first, second] = [await startPart(machines, job), await startPart(machines, job)];
+  const first = await startPart(machines, job);
+  const second = await startPart(machines, job);
   for (const { read } of [first, second]) await read('project/a.txt');
   const waiting: boolean[] = [];
   machines.before = () => flushPromises().then(() => void waiting.push(second.part.isWaiting));
   await Promise.all([first.read('bin/a.py'), second.read('bin/a.py')]);
-  expect([new Set(waiting), second.part.isWaiting]).toEqual([new Set([true]), false]);
+  expect(new Set(waiting)).toEqual(new Set([true]));
+  expect(second.part.isWaiting).toBe(false);
 });

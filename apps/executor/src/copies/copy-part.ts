@@ -143,7 +143,8 @@ export class CopyPart {
   /** Must be called before the worker gets the part. */
   async begin(worker: PooledWorker): Promise<void> {
     const { view, source } = views.get((this.#process = worker.process))!;
-    [this.#worker, this.#view] = [source, view];
+    this.#worker = source;
+    this.#view = view;
     source.connect(this.source, this.meter);
     this.#line.check();
     if (worker.loaded) await view.beginPart();
@@ -180,7 +181,8 @@ export class CopyPart {
 
   /** Lets the file service explain a refused path. Must be called before the attempt ends, because the job can end with it. Never rejects. */
   async requestHint(): Promise<void> {
-    const [{ failure }, { job, assignment, signal }] = [this.#line, this.context];
+    const { failure } = this.#line;
+    const { job, assignment, signal } = this.context;
     if (!(failure instanceof CopyRefusedError) || failure.topic.kind !== 'access') return;
     const { kind, path = '/' } = failure.refusal;
     // The refusal has closed the line of the part.

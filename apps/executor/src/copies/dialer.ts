@@ -73,7 +73,10 @@ export class RendezvousDialer {
     this.close = listen(
       bus,
       filesServed,
-      ({ node }) => void ([this.#rendezvous, this.hasHeardService] = [node, true]),
+      ({ node }) => {
+        this.#rendezvous = node;
+        this.hasHeardService = true;
+      },
       {
         key: job,
       },
@@ -87,7 +90,8 @@ export class RendezvousDialer {
 
   /** `attempt` proves that this node runs the job. */
   async dial(attempt: AttemptRef): Promise<Dialing> {
-    const [key, rendezvous] = [new StreamKey(), this.#rendezvous];
+    const key = new StreamKey();
+    const rendezvous = this.#rendezvous;
     const offer = await this.#ask(rendezvous, attempt, key.publicKey);
     if (offer.outcome !== 'offered') return offer;
     const url = this.routes.choose(offer.url);
@@ -99,7 +103,8 @@ export class RendezvousDialer {
     const secured = await key.secure(socket, offer.publicKey, 'node').catch(getErrorMessage);
     if (typeof secured === 'string')
       return { outcome: 'failed', problem: `it did not dial ${rendezvous} (${secured})` };
-    [this.hasHeardService, this.#opened] = [true, rendezvous];
+    this.hasHeardService = true;
+    this.#opened = rendezvous;
     return { outcome: 'opened', socket: secured, session: this.routes.acceptSession(secured) };
   }
 

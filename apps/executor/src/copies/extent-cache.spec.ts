@@ -4,7 +4,9 @@ import { createTestFolder } from '@das/testing/folder';
 import { ExtentCache, toOwnerPrefix } from './extent-cache.js';
 
 let folder = '';
-beforeEach(() => void (folder = createTestFolder()));
+beforeEach(() => {
+  folder = createTestFolder();
+});
 const extent = Buffer.alloc(10_000, 1);
 const open = (boot = 'first', monotonic = () => 0): Promise<ExtentCache> =>
   ExtentCache.open(join(folder, 'cache'), 30_000, { monotonic }, boot);
@@ -29,19 +31,21 @@ it('forgets an extent whose file was deleted', async () => {
   const cache = await open();
   await cache.store('a', extent);
   await rm(join(folder, 'cache/a'));
-  expect([await cache.find('a'), cache.has('a')]).toEqual([undefined, false]);
+  expect(await cache.find('a')).toBeUndefined();
+  expect(cache.has('a')).toBe(false);
 });
 
 it.each([
   [1, 0],
   [100, 1],
 ])('after a write of %d ms, gives %d writes to the thread pool', async (ms, pooled) => {
-  let [now, turns] = [0, 0];
+  let now = 0;
+  let turns = 0;
   const cache = await open('first', () => (now += ms));
   await cache.store('a', extent);
   setImmediate(() => (turns += 1));
   await cache.store('b', extent);
-  expect([turns, await readFile(cache.locate('b'))]).toEqual([pooled, extent]);
+  expect({ turns, content: await readFile(cache.locate('b')) }).toEqual({ turns: pooled, content: extent });
 });
 
 it('separates the users of a cluster', () => {

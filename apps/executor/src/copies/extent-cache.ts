@@ -17,7 +17,8 @@ export const toScopePrefix = (scope: string): string => `${scope}.`;
 const fileBytesMin = 4_096;
 
 /** These need half the CPU time of their siblings in `fs/promises`. */
-const [writeExtent, renameExtent] = [promisify(writeWithCallback), promisify(rename)];
+const writeExtent = promisify(writeWithCallback);
+const renameExtent = promisify(rename);
 
 /**
  * A write to the page cache costs less than its four trips to the thread pool, so it is synchronous. A slow disk must not stop the node,

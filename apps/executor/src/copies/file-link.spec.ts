@@ -11,7 +11,10 @@ const done = { answer: 'done' } as const;
 const toEnd = (step: number): FileRequest => ({ ask: 'end', step, changes: [], pieces: [] });
 
 function createLink(outcome?: Dialing, isFinal = false) {
-  const [clock, seen, results, onStale] = [new FakeClock(), [] as unknown[], [] as unknown[], jest.fn()];
+  const clock = new FakeClock();
+  const seen: unknown[] = [];
+  const results: unknown[] = [];
+  const onStale = jest.fn();
   const service = { answer: (): FileReply | Promise<FileReply> => done };
   const dialer = new FakeDialer(
     clock,
@@ -43,18 +46,19 @@ describe('a stream', () => {
     expect(await readAfter(5_000)).toEqual([done]);
     dialer.outcome = { outcome: 'again' };
     await readAfter(4_000);
-    [dialer.canPass, dialer.outcome] = [true, undefined];
-    expect([await readAfter(1_000), seen]).toEqual([
-      [done, done, done],
-      [1, 2, 3],
-    ]);
+    dialer.canPass = true;
+    dialer.outcome = undefined;
+    expect(await readAfter(1_000)).toEqual([done, done, done]);
+    expect(seen).toEqual([1, 2, 3]);
   });
 
   it('stays while the service works on an answer, and its lease is extended', async () => {
     const { dialer, service, ask, readAfter } = createLink();
     service.answer = () => new Promise(() => undefined);
     ask();
-    expect([await readAfter(70_000), dialer.servers.length, dialer.extended.length]).toEqual([[], 1, 9]);
+    expect(await readAfter(70_000)).toEqual([]);
+    expect(dialer.servers.length).toBe(1);
+    expect(dialer.extended.length).toBe(9);
   });
 
   it('gets no lease and no repeated request after its attempt has ended', async () => {
@@ -63,7 +67,8 @@ describe('a stream', () => {
     ask();
     await readAfter(250);
     detach();
-    expect([await readAfter(30_000), dialer.extended]).toEqual([[expect.any(StoppedError)], []]);
+    expect(await readAfter(30_000)).toEqual([expect.any(StoppedError)]);
+    expect(dialer.extended).toEqual([]);
   });
 
   it.each<[string, Buffer]>([
@@ -113,7 +118,8 @@ describe('without a stream, a node', () => {
   it('passes on that its attempt is stale', async () => {
     const { onStale, ask, readAfter } = createLink({ outcome: 'staleAttempt' });
     ask();
-    expect([await readAfter(250), onStale.mock.calls.length]).toMatchObject([[{ outcome: 'staleAttempt' }], 1]);
+    expect(await readAfter(250)).toMatchObject([{ outcome: 'staleAttempt' }]);
+    expect(onStale.mock.calls.length).toBe(1);
   });
 
   it('passes on a refusal of the whole service', async () => {

@@ -38,7 +38,8 @@ export class OpenRequests {
 
   /** @throws FrameError if the frame is no reply. */
   accept({ message, bytes }: Frame, receivedMs: number): void {
-    const [id, reply] = [message['id'], fileReplySchema.safeParse(message).data];
+    const id = message['id'];
+    const reply = fileReplySchema.safeParse(message).data;
     if (typeof id !== 'number' || id > this.#ids || reply === undefined)
       throw new FrameError('a reply does not fit its schema');
     const open = this.#requests.get(id);

@@ -52,7 +52,8 @@ export class PartSource implements ViewSource {
 
   /** Must resolve before all questions. `items` are the paths that the first items name, if these are known. */
   async begin(items?: readonly string[]): Promise<Begun> {
-    const [isFirst, questions] = [!this.job.hasBegun, items && this.#predict(items)];
+    const isFirst = !this.job.hasBegun;
+    const questions = items && this.#predict(items);
     const begun = await this.#early.askWithBegin(questions ?? noQuestions, (first) => this.#sendBegin(first));
     this.#chosen = this.job.software;
     this.job.extents.sendQueued();
@@ -93,11 +94,9 @@ export class PartSource implements ViewSource {
   }
 
   async fetch(path: string, entry: FileEntry, extent: number): Promise<Extent> {
-    const [{ extents }, wanted, isSoftware] = [
-      this.job,
-      { path, entry, extent },
-      this.#software.index.isSoftware(path),
-    ];
+    const { extents } = this.job;
+    const wanted = { path, entry, extent };
+    const isSoftware = this.#software.index.isSoftware(path);
     const isInSequence = extent > 0 && extents.has({ ...wanted, extent: extent - 1 }, isSoftware);
     this.#report({ kind: 'read', wanted, isSoftware, isInSequence });
     const answer = await this.line.guard(extents.fetch(wanted, isSoftware));
@@ -139,10 +138,8 @@ export class PartSource implements ViewSource {
 
   async #sendBegin(questions: Questions): Promise<Begun> {
     const { job } = this;
-    const [changing, committed] = [
-      [...job.changing].slice(0, fileMessagePaths),
-      job.committed.splice(0, fileMessagePaths),
-    ];
+    const changing = [...job.changing].slice(0, fileMessagePaths);
+    const committed = job.committed.splice(0, fileMessagePaths);
     const asked = job.clock.now();
     const begun = await this.line.ask({ ask: 'begin', changing, committed, ...questions }, 'begin');
     this.clockOffsetMs = measureClockOffset(asked, begun.now, job.clock.now());

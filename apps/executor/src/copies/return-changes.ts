@@ -55,11 +55,15 @@ async function tryToReturn(line: ServiceLine, changes: readonly ViewChange[], re
 }
 
 async function* listSteps(loads: AsyncIterable<Load>, isSmall: boolean): AsyncGenerator<Step> {
-  let [group, bytes, step] = [[] as Load[], 0, 0];
+  let group: Load[] = [];
+  let bytes = 0;
+  let step = 0;
   const takeStep = (ask: Step['ask']): Step => {
-    const [changes, pieces] = [group.flatMap((load) => load.change ?? []), group.flatMap((load) => load.piece ?? [])];
+    const changes = group.flatMap((load) => load.change ?? []);
+    const pieces = group.flatMap((load) => load.piece ?? []);
     const content = group[0]?.results;
-    [group, bytes] = [[], 0];
+    group = [];
+    bytes = 0;
     return { ask, step: step++, content, changes, pieces };
   };
   for await (const load of loads) {

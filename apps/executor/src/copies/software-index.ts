@@ -78,7 +78,8 @@ export class SoftwareIndex {
   /** Returns the facts of a path in a folder of software. Returns undefined if the caller must ask itself. Never rejects. */
   async search(path: string): Promise<PathFacts | undefined> {
     const pending = this.#pending.get(`stat ${path}`);
-    const [parent, name] = [dirname(path), basename(path)];
+    const parent = dirname(path);
+    const name = basename(path);
     const folder = pending === undefined ? await this.open(parent, false) : undefined;
     const isUnknown = folder !== undefined && this.known.findFacts(path) === undefined;
     if (isUnknown && folder.missing !== undefined && !folder.names.has(name) && !hasOwnZone(path))

@@ -69,7 +69,8 @@ export class Copies implements Environments {
 
   /** Must be called regularly for a job that has no part and no worker here. Returns whether the node still has data of it. */
   keepIdle(id: JobId): boolean {
-    const [job, now] = [this.#jobs.get(id), this.context.clock.monotonic()];
+    const job = this.#jobs.get(id);
+    const now = this.context.clock.monotonic();
     if (job !== undefined && now - (job.idleSince ??= now) >= idleMsMax) this.forget(id);
     return this.#jobs.has(id);
   }

@@ -28,7 +28,8 @@ async function createNode(changes: Partial<Proof> = {}, ofNode = {}) {
     grants: { include: [], variables: ['TOKEN'] },
     ...changes,
   });
-  const [clock, notes] = [new FakeClock(), [] as string[]];
+  const clock = new FakeClock();
+  const notes: string[] = [];
   const readPlace = async () => ({ ...place, isContainer: false, ...ofNode });
   const proofs = new ProofFolder({ HOME: createTestFolder() });
   const workspaces = new Workspaces({
@@ -49,12 +50,13 @@ it('starts the interpreter of the submitter with the variables of the proof, and
   const variables = { PATH: '/home/ann/bin', TMPDIR: '/a', PYTHONHASHSEED: '0', OMP_NUM_THREADS: '1' };
   expect(binding).toMatchObject({ isOwnEnvironment: true, interpreter: { path: '/bin/py', folder: '/', variables } });
   expect(JSON.stringify(binding)).not.toContain('of the node');
-  expect([script.umask, processLimits, notes]).toEqual([0o27, {}, []]);
+  expect({ umask: script.umask, processLimits, notes }).toEqual({ umask: 0o27, processLimits: {}, notes: [] });
   expect(mask.hideInFailure({ code: 'X', message: 'open sesame' }).message).not.toContain('sesame');
 });
 
 it('owns only a workspace whose proof it has for its cluster', async () => {
-  const [{ workspaces }, other] = [await createNode(), await createNode({ cluster: 'other' })];
+  const { workspaces } = await createNode();
+  const other = await createNode({ cluster: 'other' });
   const answers = await Promise.all([workspaces.isOwn('w'), workspaces.isOwn('x'), other.workspaces.isOwn('w')]);
   expect(answers).toEqual([true, false, false]);
 });

@@ -46,10 +46,8 @@ describe('the list of the files of a part', () => {
       [512, 520, 0],
     ]);
     const lines = rows.flatMap(({ chunks }) => Buffer.concat(chunks).toString().trim().split('\n'));
-    expect([lines.length, JSON.parse(lines[0]!)]).toEqual([
-      269,
-      { item: 250, path: 'a', sha256: sha256(''), bytes: 0 },
-    ]);
+    expect(lines.length).toBe(269);
+    expect(JSON.parse(lines[0]!)).toEqual({ item: 250, path: 'a', sha256: sha256(''), bytes: 0 });
   });
 
   it('names a pack for each small file, an object for a large one, and nothing for an empty one', async () => {
@@ -77,7 +75,9 @@ describe('the list of the files of a part', () => {
       small + 1,
       16 * small,
     ]);
-    expect([empty?.pack, large?.pack, objects.has(large!.sha256)]).toEqual([undefined, undefined, true]);
+    expect(empty?.pack).toBeUndefined();
+    expect(large?.pack).toBeUndefined();
+    expect(objects.has(large!.sha256)).toBe(true);
     const read = packed.map((file) => sha256(cutFromPack(objects.get(file.pack.object)!, file)));
     expect(read).toEqual(contents.slice(2).map(sha256));
   });
@@ -134,6 +134,7 @@ describe('the list of the files of a part', () => {
       .split('\n')
       .map((line) => JSON.parse(line) as OutputFile)
       .map(({ item, path }) => `${item}${path}`);
-    expect([most, names.join(' ')]).toEqual([4, '0a 0b 1a 1b 2a 2b 3a 3b 4a 4b 5a 5b']);
+    expect(most).toBe(4);
+    expect(names.join(' ')).toBe('0a 0b 1a 1b 2a 2b 3a 3b 4a 4b 5a 5b');
   });
 });

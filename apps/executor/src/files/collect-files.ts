@@ -112,9 +112,11 @@ const formatItem = (kind: PartKind, item: number): string => (kind === 'map' ? n
 /** Yields the files of one item or step. @throws OutputFilesError instead of yielding a file that exceeds a limit. */
 async function* readWithinLimits(source: FileSource, item: number): AsyncGenerator<FoundFile, void> {
   const { kind, bytesMax } = source;
-  let [files, bytes] = [0, 0];
+  let files = 0;
+  let bytes = 0;
   for await (const found of readItemFolder(source, item)) {
-    [files, bytes] = [files + 1, bytes + found.bytes];
+    files = files + 1;
+    bytes = bytes + found.bytes;
     if (files > limits.filesPerItemMax || bytes > bytesMax) {
       const excess =
         bytes > bytesMax

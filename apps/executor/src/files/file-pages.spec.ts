@@ -61,13 +61,16 @@ describe('FilePages', () => {
       arrive.get(item)?.();
       expect((await next)?.count).toBe(1);
     }
-    expect([await pages.read(), pages.isCut, events.length]).toEqual([undefined, true, count]);
+    expect(await pages.read()).toBeUndefined();
+    expect(pages.isCut).toBe(true);
+    expect(events.length).toEqual(count);
   });
 
   it('passes small files to the worker together', async () => {
     const { pages } = setUp([1, 2, 3].map((n) => ({ name: `${n}`, bytes: 1, text: 'x' })));
     expect((await pages.read())?.count).toBe(3);
-    expect([await pages.read(), pages.isCut]).toEqual([undefined, false]);
+    expect(await pages.read()).toBeUndefined();
+    expect(pages.isCut).toBe(false);
   });
 
   it('reports to the worker why a file is unavailable, so that only the item of this file fails', async () => {
@@ -87,7 +90,9 @@ describe('FilePages', () => {
     await flushPromises();
     started.arrive.get(5)?.();
     started.fail.get(6)?.(away);
-    expect([(await first)?.count, await started.pages.read(), started.pages.isCut]).toEqual([1, undefined, true]);
+    expect((await first)?.count).toBe(1);
+    expect(await started.pages.read()).toBeUndefined();
+    expect(started.pages.isCut).toBe(true);
     const unstarted = setUp([large(1)]);
     const read = unstarted.pages.read();
     await flushPromises();
@@ -127,7 +132,8 @@ describe('FilePages with files in packs', () => {
   });
 
   function open(items: readonly object[]) {
-    const [folder, path] = [createTestFolder(), join(createTestFolder(), 'pack')];
+    const folder = createTestFolder();
+    const path = join(createTestFolder(), 'pack');
     writeFileSync(path, 'oneSECRETtwo');
     const cache = {
       lease: async (name: string) => {

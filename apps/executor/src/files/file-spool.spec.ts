@@ -29,7 +29,9 @@ describe('output files while the object storage is unavailable', () => {
     writeFileSync(join(root, 'output/0/same'), 'content');
     const done = [{ from: 0, to: 1 }];
     source = { folder: root, owner: undefined, done, bytesMax: 1_000, onDiscarded: () => undefined };
-    [store, warnings, clock] = [new FakeStore(), [], new FakeClock()];
+    store = new FakeStore();
+    warnings = [];
+    clock = new FakeClock();
     store.away = 'objects';
   });
 
@@ -49,7 +51,8 @@ describe('output files while the object storage is unavailable', () => {
   const list = (): string[] => readdirSync(join(root, 'spool'));
 
   it('are synced before their rename, and their folder after it', async () => {
-    const [spool, folder] = [await openSpool(), join(root, 'spool', `${toSpoolName(key)}.files`)];
+    const spool = await openSpool();
+    const folder = join(root, 'spool', `${toSpoolName(key)}.files`);
     const syncs = await listSyncs(folder, () => spool.collect(part, source, new AbortController().signal));
     const names = readdirSync(folder);
     expect(new Set(syncs)).toEqual(new Set([{ file: names[0], bytes: 14 }, { folder: names }]));
@@ -59,7 +62,8 @@ describe('output files while the object storage is unavailable', () => {
     const first = await openSpool();
     const [row] = await first.collect(part, source, new AbortController().signal);
     const files = Buffer.concat(row?.chunks ?? []).toString();
-    expect([first.bytes, list()]).toEqual([14, [`${toSpoolName(key)}.files`]]);
+    expect(first.bytes).toBe(14);
+    expect(list()).toEqual([`${toSpoolName(key)}.files`]);
     const second = await openSpool(1_000, [key]);
     await expect(second.send(part)).rejects.toMatchObject({ code: 'OBJECTS_UNAVAILABLE' });
     store.away = false;
@@ -68,11 +72,9 @@ describe('output files while the object storage is unavailable', () => {
       .trim()
       .split('\n')
       .map((line) => (JSON.parse(line) as { pack: { object: string } }).pack.object);
-    expect([digests.map((sha256) => store.object(sha256)), second.bytes, list()]).toEqual([
-      ['contentcontent', 'contentcontent'],
-      0,
-      [],
-    ]);
+    expect(digests.map((sha256) => store.object(sha256))).toEqual(['contentcontent', 'contentcontent']);
+    expect(second.bytes).toBe(0);
+    expect(list()).toEqual([]);
   });
 
   it('are deleted at the next start if their commit was not saved', async () => {
@@ -86,7 +88,11 @@ describe('output files while the object storage is unavailable', () => {
     const spool = await openSpool(10);
     const collected = spool.collect(part, source, stop.signal).catch((error: unknown) => error);
     while (warnings.length === 0) await flushPromises();
-    expect([warnings, list(), spool.bytes]).toEqual([[expect.stringContaining('do not fit into the spool')], [], 0]);
+    expect({ warnings, list: list(), bytes: spool.bytes }).toEqual({
+      warnings: [expect.stringContaining('do not fit into the spool')],
+      list: [],
+      bytes: 0,
+    });
     stop.abort();
     await clock.advanceAsync(1_000);
     expect(await collected).toBeInstanceOf(StoppedError);

@@ -82,7 +82,8 @@ export class FileWriter {
 
   #storePack(): Promise<void> {
     const packed = this.#packed;
-    [this.#packed, this.#packedBytes] = [[], 0];
+    this.#packed = [];
+    this.#packedBytes = 0;
     return this.#start(async () => {
       const pack = Buffer.concat(packed.map(({ content }) => content));
       const { sha256: object } = await this.storage.store([pack], { job: this.job });

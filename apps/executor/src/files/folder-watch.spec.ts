@@ -55,7 +55,8 @@ describe('the watch of the folder of a worker', () => {
   });
 
   it('measures a folder far below its limits only after a large change of the free space', async () => {
-    const [first, full] = [{ limits: { scratchBytes: 2 ** 30, outputFileBytes: 2 ** 30 } }, { scratchBytes: 2 ** 31 }];
+    const first = { limits: { scratchBytes: 2 ** 30, outputFileBytes: 2 ** 30 } };
+    const full = { scratchBytes: 2 ** 31 };
     expect(await watch(first, { ...full, reserve: 49.99 })).toBeUndefined();
     expect(await watch(first, { ...full, reserve: 49.5 })).toEqual({ limit: 'scratch' });
   });
@@ -87,7 +88,8 @@ describe('the watch of the folder of a worker', () => {
 
 describe('the measurement of a folder', () => {
   it('counts the used space once, follows no link, and ends in a deep tree', async () => {
-    const [folder, outside] = [createTestFolder(), createTestFolder()];
+    const folder = createTestFolder();
+    const outside = createTestFolder();
     mkdirSync(join(folder, 'output/7', 'd/'.repeat(100)), { recursive: true });
     writeFileSync(Buffer.concat([Buffer.from(`${folder}/output/7/d/`), Buffer.of(0xe9)]), 'abc');
     for (const path of [join(folder, 'a'), join(outside, 'a')]) writeFileSync(path, Buffer.alloc(mib, 1));
@@ -97,7 +99,9 @@ describe('the measurement of a folder', () => {
     truncateSync(join(folder, 'sparse'), 100 * mib);
     execFileSync('mkfifo', [join(folder, 'pipe')]);
     const { scratchBytes, outputBytes, isComplete } = await measureFolder(folder);
-    expect([Math.round(scratchBytes / mib), [...outputBytes], isComplete]).toEqual([1, [['7', 3]], false]);
+    expect(Math.round(scratchBytes / mib)).toBe(1);
+    expect([...outputBytes]).toEqual([['7', 3]]);
+    expect(isComplete).toBe(false);
   });
 
   it('counts files next to the folders of the items as scratch files', async () => {
@@ -105,7 +109,8 @@ describe('the measurement of a folder', () => {
     mkdirSync(join(folder, 'output/other'), { recursive: true });
     for (const name of ['8', 'other/a']) writeFileSync(join(folder, 'output', name), Buffer.alloc(mib, 1));
     const { scratchBytes, outputBytes } = await measureFolder(folder);
-    expect([Math.round(scratchBytes / mib), [...outputBytes]]).toEqual([2, []]);
+    expect(Math.round(scratchBytes / mib)).toBe(2);
+    expect([...outputBytes]).toEqual([]);
   });
 
   it('finds deleted files that a descendant of the worker keeps open', async () => {

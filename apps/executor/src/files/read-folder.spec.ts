@@ -108,7 +108,8 @@ describe('the files of a folder that a script controls', () => {
   it('can be missing, and no handle stays open', async () => {
     const before = readdirSync('/proc/self/fd').length;
     rmSync(folder, { recursive: true });
-    expect([await read(), existsSync(folder)]).toEqual([[], false]);
+    expect(await read()).toEqual([]);
+    expect(existsSync(folder)).toBe(false);
     mkdirSync(join(folder, 'x/'.repeat(70)), { recursive: true });
     await expect(read()).rejects.toThrow('nested more than 64');
     expect(readdirSync('/proc/self/fd').length).toBeLessThanOrEqual(before);

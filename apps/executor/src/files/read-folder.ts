@@ -82,7 +82,8 @@ async function* readEntries(
   options.listed += names.length;
   if (options.listed > entriesMax) throw new RangeError(`its folders have more than ${entriesMax} entries`);
   for (const name of names.sort((a, b) => Buffer.compare(a, b))) {
-    const [entry, path] = [Buffer.concat([here, name]), `${prefix}${decodeFileName(name)}`];
+    const entry = Buffer.concat([here, name]);
+    const path = `${prefix}${decodeFileName(name)}`;
     const fd = await openEntry(entry, flags).catch(ignoreOthers);
     if (fd === undefined) {
       onSkipped?.({ path, target: await readlink(entry).catch(() => undefined) });

@@ -9,7 +9,8 @@ function setUp(items = 2) {
   const stored: string[] = [];
   const removed: string[] = [];
   const clock = new FakeClock();
-  let [failures, tries] = [2, 0];
+  let failures = 2;
+  let tries = 0;
   const stop = new AbortController();
   const storage: FileStorage = {
     store: async (bytes) => {
@@ -89,10 +90,11 @@ describe('the objects of a script', () => {
   it('are opened once, and removed at the end of the attempt, together with an incomplete upload', async () => {
     const { objects, add, stored, removed, stop } = setUp();
     const open = () => objects.ask({ op: 'open', sha256: 'x' });
-    expect([await open(), await open()]).toEqual([{ path: '/files/x' }, { path: '/files/x' }]);
+    expect(await open()).toEqual({ path: '/files/x' });
+    expect(await open()).toEqual({ path: '/files/x' });
     await add('incomplete');
     stop.abort();
     await flushPromises();
-    expect([removed, stored]).toEqual([['x'], []]);
+    expect({ removed, stored }).toEqual({ removed: ['x'], stored: [] });
   });
 });

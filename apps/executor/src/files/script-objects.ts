@@ -83,9 +83,11 @@ export class ScriptObjects {
     const item = Math.min(Math.max(claimed, from), to - 1);
     const before = this.#used.get(item) ?? { bytes: 0, objects: 0 };
     const used = { bytes: before.bytes + this.#uploadBytes, objects: before.objects + 1 };
-    const [upload, excess] = [this.#upload, this.#findExcess(used.bytes, used.objects)];
+    const upload = this.#upload;
+    const excess = this.#findExcess(used.bytes, used.objects);
     this.#used.set(item, used);
-    [this.#upload, this.#uploadBytes] = [undefined, 0];
+    this.#upload = undefined;
+    this.#uploadBytes = 0;
     if (excess === undefined) return (upload ?? this.#startUpload()).end().then(({ sha256 }) => sha256);
     upload?.cancel();
     throw new Fault('PAYLOAD_TOO_LARGE', `das.put cannot store more than ${excess}`);

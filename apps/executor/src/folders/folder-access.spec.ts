@@ -49,7 +49,8 @@ describe('the folders of a job', () => {
     ['read', 'in/a', { canShow: false }, 'bubblewrap of the node is too old'],
     ['write', 'linked', own, 'contains the link'],
   ])('cannot be --%s %s with the rules %j', async (field, path, rules, reason) => {
-    const [access, request] = [await open(rules), { [field]: [at(path)] }];
+    const access = await open(rules);
+    const request = { [field]: [at(path)] };
     expect(await access.check(request)).toMatchObject({ field, message: expect.stringContaining(reason) });
     await expect(access.grant('j', request)).rejects.toThrow(reason);
   });
@@ -64,7 +65,8 @@ describe('the folders of a job', () => {
   );
 
   it('are in /run only if the operator permits it, or on a removable disk', async () => {
-    const [access, permitting] = [await open(own), await open({ read: ['/run/db'] })];
+    const access = await open(own);
+    const permitting = await open({ read: ['/run/db'] });
     for (const path of ['/run', '/run/user/1']) expect((await access.checkRules(path))?.message).toContain('sockets');
     expect(await access.checkRules('/run/media/me/disk')).toBeUndefined();
     expect(await permitting.checkRules('/run/db')).toBeUndefined();
@@ -92,7 +94,8 @@ describe('the folders of a job', () => {
 
   it('are not mounted within another folder at a path that a job can replace by a link', async () => {
     const refusal = { field: 'write', message: expect.stringContaining('could replace') };
-    const [access, write] = [await open({ read: [root] }), [at('out/a/b')]];
+    const access = await open({ read: [root] });
+    const write = [at('out/a/b')];
     expect(await access.check({ read: [at('out')], write })).toMatchObject(refusal);
     expect(await (await open({ mounted: { readable: [root], writable: [] } })).check({ write })).toMatchObject(refusal);
     expect(await access.check({ read: [root], write: [at('out'), ...write] })).toBeUndefined();

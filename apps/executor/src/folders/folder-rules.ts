@@ -103,7 +103,8 @@ export function findUnsafeMount(wanted: readonly WantedFolder[], rules: FolderRu
     wanted.flatMap(({ field, path }) => (field === kind ? [path] : []));
   for (const path of listOutermost(listPaths('write'))) {
     const isAbove = (folder: string): boolean => folder !== path && isInsideFolder(path, folder);
-    const [outer, open] = [[...listPaths('read'), ...rules.mounted.readable].find(isAbove), rules.write.find(isAbove)];
+    const outer = [...listPaths('read'), ...rules.mounted.readable].find(isAbove);
+    const open = rules.write.find(isAbove);
     if (outer === undefined || open === undefined || isMounted(rules, path, true)) continue;
     return {
       field: 'write',

@@ -68,7 +68,8 @@ class UnreliableSpool extends FolderSpool {
 
 describe('a spool whose disk cannot be read', () => {
   function startSpool() {
-    const [clock, folder] = [new FakeClock(), createTestFolder()];
+    const clock = new FakeClock();
+    const folder = createTestFolder();
     const files = new UnreliableSpool(folder);
     const warnings: string[] = [];
     const warningLog: Logger = { ...quietLog, warn: (_, line) => void warnings.push(line) };
@@ -108,7 +109,8 @@ describe('a spool whose disk cannot be read', () => {
 
 describe('outputs whose files wait for the object storage', () => {
   it('do not delay outputs without files', async () => {
-    const [clock, files] = [new FakeClock(), new FolderSpool(createTestFolder())];
+    const clock = new FakeClock();
+    const files = new FolderSpool(createTestFolder());
     const last = 9;
     const waiting = {
       ...outputFiles,
@@ -150,7 +152,8 @@ it.each(['memory', 'disk'])(
 
 describe('an orderly stop', () => {
   it('saves all unanswered commits on disk, not only the one that is being written', async () => {
-    const [clock, folder] = [new FakeClock(), createTestFolder()];
+    const clock = new FakeClock();
+    const folder = createTestFolder();
     const files = new FolderSpool(folder);
     const away = { askUntilReply: never, ask: never } as unknown as StoreClient;
     const spool = new Outbox(

@@ -5,11 +5,12 @@ describe('the output limit of a step', () => {
     let reached = 0;
     const limit = new OutputLimit(7, () => (reached += 1));
     expect([2, 5, 1, 0].map((bytes) => limit.accept(bytes))).toEqual([true, true, false, false]);
-    expect([limit.over, reached]).toEqual([true, 1]);
+    expect({ over: limit.over, reached }).toEqual({ over: true, reached: 1 });
   });
 
   it('accepts everything if there is no limit', () => {
     const limit = new OutputLimit(undefined, () => expect(true).toBe(false));
-    expect([limit.accept(1e9), limit.over]).toEqual([true, false]);
+    expect(limit.accept(1e9)).toBe(true);
+    expect(limit.over).toBe(false);
   });
 });

@@ -57,7 +57,9 @@ describe('an executor whose store is unavailable', () => {
   };
   beforeEach(async () => {
     buses = [];
-    [store, finished, heartbeats] = [new FakeStore(), new EventRecorder(), new EventRecorder()];
+    store = new FakeStore();
+    finished = new EventRecorder();
+    heartbeats = new EventRecorder();
     home = createTestFolder();
     // The system users that run the scripts also write to this folder.
     runs = join(createTestFolder(), 'runs');
@@ -125,10 +127,8 @@ describe('an executor whose store is unavailable', () => {
     await start();
     const spec = createSpec();
     await send(spec, 0, 1);
-    expect([await waitForEnd(spec, 0), await waitForEnd(spec, 1)]).toMatchObject([
-      { outcome: 'committed' },
-      { outcome: 'committed' },
-    ]);
+    expect(await waitForEnd(spec, 0)).toMatchObject({ outcome: 'committed' });
+    expect(await waitForEnd(spec, 1)).toMatchObject({ outcome: 'committed' });
     expect(await listSpoolFiles()).toEqual([]);
   });
 
@@ -137,10 +137,11 @@ describe('an executor whose store is unavailable', () => {
     const spec = createSpec();
     await spool(spec, 0, 1, 2);
     const { mode } = await stat(join(spoolFolder(), (await listSpoolFiles())[0] ?? ''));
-    expect([mode & 0o777, (await stat(spoolFolder())).mode & 0o777]).toEqual([0o600, 0o700]);
+    expect(mode & 0o777).toBe(0o600);
+    expect((await stat(spoolFolder())).mode & 0o777).toBe(0o700);
     await running?.close();
     // The executor does not return an attempt to the leader if its output is on disk.
-    expect([finished.seen, (await listSpoolFiles()).length]).toEqual([[], 3]);
+    expect({ seen: finished.seen, spoolFiles: (await listSpoolFiles()).length }).toEqual({ seen: [], spoolFiles: 3 });
     const before = heartbeats.seen.length;
     await start();
     const first = await heartbeats.until(() => heartbeats.seen[before]);
@@ -157,13 +158,17 @@ describe('an executor whose store is unavailable', () => {
       Array(3).fill('"xxx"\n'),
     );
     await waitForFiles(0);
-    expect([await listSpoolFiles(), await ran(), finished.seen.length]).toEqual([[], ['0', '1', '2'], 3]);
+    expect(await listSpoolFiles()).toEqual([]);
+    expect(await ran()).toEqual(['0', '1', '2']);
+    expect(finished.seen.length).toBe(3);
   });
 
   it('commits large output together with the rows that the previous run staged', async () => {
     await start();
     const spec = createSpec(4_000_000);
-    store.afterStage = () => void (store.away = 'output');
+    store.afterStage = () => {
+      store.away = 'output';
+    };
     await send(spec, 0);
     await onDisk(spec, 1);
     const size = (await stat(join(spoolFolder(), (await listSpoolFiles())[0] ?? ''))).size;
@@ -194,7 +199,7 @@ describe('an executor whose store is unavailable', () => {
     await send(spec, 0, 1);
     await onDisk(spec, 2);
     await running?.close();
-    expect([finished.seen, store.commits.seen]).toEqual([[], []]);
+    expect({ finished: finished.seen, commits: store.commits.seen }).toEqual({ finished: [], commits: [] });
     await start();
     store.away = false;
     for (const from of [0, 1]) {
@@ -202,10 +207,12 @@ describe('an executor whose store is unavailable', () => {
       const commit = store.commits.seen.find(({ attempt }) => attempt.part === toAssignment(spec, from).part);
       const list = commit?.output.find(({ kind }) => kind === 'files')?.text ?? '';
       const file = JSON.parse(list) as { path: string; sha256: string };
-      expect([file.path, store.object(file.sha256)]).toEqual(['a.txt', String(from)]);
+      expect(file.path).toBe('a.txt');
+      expect(store.object(file.sha256)).toEqual(String(from));
     }
     await until(async () => (await readdir(spoolFolder())).length === 0);
-    expect([await ran(), await readdir(spoolFolder())]).toEqual([['0', '1'], []]);
+    expect(await ran()).toEqual(['0', '1']);
+    expect(await readdir(spoolFolder())).toEqual([]);
   });
 
   it.each(['staleAttempt', 'alreadyCommitted', 'jobEnded'] as const)(
@@ -225,7 +232,8 @@ describe('an executor whose store is unavailable', () => {
 
   it('reports a permanent refusal as a failure of the part, or as an ended job', async () => {
     await start();
-    const [tooLarge, gone] = [createSpec(), createSpec()];
+    const tooLarge = createSpec();
+    const gone = createSpec();
     await spool(tooLarge, 0);
     store.faults.set('store.commit-part', { fault: new Fault('PAYLOAD_TOO_LARGE', 'too many rows'), once: true });
     store.away = false;
@@ -250,7 +258,8 @@ describe('an executor whose store is unavailable', () => {
     await start();
     await spool(createSpec(), 0);
     expect((await readdir(shared)).sort()).toEqual([node, 'other.new']);
-    expect([(await stat(shared)).mode & 0o777, (await stat(spoolFolder())).mode & 0o777]).toEqual([0o777, 0o700]);
+    expect((await stat(shared)).mode & 0o777).toBe(0o777);
+    expect((await stat(spoolFolder())).mode & 0o777).toBe(0o700);
   });
 
   it('starts with torn files: it sets them aside, logs them, and does not send them', async () => {
@@ -285,7 +294,8 @@ describe('an executor whose store is unavailable', () => {
 
   it('deletes the output of stopped attempts and of ended jobs', async () => {
     await start();
-    const [dropped, ended] = [createSpec(), createSpec()];
+    const dropped = createSpec();
+    const ended = createSpec();
     await spool(dropped, 0);
     const leaderRef = { term: 1, leader: parseNodeId('stand-in'), writeSeq: 2 };
     await leader.request(stopAttempts, { leaderRef, attempts: [toAssignment(dropped, 0)] }, { node });
@@ -295,7 +305,9 @@ describe('an executor whose store is unavailable', () => {
     leader.publish(jobEnded, { job: ended.job, state: 'cancelled' });
     await heartbeats.until(() => heartbeats.seen.at(-1)?.pendingOutput?.spooled === 0);
     await waitForFiles(0);
-    expect([await listSpoolFiles(), finished.seen, store.commits.seen]).toEqual([[], [], []]);
+    expect(await listSpoolFiles()).toEqual([]);
+    expect(finished.seen).toEqual([]);
+    expect(store.commits.seen).toEqual([]);
   });
 
   it('keeps output in memory if the disk is unusable, suggests a change, and uses the disk when it works again', async () => {

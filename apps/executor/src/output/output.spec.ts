@@ -39,7 +39,7 @@ describe('the output of an attempt', () => {
     await flushPromises();
     requests[0]?.resolve('staged');
     await flushPromises();
-    expect([ledger.bytes, requests[0]?.body.runId]).toEqual([0, 'run-1']);
+    expect({ bytes: ledger.bytes, runId: requests[0]?.body.runId }).toEqual({ bytes: 0, runId: 'run-1' });
   });
 
   it('is released once if it is dropped while it is staged', async () => {

@@ -75,7 +75,8 @@ export class Output {
 
   /** Keeps the rows in memory after they are staged, unless they exceed `bytesMax`. Must be called before the first row. */
   keepRows(bytesMax: number): void {
-    [this.#kept, this.#keptBytesLeft] = [[], bytesMax];
+    this.#kept = [];
+    this.#keptBytesLeft = bytesMax;
   }
 
   /** Returns all rows of {@link keepRows}, or undefined if they were too many. Call it after the worker has finished. */

@@ -36,17 +36,15 @@ describe('access', () => {
       for (const [name, { http, scope: needed }] of operations) {
         if (http === undefined) continue;
         const isRefused = (await send(http, token)) === 'SCOPE_MISSING';
-        expect([name, isRefused]).toEqual([name, !hasScope([scope], needed as TokenScope)]);
+        expect({ name, isRefused }).toEqual({ name, isRefused: !hasScope([scope], needed as TokenScope) });
       }
     },
   );
 
   it('hides a job from other users, but not from operators', async () => {
-    const [ann, bob, eve] = [
-      await create('ann', ['submit']),
-      await create('bob', ['submit']),
-      await create('eve', ['operate']),
-    ];
+    const ann = await create('ann', ['submit']);
+    const bob = await create('bob', ['submit']);
+    const eve = await create('eve', ['operate']);
     const submit = (token: Token) => as(token).post('/v1/jobs').set('Idempotency-Key', 'k').send(script).expect(202);
     const { id, owner } = (await submit(ann)).body as { id: string; owner: string };
     expect(owner).toBe('ann');
@@ -54,7 +52,7 @@ describe('access', () => {
     expect(api.listAudit('job.submit')).toMatchObject([{ user: 'ann', tokenId: ann.id, object: id }]);
     for (const [name, { http }] of operations)
       for (const job of http?.includes('/jobs/{id}') ? [id, 'last'] : [])
-        expect([name, await send(http!, bob, job)]).toEqual([name, 'JOB_NOT_FOUND']);
+        expect({ name, send: await send(http!, bob, job) }).toEqual({ name, send: 'JOB_NOT_FOUND' });
     for (const path of [`/v1/running?job=${id}`, `/v1/live?watch=job:${id}`]) await as(bob).get(path).expect(404);
     for (const more of [{ envFrom: id, env: { A: null } }, { reuse: id }, { input: { job: id, retry: 'all' } }])
       await as(bob)
@@ -81,7 +79,8 @@ describe('access', () => {
   );
 
   it('needs the scope operate for a priority above the default, also in a change', async () => {
-    const [ann, eve] = [as(await create('ann', ['submit'])), as(await create('eve', ['operate']))];
+    const ann = as(await create('ann', ['submit']));
+    const eve = as(await create('eve', ['operate']));
     const submit = (priority: number) => ann.post('/v1/jobs').send({ ...script, priority });
     const { id } = (await submit(100).expect(202)).body as { id: string };
     await submit(101).expect(403);
@@ -91,7 +90,8 @@ describe('access', () => {
   });
 
   it('keeps a raised priority only in the retry of an operator', async () => {
-    const [ann, eve] = [as(await create('ann', ['submit'])), as(await create('eve', ['operate']))];
+    const ann = as(await create('ann', ['submit']));
+    const eve = as(await create('eve', ['operate']));
     const { id } = (await ann.post('/v1/jobs').send(script).expect(202)).body as { id: string };
     await eve.patch(`/v1/jobs/${id}`).send({ priority: 500 }).expect(200);
     await ann.post(`/v1/jobs/${id}/cancel`);
@@ -106,7 +106,8 @@ describe('access', () => {
   });
 
   it('lets only the owner and admins run code with the variables of a job', async () => {
-    const [ann, eve] = [as(await create('ann', ['submit'])), as(await create('eve', ['operate']))];
+    const ann = as(await create('ann', ['submit']));
+    const eve = as(await create('eve', ['operate']));
     const open = { ...script, input: { open: {} }, env: { A: 'secret' } };
     const { id } = (await ann.post('/v1/jobs').send(open).expect(202)).body as { id: string };
     const use = async (user: Pick<typeof ann, 'post'>, value: string | null = null) => [
@@ -120,7 +121,8 @@ describe('access', () => {
   });
 
   it('lets only the submitting token add items to an exclusive job', async () => {
-    const [own, other] = [as(await create('ann', ['submit'])), as(await create('ann', ['submit']))];
+    const own = as(await create('ann', ['submit']));
+    const other = as(await create('ann', ['submit']));
     const open = { ...script, input: { open: { exclusive: true } } };
     const { id } = (await own.post('/v1/jobs').send(open).expect(202)).body as { id: string };
     const add = (user: Pick<typeof own, 'post'>) =>
@@ -143,7 +145,8 @@ describe('access', () => {
   });
 
   it('refuses missing, expired and revoked tokens on every route, and limits their number', async () => {
-    const [expired, revoked] = [await create('old', ['admin'], 1), await create('gone', ['admin'])];
+    const expired = await create('old', ['admin'], 1);
+    const revoked = await create('gone', ['admin']);
     await as(revoked).get('/v1/tokens').expect(200);
     await api.rest.delete(`/v1/tokens/${revoked.id}`).expect(200);
     // The clock of the fake store never advances. So the lifetime of a token begins when the node first reads the token.

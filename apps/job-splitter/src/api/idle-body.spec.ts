@@ -75,7 +75,9 @@ describe('an idle body', () => {
     ['pauses', [], apiLimits.codeIdleMs, 'stopped arriving for 15 s'],
     ['continues too slowly', Array(40).fill(10_000), apiLimits.codeMs, 'were not complete after 300 s'],
   ])('releases the slot of its archive if the part `code` %s', async (_, pauses: number[], ms, reason) => {
-    const [request, limiter, clock] = [new FakeRequest(), new ArchiveLimiter(), new FakeClock()];
+    const request = new FakeRequest();
+    const limiter = new ArchiveLimiter();
+    const clock = new FakeClock();
     const before = Array.from({ length: apiLimits.archivesMax - 1 }, (_, at) => limiter.enter(`user-${at}`));
     const read = readMultipart(request.asRequest, () => limiter.enter('ann'), clock);
     const refused = expect(read).rejects.toMatchObject({
@@ -93,7 +95,10 @@ describe('an idle body', () => {
     await refused;
     expect(clock.monotonic()).toBeGreaterThanOrEqual(ms);
     limiter.enter('ann');
-    expect([before.length, clock.pending]).toEqual([apiLimits.archivesMax - 1, 0]);
+    expect({ beforeLength: before.length, pending: clock.pending }).toEqual({
+      beforeLength: apiLimits.archivesMax - 1,
+      pending: 0,
+    });
   });
 
   it('has no timeout after it is complete', async () => {

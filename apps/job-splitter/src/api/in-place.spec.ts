@@ -5,7 +5,8 @@ import { natsServer } from '@das/testing';
 import { testApi } from '../testing/test-api.js';
 
 const map = { code: { text: 'def map(item): return item' }, input: { range: [0, 2] } };
-const [key, newKey] = ['1f'.repeat(32), '2e'.repeat(32)];
+const key = '1f'.repeat(32);
+const newKey = '2e'.repeat(32);
 const toId = (text: string): string => createHash('sha256').update(text).digest('hex');
 const missing = { code: 'WORKSPACE_KEY_MISSING' };
 
@@ -53,12 +54,14 @@ describe('a job in place', () => {
 
   it('shares its Idempotency-Key with no other workspace', async () => {
     const send = async (given?: string) => (await post('/v1/jobs', map, given).set('Idempotency-Key', 'k')).body;
-    const [{ id }, reused] = [await send(key), { code: 'IDEMPOTENCY_KEY_REUSED' }];
+    const { id } = await send(key);
+    const reused = { code: 'IDEMPOTENCY_KEY_REUSED' };
     expect([await send(key), await send(newKey), await send()]).toMatchObject([{ id }, reused, reused]);
   });
 
   it('needs no scope for the network and for folders', async () => {
-    const [user, body] = [await api.createUser('eve', ['submit']), { ...map, network: true, read: ['/data'] }];
+    const user = await api.createUser('eve', ['submit']);
+    const body = { ...map, network: true, read: ['/data'] };
     await post('/v1/jobs', body, key, user).expect(202);
     await post('/v1/jobs', body, undefined, user).expect(403);
   });
@@ -90,7 +93,10 @@ describe('a job in place', () => {
     const job = await endJob(body, key);
     const { id } = (await post(`/v1/jobs/${job}/retry`, {}, newKey)).body as JobView;
     for (const { spec } of [api.store.job(job), api.store.job(id)])
-      expect([spec.options.retries, spec.retriesOnlyCrashes]).toEqual([2, retriesOnlyCrashes]);
+      expect({ retries: spec.options.retries, retriesOnlyCrashes: spec.retriesOnlyCrashes }).toEqual({
+        retries: 2,
+        retriesOnlyCrashes,
+      });
   });
 
   it('has no file to download', async () => {
@@ -99,7 +105,8 @@ describe('a job in place', () => {
   });
 
   it('shares no items, results or variables with a sandbox job', async () => {
-    const [inPlace, sandboxed] = [await endJob(map, key), await endJob({ ...map, name: 'other' })];
+    const inPlace = await endJob(map, key);
+    const sandboxed = await endJob({ ...map, name: 'other' });
     const differs = { detail: expect.stringContaining('differs in --sandbox') };
     expect((await post(`/v1/jobs/${sandboxed}/retry`, {}, newKey)).body).toMatchObject({ field: workspaceKeyHeader });
     expect(await submit({ ...map, reuse: inPlace })).toMatchObject(differs);

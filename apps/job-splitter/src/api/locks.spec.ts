@@ -53,12 +53,16 @@ describe('locks by REST and NATS', () => {
 
   it('are acquired, denied to other clients with a readable message, released, and acquired again with a higher fence', async () => {
     const first = await put('stock', { ttl: 30 });
-    expect([first.status, first.body]).toEqual([
-      200,
-      { name: 'stock', token: expect.stringMatching(/^.{22}$/), fence: 1, expiresAt: '2023-11-14T22:13:50.000Z' },
-    ]);
+    expect({ status: first.status, body: first.body }).toEqual({
+      status: 200,
+      body: { name: 'stock', token: expect.stringMatching(/^.{22}$/), fence: 1, expiresAt: '2023-11-14T22:13:50.000Z' },
+    });
     const other = await put('stock', { ttl: 1, token: 'other' });
-    expect([other.status, other.body.code, other.headers['retry-after']]).toEqual([409, 'LOCK_HELD', '5']);
+    expect({ status: other.status, code: other.body.code, retryAfter: other.headers['retry-after'] }).toEqual({
+      status: 409,
+      code: 'LOCK_HELD',
+      retryAfter: '5',
+    });
     expect(other.body.detail).toBe(
       'the lock stock is held by a client of "admin" until 2023-11-14T22:13:50.000Z (30 s more) unless it is released or renewed',
     );
@@ -71,7 +75,8 @@ describe('locks by REST and NATS', () => {
   });
 
   it('belong to their user, and an operator can release them with one audit line', async () => {
-    const [ann, bob] = [await api.createUser('ann', ['submit']), await api.createUser('bob', ['submit'])];
+    const ann = await api.createUser('ann', ['submit']);
+    const bob = await api.createUser('bob', ['submit']);
     await ann.rest.put('/v1/locks/stock').send({ token: 'same' }).expect(200);
     const refused = await bob.rest.put('/v1/locks/stock').send({ token: 'same' }).expect(409);
     expect(refused.body.detail).toContain('held by a client of "ann"');
@@ -87,7 +92,8 @@ describe('locks by REST and NATS', () => {
 
   it('are granted again with the same fence to the same token, and are free after their TTL', async () => {
     const asked = { ttl: 30, token: 'mine' };
-    expect([(await put('stock', asked)).body.fence, (await put('stock', asked)).body.fence]).toEqual([1, 1]);
+    expect((await put('stock', asked)).body.fence).toBe(1);
+    expect((await put('stock', asked)).body.fence).toBe(1);
     clock.advance(lateMs);
     expect((await put('stock', { token: 'other' })).body.fence).toBe(2);
     expect((await put('stock', asked)).status).toBe(409);
@@ -125,14 +131,18 @@ describe('locks by REST and NATS', () => {
     ['stock', { limit: 3 }, 'limit'],
   ])('reject %j %j with a readable message', async (name, body, field) => {
     const { status, body: problem } = await put(encodeURIComponent(name), body);
-    expect([status, problem.code]).toEqual([400, 'REQUEST_INVALID']);
+    expect({ status, code: problem.code }).toEqual({ status: 400, code: 'REQUEST_INVALID' });
     expect(problem.detail).toContain(field);
   });
 
   it('report that the store is unavailable', async () => {
     fault = new Fault('STORE_UNAVAILABLE', 'the database is unavailable');
     const { status, body, headers } = await put('stock', {});
-    expect([status, body.code, headers['retry-after']]).toEqual([503, 'STORE_UNAVAILABLE', '2']);
+    expect({ status, code: body.code, retryAfter: headers['retry-after'] }).toEqual({
+      status: 503,
+      code: 'STORE_UNAVAILABLE',
+      retryAfter: '2',
+    });
   });
 });
 
@@ -203,7 +213,8 @@ describe('a client that waits for a lock', () => {
     const ask = () => locks.acquire('stock', { ttl: 30, wait: 30 }, 'ann').catch((error: Fault) => error);
     const waiting = Array.from({ length: 256 }, ask);
     await flushPromises();
-    expect([clock.pending, await ask()]).toMatchObject([256, { code: 'LOCK_HELD' }]);
+    expect(clock.pending).toBe(256);
+    expect(await ask()).toMatchObject({ code: 'LOCK_HELD' });
     locks.onModuleDestroy();
     for (const ended of await Promise.all(waiting)) expect(ended).toMatchObject({ code: 'SERVICE_UNAVAILABLE' });
     expect(clock.pending).toBe(0);

@@ -75,12 +75,13 @@ describe('members and gossip keys by REST', () => {
 
   it('queries every available member, and returns each member with its outcome', async () => {
     const listed = (await get('/v1/gossip/keys')).body as KeysView;
-    expect([listed.complete, outcomes(listed)]).toEqual([true, ['node-1 done', 'node-2 done']]);
+    expect(listed.complete).toBe(true);
+    expect(outcomes(listed)).toEqual(['node-1 done', 'node-2 done']);
   });
 
   it('installs a new key everywhere before any member uses it, and then removes the old ones', async () => {
     const { status, body } = await post({ key });
-    expect([status, body.complete]).toEqual([200, true]);
+    expect({ status, complete: body.complete }).toEqual({ status: 200, complete: true });
     const steps = [`install ${key}`, expect.stringMatching(/^use \w{8}$/), 'remove 00000000', 'remove 1a2b3c4d'];
     for (const node of nodes) expect(node.asked).toEqual(steps);
   });

@@ -43,7 +43,8 @@ describe('an unmodified NestJS ClientProxy over NATS', () => {
 
   it('receives the same job if it sends a submission with its idempotencyKey again', async () => {
     const keyed = { ...submission, idempotencyKey: 'nest-1' };
-    const [first, again] = [await send<JobView>('submit', keyed), await send<JobView>('submit', keyed)];
+    const first = await send<JobView>('submit', keyed);
+    const again = await send<JobView>('submit', keyed);
     expect(again.id).toBe(first.id);
     expect(api.store.jobs.size).toBe(1);
   });

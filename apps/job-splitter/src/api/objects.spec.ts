@@ -34,15 +34,17 @@ describe('the API of objects', () => {
     const bytes = Buffer.alloc(limits.pageBytesMax * 2 + 7, 'abcdef');
     const name = sha256(bytes);
     const stored = await call('POST', '', bytes);
-    expect([stored.status, await stored.json()]).toEqual([201, { sha256: name, bytes: bytes.length }]);
+    expect(stored.status).toBe(201);
+    expect(await stored.json()).toEqual({ sha256: name, bytes: bytes.length });
     const whole = await call('GET', `/${name}`);
-    expect([whole.headers.get('etag'), whole.headers.get('content-length')]).toEqual([`"${name}"`, `${bytes.length}`]);
+    expect(whole.headers.get('etag')).toBe(`"${name}"`);
+    expect(whole.headers.get('content-length')).toBe(`${bytes.length}`);
     expect(sha256(Buffer.from(await whole.arrayBuffer()))).toBe(name);
     const part = await call('GET', `/${name}`, undefined, { range: `bytes=${limits.pageBytesMax - 2}-` });
-    expect([part.status, part.headers.get('content-range')]).toEqual([
-      206,
+    expect(part.status).toBe(206);
+    expect(part.headers.get('content-range')).toBe(
       `bytes ${limits.pageBytesMax - 2}-${bytes.length - 1}/${bytes.length}`,
-    ]);
+    );
     expect(Buffer.from(await part.arrayBuffer()).equals(bytes.subarray(limits.pageBytesMax - 2))).toBe(true);
     expect((await call('GET', `/${name}`, undefined, { range: `bytes=${bytes.length}-` })).status).toBe(416);
     expect((await call('HEAD', `/${name}`)).headers.get('content-length')).toBe(`${bytes.length}`);
@@ -55,12 +57,13 @@ describe('the API of objects', () => {
   });
 
   it('refuses bytes with another digest, and lists the missing objects', async () => {
-    const [one, two] = [sha256(Buffer.from('one')), sha256(Buffer.from('two'))];
+    const one = sha256(Buffer.from('one'));
+    const two = sha256(Buffer.from('two'));
     const refused = await call('PUT', `/${one}`, 'two');
-    expect([refused.status, (await refused.json()) as object]).toEqual([
-      422,
+    expect(refused.status).toBe(422);
+    expect((await refused.json()) as object).toEqual(
       expect.objectContaining({ code: 'OBJECT_MISMATCH', hint: expect.stringContaining('send it again') }),
-    ]);
+    );
     for (const status of [201, 200]) expect((await call('PUT', `/${two}`, 'two')).status).toBe(status);
     const missing = await call('POST', '/missing', JSON.stringify({ sha256: [one, two, one] }));
     expect(await missing.json()).toEqual({ sha256: [one] });
@@ -76,7 +79,8 @@ describe('the API of objects', () => {
     upload.end(Buffer.alloc(limits.pageBytesMax * 32));
     await once(upload, 'finish');
     const [response] = await responded;
-    expect([response.statusCode, await json(response)]).toMatchObject([507, { code: 'OBJECTS_FULL' }]);
+    expect(response.statusCode).toBe(507);
+    expect(await json(response)).toMatchObject({ code: 'OBJECTS_FULL' });
     jest.restoreAllMocks();
   });
 
@@ -97,14 +101,16 @@ describe('the API of objects', () => {
       const { body } = await api.rest.post('/v1/tokens').send({ user, scopes: ['submit'] });
       return { authorization: `Bearer ${(body as { token: string }).token}` };
     };
-    const [ann, eve] = [await signIn('ann'), await signIn('eve')];
+    const ann = await signIn('ann');
+    const eve = await signIn('eve');
     const bytes = Buffer.alloc(limits.pageBytesMax * 10, 'ann');
     const path = `/${sha256(bytes)}`;
     jest.spyOn(store, 'sealObject').mockResolvedValueOnce({ outcome: 'incomplete' });
     await call('PUT', path, bytes, ann);
     const hasPages = async (user: typeof ann) =>
       (await call('HEAD', path, undefined, user)).headers.get('das-stored') !== '0';
-    expect([await hasPages(ann), await hasPages(eve)]).toEqual([true, false]);
+    expect(await hasPages(ann)).toBe(true);
+    expect(await hasPages(eve)).toBe(false);
   });
 
   it('continues an upload after its last stored page', async () => {
@@ -116,13 +122,15 @@ describe('the API of objects', () => {
     }
     const head = await call('HEAD', `/${name}`);
     const start = Number(head.headers.get('das-stored'));
-    expect([head.status, start]).toEqual([404, 8 * limits.pageBytesMax]);
+    expect({ status: head.status, start }).toEqual({ status: 404, start: 8 * limits.pageBytesMax });
     const range = (from: number) => ({ 'content-range': `bytes ${from}-${bytes.length - 1}/${bytes.length}` });
     const wrong = await call('PUT', `/${name}`, bytes.subarray(1), range(1));
-    expect([wrong.status, await wrong.json()]).toMatchObject([400, { field: 'Content-Range' }]);
+    expect(wrong.status).toBe(400);
+    expect(await wrong.json()).toMatchObject({ field: 'Content-Range' });
     const piece = { 'content-range': `bytes ${start}-${start + 9}/${bytes.length}` };
     const incomplete = await call('PUT', `/${name}`, bytes.subarray(start, start + 10), piece);
-    expect([incomplete.status, await incomplete.json()]).toMatchObject([400, { field: 'Content-Range' }]);
+    expect(incomplete.status).toBe(400);
+    expect(await incomplete.json()).toMatchObject({ field: 'Content-Range' });
     expect((await call('PUT', `/${name}`, bytes.subarray(start), range(start))).status).toBe(201);
     expect(sha256(Buffer.from(await (await call('GET', `/${name}`)).arrayBuffer()))).toBe(name);
   });

@@ -17,7 +17,9 @@ describe('the requests of the web page', () => {
     return { cookie: headers['set-cookie']?.[0] ?? '', 'das-session': String(body.secret) };
   }
   let session: Awaited<ReturnType<typeof startSession>>;
-  beforeAll(async () => void (session = await startSession()));
+  beforeAll(async () => {
+    session = await startSession();
+  });
 
   const get = (path: string, headers: Record<string, string> = session) => request(api.url).get(path).set(headers);
   const submit = (headers: Record<string, string>, query = '') =>
@@ -63,8 +65,10 @@ describe('the requests of the web page', () => {
     for (const half of [{ cookie, 'Sec-Fetch-Site': 'same-origin' }, { 'das-session': secret }] as Record<
       string,
       string
-    >[])
-      expect([(await get('/v1/session', half)).status, (await submit(half)).status]).toEqual([401, 401]);
+    >[]) {
+      expect((await get('/v1/session', half)).status).toBe(401);
+      expect((await submit(half)).status).toBe(401);
+    }
     expect((await submit({ cookie }, `?das-session=${secret}`)).status).toBe(401);
     expect((await get(`/v1/jobs?limit=1&das-session=${secret}`, { cookie })).status).toBe(200);
     expect((await submit(session)).status).toBe(202);
@@ -74,8 +78,10 @@ describe('the requests of the web page', () => {
     const ended = await startSession();
     const stream = await openStream('/v1/live?watch=cluster', ended);
     const out = await request(api.url).delete('/v1/session').set(ended);
-    expect([out.status, out.headers['set-cookie']?.[0]]).toEqual([204, expect.stringContaining('Max-Age=0')]);
-    expect([(await get('/v1/session', ended)).status, (await get('/v1/session')).status]).toEqual([401, 200]);
+    expect(out.status).toBe(204);
+    expect(out.headers['set-cookie']?.[0]).toEqual(expect.stringContaining('Max-Age=0'));
+    expect((await get('/v1/session', ended)).status).toBe(401);
+    expect((await get('/v1/session')).status).toBe(200);
     await expect(api.passTimeFor(stream.text())).rejects.toThrow('terminated');
   });
 
@@ -93,7 +99,8 @@ describe('the requests of the web page', () => {
     if (status === 404) return expect(body.hint).toContain('npm run build');
     const [, nonce] = /'nonce-([\w-]+)'/.exec(headers['content-security-policy'] ?? '') ?? [];
     expect(headers['content-security-policy']).toContain("default-src 'none'; script-src 'self'");
-    expect([headers['cache-control'], text.includes(`nonce="${nonce}"`)]).toEqual(['no-store', true]);
+    expect(headers['cache-control']).toBe('no-store');
+    expect(text.includes(`nonce="${nonce}"`)).toBe(true);
     const [, asset] = /src="\.(\/assets\/[^"]+\.js)"/.exec(text) ?? [];
     const script = await request(api.url).get(asset!);
     expect(script.headers).toMatchObject({

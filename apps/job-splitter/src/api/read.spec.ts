@@ -55,7 +55,7 @@ describe('reading a job', () => {
 
     it('are refused without follow while the job is unfinished', async () => {
       const { status, body } = await get(`/v1/jobs/${getJobId(await submitJob())}/results`);
-      expect([status, body.code]).toEqual([409, 'JOB_UNFINISHED']);
+      expect({ status, code: body.code }).toEqual({ status: 409, code: 'JOB_UNFINISHED' });
       expect(body.hint).toContain('waitMs');
     });
 
@@ -67,7 +67,11 @@ describe('reading a job', () => {
       const job = await submitJob();
       api.store.end(job, 'cancelled');
       const { status, body } = await get(`/v1/jobs/${getJobId(job)}/results`);
-      expect([status, body.code, body.failure.code]).toEqual([409, 'JOB_ENDED', 'JOB_CANCELLED']);
+      expect({ status, bodyCode: body.code, failureCode: body.failure.code }).toEqual({
+        status: 409,
+        bodyCode: 'JOB_ENDED',
+        failureCode: 'JOB_CANCELLED',
+      });
       expect(body.hint).toMatch(/partial.*failures/);
       expect((await get(`/v1/jobs/${getJobId(job)}/results?follow`)).status).toBe(409);
     });
@@ -178,7 +182,8 @@ describe('reading a job', () => {
 
   describe('jobs', () => {
     it('are listed in pages with the newest first, and can be filtered by state', async () => {
-      const [first, second] = [await submitJob(), await submitJob()];
+      const first = await submitJob();
+      const second = await submitJob();
       api.store.end(second, 'succeeded');
       const page = (await get('/v1/jobs?limit=1')).body;
       expect(page.jobs.map(({ id }: { id: string }) => id)).toEqual([getJobId(second)]);

@@ -20,8 +20,10 @@ import { natsServer } from '@das/testing';
 import { restToken, testApi } from '../testing/test-api.js';
 
 const map = { code: { text: 'def map(item): return item' }, input: { range: [0, 2] } };
-const [key, otherKey] = ['1f'.repeat(32), '2e'.repeat(32)];
-const [ofService, ofNode] = [{ publicKey: 'c2VydmljZQ==' }, { publicKey: 'bm9kZQ==' }];
+const key = '1f'.repeat(32);
+const otherKey = '2e'.repeat(32);
+const ofService = { publicKey: 'c2VydmljZQ==' };
+const ofNode = { publicKey: 'bm9kZQ==' };
 const part = formatPartId('map', 0, 2, 0);
 
 describe('the rendezvous of files', () => {
@@ -58,9 +60,13 @@ describe('the rendezvous of files', () => {
   async function openStream() {
     const job = await submit(key);
     const { polled } = await startPoll(job);
-    const [offer, { offers }] = [await ask(job), await polled];
+    const offer = await ask(job);
+    const { offers } = await polled;
     if (offer.outcome !== 'offered') throw new Error(offer.outcome);
-    expect([offer, offers]).toMatchObject([{ ...ofService, url: api.url }, [{ ...ofNode, node: 'node-1' }]]);
+    expect({ offer, offers }).toMatchObject({
+      offer: { ...ofService, url: api.url },
+      offers: [{ ...ofNode, node: 'node-1' }],
+    });
     const targets = [offer.target, offers[0]!.target];
     const [node, service] = await Promise.all(targets.map((target) => dialUpgrade(api.url + target)));
     return { job, targets, node: node!.resume(), service: service!.resume() };
@@ -110,8 +116,10 @@ describe('the rendezvous of files', () => {
 
   it('gives the offers to the newest poll', async () => {
     const job = await submit(key);
-    const [older, newer] = [await startPoll(job), await startPoll(job)];
-    expect([await ask(job), await newer.polled]).toMatchObject([{ outcome: 'offered' }, { offers: [ofNode] }]);
+    const older = await startPoll(job);
+    const newer = await startPoll(job);
+    expect(await ask(job)).toMatchObject({ outcome: 'offered' });
+    expect(await newer.polled).toMatchObject({ offers: [ofNode] });
     expect(await api.passTimeFor(older.polled)).toEqual({ offers: [] });
   });
 
@@ -139,7 +147,8 @@ describe('the rendezvous of files', () => {
   });
 
   it('refuses an admin without the key, before and after the service has started', async () => {
-    const [job, sandboxJob] = [await submit(key), await submit()];
+    const job = await submit(key);
+    const sandboxJob = await submit();
     const tryAll = () => Promise.all([poll(job, undefined), poll(job, otherKey), poll(sandboxJob, undefined)]);
     const refusals = Array.from({ length: 3 }, () => ({ code: 'WORKSPACE_KEY_MISSING' }));
     expect(await tryAll()).toMatchObject(refusals);

@@ -13,7 +13,7 @@ describe('the requests that help to write a script', () => {
     const inspect = (script: object) => post('/v1/scripts/inspect', { filename: 'a.py', ...script });
     expect((await inspect({ text })).body).toMatchObject({ functions: { map: true, split: false } });
     const { status, body } = await inspect({ text: 'x = 1\ndef map(:' });
-    expect([status, body]).toEqual([200, { fault: expect.objectContaining({ line: 2, column: 9 }) }]);
+    expect({ status, body }).toEqual({ status: 200, body: { fault: expect.objectContaining({ line: 2, column: 9 }) } });
     expect((await inspect({})).body).toMatchObject({ code: 'REQUEST_INVALID', field: 'text' });
   });
 
@@ -49,7 +49,8 @@ describe('the requests that help to write a script', () => {
       .field('spec', JSON.stringify({ code: { text }, input: { format: 'ndjson' } }))
       .attach('input', Buffer.from(lines.join('')), 'items.ndjson');
     const shorten = (items: string) => items.replace(/[a-e]{9,}/g, (letters) => `${letters[0]} × ${letters.length}`);
-    let [received, cursor] = ['', undefined as string | undefined];
+    let received = '';
+    let cursor = undefined as string | undefined;
     do {
       const payload = Buffer.from(JSON.stringify({ job: job.id, from: 1, limit: 3, cursor }));
       const reply = await api.plain.request(

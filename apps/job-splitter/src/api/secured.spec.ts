@@ -67,7 +67,8 @@ describe('the API of a node with a credential', () => {
   });
 
   it('hides a job from the messages of other users', async () => {
-    const [ann, bob] = [await api.createUser('ann', ['submit']), await api.createUser('bob', ['submit'])];
+    const ann = await api.createUser('ann', ['submit']);
+    const bob = await api.createUser('bob', ['submit']);
     const { id } = (await ann.rest.post('/v1/jobs').send(script).expect(202)).body as { id: string };
     const aboutJob = messages.filter(({ body }) => 'job' in body);
     await expectRefused(aboutJob, bob.id, 'JOB_NOT_FOUND', id);
@@ -80,7 +81,7 @@ describe('the API of a node with a credential', () => {
     const { id, token } = await api.createUser('ann', ['read'], { natsKey });
     const stream = await fetch(`${api.url}/v1/live?watch=jobs`, { headers: { authorization: `Bearer ${token}` } });
     await api.rest.delete(`/v1/tokens/${id}`).expect(200);
-    expect([stream.status, revoked]).toEqual([200, [{ id }]]);
+    expect({ status: stream.status, revoked }).toEqual({ status: 200, revoked: [{ id }] });
     await expect(api.passTimeFor(stream.text())).rejects.toMatchObject({ message: 'terminated' });
   });
 

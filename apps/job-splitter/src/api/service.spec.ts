@@ -22,11 +22,11 @@ describe('the API', () => {
     'rejects requests without a token: %s',
     async (path) => {
       const without = await request(api.url).get(path);
-      expect([without.status, without.body.code, without.headers['www-authenticate']]).toEqual([
-        401,
-        'UNAUTHORIZED',
-        'Bearer',
-      ]);
+      expect({
+        status: without.status,
+        code: without.body.code,
+        wwwAuthenticate: without.headers['www-authenticate'],
+      }).toEqual({ status: 401, code: 'UNAUTHORIZED', wwwAuthenticate: 'Bearer' });
       const wrong = await request(api.url).get(path).set('Authorization', `Bearer ${restToken}x`);
       expect(wrong.status).toBe(401);
     },
@@ -72,7 +72,11 @@ describe('the API', () => {
 
   it('returns a problem document for an unknown route', async () => {
     const { status, body, headers } = await get('/v1/nothing');
-    expect([status, body.code, body.type]).toEqual([404, 'NOT_FOUND', 'urn:das-node:error:NOT_FOUND']);
+    expect({ status, code: body.code, type: body.type }).toEqual({
+      status: 404,
+      code: 'NOT_FOUND',
+      type: 'urn:das-node:error:NOT_FOUND',
+    });
     expect(headers['content-type']).toContain('application/problem+json');
     expect((await get('/v1/jobs/%E0%A4%A')).body).toMatchObject({ code: 'REQUEST_INVALID', status: 400 });
   });
@@ -104,7 +108,7 @@ describe('the API', () => {
       const response = await api.passTimeFor(request(api.url).get('/health/ready'));
       return !response.ok && response;
     });
-    expect([status, body]).toEqual([503, { ready: false, reasons: ['leader: unknown'] }]);
+    expect({ status, body }).toEqual({ status: 503, body: { ready: false, reasons: ['leader: unknown'] } });
   });
 
   it('counts its requests by route, not by path', async () => {

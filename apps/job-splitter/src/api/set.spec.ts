@@ -12,13 +12,14 @@ describe('PATCH /v1/jobs/{id}', () => {
   it('shows a pause at once, and gives retries and clones the new options without the pause', async () => {
     const id = await submit({ ...mapJob, concurrency: 2, rate: '1/s' });
     const { body } = await patch(id, { priority: 200, concurrency: 0, rate: null });
-    expect([body.options, body.waiting]).toEqual([
-      { priority: 200, concurrency: 2, tolerate: 0 },
-      { code: 'paused', text: `It is paused; das job resume ${id} continues it.` },
-    ]);
+    expect({ options: body.options, waiting: body.waiting }).toEqual({
+      options: { priority: 200, concurrency: 2, tolerate: 0 },
+      waiting: { code: 'paused', text: `It is paused; das job resume ${id} continues it.` },
+    });
     const submission = (await api.rest.get(`/v1/jobs/${id}/submission`)).body;
     const clone = (await api.rest.get(`/v1/jobs/${await submit(submission)}`)).body;
-    expect([clone.options, clone.waiting?.code === 'paused']).toEqual([body.options, false]);
+    expect(clone.options).toEqual(body.options);
+    expect(clone.waiting?.code === 'paused').toBe(false);
   });
 
   it.each([
@@ -29,7 +30,7 @@ describe('PATCH /v1/jobs/{id}', () => {
     [{ rate: '5/s' }, command, 'reads many items'],
   ])('refuses %j', async (changes, job, detail) => {
     const { status, body } = await patch(await submit(job), changes);
-    expect([status, body.detail]).toEqual([400, expect.stringContaining(detail)]);
+    expect({ status, detail: body.detail }).toEqual({ status: 400, detail: expect.stringContaining(detail) });
   });
 
   it('refuses a deadline that has passed', async () => {

@@ -101,7 +101,7 @@ describe('submitting a job in parts', () => {
   it('stores a large input in order, one block at a time, and seals it', async () => {
     const lines = Array.from({ length: 3_000 }, (_, i) => JSON.stringify({ i, pad: 'x'.repeat(400) }));
     const { status, body } = await upload(lines.join('\n'));
-    expect([status, body.items]).toMatchObject([202, { total: 3_000, final: true }]);
+    expect({ status, items: body.items }).toMatchObject({ status: 202, items: { total: 3_000, final: true } });
     const { blocks } = api.store.job(body.id);
     expect(blocks.map(({ no }) => no)).toEqual(blocks.map((_, no) => no));
     expect(blocks.length).toBeGreaterThan(4);
@@ -113,30 +113,39 @@ describe('submitting a job in parts', () => {
     const before = api.store.abandoned.length;
     api.store.onAppended = () => (api.store.loseNextReply = true);
     const { status, body } = await upload(manyLines);
-    expect([status, body.state, api.store.abandoned.length]).toEqual([202, 'running', before]);
+    expect({ status, state: body.state, abandonedLength: api.store.abandoned.length }).toEqual({
+      status: 202,
+      state: 'running',
+      abandonedLength: before,
+    });
   });
 
   it('reports that the upload paused for too long if its job was deleted during the upload', async () => {
     api.store.onAppended = () => api.store.jobs.clear();
     const { status, body } = await upload(manyLines);
-    expect([status, body.code, body.detail]).toEqual([
-      409,
-      'JOB_ENDED',
-      'the upload paused for more than 10 minutes, so its job was deleted',
-    ]);
+    expect({ status, code: body.code, detail: body.detail }).toEqual({
+      status: 409,
+      code: 'JOB_ENDED',
+      detail: 'the upload paused for more than 10 minutes, so its job was deleted',
+    });
   });
 
   it('rejects a large input with an invalid line, reports the line, and abandons the job', async () => {
     const before = api.store.abandoned.length;
     const { status, body } = await upload(`${manyLines}oops\n`);
-    expect([status, body.code, body.line, body.text]).toEqual([400, 'INPUT_NOT_JSON', 20_001, 'oops']);
+    expect({ status, code: body.code, line: body.line, text: body.text }).toEqual({
+      status: 400,
+      code: 'INPUT_NOT_JSON',
+      line: 20_001,
+      text: 'oops',
+    });
     expect(api.store.abandoned).toHaveLength(before + 1);
   });
 
   it('rejects an invalid line at once and discards the rest of the upload, so that the client receives the response', async () => {
     const rest = Buffer.alloc(48 * 1024 * 1024, '{"n":1}\n');
     const { status, body } = await upload(Buffer.concat([Buffer.from('{\n'), rest]), 'x.ndjson');
-    expect([status, body.code, body.line]).toEqual([400, 'INPUT_NOT_JSON', 1]);
+    expect({ status, code: body.code, line: body.line }).toEqual({ status: 400, code: 'INPUT_NOT_JSON', line: 1 });
   });
 
   it('abandons the job if the client disconnects during the upload', async () => {
@@ -184,7 +193,7 @@ describe('submitting a job in parts', () => {
     ],
   ])('rejects %s', async (_what, send, expected) => {
     const { status, body } = await send();
-    expect([status, body.code]).toEqual([400, 'REQUEST_INVALID']);
+    expect({ status, code: body.code }).toEqual({ status: 400, code: 'REQUEST_INVALID' });
     expect(body.detail).toContain(expected);
   });
 
@@ -202,10 +211,10 @@ describe('submitting a job in parts', () => {
     const cutOff = await post()
       .set('Content-Type', type)
       .send(`${part('code', text)}${part('input', '1\n2\n')}`);
-    expect([cutOff.status, cutOff.body.code]).toEqual([400, 'REQUEST_INVALID']);
+    expect({ status: cutOff.status, code: cutOff.body.code }).toEqual({ status: 400, code: 'REQUEST_INVALID' });
     const missing = await post()
       .set('Content-Type', type)
       .send(`${part('spec', '{"input":{"format":"lines"}}')}${part('code', text)}--x--`);
-    expect([missing.status, missing.body.code]).toEqual([400, 'INPUT_MISSING']);
+    expect({ status: missing.status, code: missing.body.code }).toEqual({ status: 400, code: 'INPUT_MISSING' });
   });
 });

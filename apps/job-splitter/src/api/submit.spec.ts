@@ -29,7 +29,7 @@ describe('submitting a job', () => {
 
   it('returns 202 with the job and its address after the complete input is stored', async () => {
     const { status, body, headers } = await post().send({ ...mapJob, name: 'three', params: { a: 1 }, tolerate: '5%' });
-    expect([status, headers.location]).toEqual([202, `/v1/jobs/${body.id}`]);
+    expect({ status, location: headers.location }).toEqual({ status: 202, location: `/v1/jobs/${body.id}` });
     expect(body).toMatchObject({
       name: 'three',
       state: 'running',
@@ -77,7 +77,7 @@ describe('submitting a job', () => {
       .parse(asText)
       .send(mapJob);
     const byQuery = await post('/v1/jobs?wait=30s&results=1').buffer(true).parse(asText).send(mapJob);
-    expect([byHeader.status, byQuery.status]).toEqual([200, 200]);
+    expect({ byHeader: byHeader.status, byQuery: byQuery.status }).toEqual({ byHeader: 200, byQuery: 200 });
     expect(byHeader.body).toBe('1\n{"a":"é"}\nnull\n');
     expect(byQuery.body).toBe(byHeader.body);
     expect(api.store.gets).toBe(asked);
@@ -87,18 +87,18 @@ describe('submitting a job', () => {
   it('with wait and Accept: NDJSON, returns the result that the announcement contains', async () => {
     api.store.onSealed = (job) => api.store.end(job, 'succeeded', { result: '"told"\n' });
     const { status, body } = await post('/v1/jobs?wait=30s&results=1').buffer(true).parse(asText).send(mapJob);
-    expect([status, body]).toEqual([200, '"told"\n']);
+    expect({ status, body }).toEqual({ status: 200, body: '"told"\n' });
   });
 
   it('returns 202 if the time of wait expires before the job ends', async () => {
     const { status, body } = await post('/v1/jobs?wait=50ms').send(mapJob);
-    expect([status, body.state]).toEqual([202, 'running']);
+    expect({ status, state: body.state }).toEqual({ status: 202, state: 'running' });
   });
 
   it('with wait, detects the end of the job by polling if the announcement is lost', async () => {
     api.store.onSealed = (job) => api.store.end(job, 'succeeded', { silently: true });
     const { status, body } = await post('/v1/jobs?wait=30s').send(mapJob);
-    expect([status, body.state]).toEqual([200, 'succeeded']);
+    expect({ status, state: body.state }).toEqual({ status: 200, state: 'succeeded' });
   });
 
   it('returns the view of a failed job, or 409 with the failure if the client requested the result', async () => {
@@ -126,7 +126,7 @@ describe('submitting a job', () => {
     for (const job of [mapJob, { code: { text }, input: { range: [0, 8] } }]) {
       api.store.loseNextReply = true;
       const { status, body } = await post().send(job);
-      expect([status, body.state]).toEqual([202, 'running']);
+      expect({ status, state: body.state }).toEqual({ status: 202, state: 'running' });
     }
   });
 
@@ -146,7 +146,11 @@ describe('submitting a job', () => {
       const before = api.store.jobs.size;
       const first = await postWithKey('same', mapJob);
       const again = await postWithKey('"same"', mapJob);
-      expect([again.status, again.headers.location, again.body]).toEqual([202, first.headers.location, first.body]);
+      expect({ status: again.status, location: again.headers.location, body: again.body }).toEqual({
+        status: 202,
+        location: first.headers.location,
+        body: first.body,
+      });
       expect(await api.ask('das.v1.jobs.submit.me', { ...mapJob, idempotencyKey: 'same' })).toEqual(first.body);
       expect(api.store.jobs.size).toBe(before + 1);
     });
@@ -164,7 +168,7 @@ describe('submitting a job', () => {
     it('rejects a different body', async () => {
       await postWithKey('reused', mapJob);
       const { status, body } = await postWithKey('reused', { ...mapJob, input: { items: [1] } });
-      expect([status, body.code]).toEqual([422, 'IDEMPOTENCY_KEY_REUSED']);
+      expect({ status, code: body.code }).toEqual({ status: 422, code: 'IDEMPOTENCY_KEY_REUSED' });
     });
 
     it('asks the client to retry later while the first submission is still being uploaded', async () => {
@@ -181,13 +185,17 @@ describe('submitting a job', () => {
       const stop = await otherNode.handle(jobsUploading, async () => ({ uploading: true }));
       const { status, body, headers } = await postWithKey('uploading', mapJob);
       stop();
-      expect([status, body.code, headers['retry-after']]).toEqual([409, 'IDEMPOTENCY_KEY_IN_USE', '2']);
+      expect({ status, code: body.code, retryAfter: headers['retry-after'] }).toEqual({
+        status: 409,
+        code: 'IDEMPOTENCY_KEY_IN_USE',
+        retryAfter: '2',
+      });
       expect(body.detail).toContain('node-9 is still receiving');
     });
 
     it('rejects an invalid key', async () => {
       const { status, body } = await postWithKey('a b', mapJob);
-      expect([status, body.field]).toEqual([400, 'Idempotency-Key']);
+      expect({ status, field: body.field }).toEqual({ status: 400, field: 'Idempotency-Key' });
     });
   });
 
@@ -227,19 +235,25 @@ describe('submitting a job', () => {
   it('rejects JSON that is nested too deeply, in the body and in items', async () => {
     const deep = '['.repeat(400_000);
     const body = await post().set('Content-Type', 'application/json').send(`{"params":{"a":${deep}`);
-    expect([body.status, body.body.detail]).toEqual([400, 'the body is nested too deeply']);
+    expect({ status: body.status, detail: body.body.detail }).toEqual({
+      status: 400,
+      detail: 'the body is nested too deeply',
+    });
     const items = await post()
       .field('spec', '{"input":{"format":"ndjson"}}')
       .attach('code', Buffer.from(text), 'job.py')
       .attach('input', Buffer.from(deep), 'input');
-    expect([items.status, items.body.detail]).toEqual([400, 'input, line 1 is nested too deeply']);
+    expect({ status: items.status, detail: items.body.detail }).toEqual({
+      status: 400,
+      detail: 'input, line 1 is nested too deeply',
+    });
   });
 
   it('rejects a body that is too large and an invalid wait', async () => {
     const large = await post()
       .type('json')
       .send(JSON.stringify({ code: { text: 'x'.repeat(5 * 1024 * 1024) } }));
-    expect([large.status, large.body.code]).toEqual([413, 'PAYLOAD_TOO_LARGE']);
+    expect({ status: large.status, code: large.body.code }).toEqual({ status: 413, code: 'PAYLOAD_TOO_LARGE' });
     expect((await post('/v1/jobs?wait=soon').send(mapJob)).body).toMatchObject({
       code: 'REQUEST_INVALID',
       field: 'wait',
@@ -254,7 +268,11 @@ describe('submitting a job', () => {
     api.store.fault = new Fault('STORE_UNAVAILABLE', 'no connection to Postgres');
     // This test sends a query instead of a submission, because the API retries submissions (see uploads.spec.ts).
     const { status, body, headers } = await api.rest.get('/v1/jobs');
-    expect([status, body.code, headers['retry-after']]).toEqual([503, 'STORE_UNAVAILABLE', '2']);
+    expect({ status, code: body.code, retryAfter: headers['retry-after'] }).toEqual({
+      status: 503,
+      code: 'STORE_UNAVAILABLE',
+      retryAfter: '2',
+    });
   });
 
   it('requests the inspection of the script only once', async () => {

@@ -36,7 +36,9 @@ const isServed = (port: number, ca: string, pem?: string): Promise<boolean> =>
 it.each(['the cluster', 'DAS_TLS_CA'])(
   'serves only gRPC clients with a certificate from the CA of %s',
   async (source) => {
-    const [node, client, stranger] = [createIdentity('node'), createIdentity('client'), createIdentity('client')];
+    const node = createIdentity('node');
+    const client = createIdentity('client');
+    const stranger = createIdentity('client');
     const own = { DAS_TLS_CA: client.file, DAS_TLS_CERT: node.file, DAS_TLS_KEY: node.file };
     // With DAS_TLS_CA, the CA of the cluster no longer counts.
     const [config, ca] = source === 'DAS_TLS_CA' ? [own, stranger.pem] : [{}, client.pem];

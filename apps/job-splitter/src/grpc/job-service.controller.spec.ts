@@ -27,7 +27,8 @@ function stream(onMessage: (message: { offset: number; data: Uint8Array }, done:
 
 describe('the call Stream', () => {
   it('buffers at most two pages for a slow reader', async () => {
-    let [received, bufferedMax] = [0, 0];
+    let received = 0;
+    let bufferedMax = 0;
     const { count, call, ended } = stream(({ offset, data }, done) => {
       expect(offset).toBe(received);
       bufferedMax = Math.max(bufferedMax, count.read - received);

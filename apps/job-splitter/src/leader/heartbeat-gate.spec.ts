@@ -8,7 +8,8 @@ const permit = { slots: 2, labels: { zone: 'a' } };
 const listed = new Map([[node, { name: node, role: 'worker', permit } satisfies NodeRow]]);
 
 function createGate() {
-  const [clock, read] = [new FakeClock(), jest.fn().mockResolvedValue(listed)];
+  const clock = new FakeClock();
+  const read = jest.fn().mockResolvedValue(listed);
   const passed: ExecutorHeartbeat[] = [];
   const gate = new HeartbeatGate(clock, read, (heartbeat) => passed.push(heartbeat));
   const send = async (afterMs: number, claims = {}) => {

@@ -44,13 +44,15 @@ const createJob = (open: number): LoadedJob => {
 
 describe('reading jobs for a new leader', () => {
   it('omits an unreadable job, and continues after a page that has no other one', async () => {
-    const [good, { record, counts }] = [createJob(0), createJob(0)];
+    const good = createJob(0);
+    const { record, counts } = createJob(0);
     const first = { jobs: [{ record: { ...record, isUnreadable: true }, counts }], more: true };
     const request = async (_: unknown, { after }: { after?: string }) => ({
       body: after === record.spec.job ? { jobs: [good], more: false } : first,
     });
     const loader = new JobLoader({ request } as unknown as ServiceBus);
-    expect([await loader.readJobs(), await loader.readJob(record.spec.job)]).toEqual([[good], undefined]);
+    expect(await loader.readJobs()).toEqual([good]);
+    expect(await loader.readJob(record.spec.job)).toBeUndefined();
     expect(loader.listSkipped()).toMatchObject([{ job: record.spec.job, waiting: { code: 'leader' } }]);
   });
 

@@ -19,7 +19,8 @@ import { LeaderSettings } from './leader.config.js';
 import { LeaderShell } from './leader.service.js';
 
 type Acts = RequestOf<typeof savePlan>;
-const [own, old] = [parseNodeId('node-1'), parseNodeId('node-2')];
+const own = parseNodeId('node-1');
+const old = parseNodeId('node-2');
 const job = parseJobId('j-1');
 const said = { incarnation: 1, address: '127.0.0.1:2', sinceMs: 5, services: [], labels: {}, version: '0.1.0' };
 const record: JobRecord = {
@@ -63,7 +64,9 @@ describe('a new leader after its predecessor has failed', () => {
     const createId = (): string => `id-${(ids += 1)}`;
     const createBus = (service: string) => new TypedServiceBus(hub.connect(), { node: own, service }, clock, createId);
     bus = createBus('stand-ins');
-    [saved, state, gate] = [[], 'dead', Promise.resolve()];
+    saved = [];
+    state = 'dead';
+    gate = Promise.resolve();
     await bus.handle(listMembers, async () => {
       await gate;
       return { members: [{ ...said, node: old, state }] };

@@ -21,7 +21,7 @@ describe('the metadata of a member', () => {
   it('is decoded as it was encoded', () => {
     const encoded = facts({ restUrl: 'http://10.0.0.1:8080', slots: 64, services, labels: { zone: 'a', gpu: '' } });
     const { bytes, dropped } = encodeMeta(encoded, 512);
-    expect([dropped, decodeMeta(bytes)]).toEqual([[], encoded]);
+    expect({ dropped, decodeMeta: decodeMeta(bytes) }).toEqual({ dropped: [], decodeMeta: encoded });
     expect(bytes.length).toBeLessThan(160);
   });
 
@@ -29,7 +29,7 @@ describe('the metadata of a member', () => {
     const { labels } = parseLabels(`k=${'v'.repeat(60)},l=${'w'.repeat(50)}`) as { labels: Record<string, string> };
     const restUrl = `http://${'x'.repeat(293)}`;
     const { bytes, dropped } = encodeMeta(facts({ restUrl, slots: 1_024, services, labels }), 512);
-    expect([dropped, restUrl.length]).toEqual([[], 300]);
+    expect({ dropped, restUrlLength: restUrl.length }).toEqual({ dropped: [], restUrlLength: 300 });
     expect(bytes.length).toBeLessThanOrEqual(512);
   });
 
@@ -37,7 +37,7 @@ describe('the metadata of a member', () => {
     const labels = { zone: 'a'.repeat(90) };
     expect(encodeMeta(facts({ labels, restUrl: 'http://a' }), 120).dropped).toEqual(['labels']);
     const { bytes, dropped } = encodeMeta(facts({ restUrl: 'é'.repeat(300) }), 512);
-    expect([dropped, decodeMeta(bytes)]).toEqual([['labels', 'restUrl'], facts()]);
+    expect({ dropped, decodeMeta: decodeMeta(bytes) }).toEqual({ dropped: ['labels', 'restUrl'], decodeMeta: facts() });
   });
 
   it('contains the route, shortened if it does not fit, and ignores an invalid one', () => {
@@ -165,7 +165,9 @@ describe('an announced node', () => {
 
 describe('a step of a key rotation', () => {
   const key = (name: string): RingKey => ({ text: name, fingerprint: `#${name}` });
-  const [a, b, c] = [key('a'), key('b'), key('c')];
+  const a = key('a');
+  const b = key('b');
+  const c = key('c');
   const after = (ring: RingKey[], action: 'install' | 'use' | 'remove', one: RingKey, max = 4): string => {
     const plan = planKeys(ring, action, one, max);
     return plan.outcome === 'refused' ? 'refused' : `${plan.outcome} ${plan.keys.map(({ text }) => text).join('')}`;
@@ -187,7 +189,8 @@ describe('a step of a key rotation', () => {
 
   it('accepts the fingerprint of an installed key', () => {
     const named = { text: '#b', fingerprint: '#b' };
-    expect([after([a, b], 'use', named), after([a, b], 'remove', named)]).toEqual(['done ba', 'done a']);
+    expect(after([a, b], 'use', named)).toBe('done ba');
+    expect(after([a, b], 'remove', named)).toBe('done a');
   });
 
   it('limits the number of keys, and does not change them if it only lists them', () => {

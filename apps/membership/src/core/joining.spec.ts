@@ -16,7 +16,10 @@ it('doubles the pause after each failure, for a limited number of names', () => 
     while (!backOff.isReady('a', at + pause)) pause += 1;
     return pause;
   };
-  expect([pauseAfter(0, 35), pauseAfter(100, 35), pauseAfter(200, 35), pauseAfter(300, 5)]).toEqual([10, 20, 35, 10]);
+  expect(pauseAfter(0, 35)).toBe(10);
+  expect(pauseAfter(100, 35)).toBe(20);
+  expect(pauseAfter(200, 35)).toBe(35);
+  expect(pauseAfter(300, 5)).toBe(10);
   backOff.recordSuccess('a');
   expect(pauseAfter(400, 35)).toBe(10);
   for (const name of ['b', 'c']) backOff.recordFailure(name, 400, 35);
@@ -28,12 +31,10 @@ it('doubles the pause after each failure, for a limited number of names', () => 
 it('stores round-trip times of present members only, even if an ack arrives late', () => {
   const trips = new RoundTrips();
   const after = (act: () => void): number | undefined => (act(), trips.get('a'));
-  expect([
-    after(() => trips.recordProbe('a', 1)),
-    after(() => trips.addMember('a')),
-    after(() => trips.recordProbe('a', 2)),
-    after(() => trips.removeMember('a')),
-    after(() => trips.recordProbe('a', 3)),
-    after(() => trips.addMember('a')),
-  ]).toEqual([undefined, undefined, 2, undefined, undefined, undefined]);
+  expect(after(() => trips.recordProbe('a', 1))).toBeUndefined();
+  expect(after(() => trips.addMember('a'))).toBeUndefined();
+  expect(after(() => trips.recordProbe('a', 2))).toBe(2);
+  expect(after(() => trips.removeMember('a'))).toBeUndefined();
+  expect(after(() => trips.recordProbe('a', 3))).toBeUndefined();
+  expect(after(() => trips.addMember('a'))).toBeUndefined();
 });

@@ -60,7 +60,8 @@ export function decodeMeta(bytes: Uint8Array): MemberFacts | undefined {
   const startedAt = count(given['t']);
   if (version === undefined || startedAt === undefined) return undefined;
   const services = [...(parseText(given['s'], 32) ?? '')].flatMap((code) => namesByCode.get(code) ?? []);
-  const [restUrl, slots] = [parseText(given['u'], 300), count(given['n'])];
+  const restUrl = parseText(given['u'], 300);
+  const slots = count(given['n']);
   return {
     version,
     startedAt,

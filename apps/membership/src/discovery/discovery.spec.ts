@@ -8,7 +8,8 @@ import { membershipLimits } from '../limits.js';
 import { GossipCluster, someKey } from '../testing/gossip-cluster.js';
 
 describe('discovery', () => {
-  const [a, b] = [parseNodeId('node-a'), parseNodeId('node-b')];
+  const a = parseNodeId('node-a');
+  const b = parseNodeId('node-b');
   let clock: FakeClock;
   let cluster: GossipCluster;
 

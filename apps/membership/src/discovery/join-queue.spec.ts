@@ -13,7 +13,11 @@ describe('the join queue', () => {
   let chance: number;
 
   beforeEach(() => {
-    [clock, others, joins, known, chance] = [new FakeClock(), 2, [], new Set(), 0.5];
+    clock = new FakeClock();
+    others = 2;
+    joins = [];
+    known = new Set();
+    chance = 0.5;
     answer = () => Promise.resolve(true);
     queue = new JoinQueue({
       clock,
@@ -66,7 +70,8 @@ describe('the join queue', () => {
   });
 
   it('doubles the pause after each failed join until the node restarts', async () => {
-    [chance, others] = [0, 999];
+    chance = 0;
+    others = 999;
     answer = () => Promise.resolve(false);
     for (let seconds = 0; seconds < 1_200; seconds += 10) {
       queue.add(createFoundNode('a'));

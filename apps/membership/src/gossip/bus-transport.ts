@@ -70,7 +70,8 @@ export class BusTransport implements Transport {
   }
 
   #receive({ from, data, stream: header }: GossipFrame): void {
-    const [remote, bytes] = [decodeAddress(from), Buffer.from(data, 'base64')];
+    const remote = decodeAddress(from);
+    const bytes = Buffer.from(data, 'base64');
     if (header === undefined) return this.#handler?.onPacket(bytes, remote);
     const { id, reply, index, end } = header;
     const key = toKey(remote, id, !reply);

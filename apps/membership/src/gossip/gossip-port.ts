@@ -92,7 +92,8 @@ export class GossipPort {
    * @throws StartError if the configured port is in use
    */
   async #openPort(place: GossipBinding): Promise<MemberlistPorts> {
-    const [file, isFixed] = [this.#portFile, place.port !== 0];
+    const file = this.#portFile;
+    const isFixed = place.port !== 0;
     // In a loopback cluster, the other nodes need the file for a configured port too.
     if ((isFixed && !this.#isLoopback) || this.#isOutboundOnly) return this.network.open(place, this.createId);
     const last = await readPreviousPort(file);

@@ -9,7 +9,10 @@ import { KeyAdoption } from './key-adoption.js';
 
 /** Nodes that missed a key rotation adopt the newer keys. The order in which the nodes start does not matter. */
 describe('newer gossip keys', () => {
-  const [a, b, c, d] = [parseNodeId('node-a'), parseNodeId('node-b'), parseNodeId('node-c'), parseNodeId('node-d')];
+  const a = parseNodeId('node-a');
+  const b = parseNodeId('node-b');
+  const c = parseNodeId('node-c');
+  const d = parseNodeId('node-d');
   const old: KeyRing = { revision: 1, keys: [someKey(1)] };
   const fresh: KeyRing = { revision: 3, keys: [someKey(2)] };
   let cluster: GossipCluster;
@@ -37,7 +40,7 @@ describe('newer gossip keys', () => {
       );
   };
   const allHave = async (ring: KeyRing, ...nodes: NodeId[]): Promise<void> => {
-    for (const node of nodes) expect([node, await readKeyring(node)]).toEqual([node, ring]);
+    for (const node of nodes) expect({ node, keyring: await readKeyring(node) }).toEqual({ node, keyring: ring });
   };
 
   it('are adopted by two connected nodes with old keys', async () => {
@@ -134,7 +137,9 @@ describe('newer gossip keys', () => {
 });
 
 it('an offer of newer keys that arrives during a request is considered after that request', async () => {
-  const [clock, asked, ended] = [new FakeClock(), [] as unknown[], [] as unknown[]];
+  const clock = new FakeClock();
+  const asked: unknown[] = [];
+  const ended: unknown[] = [];
   const ring: KeyRing = { revision: 1, keys: [someKey(1)] };
   const request = ({ queue }: { queue: boolean }, _: unknown, { node }: { node: NodeId }) => (
     asked.push(queue ? 'any' : node),

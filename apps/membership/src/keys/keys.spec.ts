@@ -8,8 +8,11 @@ import { GossipCluster, someKey } from '../testing/gossip-cluster.js';
 
 /** Sources, storage and rotation of the gossip keys. */
 describe('the gossip keys', () => {
-  const [a, b, c] = [parseNodeId('node-a'), parseNodeId('node-b'), parseNodeId('node-c')];
-  const [first, second] = [someKey(1), someKey(2)];
+  const a = parseNodeId('node-a');
+  const b = parseNodeId('node-b');
+  const c = parseNodeId('node-c');
+  const first = someKey(1);
+  const second = someKey(2);
   let cluster: GossipCluster;
 
   beforeEach(async () => {

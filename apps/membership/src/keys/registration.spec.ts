@@ -9,7 +9,8 @@ const { natsSeed, natsKey } = createNatsKeys();
 function start(role: NodeCredential['role'], ...faults: Fault[]) {
   const request = jest.fn().mockResolvedValue({ body: { isListed: true } });
   for (const fault of faults) request.mockRejectedValueOnce(fault);
-  const [clock, log] = [new FakeClock(), { error: jest.fn() }];
+  const clock = new FakeClock();
+  const log = { error: jest.fn() };
   const file = { current: { role, natsSeed } as NodeCredential };
   const registration = new Registration({ node: parseNodeId('node-6'), request }, clock, log, file);
   registration.onModuleInit();
@@ -17,10 +18,8 @@ function start(role: NodeCredential['role'], ...faults: Fault[]) {
 }
 
 it('registers a node with the authority as soon as a store replies', async () => {
-  const [joined, { request, clock, log }] = [
-    start('control'),
-    start('authority', new Fault('STORE_UNAVAILABLE', 'down')),
-  ];
+  const joined = start('control');
+  const { request, clock, log } = start('authority', new Fault('STORE_UNAVAILABLE', 'down'));
   await until(() => (clock.advance(250), request.mock.calls.length === 3));
   expect(request).toHaveBeenNthCalledWith(2, registerNode, { name: 'node-6', role: 'authority', natsKey });
   expect(log.error).not.toHaveBeenCalled();
@@ -29,7 +28,8 @@ it('registers a node with the authority as soon as a store replies', async () =>
 
 it('logs a refusal, unless the node stops', async () => {
   const refusal = new Fault('NODE_NAME_TAKEN', 'the name is taken');
-  const [stopped, { log }] = [start('authority', refusal), start('authority', refusal)];
+  const stopped = start('authority', refusal);
+  const { log } = start('authority', refusal);
   await stopped.registration.onModuleDestroy();
   await until(() => log.error.mock.calls.length > 0);
   expect(log.error).toHaveBeenCalledWith({}, expect.stringContaining('the name is taken'));

@@ -15,7 +15,8 @@ jest.mock('@das/authority', () => ({
 }));
 
 async function startAdmission(methods: object, DAS_LOOPBACK = 'false') {
-  const [clock, handlers] = [new FakeClock(), new Map<unknown, (request: object) => Promise<unknown>>()];
+  const clock = new FakeClock();
+  const handlers = new Map<unknown, (request: object) => Promise<unknown>>();
   const store = { registerNode: jest.fn(), ...methods } as never;
   const bus = { handle: handlers.set.bind(handlers), publish: jest.fn() } as never;
   const settings = {
@@ -53,7 +54,8 @@ it('treats a node as removed if a restored backup lists its revoked key', async 
     await handlers.get(forwardRenewal)!({ node: 'w' });
     return jest.mocked(renewNodeCredential).mock.lastCall?.[2];
   };
-  expect([await findKnown(['other key']), await findKnown(['key of w'])]).toEqual([node, undefined]);
+  expect(await findKnown(['other key'])).toEqual(node);
+  expect(await findKnown(['key of w'])).toBeUndefined();
 });
 
 it.each([
@@ -78,7 +80,9 @@ it.each([
 });
 
 function start() {
-  const [clock, bus, revoke] = [new FakeClock(), { connected: true }, jest.fn()];
+  const clock = new FakeClock();
+  const bus = { connected: true };
+  const revoke = jest.fn();
   const retireNodes = jest.fn().mockResolvedValue({ keys: [] });
   startRetirement({ bus, clock, revoke, log: { warn: jest.fn() }, store: { retireNodes } });
   const passRounds = async (rounds: number): Promise<unknown> => {

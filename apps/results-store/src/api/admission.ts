@@ -60,7 +60,9 @@ export function startRetirement({ bus, clock, log, store, revoke }: RetirementPo
       healthyMs = 0;
     }
   }
-  return clock.callEvery(roundMs, () => void (running ??= runRound().finally(() => (running = undefined))));
+  return clock.callEvery(roundMs, () => {
+    running ??= runRound().finally(() => (running = undefined));
+  });
 }
 
 /** Registers this node, and admits, renews and removes others. Only a node that reads the authority handles these requests. */

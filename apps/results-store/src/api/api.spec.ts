@@ -33,7 +33,7 @@ describe('the change notifier', () => {
     clock.advance(100);
     expect(published).toEqual([{ job }, { job: 'job-2' }, { job }]);
     clock.advance(1_000);
-    expect([published.length, clock.pending]).toEqual([3, 0]);
+    expect({ publishedLength: published.length, pending: clock.pending }).toEqual({ publishedLength: 3, pending: 0 });
   });
 });
 

@@ -36,7 +36,8 @@ export class PagesController implements OnModuleInit, BeforeApplicationShutdown 
   }
 
   private open(): Promise<PageServer> {
-    const [host, port] = [this.common.DAS_BIND, this.settings.DAS_OBJECTS_PORT];
+    const host = this.common.DAS_BIND;
+    const port = this.settings.DAS_OBJECTS_PORT;
     this.#server ??= servePages(this.store, host, port, createRandomKey(32), this.clock).catch((error: unknown) => {
       throw createListenError(error, host, port, 'DAS_OBJECTS_PORT');
     });

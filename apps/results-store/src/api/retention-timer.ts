@@ -22,7 +22,9 @@ export class RetentionTimer {
   ) {}
 
   start(): void {
-    this.#cancel = this.clock.callEvery(roundMs, () => void (this.#running ??= this.#deleteOld()));
+    this.#cancel = this.clock.callEvery(roundMs, () => {
+      this.#running ??= this.#deleteOld();
+    });
   }
 
   /**

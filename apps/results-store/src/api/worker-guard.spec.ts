@@ -12,7 +12,9 @@ import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import { WorkerGuard } from './worker-guard.js';
 
 const database = storeDatabasePerTest();
-const [own, owner, other] = [parseNodeId('store'), parseNodeId('node-1'), parseNodeId('node-11')];
+const own = parseNodeId('store');
+const owner = parseNodeId('node-1');
+const other = parseNodeId('node-11');
 const guessed = createHash('sha256').update('pin').digest('hex');
 const clock = new FakeClock();
 const log = { info: () => undefined } as unknown as Logger;
@@ -191,9 +193,12 @@ describe('a worker that has guessed a digest', () => {
   it('finds a foreign object only after it has sent the same bytes', async () => {
     await put('o-foreign', 'pin');
     await store.sealObject({ key: 'o-foreign', sha256: guessed, bytes: 3 });
-    expect([await seal('o-none'), await canFind(owner)]).toEqual(['incomplete', false]);
+    expect(await seal('o-none')).toBe('incomplete');
+    expect(await canFind(owner)).toBe(false);
     await put('o-own', 'pin');
-    expect([await seal('o-own'), await canFind(owner), await canFind(other)]).toEqual(['sealed', true, false]);
+    expect(await seal('o-own')).toBe('sealed');
+    expect(await canFind(owner)).toBe(true);
+    expect(await canFind(other)).toBe(false);
     await store.deleteOld(3_600_000);
     expect(await seal('o-own')).toBe('sealed');
   });

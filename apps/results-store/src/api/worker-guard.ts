@@ -134,7 +134,8 @@ export class WorkerGuard {
   }
 
   async #isTrue(sender: string, text: string, claim: StoredClaim): Promise<boolean> {
-    const [key, now] = [`${sender} ${text}`, this.clock.monotonic()];
+    const key = `${sender} ${text}`;
+    const now = this.clock.monotonic();
     if (now < (this.#trueUntil.get(key) ?? now)) return true;
     const verdict = await this.store.checkClaim(sender, claim);
     if (verdict === 'true') this.#trueUntil.set(key, now + ('ran' in claim ? ranRememberedMs : rememberedMs));

@@ -116,7 +116,8 @@ describe('several servers in DAS_DATABASE_URL', () => {
   });
 
   it('selects another server if one accepts the login but does not reply', async () => {
-    const [loggedIn, ready] = [Buffer.from('R\0\0\0\x08\0\0\0\0'), Buffer.from('Z\0\0\0\x05I')];
+    const loggedIn = Buffer.from('R\0\0\0\x08\0\0\0\0');
+    const ready = Buffer.from('Z\0\0\0\x05I');
     const mute = (socket: Socket): void => {
       socket.once('data', () => {
         socket.write(Buffer.concat([loggedIn, ready]));

@@ -47,7 +47,8 @@ describe('a transaction with pipelined statements', () => {
       writeAtCommit(insert(2));
       return 'done';
     });
-    expect([await done, await readKept()]).toEqual(['done', [1, 2]]);
+    expect(await done).toBe('done');
+    expect(await readKept()).toEqual([1, 2]);
   });
 
   it('fails if its last statement fails, although the commit was already sent', async () => {
@@ -98,7 +99,8 @@ describe('a transaction with pipelined statements', () => {
     const writes: string[] = [];
     pool.on('acquire', (client) => {
       const { stream } = client.connection;
-      const [write, writev] = [stream._write.bind(stream), stream._writev?.bind(stream)];
+      const write = stream._write.bind(stream);
+      const writev = stream._writev?.bind(stream);
       stream._write = (chunk, ...rest) => (writes.push('one'), write(chunk, ...rest));
       stream._writev = (chunks, done) => (writes.push('many'), writev?.(chunks, done));
     });
@@ -128,12 +130,14 @@ describe('the entity manager', () => {
 
 it('runs two scans at a time, and refuses them if too many wait', async () => {
   const db = new Database(undefined as never, new SystemClock(), undefined as never);
-  let [running, peak] = [0, 0];
+  let running = 0;
+  let peak = 0;
   const scan = async (): Promise<void> => {
     peak = Math.max(peak, (running += 1));
     await Promise.resolve();
     running -= 1;
   };
   const ends = await Promise.allSettled(Array.from({ length: 35 }, () => db.runScan(scan)));
-  expect([peak, ends.filter(({ status }) => status === 'rejected').length]).toEqual([2, 1]);
+  expect(peak).toBe(2);
+  expect(ends.filter(({ status }) => status === 'rejected').length).toBe(1);
 });

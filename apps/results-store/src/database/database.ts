@@ -22,7 +22,8 @@ const conflictTriesMax = 6;
 const conflictWaitMs = 3;
 
 /** Maximum number of scans that run at once, and that wait. The other connections stay free for commits and for the term of the leader. */
-const [scansMax, waitingScansMax] = [2, 32];
+const scansMax = 2;
+const waitingScansMax = 32;
 
 /** Runs a prepared statement, in a transaction or on its own. */
 export type Query = <Row extends QueryResultRow>(statement: Sql) => Promise<Row[]>;

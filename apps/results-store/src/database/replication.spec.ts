@@ -40,7 +40,10 @@ it('the store reports the standby', async () => {
 
 describe('while the synchronous standby is unavailable', () => {
   const createUploadSpec = () => createJobSpec({ input: { kind: 'blocks' } });
-  const [plain, keyed, upload, abandoned] = [createJobSpec(), createJobSpec(), createUploadSpec(), createUploadSpec()];
+  const plain = createJobSpec();
+  const keyed = createJobSpec();
+  const upload = createUploadSpec();
+  const abandoned = createUploadSpec();
   const codeText = 'def map(item): return item\n';
   const key = { owner: 'anna', key: 'k', digest: sha256('body') };
   const block = { no: 0, from: 0, to: 1, digest: sha256('1\n') };
@@ -125,8 +128,12 @@ describe('after the standby was promoted', () => {
       url: postgres.url.replace(`:${postgres.primary.port},`, `:${port},`),
       /** Has only the address of the link, like a service of Kubernetes. After `redirect`, new connections go to the standby. */
       serviceUrl: `${postgres.primary.url.replace(`:${postgres.primary.port}/`, `:${port}/`)}?target_session_attrs=primary`,
-      cut: () => void (cutPort = postgres.primary.port),
-      redirect: () => void (target = postgres.standby.port),
+      cut: () => {
+        cutPort = postgres.primary.port;
+      },
+      redirect: () => {
+        target = postgres.standby.port;
+      },
       [Symbol.dispose]: () => {
         for (const socket of sockets) socket.destroy();
         server.close();

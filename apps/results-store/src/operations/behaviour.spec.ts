@@ -160,7 +160,7 @@ describe('the store in Postgres', () => {
         });
       return Promise.all([lock(1, 2), lock(2, 1)]);
     });
-    expect([both, runs]).toEqual([['done', 'done'], 3]);
+    expect({ both, runs }).toEqual({ both: ['done', 'done'], runs: 3 });
   });
 
   it('needs no round trip of its own for the events of a short job', async () => {

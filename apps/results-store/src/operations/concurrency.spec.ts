@@ -21,7 +21,8 @@ describe('the locks of the store', () => {
     store = await testStore(postgres.url);
     s = new Scenario(store, store);
     await s.lead();
-    [rival, observer] = [new Client(postgres.url), new Client(postgres.url)];
+    rival = new Client(postgres.url);
+    observer = new Client(postgres.url);
     await Promise.all([rival.connect(), observer.connect()]);
     await rival.query('begin');
   });

@@ -6,7 +6,8 @@ import { appendEvents, deleteOldEvents, eventLimits, readEvents } from './events
 
 describe('the table of events', () => {
   const database = storeDatabasePerTest();
-  const [job, other] = [parseJobId('job-1'), parseJobId('job-2')];
+  const job = parseJobId('job-1');
+  const other = parseJobId('job-2');
   let opened: Awaited<ReturnType<typeof openTestDatabase>>;
   beforeEach(async () => {
     opened = await openTestDatabase(database.url);
@@ -21,7 +22,8 @@ describe('the table of events', () => {
     (await opened.db.query<{ key: string }>(sql`select key from events order by seq`)).map(({ key }) => key);
 
   it('loses no event of eight writers for a follower', async () => {
-    const [seen, state] = [[] as string[], { isWriting: true }];
+    const seen: string[] = [];
+    const state = { isWriting: true };
     const write = async (writer: number): Promise<void> => {
       for (let n = 0; n < 100; n++) await append(job, ...[0, 1, 2, 3, 4].map((part) => `${writer} ${n * 5 + part}`));
     };
@@ -30,7 +32,8 @@ describe('the table of events', () => {
       const { isWriting } = state;
       const page = await readEvents(opened.db, { job, after, limit: 1_000 });
       seen.push(...page.events.map(({ event }) => (event.event === 'note' ? event.message : '')));
-      [after, more] = [page.events.at(-1)?.seq ?? after, page.more || isWriting];
+      after = page.events.at(-1)?.seq ?? after;
+      more = page.more || isWriting;
     }
     await writing;
     expect(seen.length).toBe(4_000);
@@ -47,7 +50,7 @@ describe('the table of events', () => {
       return { visible: await readKeys(), appending };
     });
     await appending;
-    expect([visible, await readKeys()]).toEqual([[], ['first', 'second']]);
+    expect({ visible, keys: await readKeys() }).toEqual({ visible: [], keys: ['first', 'second'] });
   });
 
   it('deletes the oldest events by age, by number for each job and kind, and by total size', async () => {

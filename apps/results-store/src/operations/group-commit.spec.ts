@@ -40,7 +40,8 @@ describe('group commit', () => {
     const { group, batch } = createControlledGroup();
     const a = group.submit(newTask('a'));
     const first = await batch(0);
-    const [b, c] = [group.submit(newTask('b')), group.submit(newTask('c'))];
+    const b = group.submit(newTask('b'));
+    const c = group.submit(newTask('c'));
     expect(first.tasks).toEqual(['a']);
     first.end();
     const second = await batch(1);
@@ -75,7 +76,8 @@ describe('group commit', () => {
 
   it('runs the tasks of a failed batch one by one, unless all would fail for the same reason', async () => {
     const { group, batch } = createControlledGroup();
-    const [a, b] = [group.submit(newTask('a')), group.submit(newTask('b'))];
+    const a = group.submit(newTask('a'));
+    const b = group.submit(newTask('b'));
     (await batch(0)).fail(new Error('one task is invalid'));
     (await batch(1)).end();
     (await batch(2)).fail(new Error('b is bad'));
@@ -104,7 +106,8 @@ describe('group commit', () => {
     await Promise.all(large);
     expect(sizes).toEqual([2, 2, 1]);
     const many = Array.from({ length: 300 }, (_, i) => group.submit(newTask(`m${i}`)));
-    const [first, second] = [await batch(3), batch(4)];
+    const first = await batch(3);
+    const second = batch(4);
     expect(first.tasks).toHaveLength(256);
     expect(() => void group.submit(newTask('huge', { bytes: 128 * mib }))).toThrow('too many commits are waiting');
     first.end();

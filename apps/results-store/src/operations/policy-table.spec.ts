@@ -5,7 +5,8 @@ import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import type { PostgresResultStore } from './postgres-result-store.js';
 
 const postgres = storeDatabasePerTest();
-const [proof, dayMs] = [hashToken('admin'), 86_400_000];
+const proof = hashToken('admin');
+const dayMs = 86_400_000;
 const change = { proof, name: 'job-retention', value: '1d', mayDelete: false } as const;
 
 describe('the stored policies', () => {

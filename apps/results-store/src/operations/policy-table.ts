@@ -56,7 +56,8 @@ export class PolicyTable {
       requireAdmin((await readToken(query, proof)).token);
       // Two changes can be valid alone, and contradict each other.
       await query(sql`lock table policies in exclusive mode`);
-      const [stored, change] = [await this.read(query), { [name]: value }];
+      const stored = await this.read(query);
+      const change = { [name]: value };
       checkPolicyChanges(stored, change);
       const isNewRetention = name === 'job-retention' && value !== stored[name];
       const expiredJobs = isNewRetention ? await countExpiredJobs(query, parsePolicy(change, name)) : 0;

@@ -39,7 +39,8 @@ import * as views from './reads/views.js';
  * The commit of a part that ran for `longPartMs` waits up to `gatherMs` for other commits. In a large cluster, commits arrive too evenly to
  * meet by chance, and a transaction for one commit costs several times as much CPU time as a place in a batch.
  */
-const [longPartMs, gatherMs] = [5_000, 25];
+const longPartMs = 5_000;
+const gatherMs = 25;
 
 /** The handlers that need only the database. */
 const handlers = {

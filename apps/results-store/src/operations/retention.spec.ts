@@ -27,12 +27,14 @@ describe('the retention of the store', () => {
     const row = { kind: 'map' as const, bucket: 0, from: 0, to: 1, seq: 0, bytes: 2 };
     const stage = (job: JobId, part: PartId) =>
       store.stageOutput({ attempt: { job, generation: 1, part, attempt: 1 }, rows: [row] }, encodeText('0\n'));
-    const [committed, cancelled] = [await s.create(), await s.create()];
+    const committed = await s.create();
+    const cancelled = await s.create();
     for (const job of [committed, cancelled]) await stage(job, (await s.assign(job, [0, 2]))[0]!);
     expect(await count('staged_outputs')).toBe(2);
     await s.commit(committed, 'map:0-2' as PartId, { done: [[0, 1]], unfinished: [[1, 2]], rows: [] });
     await store.cancelJob({ job: cancelled, reason: 'enough' });
-    expect([await count('staged_outputs'), await count('outputs')]).toEqual([0, 1]);
+    expect(await count('staged_outputs')).toBe(0);
+    expect(await count('outputs')).toBe(1);
 
     const split = await s.create(createJobSpec({ input: { kind: 'split' }, functions: { split: true } }));
     const attempt = { job: split, generation: 1, part: await s.assignStep(split, 'split'), attempt: 1 };
@@ -48,12 +50,14 @@ describe('the retention of the store', () => {
     await store.restartSplit({ attempt, reason: 'other items' });
     const old = `generation = 1 and job_no = (select no from jobs where id = '${split}')`;
     for (const table of ['blocks', 'outputs', 'parts', 'open_parts', 'staged_outputs'])
-      expect([table, await count(`${table} where ${old}`)]).toEqual([table, 0]);
+      expect({ table, count: await count(`${table} where ${old}`) }).toEqual({ table, count: 0 });
   });
 
   it('deletes a job with keep: false soon after its end, but not while a client follows it', async () => {
     const create = (keep: boolean) => s.create(createJobSpec({ options: { keep } }));
-    const [gone, followed, kept] = [await create(false), await create(false), await create(true)];
+    const gone = await create(false);
+    const followed = await create(false);
+    const kept = await create(true);
     await create(false);
     for (const job of [gone, followed, kept]) await store.cancelJob({ job, reason: 'enough' });
     expect(await store.deleteOld(hourMs)).toEqual([]);
@@ -65,7 +69,9 @@ describe('the retention of the store', () => {
 
   it('keeps a job with keep: false as long as other jobs if it has a log or rejected results', async () => {
     const create = () => s.create(createJobSpec({ options: { keep: false } }));
-    const [silent, printed, rejected] = [await create(), await create(), await create()];
+    const silent = await create();
+    const printed = await create();
+    const rejected = await create();
     await sql(`insert into events (job, kind, event) values ('${printed}', 'log', '{}')`);
     for (const count of [2, 1]) await store.renewJob({ job: rejected, rejected: count });
     for (const job of [silent, printed]) await store.cancelJob({ job, reason: 'enough' });
@@ -151,7 +157,7 @@ describe('the retention of the store', () => {
     expect(await store.deleteOld(hourMs, AbortSignal.abort())).toEqual([]);
     expect(await store.deleteOld(hourMs)).toHaveLength(90);
     for (const table of ['jobs', 'deleted_jobs', 'blobs'])
-      expect([table, await sql(`select count(*)::int as n from ${table}`)]).toEqual([table, [{ n: 0 }]]);
+      expect({ table, sql: await sql(`select count(*)::int as n from ${table}`) }).toEqual({ table, sql: [{ n: 0 }] });
   });
 
   it('keeps an object while a job refers to it, and for a day after the last request for it', async () => {
@@ -222,7 +228,8 @@ describe('the retention of the store', () => {
       const key = { owner: 'cluster', key: name, digest };
       return store.createJob({ spec, codeText: 'def map(item): return item\n', key }, encodeText(''));
     };
-    const [old, ended] = [await submit('old'), await submit('ended')];
+    const old = await submit('old');
+    const ended = await submit('ended');
     await submit('young');
     const upload = createJobSpec({ input: { kind: 'blocks' } });
     await store.createJob(
@@ -238,7 +245,10 @@ describe('the retention of the store', () => {
     await sql(`update submission_keys set created_at = ${back(24 * hourMs)} where key = 'old'`);
     // A new job can use an expired key, even if the key is not deleted yet. The old job continues.
     const again = await submit('old', createHash('sha256').update('another').digest('hex'));
-    expect([again.existed, (await store.getJob({ job: old.job.spec.job })).job?.state]).toEqual([false, 'running']);
+    expect({ existed: again.existed, state: (await store.getJob({ job: old.job.spec.job })).job?.state }).toEqual({
+      existed: false,
+      state: 'running',
+    });
     await sql(`update submission_keys set created_at = ${back(24 * hourMs)} where key = 'old'`);
     await store.deleteOld(hourMs);
     expect(await keys()).toEqual(['young']);

@@ -16,7 +16,8 @@ describe('two transactions that request the same lock', () => {
   let observer: Client;
   beforeEach(async () => {
     [store, other] = await Promise.all([testStore(postgres.url), testStore(postgres.url)]);
-    [rival, observer] = [new Client(postgres.url), new Client(postgres.url)];
+    rival = new Client(postgres.url);
+    observer = new Client(postgres.url);
     await Promise.all([rival.connect(), observer.connect()]);
   });
   afterEach(() => Promise.all([rival.end(), observer.end(), store.close(), other.close()]));

@@ -8,7 +8,8 @@ import { type Sql, sql } from '../database/sql.js';
  * visible after an event with a higher position, and a follower would skip it.
  */
 export function createEventInsert(job: JobId, events: readonly JobEvent[], keys: readonly string[] = []): Sql {
-  const [kinds, texts] = [events.map(getEventKind), events.map((event) => JSON.stringify(event))];
+  const kinds = events.map(getEventKind);
+  const texts = events.map((event) => JSON.stringify(event));
   return sql`with locked as materialized (select pg_advisory_xact_lock(hashtextextended(${job}, 0)))
     insert into events (job, kind, key, event)
     select ${job}, kind, key, event

@@ -14,7 +14,8 @@ it.each([
   const store = await testStore(postgres.url);
   try {
     const scenario = new Scenario(store, store);
-    const [job, other] = [await scenario.create(createJobSpec({ owner: 'ann' })), await scenario.create()];
+    const job = await scenario.create(createJobSpec({ owner: 'ann' }));
+    const other = await scenario.create();
     await postgres.sql(`update jobs set ${change} where id = '${job}'`);
     const failure = { code: 'JOB_UNREADABLE', message: expect.stringContaining(reason) };
     const { jobs } = listJobs.reply.parse(await store.listJobs({ limit: 10 }));

@@ -141,7 +141,8 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
   }
 
   #checkCluster(): void {
-    const [now, at] = [this.clock.monotonic(), this.clock.now()];
+    const now = this.clock.monotonic();
+    const at = this.clock.now();
     const facts = this.view.getFacts(now);
     if (now - this.#storeAskedAt >= storeMs) {
       this.#storeAskedAt = now;

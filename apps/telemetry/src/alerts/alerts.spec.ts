@@ -53,7 +53,8 @@ class Receiver {
 }
 
 describe('alerts', () => {
-  const [a, b] = [parseNodeId('node-a'), parseNodeId('node-b')];
+  const a = parseNodeId('node-a');
+  const b = parseNodeId('node-b');
   let clock: FakeClock;
   let hub: MemoryHub;
   let bus: TypedServiceBus;
@@ -91,7 +92,10 @@ describe('alerts', () => {
     hub = new MemoryHub(clock);
     events = new MemoryEventLog();
     receiver = new Receiver();
-    [logged, waiting, hasLeader, isStoreLost] = [[], [], true, false];
+    logged = [];
+    waiting = [];
+    hasLeader = true;
+    isStoreLost = false;
     url = await receiver.listen();
     bus = new TypedServiceBus(hub.connect(), { node: a, service: 'results-store' }, clock, () => `id-${(ids += 1)}`);
     await bus.handle(currentTerm, async () => {
@@ -248,7 +252,8 @@ describe('alerts', () => {
 
   it('continues alerts when another node takes over, and works if the first node by name has no telemetry', async () => {
     waiting = ['j-1' as JobId];
-    const [first, withoutTelemetry] = [await start(a), parseNodeId('node-0')];
+    const first = await start(a);
+    const withoutTelemetry = parseNodeId('node-0');
     await start(b);
     await pass(70, [withoutTelemetry, a, b]);
     isStoreLost = true;
@@ -265,17 +270,16 @@ describe('alerts', () => {
   it('sends the user and the password in the URL of the webhook as basic authentication', async () => {
     const alert: Alert = { id: '1', code: 'JOBS_FAIL', text: 'jobs fail', since: 1 };
     const webhook = new Webhook(url.replace('//', '//anna:p%40ss%@'), clock, log);
-    expect([await webhook.send([alert]), logged]).toEqual([[alert], []]);
+    expect(await webhook.send([alert])).toEqual([alert]);
+    expect(logged).toEqual([]);
     expect(receiver.authorization).toBe(`Basic ${btoa('anna:p@ss%')}`);
   });
 
   it('tries the webhook until it accepts the alerts, one by one, and does not log its address', async () => {
     receiver.status = 500;
     const webhook = new Webhook(url, clock, log);
-    const [one, other]: [Alert, Alert] = [
-      { id: '1', code: 'JOBS_FAIL', text: 'jobs fail', since: 1 },
-      { id: '2', code: 'JOB_WAITS', text: 'job waits', since: 1 },
-    ];
+    const one: Alert = { id: '1', code: 'JOBS_FAIL', text: 'jobs fail', since: 1 };
+    const other: Alert = { id: '2', code: 'JOB_WAITS', text: 'job waits', since: 1 };
     for (let tries = 1; tries < 20; tries++) {
       expect(await webhook.send([one, other])).toEqual([]);
       expect(await webhook.send([one, other])).toEqual([]);

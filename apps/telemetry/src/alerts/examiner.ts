@@ -41,14 +41,16 @@ export class Examiner {
     const repliedAt = clock.monotonic();
     const direct = alive.filter(({ route, address }) => route === undefined && address !== 'bus');
     const examine = async (member: Member) => {
-      const [{ node }, earliest] = [member, database.now + clock.monotonic() - repliedAt];
+      const { node } = member;
+      const earliest = database.now + clock.monotonic() - repliedAt;
       const peers = listPeers(member, direct);
       const request = { addresses: listAddresses(peers) };
       const members = peers.flatMap((peer) => (isLoopback(peer.address) ? [] : peer.node));
       const gossip = bus.request(examineGossip, { members }, { node, timeoutMs }).catch(() => undefined);
       const reply = await bus.request(examineNode, request, { node, timeoutMs }).catch(() => undefined);
       if (reply === undefined) return member;
-      const [{ now, ...facts }, latest] = [reply.body, database.now + clock.monotonic() - askedAt];
+      const { now, ...facts } = reply.body;
+      const latest = database.now + clock.monotonic() - askedAt;
       return {
         ...member,
         ...facts,

@@ -35,7 +35,8 @@ describe('the metric of wanted slots', () => {
     const read = (now: number) => toPrometheusText(view.listSamples(now)).match(/^das_jobs_slots_wanted.*/m)?.[0];
     expect(read(0)).toBeUndefined();
     view.recordWantedSlots(7, 0);
-    expect([read(15_000), read(15_001)]).toEqual(['das_jobs_slots_wanted{node="a"} 7', undefined]);
+    expect(read(15_000)).toBe('das_jobs_slots_wanted{node="a"} 7');
+    expect(read(15_001)).toBeUndefined();
   });
 });
 
@@ -151,14 +152,14 @@ describe('the metrics of a node', () => {
     expect(view.listStatus(10).map((status) => status.node)).toEqual(['a', 'b']);
     const buffered = { memoryBytes: 5, spooledBytes: 6, spooled: 1, torn: 2, full: false };
     view.recordHeartbeat(createHeartbeat('a', { pendingOutput: buffered }), 20, toEpochMs(20));
-    expect([gauges(20), view.listStatus(20)[0]?.pendingOutput]).toEqual([
+    expect(gauges(20)).toEqual(
       expect.objectContaining({
         'das.executor.output.buffered': 5,
         'das.executor.output.spooled': 6,
         'das.executor.torn': 2,
       }),
-      buffered,
-    ]);
+    );
+    expect(view.listStatus(20)[0]?.pendingOutput).toEqual(buffered);
     expect(gauges(heartbeatAgeMsMax + 21)).toEqual({ 'das.election.term': 4 });
   });
   it('have a bounded number of series', () => {
@@ -187,7 +188,10 @@ describe('the facts for alerts', () => {
     view.recordFinished(createFinished('b', { outcome: 'abandoned' }), 0);
     view.recordFinished(createFinished('b'), 0);
     const { jobs, countAttempts: attempts } = facts(view, 1);
-    expect([jobs, attempts(parseNodeId('b'))]).toMatchObject([{ failed: 1 }, { failed: 1 }]);
+    expect({ jobs, attempts: attempts(parseNodeId('b')) }).toMatchObject({
+      jobs: { failed: 1 },
+      attempts: { failed: 1 },
+    });
   });
 
   it('contain the time without a leader, which starts again after a reconnect, and ignore messages of a leader that resigned', () => {

@@ -1,7 +1,9 @@
 import { parseNodeId } from '@das/kernel';
 import { Reporters } from './reporters.js';
 
-const [a, b, c] = [parseNodeId('a'), parseNodeId('b'), parseNodeId('c')];
+const a = parseNodeId('a');
+const b = parseNodeId('b');
+const c = parseNodeId('c');
 
 describe('Reporters', () => {
   it('selects the first node by name that still announces itself', () => {

@@ -24,7 +24,8 @@ export function selectAttempts(known: readonly NodeAttempts[], filter: AttemptFi
     attempts.filter((one) => matches(one, filter)).map((one) => ({ one, ms: (one.itemMs ?? -ageMsMax) + ageMs })),
   );
   const hasLoads = matching.length > (filter.loadsAbove ?? Infinity);
-  const [kept, counts] = [new Set<NodeAttempt>(), new Map<string, number>()];
+  const kept = new Set<NodeAttempt>();
+  const counts = new Map<string, number>();
   for (const { one } of matching.sort((a, b) => b.ms - a.ms)) {
     if (kept.size === (hasLoads ? 1 : runningAttemptsMax)) break;
     const count = (counts.get(one.job) ?? 0) + 1;

@@ -25,13 +25,19 @@ describe('SlotHistory', () => {
     history.record([status(['a', 'a'], machine(0.2))], at(0));
     history.record([status(['a', 'b'], machine(0.4))], at(1));
     const { all, jobs, other, stepMs, cpu, until } = history.read(15, at(1));
-    expect([all.length, all.at(-1), all.at(-2), stepMs, until]).toEqual([stepsMax, 8, 0, 2_000, at(2)]);
+    expect(all.length).toEqual(stepsMax);
+    expect(all.at(-1)).toBe(8);
+    expect(all.at(-2)).toBe(0);
+    expect(stepMs).toBe(2_000);
+    expect(until).toEqual(at(2));
     expect(jobs.map(({ id, slots }) => [id, slots.at(-1)])).toEqual([
       ['a', 1.5],
       ['b', 0.5],
     ]);
     expect(other.at(-1)).toBe(0);
-    expect([cpu['n' as never]?.length, cpu['n' as never]?.at(-1), cpu['n' as never]?.at(-2)]).toEqual([45, 0.3, null]);
+    expect(cpu['n' as never]?.length).toBe(45);
+    expect(cpu['n' as never]?.at(-1)).toBe(0.3);
+    expect(cpu['n' as never]?.at(-2)).toBe(null);
   });
 
   it('shows the five largest jobs, and adds up the others', () => {
@@ -51,7 +57,8 @@ describe('SlotHistory', () => {
     expect(history.read(15, at(2)).other.at(-2)).toBe(many.length + 1 - 6);
     history.record([status([])], at(15 * 60 + 2));
     const { all, jobs } = history.read(15, at(15 * 60 + 2));
-    expect([all.filter((slots) => slots > 0).length, jobs]).toEqual([1, []]);
+    expect(all.filter((slots) => slots > 0).length).toBe(1);
+    expect(jobs).toEqual([]);
     expect(history.read(1_440, at(15 * 60 + 2)).jobs).toHaveLength(5);
   });
 

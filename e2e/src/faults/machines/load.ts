@@ -70,7 +70,8 @@ export class SmallJobs {
   }
 }
 
-const [files, freeFiles] = [60, 12];
+const files = 60;
+const freeFiles = 12;
 const createCountScript = (gate: Gate): string => `import os, time
 def map(file):
     if file["name"] >= "${getName(freeFiles)}":
@@ -89,7 +90,9 @@ export async function startFileJob(servers: Servers, contact: string, gate: Gate
   const indexes = Array.from({ length: files }, (_, index) => index);
   const inputs = indexes.map((index) => [`in/${getName(index)}`, 'x'.repeat(getSize(index))] as const);
   await writeFiles(folder, { 'count.py': createCountScript(gate), ...Object.fromEntries(inputs) });
-  const [code, input, output] = [join(folder, 'count.py'), join(folder, 'in'), join(folder, 'out')];
+  const code = join(folder, 'count.py');
+  const input = join(folder, 'in');
+  const output = join(folder, 'out');
   const options = ['--set', 'items-per-part=2', '--read', gate.folder, '--set', 'second-attempts=off'];
   const das = servers.das(contact, 'run', '--sandbox', code, '--files', input, '--output-dir', output, ...options);
   const [, job = ''] = await das.printed(/^job (j-\w+)$/m);

@@ -83,7 +83,8 @@ describe('three server machines', () => {
       const [first = '', second = ''] = listOthers(primary);
       servers.boot(first);
       const { cause, next } = await waitForFault(servers.site, first, 'majority');
-      expect([cause, cause]).toEqual([expect.stringContaining(second), expect.stringContaining(primary)]);
+      expect(cause).toEqual(expect.stringContaining(second));
+      expect(cause).toEqual(expect.stringContaining(primary));
       expect((await runDas(servers.site, first, 'nodes')).text).toMatch(/not ready; .*status` shows the cause/);
       expect(next).toContain('`das up --detach`');
       servers.boot(second);
@@ -138,7 +139,7 @@ describe('three server machines', () => {
         encoding: 'utf8',
         timeout: 90_000,
       });
-      expect([status, stderr]).toEqual([1, expect.stringContaining(message)]);
+      expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(message) });
       expect(existsSync(/hint: sh '(.+?)'/.exec(stderr)?.[1] ?? '')).toBe(true);
       expect(existsSync(join(bin, 'home/servers.json'))).toBe(false);
     } finally {

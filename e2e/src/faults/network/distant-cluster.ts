@@ -16,7 +16,8 @@ const nodeProgram = join(repository, 'apps/node/dist/main.js');
 const token = 'distant-'.padEnd(32, 'x');
 
 /** The hosts that are not nodes. One runs Postgres, one runs NATS, and `user` sends the requests of the test. */
-export const [database, bus] = ['database', 'bus'];
+export const database = 'database';
+export const bus = 'bus';
 const user = 'user';
 export const servers = [database, bus];
 
@@ -155,7 +156,9 @@ export function distantClusterForTests(count: number): () => DistantCluster {
   needs('root', 'tun', 'iproute');
   needsCluster();
   let cluster: DistantCluster;
-  beforeAll(async () => void (cluster = await DistantCluster.start(count)));
+  beforeAll(async () => {
+    cluster = await DistantCluster.start(count);
+  });
   afterEach(async () => {
     await cluster.network.heal();
     await cluster.whole();

@@ -9,7 +9,9 @@ needs('root', 'tun', 'iproute');
 needsCluster();
 
 /** The root has the broker. Only neighbours can exchange packets. */
-const [left, far, right] = ['node-2', 'node-3', 'node-4'];
+const left = 'node-2';
+const far = 'node-3';
+const right = 'node-4';
 const relayPort = '7422';
 /** A busy machine can stall a node for seconds, so suspicions last longer than by default. */
 const env = { ...allowGates, DAS_GOSSIP_TIMINGS: '{"suspicionMult":25}', DAS_GOSSIP_PROFILE: 'cluster' };

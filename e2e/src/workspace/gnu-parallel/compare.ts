@@ -84,7 +84,8 @@ export function compareWithParallel(cases: readonly Case[]): void {
     async (one) => {
       const { outcome, stderr } = await run(terminal, 'das', one.lines);
       if (one.noted !== undefined) return expect(stderr).toContain(one.noted);
-      expect([outcome.stdout, /^error: .*/m.exec(stderr)?.[0]]).toEqual(['', expect.stringContaining(one.refused!)]);
+      expect(outcome.stdout).toBe('');
+      expect(/^error: .*/m.exec(stderr)?.[0]).toEqual(expect.stringContaining(one.refused!));
     },
   );
 }

@@ -90,6 +90,6 @@ describe('handles', () => {
     const table = animals();
     const handles = [...rows(nodes).map((row) => row[1] ?? ''), ...rows(links).map((row) => row[3] ?? '')];
     expect(handles.filter((handle) => table.find(handle) === undefined)).toEqual([]);
-    expect([table.nodeCount, table.linkCount]).toEqual([14, 26]);
+    expect({ nodeCount: table.nodeCount, linkCount: table.linkCount }).toEqual({ nodeCount: 14, linkCount: 26 });
   });
 });

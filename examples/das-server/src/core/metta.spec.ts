@@ -11,7 +11,7 @@ function load(text: string): AtomTable {
 describe('loadMetta', () => {
   it('reads declarations, links, comments and escapes', () => {
     const table = load('(: Likes Type) ; a comment (with "things)\n(: "a \\"b\\"" Concept)\n(Likes "a \\"b\\"" "a;b")');
-    expect([table.nodeCount, table.linkCount]).toEqual([2, 1]);
+    expect({ nodeCount: table.nodeCount, linkCount: table.linkCount }).toEqual({ nodeCount: 2, linkCount: 1 });
     expect(table.find(nodeHandle('Concept', 'a "b"'))).toBeDefined();
   });
 
@@ -34,7 +34,7 @@ describe('loadMetta', () => {
     const types = new Map<string, string>();
     loadMetta('(: "a" Concept)', table, types);
     loadMetta('(Likes "a" "a")', table, types);
-    expect([table.nodeCount, table.linkCount]).toEqual([1, 1]);
+    expect({ nodeCount: table.nodeCount, linkCount: table.linkCount }).toEqual({ nodeCount: 1, linkCount: 1 });
   });
 
   it.each([

@@ -79,7 +79,10 @@ export class Search {
     let least = this.#cost(cheapest);
     for (const goal of goals) {
       const cost = this.#cost(goal);
-      if (cost < least) [cheapest, least] = [goal, cost];
+      if (cost < least) {
+        cheapest = goal;
+        least = cost;
+      }
     }
     return cheapest;
   }

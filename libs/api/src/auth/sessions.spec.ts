@@ -50,7 +50,8 @@ describe('a session', () => {
 
   it('needs its own cookie and its own secret', async () => {
     const { first } = await createCluster();
-    const [session, { cookie, secret }] = [await first.start({ proof }), await first.start({ proof })];
+    const session = await first.start({ proof });
+    const { cookie, secret } = await first.start({ proof });
     for (const half of [{ cookie }, { secret }])
       expect(await first.findTokenId({ ...session, ...half }, 'read')).toBeUndefined();
   });
@@ -72,7 +73,8 @@ describe('a session', () => {
 
   it('can only read while the database is unavailable, and only on a node that knows it as valid', async () => {
     const { clock, database, first, second } = await createCluster();
-    const [session, ended] = [await first.start({ proof }), await first.start({ proof })];
+    const session = await first.start({ proof });
+    const ended = await first.start({ proof });
     await first.end(ended);
     database.isAway = true;
     expect(await first.findTokenId(session, 'read')).toBe('cluster');

@@ -7,8 +7,10 @@ const id = 'abcdefghij';
 
 /** Returns a node that has accepted a token. A test then changes `token` and `store`. */
 async function createNode(expiresAt?: number) {
-  const [clock, token] = [new FakeClock(), { id, user: 'ann', scopes: ['read'], state: 'valid', expiresAt }];
-  const [store, listeners] = [{ isAway: false }, [] as (() => void)[]];
+  const clock = new FakeClock();
+  const token = { id, user: 'ann', scopes: ['read'], state: 'valid', expiresAt };
+  const store = { isAway: false };
+  const listeners: (() => void)[] = [];
   const bus = {
     async request() {
       if (store.isAway) throw new Error('the store is away');

@@ -72,7 +72,9 @@ export class Tokens implements OnModuleInit {
   }
 
   async #find(key: { hash: string } | { id: string }): Promise<CachedToken | undefined> {
-    const [cache, name, readAt] = [this.#cache, 'id' in key ? key.id : key.hash, this.clock.monotonic()];
+    const cache = this.#cache;
+    const name = 'id' in key ? key.id : key.hash;
+    const readAt = this.clock.monotonic();
     const known = cache.get(name);
     const rating = known && rateCachedToken(known, readAt);
     if (rating === 'fresh') return known;

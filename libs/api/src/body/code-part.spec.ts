@@ -17,7 +17,9 @@ describe('the part `code`', () => {
     });
     const zip = zipSync({ 'main.py': new Uint8Array(600_000) }, { level: 0 });
     let archives = 0;
-    const read = await readCode(inPieces(zip, 100), () => void (archives += 1));
+    const read = await readCode(inPieces(zip, 100), () => {
+      archives += 1;
+    });
     expect('archive' in read && Buffer.compare(read.archive, zip)).toBe(0);
     expect(archives).toBe(1);
   });

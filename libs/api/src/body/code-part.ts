@@ -41,7 +41,8 @@ export class ArchiveLimiter {
  */
 export async function readCode(chunks: AsyncIterable<Uint8Array>, onArchive: () => void): Promise<CodePart> {
   const kept: Uint8Array[] = [];
-  let [bytes, archive] = [0, false];
+  let bytes = 0;
+  let archive = false;
   for await (const chunk of chunks) {
     const before = bytes;
     bytes += chunk.length;

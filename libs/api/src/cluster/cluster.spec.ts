@@ -59,7 +59,8 @@ describe('a cluster of 1,000 nodes', () => {
     ...{ ...createMember('10.0.0.1:7946', 'http://10.0.0.1:8080'), node: parseNodeId(`n-${1_000 + i}`), version: '1' },
     ...{ state: i >= 900 ? 'dead' : 'alive', ...(i !== 500 && { restUrl: undefined }) },
   }));
-  let [now, pages] = [0, 0];
+  let now = 0;
+  let pages = 0;
   const request = async (operation: unknown, page: object) => {
     if (operation !== listMembers) throw new Error('no reply');
     pages += 1;
@@ -82,7 +83,11 @@ describe('a cluster of 1,000 nodes', () => {
   it('has a live state with the nodes that have problems, and with a node on which a page can continue', async () => {
     const { nodes, summary } = selectWatched((await create().readNodes()).nodes);
     expect(nodes.map(({ state }) => state)).toEqual([...Array<string>(50).fill('dead'), 'alive']);
-    expect([nodes.at(-1)?.name, summary?.nodes, summary?.problems]).toEqual(['n-1500', 1_000, 100]);
+    expect({ name: nodes.at(-1)?.name, nodes: summary?.nodes, problems: summary?.problems }).toEqual({
+      name: 'n-1500',
+      nodes: 1_000,
+      problems: 100,
+    });
   });
 });
 

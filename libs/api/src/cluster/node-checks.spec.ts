@@ -4,7 +4,8 @@ import { checkKnownOptions } from './node-checks.js';
 const createNode = (name: string, more: Partial<NodeView>) =>
   ({ name, state: 'alive', role: 'worker', slots: 1, version: '0.0.9', ...more }) as NodeView;
 const first = createNode('first', { role: 'authority', version: softwareVersion, slots: 0 });
-const [oldWorker, newWorker] = [createNode('old', {}), createNode('new', { newOptions: ['colour'] })];
+const oldWorker = createNode('old', {});
+const newWorker = createNode('new', { newOptions: ['colour'] });
 const check =
   (...nodes: NodeView[]) =>
   () =>

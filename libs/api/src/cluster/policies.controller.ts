@@ -50,7 +50,8 @@ export class PoliciesController {
 
   @Serves(api.setPolicy)
   async set(change: RequestOf<typeof api.setPolicy>, @Req() request: Request) {
-    const [caller, texts] = [getCaller(request), { [change.name]: change.value }];
+    const caller = getCaller(request);
+    const texts = { [change.name]: change.value };
     const proof = requireProof(caller);
     await Promise.all(parsePolicy(texts, 'election-voters').map((node) => this.#checkVoter(node)));
     const { body } = await this.store.ask(setPolicy, { ...change, proof });

@@ -8,7 +8,8 @@ import type { Socket } from 'node:net';
  */
 export function serveUpgrades(server: Server, prefix: string, accept: (target: string, socket: Socket) => void): void {
   const listeners = server.listeners('connection') as ((socket: Socket) => void)[];
-  const [responses, upgraded] = [new WeakMap<Socket, ServerResponse>(), new WeakSet<Socket>()];
+  const responses = new WeakMap<Socket, ServerResponse>();
+  const upgraded = new WeakSet<Socket>();
   server.on('request', ({ socket }: IncomingMessage, response: ServerResponse) => responses.set(socket, response));
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     // A pipelined upgrade would take the connection away from an open response.

@@ -20,7 +20,9 @@ const servers = {
 
 /** Returns the controllers of a server machine. Its store agrees to everything, as a store on a stolen node could. */
 function createControllers() {
-  const [home, clock, unused] = [createTestFolder(), new FakeClock(), undefined as never];
+  const home = createTestFolder();
+  const clock = new FakeClock();
+  const unused = undefined as never;
   writeFileSync(join(home, serverRecordName), JSON.stringify(servers));
   const common = { DAS_HOME: home, DAS_AUTHORITY: 'authority.json', DAS_TOKEN: clusterToken } as never;
   const bus = { request: async () => ({ body: {} }) } as never;

@@ -22,7 +22,8 @@ export function readOwnIdentity(paths: OwnPaths, now: number): Record<'cert' | '
     throw new ConfigError([{ variable, message: 'is missing; set both DAS_TLS_CERT and DAS_TLS_KEY, or neither' }]);
   }
   const checkCert = <T>(act: () => T): T => check('DAS_TLS_CERT', certPath, act);
-  const [cert, key] = [checkCert(() => read(certPath)), check('DAS_TLS_KEY', keyPath, () => read(keyPath))];
+  const cert = checkCert(() => read(certPath));
+  const key = check('DAS_TLS_KEY', keyPath, () => read(keyPath));
   const own = checkCert(() => findValid(parseCertificates(cert).slice(0, 1), now));
   check('DAS_TLS_KEY', keyPath, () => checkKey(key, own, certPath));
   checkCert(() => explain(() => createSecureContext({ cert, key }), 'is refused by TLS', renewHint));

@@ -16,7 +16,9 @@ function createIdentity(name: string, key = 'ec -pkeyopt ec_paramgen_curve:P-256
 }
 
 describe('a TlsFront', () => {
-  const [first, second, own] = [createIdentity('first'), createIdentity('second'), createIdentity('own', 'rsa:2048')];
+  const first = createIdentity('first');
+  const second = createIdentity('second');
+  const own = createIdentity('own', 'rsa:2048');
   let server: Server;
   let front: TlsFront;
   let clock: FakeClock;
@@ -48,12 +50,14 @@ describe('a TlsFront', () => {
     await echo(first.cert);
     await expect(echo(second.cert)).rejects.toMatchObject({ code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
     front.renew(second, second.cert);
-    expect([await echo(second.cert), await echo(first.cert)]).toEqual(['a', 'a']);
+    expect(await echo(second.cert)).toBe('a');
+    expect(await echo(first.cert)).toBe('a');
   });
 
   it('tells a client without TLS what to change', async () => {
     const response = await requestHttp(`http://127.0.0.1:${port}/v1/jobs`);
-    expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('by https://')]);
+    expect(response.status).toBe(400);
+    expect(await response.text()).toEqual(expect.stringContaining('by https://'));
   });
 
   it('passes on a file stream without TLS, and nothing else', async () => {
@@ -61,7 +65,8 @@ describe('a TlsFront', () => {
     const stream = await dialUpgrade(`https://127.0.0.1:${port}/v1/streams/a`);
     clock.advance(10_000);
     stream.write('echo');
-    expect([String(await once(stream, 'data')), 'encrypted' in stream]).toEqual(['echo', false]);
+    expect(String(await once(stream, 'data'))).toBe('echo');
+    expect('encrypted' in stream).toBe(false);
     expect((await requestHttp(`http://127.0.0.1:${port}/v1/streams/a`)).status).toBe(400);
   });
 

@@ -15,7 +15,9 @@ export interface TlsIdentity {
 /** A connection that has not completed its handshake in this time is closed (ms). */
 const handshakeMs = 10_000;
 /** A record of TLS begins with its type, two bytes for the version, and two for the length. */
-const [handshakeType, lengthOffset, headerBytes] = [22, 3, 5];
+const handshakeType = 22;
+const lengthOffset = 3;
+const headerBytes = 5;
 
 const plainText = 'This port uses TLS. Replace http:// by https:// in the address.\n';
 const plainReply = `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${plainText.length}\r\nConnection: close\r\n\r\n${plainText}`;

@@ -1,7 +1,8 @@
 import type { TokenRecord } from '@das/contracts';
 import { cacheToken, getTokenState, rateCachedToken } from './token-cache.js';
 
-const [readAt, storeNow] = [5_000, 1_000_000];
+const readAt = 5_000;
+const storeNow = 1_000_000;
 const cache = (token: Partial<TokenRecord>) => cacheToken(token as TokenRecord, readAt, storeNow);
 
 it.each([

@@ -1,7 +1,8 @@
 import type { TokenRecord } from '@das/contracts';
 
 /** Time for which a reply of the store is used (ms), and the same while the store is unavailable. */
-const [freshMs, staleMs] = [60_000, 600_000];
+const freshMs = 60_000;
+const staleMs = 600_000;
 
 /** A reply of the store about a token. */
 export interface CachedToken {

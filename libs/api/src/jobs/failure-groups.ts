@@ -29,7 +29,8 @@ export class FailureGroups {
 
   add(part: FailedPart): void {
     const { code, message, traceback, hint } = part.failure;
-    const [id, error] = [toGroupId(part), findException(part.failure)];
+    const id = toGroupId(part);
+    const error = findException(part.failure);
     const known = this.#groups.get(id);
     const items = (known?.items ?? 0) + countFailed(part);
     const numbers = known?.numbers ?? [];

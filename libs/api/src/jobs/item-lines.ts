@@ -18,9 +18,13 @@ export function labelLines(
   // In Latin-1, each byte is one character. Joining strings is much faster than joining three small buffers for each item.
   const bytes = Buffer.from(raw.buffer, raw.byteOffset, raw.length);
   let { item, isOpen } = before;
-  let [text, at] = ['', 0];
+  let text = '';
+  let at = 0;
   for (const row of rows) {
-    if (row.seq === 0) [item, isOpen] = [row.from, false];
+    if (row.seq === 0) {
+      item = row.from;
+      isOpen = false;
+    }
     const content = bytes.subarray(at, (at += row.bytes));
     if (row.failed === true) {
       text += labelError(content).toString('latin1');
@@ -30,9 +34,13 @@ export function labelLines(
     const rest = lines.pop() ?? '';
     for (const line of lines) {
       text += isOpen ? `${line}}\n` : `{"item":${item},"value":${line}}\n`;
-      [item, isOpen] = [item + 1, false];
+      item = item + 1;
+      isOpen = false;
     }
-    if (rest !== '') [text, isOpen] = [isOpen ? text + rest : `${text}{"item":${item},"value":${rest}`, true];
+    if (rest !== '') {
+      text = isOpen ? text + rest : `${text}{"item":${item},"value":${rest}`;
+      isOpen = true;
+    }
   }
   return { bytes: Buffer.from(text, 'latin1'), position: { item, isOpen } };
 }

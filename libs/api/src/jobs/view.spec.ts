@@ -49,7 +49,8 @@ describe('the view of a job', () => {
     const view = toJobView({ ...record, spec, sandboxes: ['landlock', 'none'] }, undefined);
     expect(jobViewSchema.parse(view)).toMatchObject({ venv: '/srv/green', sandboxes: ['landlock', 'none'] });
     const plain = toJobView(record, undefined);
-    expect(['venv' in plain, 'sandboxes' in plain]).toEqual([false, false]);
+    expect('venv' in plain).toBe(false);
+    expect('sandboxes' in plain).toBe(false);
   });
 
   it('reports all items as committed if a succeeded job has no counts', () => {

@@ -82,7 +82,8 @@ export class Rendezvous implements OnModuleInit, OnModuleDestroy {
   }
 
   #offer(served: ServedJob, node: NodeId, nodeKey: string): Outcome {
-    const [{ publicKey, refusal }, { url }] = [served.service, this.address];
+    const { publicKey, refusal } = served.service;
+    const { url } = this.address;
     if (served.isSilent || url === undefined) return { outcome: 'again' };
     if (refusal !== undefined) return { outcome: 'refused', refusal };
     if (publicKey === undefined) return { outcome: 'again' };

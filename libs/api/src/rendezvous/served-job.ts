@@ -32,7 +32,8 @@ export class ServedJob {
    */
   async poll(service: FilePoll, gone?: AbortSignal): Promise<FilePollReply> {
     if (service.publicKey !== this.service.publicKey) this.#offers.clear();
-    [this.service, this.#polledAt] = [service, this.clock.monotonic()];
+    this.service = service;
+    this.#polledAt = this.clock.monotonic();
     if (this.#offers.size === 0) await this.#waitForNode(service, gone);
     if (this.service !== service || gone?.aborted === true) return { offers: [] };
     const offers = [...this.#offers.values()];

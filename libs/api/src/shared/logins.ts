@@ -4,7 +4,9 @@ import { CLOCK, LOGGER, type Logger, writeAudit } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import type { Response } from 'express';
 
-const [failuresMax, windowMs, addressesMax] = [20, 60_000, 10_000];
+const failuresMax = 20;
+const windowMs = 60_000;
+const addressesMax = 10_000;
 const refusals = ['UNAUTHORIZED', 'INVITATION_INVALID'];
 
 /** Counts the refused credentials of each address. Valid credentials always work, so a stranger cannot lock out a user. */

@@ -21,7 +21,8 @@ it.each<[string, TokenScope, boolean]>([
   ['bob', 'operate', true],
   ['bob', 'admin', true],
 ])('decides whether %s with the scope %s sees the job and the entries of ann', async (user, scope, sees) => {
-  const [owners, caller] = [new Owners(store), createCaller(user, scope)];
+  const owners = new Owners(store);
+  const caller = createCaller(user, scope);
   expect(await succeeds(owners.resolve(caller, job))).toBe(sees);
   expect(await owners.filter(caller, [{ job }, {}])).toEqual(sees ? [{ job }, {}] : [{}]);
 });

@@ -31,11 +31,9 @@ describe('a submission of a command', () => {
 
   it('has its arguments as the code text if it has no other text', () => {
     const { code } = parseSubmission(shell('', { command: { run: 'words', words: ['wc', '-c'] } }));
-    expect([code.text, createJobName(code), createJobName({ ...code, text: 'x'.repeat(99) })]).toEqual([
-      'wc -c',
-      'wc -c',
-      `${'x'.repeat(60)}…`,
-    ]);
+    expect(code.text).toBe('wc -c');
+    expect(createJobName(code)).toBe('wc -c');
+    expect(createJobName({ ...code, text: 'x'.repeat(99) })).toBe(`${'x'.repeat(60)}…`);
     expect(createJobName({ ...code, filename: 'count.sh' })).toBe('count.sh');
   });
 

@@ -75,7 +75,8 @@ export function* inlineBlocks(items: Iterable<string>): Iterable<readonly Block[
     chars += item.length + 1;
     if (chars < limits.blockBytes) continue;
     yield builder.addAll(batch);
-    [batch, chars] = [[], 0];
+    batch = [];
+    chars = 0;
   }
   yield [...builder.addAll(batch), ...builder.flush()];
 }

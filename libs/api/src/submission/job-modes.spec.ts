@@ -1,7 +1,8 @@
 import { Fault, jobIdSchema, submissionSchema } from '@das/contracts';
 import { checkFileMode, checkMode, checkRetryMode, checkVariableSource } from './job-modes.js';
 
-const [workspace, otherId] = [{ id: 'a'.repeat(64) }, 'b'.repeat(64)];
+const workspace = { id: 'a'.repeat(64) };
+const otherId = 'b'.repeat(64);
 const job = jobIdSchema.parse('j-1');
 const bundle = 'c'.repeat(64);
 

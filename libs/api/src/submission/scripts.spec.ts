@@ -26,7 +26,8 @@ describe('a script that requires a virtual environment', () => {
   const inspect = (): Promise<unknown> => {
     const nodes = { listCodeReaders: async () => Object.keys(says).map(parseNodeId) };
     const call = async (operation: unknown, request: { venv?: string }, { node }: { node: string }) => {
-      expect([operation === inspectScript, request.venv]).toEqual([true, '/srv/green']);
+      expect(operation === inspectScript).toBe(true);
+      expect(request.venv).toBe('/srv/green');
       asked.push(node);
       return { body: await says[node]?.() };
     };
@@ -37,7 +38,10 @@ describe('a script that requires a virtual environment', () => {
   const refuses = (fault: Fault) => () => {
     throw fault;
   };
-  beforeEach(() => ([asked, clock] = [[], new FakeClock()]));
+  beforeEach(() => {
+    asked = [];
+    clock = new FakeClock();
+  });
 
   it('is parsed on a node that has the environment', async () => {
     const other = refuses(missingVenvFault());
@@ -106,7 +110,8 @@ describe('a script that requires a virtual environment', () => {
 });
 
 describe('a script in place', () => {
-  const [own, other] = ['a'.repeat(64), 'b'.repeat(64)];
+  const own = 'a'.repeat(64);
+  const other = 'b'.repeat(64);
   const fault = { line: 1, column: 1, text: '', message: 'invalid syntax' };
 
   /** Only node-2 has the workspace `own`. `parse` gives the reply of the nodes' own interpreter. */
@@ -139,7 +144,8 @@ describe('a script in place', () => {
 
   it('does not start the interpreter of its submitter if a node can parse it', async () => {
     const { inspect, asked } = createCluster(() => ({ functions }));
-    expect([await inspect(own), asked]).toEqual([true, [undefined]]);
+    expect(await inspect(own)).toBe(true);
+    expect(asked).toEqual([undefined]);
   });
 
   it.each(['from lib import a, gather', 'from lib import (\n  a,\n  reduce)', 'from .lib import *'])(
@@ -160,6 +166,8 @@ describe('a script in place', () => {
     ['no runtime', lackRuntime, 'SERVICE_UNAVAILABLE'],
   ])('is parsed again after %s, and the reply counts only for its workspace', async (_, parse, first) => {
     const { inspect } = createCluster(parse);
-    expect([await inspect(other), await inspect(own), await inspect(other)]).toEqual([first, true, first]);
+    expect(await inspect(other)).toEqual(first);
+    expect(await inspect(own)).toBe(true);
+    expect(await inspect(other)).toEqual(first);
   });
 });

@@ -33,7 +33,8 @@ describe('the identity of a submission', () => {
   });
 
   it('accepts keys as plain text and as structured fields', () => {
-    expect([parseKey('8e03978e'), parseKey('"8e03978e"')]).toEqual(['8e03978e', '8e03978e']);
+    expect(parseKey('8e03978e')).toBe('8e03978e');
+    expect(parseKey('"8e03978e"')).toBe('8e03978e');
     for (const key of ['', '""', 'a b', 'é', 'x'.repeat(256)])
       expect(() => parseKey(key)).toThrow('the Idempotency-Key is not valid');
   });

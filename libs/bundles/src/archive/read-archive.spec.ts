@@ -131,7 +131,8 @@ describe('an archive', () => {
 
   it('is rejected if several entries refer to the same compressed bytes', async () => {
     const zip = Buffer.from(zipSync({ x: new Uint8Array(100_000) }));
-    const [at, end] = [zip.indexOf('PK\x01\x02'), zip.indexOf('PK\x05\x06')];
+    const at = zip.indexOf('PK\x01\x02');
+    const end = zip.indexOf('PK\x05\x06');
     const entries = Array.from('abcdefgh', (name) => {
       const copy = Buffer.from(zip.subarray(at, end));
       copy.write(name, 46);

@@ -9,7 +9,8 @@ import { Entries } from './entries.js';
 const link = 0o120000;
 const regular = 0o100000;
 const madeOnUnix = 3;
-const [stored, deflated] = [0, 8];
+const stored = 0;
+const deflated = 8;
 /** Maximum number of entries. Unlike the limit of a bundle, it also counts folders. */
 const entriesMax = 0xffff;
 

@@ -54,7 +54,10 @@ describe('BundleCache', () => {
   };
   beforeEach(async () => {
     folder = createTestFolder();
-    [stored, fetched, faults, ids] = [new Map(), [], [], 0];
+    stored = new Map();
+    fetched = [];
+    faults = [];
+    ids = 0;
   });
 
   it.each([true, false])('keeps a bundle with objects after a restart (places them: %s)', async (isPlaced) => {
@@ -69,7 +72,7 @@ describe('BundleCache', () => {
       ...(isPlaced ? ['data', 'data/x'] : []),
       'main.py',
     ]);
-    expect([fetched, faults]).toEqual([[digest], []]);
+    expect({ fetched, faults }).toEqual({ fetched: [digest], faults: [] });
   });
 
   it('fetches a bundle once for several concurrent requests, and makes it read-only', async () => {
@@ -90,7 +93,7 @@ describe('BundleCache', () => {
     await writeFile(join(folder, 't-left'), '');
     const cache = await open();
     (await cache.lease(digest)).release();
-    expect([fetched.length, faults]).toEqual([1, []]);
+    expect({ fetchedLength: fetched.length, faults }).toEqual({ fetchedLength: 1, faults: [] });
     expect(await readdir(folder)).toEqual([`b-${digest}`]);
   });
 
@@ -100,7 +103,7 @@ describe('BundleCache', () => {
     await overwrite(path, '2');
     const lease = await (await open()).lease(digest);
     expect(await readFile(join(lease.folder, 'main.py'), 'utf8')).toBe('1');
-    expect([fetched.length, faults.length]).toEqual([2, 1]);
+    expect({ fetchedLength: fetched.length, faults: faults.length }).toEqual({ fetchedLength: 2, faults: 1 });
   });
 
   it('fetches a bundle again if a file was added to it', async () => {
@@ -109,11 +112,13 @@ describe('BundleCache', () => {
     const { folder: code } = await cache.lease(digest);
     await writeFile(join(code, 'pkg', 'json.py'), '');
     await cache.lease(digest);
-    expect([await readdir(join(code, 'pkg')), faults.length]).toEqual([['mod.py'], 1]);
+    expect(await readdir(join(code, 'pkg'))).toEqual(['mod.py']);
+    expect(faults.length).toBe(1);
   });
 
   it('repairs a bundle that is in use, and keeps it until all leases are released', async () => {
-    const [digest, other] = [store(bundle('1')), store(bundle('2'))];
+    const digest = store(bundle('1'));
+    const other = store(bundle('2'));
     const cache = await open(8);
     const first = await cache.lease(digest);
     await overwrite(join(first.folder, 'main.py'), '3');

@@ -16,7 +16,9 @@ describe('FolderCache', () => {
   let check: ((path: string) => Promise<void>) | undefined;
   beforeEach(async () => {
     folder = createTestFolder();
-    [made, faults, ids] = [[], [], 0];
+    made = [];
+    faults = [];
+    ids = 0;
     onName = () => undefined;
     check = async () => undefined;
   });
@@ -59,7 +61,11 @@ describe('FolderCache', () => {
   it('creates a folder once for several concurrent requests, and returns its facts to all of them', async () => {
     const cache = await open(100);
     const leases = await Promise.all([cache.ensure('a', make('a')), lease(cache, 'a'), lease(cache, 'a')]);
-    expect([made, leases[1].facts, leases[2].path]).toEqual([['a'], 'a', join(folder, 'f-a')]);
+    expect({ made, facts: leases[1].facts, path: leases[2].path }).toEqual({
+      made: ['a'],
+      facts: 'a',
+      path: join(folder, 'f-a'),
+    });
     expect(await names()).toEqual(['f-a']);
   });
 
@@ -70,16 +76,12 @@ describe('FolderCache', () => {
     await mkdir(join(folder, 't-left'));
     await mkdir(join(folder, 'other'));
     const second = await open(20);
-    expect([await names(), faults]).toEqual([
-      ['f-a', 'f-c', 'other'],
-      ['folder b: damaged on disk and deleted: another text'],
-    ]);
+    expect(await names()).toEqual(['f-a', 'f-c', 'other']);
+    expect(faults).toEqual(['folder b: damaged on disk and deleted: another text']);
     (await lease(second, 'c')).release();
     await second.ensure('d', make('d'));
-    expect([await names(), made]).toEqual([
-      ['f-c', 'f-d', 'other'],
-      ['a', 'b', 'c', 'd'],
-    ]);
+    expect(await names()).toEqual(['f-c', 'f-d', 'other']);
+    expect(made).toEqual(['a', 'b', 'c', 'd']);
   });
 
   it('leaves no files of a folder that could not be created, and tries again for the next request', async () => {
@@ -99,7 +101,8 @@ describe('FolderCache', () => {
     await writeFile(join(path, 'text'), 'x');
     check = async () => Promise.reject(new Error('other bytes'));
     await lease(cache, 'a');
-    expect([await readFile(join(path, 'text'), 'utf8'), await names()]).toEqual(['a', ['f-a']]);
+    expect(await readFile(join(path, 'text'), 'utf8')).toBe('a');
+    expect(await names()).toEqual(['f-a']);
     expect(faults).toEqual(['folder a: damaged on disk and created again: other bytes']);
   });
 
@@ -119,7 +122,8 @@ describe('FolderCache', () => {
     await mkdir(join(folder, 'f-a'));
     await writeFile(join(folder, 'f-a', 'other'), '');
     const { path } = await lease(cache, 'a');
-    expect([await readdir(path), await names()]).toEqual([['text'], ['f-a']]);
+    expect(await readdir(path)).toEqual(['text']);
+    expect(await names()).toEqual(['f-a']);
   });
 
   it('deletes a damaged folder if the new one cannot replace it', async () => {
@@ -178,10 +182,7 @@ describe('FolderCache', () => {
     await cache.ensure('b', make('b'));
     const [held] = await Promise.all(requests);
     await cache.ensure('c', make('c'));
-    expect([made, await names()]).toEqual([
-      ['a', 'b', 'a', 'c'],
-      ['f-a', 'f-c'],
-    ]);
+    expect({ made, names: await names() }).toEqual({ made: ['a', 'b', 'a', 'c'], names: ['f-a', 'f-c'] });
     expect(await readFile(join(held?.path ?? '', 'text'), 'utf8')).toBe('a');
   });
 });

@@ -30,7 +30,8 @@ export const normalizePath = (path: string): string => path.normalize('NFC').rep
 export function comparePaths(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let at = 0; at < length; at += 1) {
-    const [left, right] = [a.charCodeAt(at), b.charCodeAt(at)];
+    const left = a.charCodeAt(at);
+    const right = b.charCodeAt(at);
     if (left !== right) return rankUnit(left) - rankUnit(right);
   }
   return a.length - b.length;

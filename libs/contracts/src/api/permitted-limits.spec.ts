@@ -8,7 +8,8 @@ const createNode = (name: string, processes?: number, state = 'alive'): NodeView
     slots: 2,
     limits: processes && { memoryBytes: 1, fileBytes: 1, scratchBytes: 1, processes },
   }) as NodeView;
-const [small, large] = [createNode('small', 10), createNode('large', 100)];
+const small = createNode('small', 10);
+const large = createNode('large', 100);
 const wanted = { limits: { processes: 50 } };
 
 describe('checkPermittedLimits', () => {

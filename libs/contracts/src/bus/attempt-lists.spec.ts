@@ -56,8 +56,11 @@ describe('the attempts in heartbeats', () => {
 
   it('are completed by a receiver', () => {
     const lister = new AttemptLister(0);
-    const [ends, fast, queued] = [createAttempt(0), createAttempt(1), createAttempt(2, { phase: 'queued' })];
-    const [slow, added] = [createAttempt(3, { itemMs: 6_000 }), createAttempt(4)];
+    const ends = createAttempt(0);
+    const fast = createAttempt(1);
+    const queued = createAttempt(2, { phase: 'queued' });
+    const slow = createAttempt(3, { itemMs: 6_000 });
+    const added = createAttempt(4);
     const first: ExecutorHeartbeat = { ...node, ...lister.list([ends, fast, queued, slow]) };
     const second = { ...node, ...lister.list([fast, queued, slow, added]) };
     expect(second).toMatchObject({ sequence: 2, attempts: [added], ended: [toAttemptKey(ends)] });

@@ -47,7 +47,8 @@ export class AttemptLister {
 
   /** Returns the fields of the next heartbeat. `all`: the attempts that the node has now. */
   list(all: NodeAttempt[]): Pick<ExecutorHeartbeat, 'sequence' | 'attempts' | 'ended'> {
-    const [before, after] = [this.#before, new Map(all.map((attempt) => [toAttemptKey(attempt), attempt]))];
+    const before = this.#before;
+    const after = new Map(all.map((attempt) => [toAttemptKey(attempt), attempt]));
     const sequence = (this.#sequence += 1);
     this.#before = after;
     if (all.length <= this.shortMax || sequence <= this.#completeUntil || sequence % completeEvery === 0)

@@ -61,7 +61,8 @@ it('divides the largest cluster into pages that fit into a message, and omits no
     pages.push(selectNodes(all, { sort: 'problems', after }));
   expect(Math.max(...pages.map((page) => JSON.stringify(page).length))).toBeLessThan(limits.pageBytesMax);
   const listed = pages.flatMap((page) => page.nodes);
-  expect([listed.length, new Set(listed).size]).toEqual([all.length, all.length]);
+  expect(listed.length).toEqual(all.length);
+  expect(new Set(listed).size).toEqual(all.length);
   expect(pages[0]?.summary.labels.at(-1)).toEqual({ value: '…', nodes: all.length - 15 });
   expect(selectNodes(all, { isStream: true }).nodes).toHaveLength(all.length);
 });

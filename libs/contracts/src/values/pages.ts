@@ -23,7 +23,8 @@ export function takePage<T>(
 ): { entries: T[]; next?: string } {
   const keyed = all.map((entry) => ({ key: toKey(entry), entry })).filter(({ key }) => key > after);
   const entries: T[] = [];
-  let [chars, last] = [0, after];
+  let chars = 0;
+  let last = after;
   for (const { key, entry } of keyed.sort((one, other) => (one.key < other.key ? -1 : 1))) {
     if (entries.length >= limit || chars > pageCharsMax) return { entries, next: last };
     if (!isStream) chars += JSON.stringify(entry).length;

@@ -9,7 +9,9 @@ const vote = (round: number, votedFor?: string): Vote => ({ round, votedFor: vot
 
 describe('the vote store on disk', () => {
   let dir: string;
-  beforeEach(() => void (dir = createTestFolder()));
+  beforeEach(() => {
+    dir = createTestFolder();
+  });
   const store = (): FileVoteStore => new FileVoteStore(join(dir, 'votes'));
 
   it('is empty at first, and creates its directory', async () => {

@@ -2,7 +2,9 @@ import { Probe, toNodeId } from '../testing/probe.js';
 import { lease } from './lease.js';
 import type { ElectorState } from './state.js';
 
-const [a, b, c] = [toNodeId('a'), toNodeId('b'), toNodeId('c')];
+const a = toNodeId('a');
+const b = toNodeId('b');
+const c = toNodeId('c');
 
 /** Returns node `b`, which follows `a` in term 1. */
 function createFollower(): Probe<ElectorState> {

@@ -114,14 +114,18 @@ describe('the executor', () => {
     const higher = step(fresh, { kind: 'assigned', term: 5, assignments: [map(0)] });
     expect(higher.effects[0]).toEqual({ kind: 'saveTerm', term: 5 });
     const lower = step(higher.state, { kind: 'assigned', term: 4, assignments: [map(1)] });
-    expect([lower.verdict, lower.state, lower.effects]).toEqual(['staleTerm', higher.state, []]);
+    expect({ verdict: lower.verdict, state: lower.state, effects: lower.effects }).toEqual({
+      verdict: 'staleTerm',
+      state: higher.state,
+      effects: [],
+    });
     expect(step(higher.state, { kind: 'stopRequested', term: 4, attempts: [map(0)] }).verdict).toBe('staleTerm');
   });
 
   it('accepts the lower term of a new database', () => {
     const read = (term: number, highestTerm: number): ExecutorEvent => ({ kind: 'termRead', term, highestTerm });
     const { state, did } = run(createExecutor(1, 9), read(2, 9), read(7, 2));
-    expect([state.highestTerm, did]).toEqual([2, ['saveTerm 2']]);
+    expect({ highestTerm: state.highestTerm, did }).toEqual({ highestTerm: 2, did: ['saveTerm 2'] });
   });
 
   it('keeps the highest term if it arrived while the term was read from the store', () => {
@@ -130,7 +134,7 @@ describe('the executor', () => {
       { kind: 'assigned', term: 8, assignments: [] },
       { kind: 'termRead', term: 2, highestTerm: 5 },
     );
-    expect([state.highestTerm, did]).toEqual([8, ['saveTerm 8']]);
+    expect({ highestTerm: state.highestTerm, did }).toEqual({ highestTerm: 8, did: ['saveTerm 8'] });
   });
 
   it('stops attempts at the request of a leader, and fills their slots', () => {
@@ -149,7 +153,8 @@ describe('the executor', () => {
   it('keeps committing attempts of a succeeded job, because their commit may have ended it', () => {
     const events = [assign(map(0), map(1)), { kind: 'finished', key: key(map(0)) } as const];
     const { state, did } = run(fresh, ...events, { kind: 'jobEnded', job: job('j'), succeeded: true });
-    expect([phases(state), did.at(-1)]).toEqual([['0 committing'], 'stop j 1']);
+    expect(phases(state)).toEqual(['0 committing']);
+    expect(did.at(-1)).toBe('stop j 1');
   });
 
   it('stops only earlier generations of a restarted job', () => {
@@ -175,16 +180,15 @@ describe('the executor', () => {
   it('restores attempts with output on disk: they need no slot, do not run again, and end like others', () => {
     const held: ExecutorEvent = { kind: 'restored', assignments: [map(0), map(1)] };
     const { state, did } = run(createExecutor(1, 1), held, assign(map(0), map(2)));
-    expect([phases(state), did]).toEqual([
-      ['0 committing', '1 committing', '2 running'],
-      ['prepare j 2', 'start j 2'],
-    ]);
+    expect(phases(state)).toEqual(['0 committing', '1 committing', '2 running']);
+    expect(did).toEqual(['prepare j 2', 'start j 2']);
     const over = run(
       state,
       { kind: 'committed', key: key(map(0)) },
       { kind: 'stopRequested', term: 1, attempts: [map(1)] },
     );
-    expect([phases(over.state), over.did]).toEqual([['2 running'], ['stop j 1']]);
+    expect(phases(over.state)).toEqual(['2 running']);
+    expect(over.did).toEqual(['stop j 1']);
   });
 
   it('rejects assignments above its maximum number of attempts', () => {
@@ -217,13 +221,16 @@ describe('an attempt with several slots or with GPUs', () => {
   const listStarts = ({ did }: { did: string[] }): string[] => did.filter((effect) => effect.startsWith('start'));
 
   it('waits until its slots are free, and later attempts do not pass it', () => {
-    const [before, wide, after] = [map(0, { slots: 2 }), map(1, { slots: 3 }), map(2, { slots: 2 })];
+    const before = map(0, { slots: 2 });
+    const wide = map(1, { slots: 3 });
+    const after = map(2, { slots: 2 });
     const waiting = run(createExecutor(4, 1), assign(before, wide, after));
-    expect([listStarts(waiting), countFreeSlots(waiting.state)]).toEqual([['start j 0'], 0]);
+    expect(listStarts(waiting)).toEqual(['start j 0']);
+    expect(countFreeSlots(waiting.state)).toBe(0);
     const running = run(waiting.state, finish(before));
     expect(running.did).toEqual(['start j 1']);
     const last = run(running.state, finish(wide));
-    expect([last.did, countFreeSlots(last.state)]).toEqual([['start j 2'], 2]);
+    expect({ did: last.did, freeSlots: countFreeSlots(last.state) }).toEqual({ did: ['start j 2'], freeSlots: 2 });
   });
 
   it('shares no GPU with another attempt', () => {

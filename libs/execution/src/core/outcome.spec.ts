@@ -135,7 +135,10 @@ describe('the rest of a part whose time slice has ended', () => {
   });
 
   it.each([2, 8, 32])('spreads slow items that follow each other over %i slots', (slots) => {
-    const [items, slowItems, slowMs, timeSlice] = [10_000, 4 * slots, 2_000, { partMs: 1_000, partsMax: 2 * slots }];
+    const items = 10_000;
+    const slowItems = 4 * slots;
+    const slowMs = 2_000;
+    const timeSlice = { partMs: 1_000, partsMax: 2 * slots };
     const freeAtMs = Array.from({ length: slots }, () => 0);
     const waiting = [{ range: { from: 0, to: items }, readyAtMs: 0 }];
     for (const { range, readyAtMs } of waiting) {
@@ -158,7 +161,11 @@ describe('a part that runs several items at once', () => {
 
   it('gives each item that ran during a crash a part of its own, and fails none', () => {
     const outcome = toSharedCrashOutcome(range, 2, { from: 2, to: 5 }, []);
-    expect([outcome.done, outcome.failures, listStarts(outcome)]).toEqual([[{ from: 0, to: 2 }], [], [2, 3, 4, 5]]);
+    expect({ done: outcome.done, failures: outcome.failures, starts: listStarts(outcome) }).toEqual({
+      done: [{ from: 0, to: 2 }],
+      failures: [],
+      starts: [2, 3, 4, 5],
+    });
   });
 
   it('divides its rest into parts that fill a slot', () =>
@@ -181,7 +188,9 @@ function assign(from: number, to: number): Assignment {
   const part = formatPartId('map', from, to, 0);
   return { job: parseJobId('j'), generation: 1, part, attempt: 1, kind: 'map', from, to, tries: 0 };
 }
-const [divided, kept, queued] = [assign(0, 9), assign(3, 4), assign(9, 10)];
+const divided = assign(0, 9);
+const kept = assign(3, 4);
+const queued = assign(9, 10);
 const range = (from: number, to: number) => ({ from, to });
 
 describe('the outcome of a recall', () => {

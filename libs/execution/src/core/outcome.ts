@@ -73,10 +73,8 @@ export function toSharedCrashOutcome(
     from: running.from + i,
     to: running.from + i + 1,
   }));
-  const [before, after] = [
-    toRanges({ from: keptUpTo, to: running.from }),
-    toRanges({ from: running.to, to: range.to }),
-  ];
+  const before = toRanges({ from: keptUpTo, to: running.from });
+  const after = toRanges({ from: running.to, to: range.to });
   return { ...toPartOutcome(range, keptUpTo, failures), unfinished: [...before, ...alone, ...after] };
 }
 

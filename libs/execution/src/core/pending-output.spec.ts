@@ -38,6 +38,6 @@ describe('the warning about buffered output', () => {
 
   it('reports both problems', () => {
     const { kind, words } = describePendingOutput(figures({ full: true, trouble: 'full' })) ?? {};
-    expect([kind, words?.split('; ').length]).toEqual(['full, holding', 2]);
+    expect({ kind, words: words?.split('; ').length }).toEqual({ kind: 'full, holding', words: 2 });
   });
 });

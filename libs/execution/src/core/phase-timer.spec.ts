@@ -11,7 +11,10 @@ describe('the timer of an attempt', () => {
     timer.enter(undefined, 2_000);
     timer.enter('run', 8_000);
     timer.enter(undefined, 9_000);
-    const [queued, start, fetch, run] = [10, 85, 5 + 30, 100 + 770];
+    const queued = 10;
+    const start = 85;
+    const fetch = 5 + 30;
+    const run = 100 + 770;
     expect(timer.read()).toEqual([queued, start, fetch, run]);
   });
 
@@ -20,6 +23,7 @@ describe('the timer of an attempt', () => {
     timer.enter('fetch', 1_010);
     expect(timer.hasEnded).toBe(false);
     timer.enter(undefined, 1_005);
-    expect([timer.hasEnded, timer.read()]).toEqual([true, [0, 0, 0, 10]]);
+    expect(timer.hasEnded).toBe(true);
+    expect(timer.read()).toEqual([0, 0, 0, 10]);
   });
 });

@@ -47,7 +47,9 @@ describe('the spool', () => {
   it('writes an offered output, releases its memory, sends the commit, and removes the file after the reply', () => {
     const { state, did } = run(empty, offer('a'), about('written', 'a'), about('committed', 'a'));
     expect(did).toEqual(['write a', 'releaseMemory a', 'send a', 'remove a']);
-    expect([state.entries.size, countSpooledBytes(state), countSpooledFiles(state)]).toEqual([0, 0, 0]);
+    expect(state.entries.size).toBe(0);
+    expect(countSpooledBytes(state)).toBe(0);
+    expect(countSpooledFiles(state)).toBe(0);
   });
 
   it('writes an output once, even if it is offered again', () => {
@@ -56,7 +58,8 @@ describe('the spool', () => {
 
   it('counts an output as stored on disk only after the write', () => {
     const writing = run(empty, offer('a')).state;
-    expect([isSpooled(writing, 'a'), isSpooled(run(writing, about('written', 'a')).state, 'a')]).toEqual([false, true]);
+    expect(isSpooled(writing, 'a')).toBe(false);
+    expect(isSpooled(run(writing, about('written', 'a')).state, 'a')).toBe(true);
     expect(isSpooled(empty, 'a')).toBe(false);
   });
 
@@ -75,7 +78,7 @@ describe('the spool', () => {
       ['write a', 'remove a'],
     );
     const failed = run(empty, offer('a'), about('committed', 'a'), createRefusal('a'));
-    expect([failed.did, failed.state.entries.size]).toEqual([['write a'], 0]);
+    expect({ did: failed.did, entries: failed.state.entries.size }).toEqual({ did: ['write a'], entries: 0 });
   });
 
   it('keeps outputs in memory that do not fit, and writes them when there is room', () => {
@@ -83,13 +86,15 @@ describe('the spool', () => {
     expect(full.did).toEqual(['write a', 'releaseMemory a', 'send a', 'write c']);
     expect(findSpoolTrouble(full.state)).toBeUndefined();
     const settled = run(full.state, about('written', 'c'));
-    expect([findSpoolTrouble(settled.state), settled.wakeAt]).toEqual(['full', undefined]);
+    expect(findSpoolTrouble(settled.state)).toBe('full');
+    expect(settled.wakeAt).toBeUndefined();
     expect(run(settled.state, about('committed', 'a')).did).toEqual(['remove a', 'write b']);
   });
 
   it('also limits the number of files', () => {
     const { state } = run(createSpool({ bytesMax: 100, filesMax: 1 }), createFoundEvent('a'), offer('b'));
-    expect([findSpoolTrouble(state), countSpooledFiles(state)]).toEqual(['full', 1]);
+    expect(findSpoolTrouble(state)).toBe('full');
+    expect(countSpooledFiles(state)).toBe(1);
   });
 
   it('retries failed writes after pauses that double up to a maximum', () => {
@@ -107,7 +112,10 @@ describe('the spool', () => {
     }
     expect(state.disk?.pauseMs).toBe(diskPauseMs.longest);
     const back = run(state, { kind: 'tick', at }, { ...about('written', 'a'), at });
-    expect([back.did, findSpoolTrouble(back.state)]).toEqual([['write a', 'releaseMemory a', 'send a'], undefined]);
+    expect({ did: back.did, spoolTrouble: findSpoolTrouble(back.state) }).toEqual({
+      did: ['write a', 'releaseMemory a', 'send a'],
+      spoolTrouble: undefined,
+    });
   });
 
   it('sends several of the outputs that it found, and the others after the replies', () => {
@@ -119,9 +127,9 @@ describe('the spool', () => {
 
   it('sends one output at a time while the store is unavailable, in rotation, and several after it replied', () => {
     const away = run(empty, createFoundEvent('a'), noReply('a'), createFoundEvent('b'), createFoundEvent('c'));
-    expect([away.did, away.wakeAt]).toEqual([['send a'], retryPauseMs.first]);
+    expect({ did: away.did, wakeAt: away.wakeAt }).toEqual({ did: ['send a'], wakeAt: retryPauseMs.first });
     const tried = run(away.state, { kind: 'tick', at: 50 }, { ...noReply('a'), at: 60 });
-    expect([tried.did, tried.wakeAt]).toEqual([['send a'], 160]);
+    expect({ did: tried.did, wakeAt: tried.wakeAt }).toEqual({ did: ['send a'], wakeAt: 160 });
     const third = run(tried.state, { kind: 'tick', at: 160 });
     expect(third.did).toEqual(['send b']);
     expect(run(third.state, { ...about('committed', 'b'), at: 170 }).did).toEqual(['remove b', 'send c', 'send a']);
@@ -131,7 +139,10 @@ describe('the spool', () => {
     const files = ['a', 'b', 'c'].map((key) => createFoundEvent(key, 'objects'));
     const away = run(empty, ...files, ...['a', 'b', 'c'].map((key) => noReply(key, 'objects')));
     const found = run(away.state, createFoundEvent('d'), about('committed', 'd'));
-    expect([found.did, found.wakeAt]).toEqual([['send d', 'remove d'], 4 * retryPauseMs.first]);
+    expect({ did: found.did, wakeAt: found.wakeAt }).toEqual({
+      did: ['send d', 'remove d'],
+      wakeAt: 4 * retryPauseMs.first,
+    });
     const tested = run(found.state, { kind: 'tick', at: 200 });
     expect(tested.did).toEqual(['send a']);
     // The object storage now has the files of the output `a`, but the store does not reply to the commit.
@@ -154,7 +165,7 @@ describe('the spool', () => {
         const model = new SpoolModel();
         for (const each of steps) model.happens(each);
         model.quietPhase();
-        expect([model.files.size, model.state.entries.size]).toEqual([0, 0]);
+        expect({ files: model.files.size, entries: model.state.entries.size }).toEqual({ files: 0, entries: 0 });
       }),
     );
   });

@@ -90,7 +90,8 @@ export async function readState(home: string): Promise<ClusterState | undefined>
  * @throws HomeInUseError, HomeAccessError.
  */
 export async function checkNotElsewhere(home: string): Promise<void> {
-  const [there, here] = [(await readStoredState(home))?.machine, identifyMachine()];
+  const there = (await readStoredState(home))?.machine;
+  const here = identifyMachine();
   if (there === undefined || sharesProcesses(there, here)) return;
   const place = `${there.container === undefined ? 'on the machine' : 'in the container'} ${there.host}`;
   const hint = `run the command ${place}, add this machine with \`das join\`, or choose another --home`;
@@ -125,7 +126,8 @@ export async function listRunningUrls(home: string): Promise<string[]> {
 
 /** Returns the process ID of each running node by its address. Omits the nodes of another container, whose IDs mean nothing here. */
 export async function listRunningProcesses(home: string): Promise<Record<string, number>> {
-  const [state, urls] = [await readVisibleState(home), await listRunningUrls(home)];
+  const state = await readVisibleState(home);
+  const urls = await listRunningUrls(home);
   const entries = (state?.nodes ?? []).flatMap(({ rest = '', process }) =>
     process && urls.includes(rest) ? [[rest, process.pid] as const] : [],
   );

@@ -6,7 +6,9 @@ import { ensureKeyrings, getKeyringFile } from './gossip-keyring.js';
 
 describe('ensureKeyrings', () => {
   let home: string;
-  beforeEach(() => void (home = createTestFolder()));
+  beforeEach(() => {
+    home = createTestFolder();
+  });
   interface Ring {
     readonly revision: number;
     readonly keys: readonly string[];

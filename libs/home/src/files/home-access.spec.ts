@@ -18,7 +18,9 @@ describe('readState', () => {
 
 describe('checkHome', () => {
   let home: string;
-  beforeEach(() => void (home = createTestFolder()));
+  beforeEach(() => {
+    home = createTestFolder();
+  });
   afterEach(() => {
     jest.restoreAllMocks();
   });
@@ -29,7 +31,8 @@ describe('checkHome', () => {
   it('accepts a home of this user, and one that does not exist yet', () => {
     expect(() => checkHome(home)).not.toThrow();
     expect(() => checkHome(join(home, 'missing'))).not.toThrow();
-    expect([isOwnHome(home), isOwnHome(join(home, 'missing'))]).toEqual([true, false]);
+    expect(isOwnHome(home)).toBe(true);
+    expect(isOwnHome(join(home, 'missing'))).toBe(false);
   });
 
   it('says which folder cannot be created, and how to choose another one', () => {
@@ -73,6 +76,7 @@ describe('checkHome', () => {
   it('rejects a file', () => {
     writeFileSync(join(home, 'file'), '');
     mkdirSync(join(home, 'folder'));
-    expect([isOwnHome(join(home, 'file')), isOwnHome(join(home, 'folder'))]).toEqual([false, true]);
+    expect(isOwnHome(join(home, 'file'))).toBe(false);
+    expect(isOwnHome(join(home, 'folder'))).toBe(true);
   });
 });

@@ -20,7 +20,8 @@ export async function ensureAuthority(home: string, env: Env, now: number): Prom
 /** Loads or creates the authority, and writes `<home>/ca.crt` for clients. @throws StartError. */
 export async function secureHome(home: string, env: Env, now: number): Promise<Authority> {
   const authority = await ensureAuthority(home, env, now);
-  const [file, { certificate }] = [join(home, 'ca.crt'), authority.ca];
+  const file = join(home, 'ca.crt');
+  const { certificate } = authority.ca;
   if ((await readFile(file, 'utf8').catch(() => '')) !== certificate) await replaceFile(file, certificate);
   return authority;
 }

@@ -23,7 +23,9 @@ describe('the identity of a process', () => {
   });
 
   it('is undefined for an invalid process ID', async () => {
-    expect([await identify(0), await identify(-1), await identify(2 ** 30)]).toEqual([undefined, undefined, undefined]);
+    expect(await identify(0)).toBeUndefined();
+    expect(await identify(-1)).toBeUndefined();
+    expect(await identify(2 ** 30)).toBeUndefined();
   });
 
   it('is not needed for signalProcess, which ignores processes that have exited', () =>

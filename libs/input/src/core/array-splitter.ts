@@ -50,7 +50,10 @@ export class ArraySplitter {
   }
 
   #take(byte: number): number | undefined {
-    if (spaces[byte] === 1) return void (this.#isAfterSpace = true);
+    if (spaces[byte] === 1) {
+      this.#isAfterSpace = true;
+      return;
+    }
     const isScalar = structure[byte] === 0;
     // Without this check, the numbers in `[1 2]` would become one number, because the space is removed.
     if (isScalar && this.#inScalar && this.#isAfterSpace)

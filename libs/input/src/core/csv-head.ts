@@ -76,7 +76,8 @@ function hasEvenRows(lines: readonly string[], delimiter: string): boolean {
 /** Splits a line at the delimiters that are not in a quoted field. */
 function splitFields(line: string, delimiter: string): string[] {
   const fields = [''];
-  let [canQuote, isQuoted] = [false, false];
+  let canQuote = false;
+  let isQuoted = false;
   for (const char of line) {
     if (fields.at(-1) === '') canQuote = char === '"' && delimiter !== '\t';
     if (char === '"' && canQuote) isQuoted = !isQuoted;

@@ -63,6 +63,6 @@ describe('the broadcast queue', () => {
     expect(names(queue)).toEqual(['b', 'a']);
     expect(done).toEqual(['c', 'd']);
     queue.reset();
-    expect([queue.length, done.length]).toEqual([0, 4]);
+    expect({ queueLength: queue.length, doneLength: done.length }).toEqual({ queueLength: 0, doneLength: 4 });
   });
 });

@@ -139,7 +139,8 @@ export class BroadcastQueue {
    * return false for all later items too.
    */
   #search(from: number, skip: (item: Item) => boolean): number {
-    let [low, high] = [from, this.#items.length];
+    let low = from;
+    let high = this.#items.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       const item = this.#items[middle];

@@ -41,7 +41,8 @@ export class MemberTable {
 
   /** Swaps two members in the probe order. */
   exchange(a: number, b: number): void {
-    const [first, second] = [this.#list[a], this.#list[b]];
+    const first = this.#list[a];
+    const second = this.#list[b];
     if (a === b || first === undefined || second === undefined) return;
     this.#place(first, b);
     this.#place(second, a);

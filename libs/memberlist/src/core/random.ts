@@ -20,7 +20,8 @@ export function pickOffset(n: number, rng: Rng): number {
 export function shuffle<T>(items: T[], rng: Rng): void {
   for (let i = items.length - 1; i > 0; i--) {
     const j = pickOffset(i + 1, rng);
-    const [a, b] = [items[i], items[j]];
+    const a = items[i];
+    const b = items[j];
     if (a === undefined || b === undefined) continue;
     items[i] = b;
     items[j] = a;

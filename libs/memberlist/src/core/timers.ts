@@ -58,7 +58,8 @@ export class Timers {
 
   #sink(): void {
     for (let parent = 0; ;) {
-      const [left, right] = [parent * 2 + 1, parent * 2 + 2];
+      const left = parent * 2 + 1;
+      const right = parent * 2 + 2;
       const child = this.#isEarlier(right, left) ? right : left;
       if (!this.#swapIfEarlier(child, parent)) return;
       parent = child;
@@ -67,7 +68,8 @@ export class Timers {
 
   #swapIfEarlier(child: number, parent: number): boolean {
     if (!this.#isEarlier(child, parent)) return false;
-    const [a, b] = [this.#heap[child], this.#heap[parent]];
+    const a = this.#heap[child];
+    const b = this.#heap[parent];
     if (a === undefined || b === undefined) return false;
     this.#heap[child] = b;
     this.#heap[parent] = a;
@@ -75,7 +77,8 @@ export class Timers {
   }
 
   #isEarlier(a: number, b: number): boolean {
-    const [left, right] = [this.#heap[a], this.#heap[b]];
+    const left = this.#heap[a];
+    const right = this.#heap[b];
     if (left === undefined || right === undefined) return false;
     return left.at < right.at || (left.at === right.at && left.order < right.order);
   }

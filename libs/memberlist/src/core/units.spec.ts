@@ -34,7 +34,7 @@ describe('awareness', () => {
     const awareness = new Awareness(8);
     for (const [delta, score] of steps) {
       awareness.apply(delta);
-      expect([awareness.score, awareness.scale(1_000)]).toEqual([score, (score + 1) * 1_000]);
+      expect({ score: awareness.score, scale: awareness.scale(1_000) }).toEqual({ score, scale: (score + 1) * 1_000 });
     }
   });
 });
@@ -109,7 +109,8 @@ describe('a suspicion', () => {
 
   it('that no member can confirm has its minimum duration and rejects confirmations', () => {
     const suspicion = new Suspicion({ ...terms, k: 0 });
-    expect([suspicion.deadline, suspicion.confirm('b')]).toEqual([500, false]);
+    expect(suspicion.deadline).toBe(500);
+    expect(suspicion.confirm('b')).toBe(false);
   });
 
   it('counts each member once', () => {

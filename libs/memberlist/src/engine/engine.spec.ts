@@ -124,7 +124,7 @@ describe('a node on a network', () => {
       Buffer.from('0683a44a6f696ec3a54e6f646573ce00989680ac5573657253746174654c656e00', 'hex'),
     );
     const { reply, closed } = bench.exchange(huge);
-    expect([reply, closed]).toEqual([{ kind: 'error', error: 'push/pull of 10000000 nodes' }, true]);
+    expect({ reply, closed }).toEqual({ reply: { kind: 'error', error: 'push/pull of 10000000 nodes' }, closed: true });
     expect(bench.node.findNotes('wire.tooLarge')).toHaveLength(1);
   });
 

@@ -48,7 +48,8 @@ describe('a probe over a stream', () => {
   ])('does not keep a member alive that replies with %s, and ends in time', (_, reply) => {
     const { node, simulation } = probeFake(reply);
     expect(node.getState('fake')).toBe('suspect');
-    expect([node.findNotes('udpBroken'), node.findNotes('probeFailed').length]).toEqual([[], expect.any(Number)]);
+    expect(node.findNotes('udpBroken')).toEqual([]);
+    expect(node.findNotes('probeFailed').length).toEqual(expect.any(Number));
     // The probe takes one second. Then the suspicion starts, and lasts four seconds. The open stream without a reply must not delay the end
     // of the probe.
     simulation.time.advance(4_100);
@@ -71,7 +72,8 @@ describe('streams that other nodes open', () => {
     const simulation = new Simulation(43);
     const { transport } = simulation.add('node');
     const notes: string[] = [];
-    let [closed, dropped] = [0, 0];
+    let closed = 0;
+    let dropped = 0;
     const context = { transport, clock: new VirtualClock(simulation.time), wire: createWire() };
     const responder = new RequestResponder(context, {
       name: 'node',
@@ -92,7 +94,7 @@ describe('streams that other nodes open', () => {
 
   it('are limited in number, and further streams are aborted', () => {
     const { closed, dropped, notes } = open(limits.inboundStreamsMax + 3, new Uint8Array(0));
-    expect([closed, dropped, notes.length]).toEqual([0, 3, 3]);
+    expect({ closed, dropped, notes: notes.length }).toEqual({ closed: 0, dropped: 3, notes: 3 });
   });
 
   it('are limited in their total buffer size', () => {
@@ -101,9 +103,7 @@ describe('streams that other nodes open', () => {
     const chunk = new Uint8Array(16 << 20);
     chunk.set(head);
     const { closed, notes } = open(10, chunk);
-    expect([closed, new Set(notes)]).toEqual([
-      2,
-      new Set([`more than ${limits.inboundBytesMax} bytes of unfinished streams`]),
-    ]);
+    expect(closed).toBe(2);
+    expect(new Set(notes)).toEqual(new Set([`more than ${limits.inboundBytesMax} bytes of unfinished streams`]));
   });
 });

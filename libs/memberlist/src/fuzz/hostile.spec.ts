@@ -32,7 +32,7 @@ describe('a hostile packet causes limited work', () => {
     const good = decodePacket(encodeCompound([compress(nack), bomb, nack]), createWire());
     expect(good.messages).toHaveLength(2);
     const after = decodePacket(encodeCompound([bomb, compress(nack)]), createWire());
-    expect([after.messages, after.faults.length]).toEqual([[], 2]);
+    expect({ messages: after.messages, faults: after.faults.length }).toEqual({ messages: [], faults: 2 });
     expect(after.work.inflatedBytes).toBeLessThanOrEqual(limits.packetInflatedBytesMax);
   });
 
@@ -80,7 +80,7 @@ describe('a hostile packet causes limited work', () => {
 
   it('rejects a datagram above the maximum size of UDP', () => {
     const { faults, work } = decodePacket(new Uint8Array(limits.packetBytesMax + 1).fill(7), createWire());
-    expect([faults[0]?.code, work.steps]).toEqual(['tooLarge', 0]);
+    expect({ code: faults[0]?.code, steps: work.steps }).toEqual({ code: 'tooLarge', steps: 0 });
   });
 });
 
@@ -95,7 +95,8 @@ describe('a hostile stream causes limited work', () => {
   ])('rejects a header with %s at once', (_, bytes) => {
     const reader = new StreamReader(createWire(), 'listener');
     expect(reader.feed(bytes)).toMatchObject({ kind: 'fault', fault: { code: 'tooLarge' } });
-    expect([reader.bufferedBytes, reader.work.steps < 100]).toEqual([0, true]);
+    expect(reader.bufferedBytes).toBe(0);
+    expect(reader.work.steps < 100).toBe(true);
   });
 
   it.each([

@@ -26,11 +26,10 @@ describe('join', () => {
     const [simulation, me, you] = pair({ wire, config: { probeIntervalMs: 200, probeTimeoutMs: 100 } });
     expect(me.join(you)).toBeUndefined();
     simulation.time.advance(5_000);
-    expect([me.present, you.present]).toEqual([
-      ['me', 'you'],
-      ['me', 'you'],
-    ]);
-    expect([me.findNotes('probeFailed'), you.findNotes('probeFailed'), me.notes]).toEqual([[], [], []]);
+    expect({ me: me.present, you: you.present }).toEqual({ me: ['me', 'you'], you: ['me', 'you'] });
+    expect(me.findNotes('probeFailed')).toEqual([]);
+    expect(you.findNotes('probeFailed')).toEqual([]);
+    expect(me.notes).toEqual([]);
   });
 
   it.each([
@@ -78,7 +77,7 @@ describe('join', () => {
     const other = simulation.add('other');
     expect(denied.present).toEqual([]);
     expect(denied.join(other)).toBeUndefined();
-    expect([denied.present, other.present]).toEqual([[], ['other']]);
+    expect({ denied: denied.present, other: other.present }).toEqual({ denied: [], other: ['other'] });
     expect(denied.findNotes('addressRefused').length).toBeGreaterThan(1);
   });
 
@@ -101,10 +100,7 @@ describe('join', () => {
     const [simulation, me, you] = pair({ config: { protocolVersion: mine } }, { config: { protocolVersion: theirs } });
     expect(me.join(you)).toBeUndefined();
     simulation.time.advance(3_000);
-    expect([me.present, you.present]).toEqual([
-      ['me', 'you'],
-      ['me', 'you'],
-    ]);
+    expect({ me: me.present, you: you.present }).toEqual({ me: ['me', 'you'], you: ['me', 'you'] });
   });
 
   it('excludes a node of another network, which still sees the others', () => {
@@ -113,7 +109,7 @@ describe('join', () => {
     const me = simulation.add('me', { config });
     const rogue = simulation.add('rogue', { address: { addr: Uint8Array.of(10, 9, 9, 9), port: 7946 } });
     rogue.join(me);
-    expect([me.present, rogue.present]).toEqual([['me'], ['me', 'rogue']]);
+    expect({ me: me.present, rogue: rogue.present }).toEqual({ me: ['me'], rogue: ['me', 'rogue'] });
     expect(me.findNotes('addressRefused').length).toBeGreaterThan(0);
   });
 });

@@ -10,7 +10,8 @@ describe('the failure detector', () => {
     const [a, b] = simulation.startCluster(['a', 'b']);
     simulation.network.faults = { isDatagramBlocked: () => true };
     simulation.time.advance(30_000);
-    expect([a?.getState('b'), b?.getState('a')]).toEqual(['alive', 'alive']);
+    expect(a?.getState('b')).toBe('alive');
+    expect(b?.getState('a')).toBe('alive');
     expect(a?.findNotes('udpBroken').length).toBeGreaterThan(5);
     b?.kill();
     simulation.time.advance(10_000);

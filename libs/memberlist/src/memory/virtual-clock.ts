@@ -23,7 +23,9 @@ export class VirtualTime {
   callAt(time: number, fire: () => void): Cancel {
     const timer: Timer = { at: Math.max(time, this.#now), order: this.#order++, fire, cancelled: false };
     this.#push(timer);
-    return () => void (timer.cancelled = true);
+    return () => {
+      timer.cancelled = true;
+    };
   }
 
   callAfter(ms: number, fire: () => void): Cancel {
@@ -86,7 +88,8 @@ export class VirtualTime {
     if (last === undefined || heap.length === 0) return;
     let parent = 0;
     for (;;) {
-      const [left, right] = [heap[parent * 2 + 1], heap[parent * 2 + 2]];
+      const left = heap[parent * 2 + 1];
+      const right = heap[parent * 2 + 2];
       if (left === undefined) break;
       const [child, below] =
         right !== undefined && isEarlier(right, left) ? [parent * 2 + 2, right] : [parent * 2 + 1, left];

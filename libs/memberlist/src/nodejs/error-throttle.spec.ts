@@ -20,7 +20,8 @@ describe('a burst of errors', () => {
 
   it('is reported at once if it starts again later', () => {
     const throttle = new ErrorThrottle(() => 0);
-    expect([throttle.admit('a'), throttle.admit('b')]).toEqual(['a', undefined]);
+    expect(throttle.admit('a')).toBe('a');
+    expect(throttle.admit('b')).toBeUndefined();
     throttle.reset();
     expect(throttle.admit('c')).toBe('c (and 1 times since the last report)');
   });

@@ -92,11 +92,9 @@ describe('three nodes on sockets of this host', () => {
 
   it('detect that a node was stopped without leaving', async () => {
     const signal = new Signal();
-    const [a, b, c] = [
-      await start({ name: 'a' }, signal.delegates),
-      await start({ name: 'b' }, signal.delegates),
-      await start({ name: 'c' }),
-    ];
+    const a = await start({ name: 'a' }, signal.delegates);
+    const b = await start({ name: 'b' }, signal.delegates);
+    const c = await start({ name: 'c' });
     await b.join([getAddress(a)]);
     await c.join([getAddress(a)]);
     await signal.until(() => [a, b].every((node) => node.members.length === 3));
@@ -116,7 +114,8 @@ describe('three nodes on sockets of this host', () => {
         signal.check();
       },
     });
-    const [a, b] = [await start({ name: 'a' }, recordEvents('a')), await start({ name: 'b' }, recordEvents('b'))];
+    const a = await start({ name: 'a' }, recordEvents('a'));
+    const b = await start({ name: 'b' }, recordEvents('b'));
     await b.join([getAddress(a)]);
     await signal.until(() => a.members.length === 2);
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700);
@@ -134,7 +133,8 @@ describe('three nodes on sockets of this host', () => {
     const b = await start({ name: 'b', secretKey: key.slice(0, 16) });
     await expect(b.join([getAddress(a)])).rejects.toMatchObject({ code: 'JOIN_FAILED' });
     expect(notes).toContain('wire.decrypt');
-    expect([a.members.length, b.members.length]).toEqual([1, 1]);
+    expect(a.members.length).toBe(1);
+    expect(b.members.length).toBe(1);
   });
 });
 

@@ -27,7 +27,8 @@ describe('a node on sockets', () => {
       await expect(starting).rejects.toMatchObject({ code: 'ADDRESS_IN_USE', message: expect.stringContaining('::1') });
       return;
     }
-    const [a, b] = [await starting, await startNode({ name: 'b', bindAddr: '::1' })];
+    const a = await starting;
+    const b = await startNode({ name: 'b', bindAddr: '::1' });
     expect(await b.join([`a/[::1]:${a.self.port}`])).toBe(1);
     expect([a, b].map(({ members }) => members.length)).toEqual([2, 2]);
     expect(await a.ping('b')).toBeLessThan(1_000);
@@ -67,10 +68,8 @@ describe('a node on sockets', () => {
       return;
     }
     const ports = { bindPort: 0, advertiseAddr: '127.0.0.1' };
-    const [dual, v4] = [
-      await UdpTcpTransport.bind({ ...ports, bindAddr: '::' }),
-      await UdpTcpTransport.bind({ ...ports, bindAddr: '127.0.0.1' }),
-    ];
+    const dual = await UdpTcpTransport.bind({ ...ports, bindAddr: '::' });
+    const v4 = await UdpTcpTransport.bind({ ...ports, bindAddr: '127.0.0.1' });
     const sender = new Promise((resolve) => {
       dual.listen({
         onPacket: (_, from) => resolve(from),
@@ -85,7 +84,8 @@ describe('a node on sockets', () => {
   it('announces the configured address instead of the bound one', async () => {
     const a = await startNode({ name: 'a', bindAddr: '127.0.0.1', advertiseAddr: '127.0.1.100', advertisePort: 23 });
     const b = await startNode({ name: 'b', bindAddr: '127.0.0.1', advertiseAddr: '127.0.0.1' });
-    expect([formatIp(a.self.addr), a.self.port]).toEqual(['127.0.1.100', 23]);
+    expect(formatIp(a.self.addr)).toBe('127.0.1.100');
+    expect(a.self.port).toBe(23);
     expect(await a.join([`127.0.0.1:${b.self.port}`])).toBe(1);
     const seen = b.members.find(({ name }) => name === 'a');
     expect(seen && [formatIp(seen.addr), seen.port]).toEqual(['127.0.1.100', 23]);

@@ -100,7 +100,8 @@ export class MqttConnection {
 
   request(message: BusMessage, timeoutMs: number): Promise<BusMessage> {
     const { subject } = message;
-    const [topic, id] = [toTopic(subject), String((this.#lastRequest += 1))];
+    const topic = toTopic(subject);
+    const id = String((this.#lastRequest += 1));
     const { payload, properties } = this.#encode({ topic, correlationData: Buffer.from(id) }, encodeHeaders, message);
     return new Promise((resolve, reject) => {
       const end: OpenRequest['end'] = (outcome) => {

@@ -46,7 +46,8 @@ describe('with mosquitto', () => {
   floodContract(() => connect(broker()));
 
   it.each(['a/#', 'a/+/b', '$share/q/a', 'a/'.repeat(300)])('ignores the response topic %.12s', async (hostile) => {
-    const [bus, stock] = [await connect(broker()), await connectStockClient()];
+    const bus = await connect(broker());
+    const stock = await connectStockClient();
     const seen = collector();
     await bus.subscribe('h.x', {}, seen.handler);
     await stock.subscribeAsync('my/reply');
@@ -65,7 +66,8 @@ describe('with mosquitto', () => {
   });
 
   it('replies to a request with empty properties and a very long response topic', async () => {
-    const [bus, stock] = [await connect(broker()), await connectStockClient()];
+    const bus = await connect(broker());
+    const stock = await connectStockClient();
     await bus.subscribe('o.x', {}, echo);
     const responseTopic = `my/${'r'.repeat(65_000)}`;
     await stock.subscribeAsync('my/+');
@@ -78,14 +80,18 @@ describe('with mosquitto', () => {
   });
 
   it('gets no retained and no oversized messages, and the first value of a repeated header', async () => {
-    const [bus, stock] = [await connect(broker()), await connectStockClient()];
+    const bus = await connect(broker());
+    const stock = await connectStockClient();
     const seen = collector();
     await stock.publishAsync('k/x', 'retained', { retain: true, qos: 1 });
     await bus.subscribe('k.x', {}, seen.handler);
     await stock.publishAsync('k/x', Buffer.alloc(2 * limits.payloadBytesMax));
     await stock.publishAsync('k/x', 'new', { properties: { userProperties: { 'X-A': ['1', '2'] } } });
     const [first] = await seen.until(1);
-    expect([first?.payload.length, first?.headers]).toEqual([3, { 'x-a': '1' }]);
+    expect({ payloadLength: first?.payload.length, headers: first?.headers }).toEqual({
+      payloadLength: 3,
+      headers: { 'x-a': '1' },
+    });
   });
 
   it('refuses a subject or a header that would close the connection', async () => {

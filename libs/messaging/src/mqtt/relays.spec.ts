@@ -7,9 +7,11 @@ import { messageBusContract } from '../testing/contract/message-bus.contract.js'
 import { connectMqtt } from './mqtt-message-bus.js';
 
 describe('relays', () => {
-  const [broker, clock] = [mosquittoServer(), new SystemClock()];
+  const broker = mosquittoServer();
+  const clock = new SystemClock();
   const relays: Relay[] = [];
-  const [url, tunnelPath] = ['mqtt://unreachable.invalid', join(createTestFolder(), 'bus')];
+  const url = 'mqtt://unreachable.invalid';
+  const tunnelPath = join(createTestFolder(), 'bus');
 
   beforeAll(async () => {
     const servers = { listBrokerUrls: () => [broker().url] };

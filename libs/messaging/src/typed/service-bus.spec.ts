@@ -51,7 +51,9 @@ const json = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
 const parsePayload = (message: BusMessage): unknown => JSON.parse(Buffer.from(message.payload).toString());
 
 let { caller, responder, service, raw, clock, hub, lines } = bench();
-beforeEach(() => void ({ caller, responder, service, raw, clock, hub, lines } = bench()));
+beforeEach(() => {
+  ({ caller, responder, service, raw, clock, hub, lines } = bench());
+});
 
 describe('TypedServiceBus: the local instance', () => {
   const handleWith = async (on: TypedServiceBus, n: number) => {
@@ -67,7 +69,7 @@ describe('TypedServiceBus: the local instance', () => {
     const far = await handleWith(responder, 2);
     const near = await handleWith(service('n1', 'store'), 1);
     for (let call = 0; call < 5; call += 1) expect((await caller.request(double, { n: call })).body).toEqual({ n: 1 });
-    expect([near.length, far.length]).toEqual([5, 0]);
+    expect({ nearLength: near.length, farLength: far.length }).toEqual({ nearLength: 5, farLength: 0 });
   });
 
   it('is skipped for some time if it has no database', async () => {
@@ -78,7 +80,7 @@ describe('TypedServiceBus: the local instance', () => {
       throw new Fault('STORE_UNAVAILABLE', 'the database is unavailable');
     });
     for (let call = 0; call < 3; call += 1) expect((await caller.request(double, { n: call })).body).toEqual({ n: 2 });
-    expect([near, far]).toEqual([1, [0, 1, 2]]);
+    expect({ near, far }).toEqual({ near: 1, far: [0, 1, 2] });
     clock.advance(3_000);
     await caller.request(double, { n: 3 });
     expect(near).toBe(2);
@@ -129,7 +131,8 @@ describe('TypedServiceBus: requests', () => {
   });
 
   it('sends a node operation to the instance on that node, and by default to its own node', async () => {
-    const [one, two] = [service('n1', 'executor'), service('n2', 'executor')];
+    const one = service('n1', 'executor');
+    const two = service('n2', 'executor');
     await one.handle(ping, async () => ({ node: 'n1' }));
     await two.handle(ping, async () => ({ node: 'n2' }));
     expect((await one.request(ping, {}, { node: parseNodeId('n2') })).body).toEqual({ node: 'n2' });

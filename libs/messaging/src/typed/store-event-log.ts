@@ -74,7 +74,8 @@ export class StoreEventLog implements EventLog {
   async follow(job: JobId, options: EventQuery, listener: (event: LoggedEvent) => void): Promise<Cancel> {
     const unsubscribe = this.#subscriptions.use(job);
     let { after } = options;
-    let [isReading, isBehind] = [false, false];
+    let isReading = false;
+    let isBehind = false;
     const catchUp = async (): Promise<void> => {
       while (isBehind && this.#followers.has(follower)) {
         isBehind = false;
@@ -90,7 +91,9 @@ export class StoreEventLog implements EventLog {
       isBehind = true;
       if (isReading) return;
       isReading = true;
-      const end = (): void => void (isReading = false);
+      const end = (): void => {
+        isReading = false;
+      };
       catchUp().then(() => (end(), isBehind && this.#followers.has(follower) && wake()), end);
     };
     const stopPolling = this.clock.callEvery(pollMs, wake);

@@ -17,7 +17,8 @@ describe('a subscription', () => {
     const hub = new MemoryHub(clock);
     const connect = (name: string) =>
       new TypedServiceBus(hub.connect(), { node: parseNodeId(name), service: 'test' }, clock, () => name);
-    [buses, heard] = [['a', 'b'].map(connect), []];
+    buses = ['a', 'b'].map(connect);
+    heard = [];
   });
 
   it('can be limited to one sender', async () => {
@@ -31,7 +32,8 @@ describe('a subscription', () => {
     const shared = new SharedSubscriptions((key: string) => [
       listen(buses[0]!, lockReleased, ({ digest: name }) => heard.push(name), { key }),
     ]);
-    const [first, second] = [shared.use('with.dot'), shared.use('with.dot')];
+    const first = shared.use('with.dot');
+    const second = shared.use('with.dot');
     await release(1, 'with.dot', 'other');
     first();
     first();

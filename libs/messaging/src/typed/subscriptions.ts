@@ -30,7 +30,8 @@ export class SharedSubscriptions<Key> {
 
   /** Adds a user, and returns the function that removes it. */
   use(key: Key): Cancel {
-    const [open, user] = [this.#open.get(key) ?? { users: new Set<object>(), cancels: this.subscribe(key) }, {}];
+    const open = this.#open.get(key) ?? { users: new Set<object>(), cancels: this.subscribe(key) };
+    const user = {};
     this.#open.set(key, open);
     open.users.add(user);
     return () => {

@@ -76,7 +76,8 @@ export async function runInSpan<T>(
  */
 function readExactTime(): number {
   // oxlint-disable-next-line no-restricted-globals -- The SDK reads these clocks for all other spans.
-  const [exact, whole] = [performance.timeOrigin + performance.now(), Date.now()];
+  const exact = performance.timeOrigin + performance.now();
+  const whole = Date.now();
   return Math.abs(exact - whole) < 2 ? exact : whole;
 }
 

@@ -18,7 +18,9 @@ describe('DiskSpace', () => {
   it('refuses a file if it does not fit even after unused files were deleted', async () => {
     const write = jest.fn();
     await expect((await open(gib)).use(4 * gib, write)).rejects.toMatchObject(full);
-    expect([write.mock.calls.length, wanted.length, Math.round(wanted[0]! / gib)]).toEqual([0, 1, 3]);
+    expect(write.mock.calls.length).toBe(0);
+    expect(wanted.length).toBe(1);
+    expect(Math.round(wanted[0]! / gib)).toBe(3);
   });
 
   it('reserves space only for the bytes that running writes have not written yet', async () => {

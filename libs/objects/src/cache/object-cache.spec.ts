@@ -17,7 +17,9 @@ describe('ObjectCache', () => {
   let doubted: string[];
   beforeEach(async () => {
     folder = createTestFolder();
-    [stored, reads, doubted] = [new Map(), 0, []];
+    stored = new Map();
+    reads = 0;
+    doubted = [];
   });
 
   const open = async (storage?: string, freeBytesMin = 0): Promise<ObjectCache> => {
@@ -52,7 +54,8 @@ describe('ObjectCache', () => {
     const name = put('content');
     const cache = await open();
     const [{ path }] = await Promise.all([cache.lease(name), cache.lease(name)]);
-    expect([await readFile(path, 'utf8'), reads]).toEqual(['content', 1]);
+    expect(await readFile(path, 'utf8')).toBe('content');
+    expect(reads).toBe(1);
     await chmod(path, 0o644);
     await writeFile(path, 'CONTENT');
     await chmod(path, 0o444);
@@ -61,7 +64,8 @@ describe('ObjectCache', () => {
   });
 
   it('fetches an object again after a write to its file while the node runs', async () => {
-    const [name, cache] = [put('content'), await open()];
+    const name = put('content');
+    const cache = await open();
     const { path } = await cache.lease(name);
     await chmod(path, 0o644);
     await writeFile(path, 'CONTENT');
@@ -75,15 +79,17 @@ describe('ObjectCache', () => {
     const name = sha256('content');
     stored.set(name, 'kontent');
     await expect((await open()).lease(name)).rejects.toMatchObject({ code: 'OBJECT_DAMAGED' });
-    expect([reads, doubted]).toEqual([2, [name]]);
+    expect({ reads, doubted }).toEqual({ reads: 2, doubted: [name] });
     await expect((await open()).lease(sha256('?'))).rejects.toMatchObject({ code: 'OBJECT_NOT_FOUND' });
   });
 
   it('deletes unused objects to make room, and does not fetch an object that still does not fit on the disk', async () => {
-    const [old, name] = [put('old'), put('content')];
+    const old = put('old');
+    const name = put('content');
     await (await open()).ensure(old);
     await expect((await open(undefined, 2 ** 60)).lease(name)).rejects.toMatchObject({ code: 'OBJECTS_FULL' });
-    expect([reads, await readdir(join(folder, 'cache'))]).toEqual([1, []]);
+    expect(reads).toBe(1);
+    expect(await readdir(join(folder, 'cache'))).toEqual([]);
   });
 
   it.each([
@@ -92,7 +98,8 @@ describe('ObjectCache', () => {
     ['hashes a linked file that was written after it was sealed', true, 1, 'OBJECT_DAMAGED'],
   ])('%s', async (title, isHashedHere, laterS, outcome) => {
     const name = put(title);
-    const [key, time] = [name.slice(0, 9), 2 ** 31 - 2];
+    const key = name.slice(0, 9);
+    const time = 2 ** 31 - 2;
     await writeFile(join(folder, key), title.toUpperCase(), { mode: 0o444 });
     await utimes(join(folder, key), time, time);
     if (isHashedHere) noteHashed(key, name);

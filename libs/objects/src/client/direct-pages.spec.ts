@@ -22,7 +22,9 @@ describe('an ObjectClient with a page server', () => {
   let warnings: string[];
   beforeEach(async () => {
     let ids = 0;
-    [clock, busPages, warnings] = [new FakeClock(), 0, []];
+    clock = new FakeClock();
+    busPages = 0;
+    warnings = [];
     store = new MemoryResultStore(clock);
     server = await servePages(store, '127.0.0.1', 0, randomBytes(32), clock);
     address = server.grant('node-2');
@@ -73,7 +75,7 @@ describe('an ObjectClient with a page server', () => {
     address = { ...address, hosts: ['::1', '127.0.0.1'] };
     await storeAndRead();
     await objects.store([]);
-    expect([busPages, warnings]).toEqual([0, []]);
+    expect({ busPages, warnings }).toEqual({ busPages: 0, warnings: [] });
     expect(Buffer.concat(seen).length).toBeGreaterThan(2 * content.length);
     expect(Buffer.concat(seen).includes('plain text')).toBe(false);
   });
@@ -84,7 +86,10 @@ describe('an ObjectClient with a page server', () => {
     address = server.grant('node-2');
     clock.advance(299_000);
     await storeAndRead();
-    expect([busPages, warnings]).toEqual([16, [expect.stringContaining(`127.0.0.1:${address.port}`)]]);
+    expect({ busPages, warnings }).toEqual({
+      busPages: 16,
+      warnings: [expect.stringContaining(`127.0.0.1:${address.port}`)],
+    });
     clock.advance(1_000);
     await storeAndRead();
     expect(busPages).toBe(16);
@@ -97,7 +102,7 @@ describe('an ObjectClient with a page server', () => {
     address = own;
     clock.advance(1_200_000);
     await storeAndRead();
-    expect([busPages, warnings.length]).toEqual([16, 2]);
+    expect({ busPages, warnings: warnings.length }).toEqual({ busPages: 16, warnings: 2 });
   });
 
   it('renews its key before it expires', async () => {
@@ -105,7 +110,7 @@ describe('an ObjectClient with a page server', () => {
     clock.advance(1_200_000);
     address = server.grant('node-2');
     await storeAndRead();
-    expect([busPages, warnings]).toEqual([0, []]);
+    expect({ busPages, warnings }).toEqual({ busPages: 0, warnings: [] });
   });
 
   it('is served while strangers hold more connections than the server keeps', async () => {
@@ -115,13 +120,13 @@ describe('an ObjectClient with a page server', () => {
     await once(strangers[0] as Socket, 'close');
     await storeAndRead();
     for (const socket of strangers) socket.destroy();
-    expect([busPages, warnings]).toEqual([0, []]);
+    expect({ busPages, warnings }).toEqual({ busPages: 0, warnings: [] });
   });
 
   it('sends a page again on the bus if its upload breaks', async () => {
     await intercept(300_000);
     await storeAndRead();
-    expect([busPages, warnings.length]).toEqual([8, 1]);
+    expect({ busPages, warnings: warnings.length }).toEqual({ busPages: 8, warnings: 1 });
   });
 
   it('reads a page again on the bus if its download breaks', async () => {
@@ -131,7 +136,9 @@ describe('an ObjectClient with a page server', () => {
     }
     await store.sealObject({ key: 'k', sha256, bytes: content.length });
     await intercept(300_000);
-    expect([await readDigest(), busPages, warnings.length]).toEqual([sha256, 4, 1]);
+    expect(await readDigest()).toEqual(sha256);
+    expect(busPages).toBe(4);
+    expect(warnings.length).toBe(1);
   });
 
   it('finds a restarted server after five seconds', async () => {
@@ -139,7 +146,8 @@ describe('an ObjectClient with a page server', () => {
     server.close();
     await storeAndRead();
     server = await servePages(store, '127.0.0.1', 0, randomBytes(32), clock);
-    [address, busPages] = [server.grant('node-2'), 0];
+    address = server.grant('node-2');
+    busPages = 0;
     clock.advance(5_000);
     await storeAndRead();
     expect(busPages).toBe(0);

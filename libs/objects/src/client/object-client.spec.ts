@@ -49,7 +49,8 @@ describe('ObjectClient', () => {
     const stored = await objects.store(cut(bytes, 300_000));
     expect(stored).toEqual({ sha256: sha256(bytes), bytes: size });
     expect((await collect(objects.read(stored.sha256))).equals(bytes)).toBe(true);
-    const [from, to] = [Math.min(3, size), Math.max(0, size - 1)];
+    const from = Math.min(3, size);
+    const to = Math.max(0, size - 1);
     expect((await collect(objects.read(stored.sha256, from, to))).equals(bytes.subarray(from, to))).toBe(true);
   });
 

@@ -17,7 +17,8 @@ export async function* toPages(
     for (let at = 0; at < chunk.length;) {
       if (filled === page.length) {
         yield page;
-        [page, filled] = [takePage(), 0];
+        page = takePage();
+        filled = 0;
       }
       const piece = chunk.subarray(at, at + page.length - filled);
       page.set(piece, filled);
@@ -38,7 +39,8 @@ export async function sendPages(
   send: (raw: Uint8Array, page: number, confirmed: number) => Promise<void>,
 ): Promise<number> {
   const sending: Promise<void>[] = [];
-  let [page, size] = [0, 0];
+  let page = 0;
+  let size = 0;
   try {
     for await (const raw of pages) {
       size += raw.length;

@@ -57,10 +57,12 @@ export async function servePages(
 
 async function respond(store: PageStore, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const query = new URL(request.url ?? '', 'https://node').searchParams;
-  const [page, confirmed] = [Number(query.get('page')), Number(query.get('confirmed'))];
+  const page = Number(query.get('page'));
+  const confirmed = Number(query.get('confirmed'));
   const fields = { ...Object.fromEntries(query), page, confirmed };
   if (request.method === 'PUT') {
-    const [body, raw] = [putObjectPage.request.parse(fields), await receivePage(request)];
+    const body = putObjectPage.request.parse(fields);
+    const raw = await receivePage(request);
     await store.putObjectPage(body, raw);
     releasePage(raw);
     return void response.end();

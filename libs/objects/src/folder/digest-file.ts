@@ -45,10 +45,12 @@ async function digestInThread(path: string): Promise<ObjectDigest> {
 
 async function digestHere(path: string): Promise<ObjectDigest> {
   const hash = createHash('sha256');
-  let [bytes, sum] = [0, 0];
+  let bytes = 0;
+  let sum = 0;
   for await (const piece of createReadStream(path, { highWaterMark: pieceBytes }) as AsyncIterable<Buffer>) {
     hash.update(piece);
-    [bytes, sum] = [bytes + piece.length, crc32(piece, sum)];
+    bytes = bytes + piece.length;
+    sum = crc32(piece, sum);
   }
   return { sha256: hash.digest('hex'), bytes, crc32: sum };
 }

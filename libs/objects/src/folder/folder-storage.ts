@@ -124,7 +124,8 @@ export class FolderObjectStorage implements ObjectStorage {
 
   async #createFullFault(): Promise<Fault> {
     const { blocks, bavail, bsize } = await statfs(this.folder);
-    const [free, all] = [formatBytes(bavail * bsize), formatBytes(blocks * bsize)];
+    const free = formatBytes(bavail * bsize);
+    const all = formatBytes(blocks * bsize);
     return new Fault('OBJECTS_FULL', `the disk of ${this.folder} is full: ${free} of ${all} are free`, {
       hint: `free some space; DAS leaves ${formatBytes(this.freeMin)} free. Or choose another storage with DAS_OBJECTS`,
     });

@@ -12,11 +12,13 @@ export async function* checkOutput(
   expected: OutputObject,
   report: () => Promise<unknown>,
 ): AsyncGenerator<Uint8Array, void> {
-  let [bytes, sum] = [0, 0];
+  let bytes = 0;
+  let sum = 0;
   for await (const piece of pieces) {
     // zlib resets the sum for a piece without memory.
     if (piece.length === 0) continue;
-    [bytes, sum] = [bytes + piece.length, crc32(piece, sum)];
+    bytes = bytes + piece.length;
+    sum = crc32(piece, sum);
     yield piece;
   }
   if (bytes === expected.$bytes && sum === (expected.crc32 ?? sum)) return;

@@ -21,7 +21,8 @@ export function objectStorageContract(name: string, open: () => ObjectStorage): 
         open().put(key, 1, full('b')),
       ]);
       await open().seal?.(key);
-      expect([await read(key, 2), await read(key, 3)]).toEqual([Buffer.from([0, 255, 10]), undefined]);
+      expect(await read(key, 2)).toEqual(Buffer.from([0, 255, 10]));
+      expect(await read(key, 3)).toBeUndefined();
       expect((await read(key, 0))?.equals(full('a'))).toBe(true);
       expect((await read(key, 1))?.equals(full('b'))).toBe(true);
     });
@@ -37,7 +38,8 @@ export function objectStorageContract(name: string, open: () => ObjectStorage): 
     });
 
     it('deletes all pages of one key, and accepts the deletion of an unknown key', async () => {
-      const [key, other] = [newKey(), newKey()];
+      const key = newKey();
+      const other = newKey();
       for (const one of [key, other]) await open().put(one, 0, Buffer.alloc(limits.pageBytesMax));
       for (const page of [1, 2]) await open().put(key, page, Buffer.alloc(limits.pageBytesMax));
       for (const _ of ['first', 'again']) await open().delete(key);

@@ -5,7 +5,8 @@ it.each([
   ['worker', [{ message: expect.stringContaining('of far expired'), hint: expect.stringContaining('das join') }]],
   ['authority', []],
 ])('reports whether a running %s must stop for its expired credential', (role, expected) => {
-  const [clock, errors] = [new FakeClock(), [] as Error[]];
+  const clock = new FakeClock();
+  const errors: Error[] = [];
   const file = { current: { name: 'far', role, expiresAt: clock.now() + 60_000 } } as CredentialFile;
   watchExpiry(file, clock, (error) => errors.push(error));
   clock.advance(59_000);

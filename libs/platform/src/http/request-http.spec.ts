@@ -16,7 +16,8 @@ describe('requestHttp', () => {
     const url = await serve((request, response) => request.pipe(response.writeHead(302, { Location: '/other' })));
     const response = await requestHttp(url, { method: 'DELETE', body: 'grüß' });
     expect(response).toMatchObject({ ok: false, status: 302 });
-    expect([response.headers.get('Location'), await response.text()]).toEqual(['/other', 'grüß']);
+    expect(response.headers.get('Location')).toBe('/other');
+    expect(await response.text()).toBe('grüß');
   });
 
   /** Expires the time limit of the client's connection. */

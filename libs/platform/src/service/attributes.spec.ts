@@ -47,7 +47,7 @@ it('publishes the attributes of a service after each change, every 10 s and for 
   expect(received.slice(3)).toEqual([{ service: 'membership' }, complete]);
   await service.close();
   await clock.advanceAsync(3 * attributesEveryMs);
-  expect([received.length, clock.pending]).toEqual([5, 0]);
+  expect({ receivedLength: received.length, pending: clock.pending }).toEqual({ receivedLength: 5, pending: 0 });
 });
 
 it('creates a new secret of the requested size', () => {

@@ -21,7 +21,8 @@ class FakeChild extends EventEmitter {
 
 describe('watchChild', () => {
   const watch = () => {
-    const [child, clock] = [new FakeChild(), new FakeClock()];
+    const child = new FakeChild();
+    const clock = new FakeClock();
     let frozen = 0;
     const stop = watchChild(child as unknown as ChildProcess, clock, () => (frozen += 1));
     return { child, clock, stop, frozen: () => frozen };
@@ -32,9 +33,12 @@ describe('watchChild', () => {
     clock.advance(10 * frozenAfterMs);
     child.isFrozen = true;
     clock.advance(frozenAfterMs - 1);
-    expect([frozenAfterMs, frozen()]).toEqual([30_000, 0]);
+    expect(frozenAfterMs).toBe(30_000);
+    expect(frozen()).toBe(0);
     clock.advance(10 * frozenAfterMs);
-    expect([frozen(), clock.pending, child.listenerCount('message')]).toEqual([1, 0, 0]);
+    expect(frozen()).toBe(1);
+    expect(clock.pending).toBe(0);
+    expect(child.listenerCount('message')).toBe(0);
   });
 
   it('does not report a child that paused for less', () => {

@@ -21,7 +21,8 @@ it.each([
 describe('the connection to an MQTT broker', () => {
   needs('mosquitto');
   const dir = createTestFolder();
-  const [key, cert] = [join(dir, 'key.pem'), join(dir, 'cert.pem')];
+  const key = join(dir, 'key.pem');
+  const cert = join(dir, 'cert.pem');
   let broker: Mosquitto;
   let tlsPort: number;
 

@@ -3,7 +3,8 @@ import { createStartWait } from './start-wait.js';
 
 /** Returns the number of pauses of a second, at most 100, and the reports. */
 async function waitOften(timeoutMs: number, firstTryMs = 0) {
-  const [clock, reports] = [new FakeClock(), [] as string[]];
+  const clock = new FakeClock();
+  const reports: string[] = [];
   const wait = createStartWait(clock, { timeoutMs, pauseMs: 1_000 }, (message) => reports.push(message));
   clock.advance(firstTryMs);
   let pauses = 0;

@@ -77,7 +77,8 @@ async function runServices(hasDetails: boolean) {
     const tracing = await startTracing(identity, env, hasDetails);
     return { ...tracing, bus: new TypedServiceBus(hub.connect(), identity, new FakeClock(), createId, tracing) };
   };
-  const [splitter, store] = [await start('job-splitter'), await start('results-store')];
+  const splitter = await start('job-splitter');
+  const store = await start('results-store');
   await store.run(async () => {
     await store.bus.handle(inner, () => withSpan('transaction', {}, () => ({})));
     await store.bus.subscribe(created, () => void withSpan('reaction', {}, () => undefined));

@@ -26,7 +26,8 @@ describe('the selected parts of a job', () => {
         fc.integer({ min: 2, max: 1e6 }),
         fc.integer({ min: 1, max: 1e6 }),
         (from, length, cut) => {
-          const [middle, to] = [from + Math.min(cut, length - 1), from + length];
+          const middle = from + Math.min(cut, length - 1);
+          const to = from + length;
           expect(isTracedRange(from, to)).toBe(isTracedRange(from, middle) || isTracedRange(middle, to));
         },
       ),

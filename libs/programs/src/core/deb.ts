@@ -1,4 +1,5 @@
-const [signatureBytes, headerBytes] = [8, 60];
+const signatureBytes = 8;
+const headerBytes = 60;
 
 /**
  * Returns the compressed files of a Debian package. The package is an `ar` archive: a header with a name and a size precedes each member.
@@ -7,7 +8,8 @@ const [signatureBytes, headerBytes] = [8, 60];
 export function readDebData(deb: Uint8Array): Uint8Array {
   const readText = (from: number, length: number): string => String.fromCodePoint(...deb.subarray(from, from + length));
   for (let at = signatureBytes; at < deb.length;) {
-    const [start, size] = [at + headerBytes, Number(readText(at + 48, 10))];
+    const start = at + headerBytes;
+    const size = Number(readText(at + 48, 10));
     if (readText(at, 16).startsWith('data.tar.xz')) return deb.subarray(start, start + size);
     at = start + size + (size % 2);
   }

@@ -25,7 +25,9 @@ describe('chooseNeighbour', () => {
   });
 
   it('chooses the first of the shortest routes, and a failing neighbour only if there is no other', () => {
-    const [failing, long, short] = [{ route: ['a'], isFailing: true }, { route: createRoute(31) }, { route: ['b'] }];
+    const failing = { route: ['a'], isFailing: true };
+    const long = { route: createRoute(31) };
+    const short = { route: ['b'] };
     expect(chooseNeighbour('me', [long, short, { route: ['c'] }])).toBe(short);
     expect(chooseNeighbour('me', [failing, long])).toBe(long);
     expect(chooseNeighbour('me', [failing])).toBe(failing);

@@ -38,10 +38,8 @@ describe('the arguments of bubblewrap', () => {
 });
 
 describe('the folders of a job', () => {
-  const [outer, inner] = [
-    { path: '/srv/a', isWritable: false },
-    { path: '/srv/a/out', isWritable: true },
-  ];
+  const outer = { path: '/srv/a', isWritable: false };
+  const inner = { path: '/srv/a/out', isWritable: true };
   const show = (changes: Partial<JobFolders>): string =>
     toText({ folders: { job: 'j-1', home: '/srv', shown: [inner, outer], hidden: [], requested: [], ...changes } });
 

@@ -33,7 +33,8 @@ describe('the fork server', () => {
   afterEach(async () => {
     await forkServer.close();
     const left = await readdir(root);
-    expect([left.filter((name) => name.startsWith('.n-')), clock.pending]).toEqual([[], 0]);
+    expect(left.filter((name) => name.startsWith('.n-'))).toEqual([]);
+    expect(clock.pending).toBe(0);
   });
   const open = (interpreter: string, at = root): void => {
     forkServer = new ForkServerLauncher({ interpreter, loadModules, root: at, clock });
@@ -138,7 +139,8 @@ describe('the fork server', () => {
     open(await interpreter(`${refusing.join('\n')}\n`));
     const first = await launch();
     await expect(launch()).rejects.toThrow(/too many processes/);
-    expect([isRunning(first.pid), isRunning((await launch()).pid)]).toEqual([true, true]);
+    expect(isRunning(first.pid)).toBe(true);
+    expect(isRunning((await launch()).pid)).toBe(true);
   });
 
   it('leaves no process and no stream of a worker that connected too late', async () => {

@@ -86,7 +86,9 @@ export class ForkServerLauncher implements Launcher {
     try {
       const { interpreter } = this.options;
       this.#modules ??= this.options.loadModules(interpreter);
-      const onExit = (): void => void (this.#running = undefined);
+      const onExit = (): void => {
+        this.#running = undefined;
+      };
       return await ForkServer.start({ ...this.options, modules: this.#modules, mark, onGone: onExit });
     } catch (error) {
       throw error instanceof NotStartedError ? error : new NotStartedError(getErrorMessage(error));

@@ -226,7 +226,8 @@ async function spawnForkServer(
 ): Promise<ChildProcess> {
   const streams = ['pipe' as const, 'pipe' as const, 'pipe' as const, ...handles.map(({ fd }) => fd)];
   const texts = [readForkServerSource(), ...(sandbox ? [`${sandbox.options.join('\0')}\0`] : [])];
-  const [sourceFd, optionsFd] = [streams.length, streams.length + 1];
+  const sourceFd = streams.length;
+  const optionsFd = streams.length + 1;
   const python = [interpreter, ...pythonOptions, '-c', `exec(open(${sourceFd}).read())`, socket];
   const [file = '', ...args] = sandbox ? [...sandbox.program, '--args', `${optionsFd}`, '--', ...python] : python;
   const child = await spawnProcess(file, [...args, formatProcessTitle('fork server')], {

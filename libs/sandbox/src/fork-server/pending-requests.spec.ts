@@ -27,13 +27,18 @@ describe('a pending fork', () => {
 
   it('fails after a timeout: its streams are closed and its process is killed', async () => {
     const worker = pendingForks.expect('a');
-    const [channel, late] = [stream(), stream()];
+    const channel = stream();
+    const late = stream();
     pendingForks.addStream('a', 'c', channel);
     pendingForks.setPid('a', 7);
     clock.advance(forkMs);
     await expect(worker).rejects.toThrow('did not connect');
     pendingForks.addStream('a', 'o', late);
-    expect([ended, channel.destroyed, late.destroyed]).toEqual([[7], true, true]);
+    expect({ ended, channelDestroyed: channel.destroyed, lateDestroyed: late.destroyed }).toEqual({
+      ended: [7],
+      channelDestroyed: true,
+      lateDestroyed: true,
+    });
   });
 
   it('is killed if its process ID arrives after the timeout', async () => {
@@ -46,11 +51,12 @@ describe('a pending fork', () => {
 
   it('accepts each stream once', async () => {
     const worker = pendingForks.expect('a');
-    const [first, second] = [stream(), stream()];
+    const first = stream();
+    const second = stream();
     pendingForks.addStream('a', 'c', first);
     pendingForks.addStream('a', 'c', second);
     pendingForks.failAll('gone');
     await expect(worker).rejects.toThrow('gone');
-    expect([first.destroyed, second.destroyed]).toEqual([true, true]);
+    expect({ first: first.destroyed, second: second.destroyed }).toEqual({ first: true, second: true });
   });
 });

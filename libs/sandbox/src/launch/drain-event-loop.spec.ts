@@ -21,7 +21,8 @@ while os.read(0, 1):
 `;
     const child = spawn('/usr/bin/python3', ['-I', '-S', '-c', text], { stdio: 'pipe' });
     try {
-      let [printed, received] = [0, ''];
+      let printed = 0;
+      let received = '';
       child.stderr.on('data', (chunk: Buffer) => (printed += chunk.length));
       child.stdout.on('data', (chunk: Buffer) => (received += chunk.toString()));
       // Several messages may arrive in one chunk, so the test compares the text instead of counting chunks.

@@ -32,7 +32,9 @@ const whole = { cgroupLimits: ['memory', 'processes'], reason: [] };
 describe('without cgroups', () => {
   needs('python');
   let folder: string;
-  beforeEach(() => void (folder = createTestFolder()));
+  beforeEach(() => {
+    folder = createTestFolder();
+  });
   const runProgram = async (program: string): Promise<unknown> => {
     const args = ['-I', '-B', '-c', prelude + program, dirname(reaperPath), folder];
     const { stdout } = await run('/usr/bin/python3', args, { timeout: hangsMs });

@@ -27,7 +27,8 @@ interface Tool<Result> {
 export async function runTool<Result>(sandbox: ToolSandbox, tool: Tool<Result>): Promise<Result> {
   const { launcher, reaper, scratch } = sandbox;
   const limits = allowForOtherThreads(sandbox.limits, launcher);
-  const [mark, uid] = [sandbox.createId(), await reaper.claim()];
+  const mark = sandbox.createId();
+  const uid = await reaper.claim();
   let folder: string | undefined;
   let process: LaunchedProcess | undefined;
   try {

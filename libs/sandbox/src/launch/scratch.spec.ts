@@ -25,7 +25,8 @@ describe('the folder of a worker', () => {
   let root: string;
   let outside: string;
   beforeEach(() => {
-    [root, outside] = [createTestFolder(), createTestFolder()];
+    root = createTestFolder();
+    outside = createTestFolder();
     writeFileSync(join(outside, 'a'), 'mine');
     mkdirSync(join(root, 'w-1'));
   });
@@ -52,7 +53,8 @@ describe('the folder of a worker', () => {
     const faults: unknown[] = [];
     try {
       await new Scratch(root, (fault) => faults.push(fault)).open();
-      expect([readdirSync(root), String(faults)]).toEqual([['stuck-w-1'], expect.stringContaining('stuck-w-1')]);
+      expect(readdirSync(root)).toEqual(['stuck-w-1']);
+      expect(String(faults)).toEqual(expect.stringContaining('stuck-w-1'));
     } finally {
       execFileSync('umount', [join(root, readdirSync(root)[0] ?? '', 'busy')]);
     }

@@ -10,7 +10,9 @@ import { WorkerReaper, closeMs } from './worker-reaper.js';
 
 describe('the reaper, as its executor uses it', () => {
   let folder: string;
-  beforeEach(() => void (folder = createTestFolder()));
+  beforeEach(() => {
+    folder = createTestFolder();
+  });
   /** Creates a reaper that runs a shell script instead of the Python program. */
   const startReaper = async (text: string, clock: FakeClock, onUnbounded: (reason: readonly string[]) => void) => {
     const program = join(folder, 'program');
@@ -48,7 +50,10 @@ describe('the reaper, as its executor uses it', () => {
     const reasons = new Promise<readonly string[]>((resolve) => (onReason = resolve));
     const lines = [cgroupLine(['memory', 'processes'], []), cgroupLine(['memory'], ['processes: no room'])];
     const reaper = await startReaper(`${lines.join('; ')}; cat > /dev/null`, new FakeClock(), onReason);
-    expect([await reasons, reaper.cgroupLimits]).toEqual([['processes: no room'], ['memory']]);
+    expect({ reasons: await reasons, cgroupLimits: reaper.cgroupLimits }).toEqual({
+      reasons: ['processes: no room'],
+      cgroupLimits: ['memory'],
+    });
     await reaper.close();
   });
 
@@ -86,10 +91,12 @@ describe('the reaper, as its executor uses it', () => {
     needs('python', 'root');
     const options = { clock: new FakeClock(), onUnbounded: () => undefined };
     const start = () => new WorkerReaper('/usr/bin/python3', 64_000, createTestFolder(), options);
-    const [other, replaced] = [start(), start()];
+    const other = start();
+    const replaced = start();
     const uid = (await other.claim())!;
     const startWorker = () => spawn('sleep', ['300'], { uid, gid: uid, detached: true, cwd: '/' });
-    const [foreign, own] = [startWorker(), startWorker()];
+    const foreign = startWorker();
+    const own = startWorker();
     const exits = Promise.all([once(foreign, 'exit'), once(own, 'exit')]);
     const limits = { memoryBytes: 2 ** 30, processes: 10 };
     replaced.watch({ pid: own.pid!, uid, folder: join(folder, 'w-own'), mark: 'm', limits });

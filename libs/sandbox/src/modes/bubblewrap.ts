@@ -106,7 +106,8 @@ export class BubblewrapSandbox implements Launcher {
     // The scratch folder of a worker must not hide these paths. An interpreter can also be in /tmp.
     const chosen = listOutermost([...shown, ...listChosenPaths(plan)].map(({ path }) => path));
     const opened = folders?.shown.map(({ path }) => path);
-    const [program, options] = [withNamespaceLauncher([bwrap]), createBwrapArgs(plan)];
+    const program = withNamespaceLauncher([bwrap]);
+    const options = createBwrapArgs(plan);
     return { program, options, opened, codeRoot, network, users, proc, shared: chosen };
   }
 }

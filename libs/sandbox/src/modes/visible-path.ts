@@ -30,7 +30,9 @@ export async function resolveVisiblePath(path: string, readable: readonly string
   const end = target.path ?? (await resolveMissing(path, linksMax));
   let failure: Error | undefined;
   for (const folder of readable) {
-    const real = await findTarget(folder).catch((error: Error) => void (failure ??= error));
+    const real = await findTarget(folder).catch((error: Error) => {
+      failure ??= error;
+    });
     if (real?.path === undefined || !isInsideFolder(end, real.path)) continue;
     return throwIfDenied(target, { kind, path: join(folder, relative(real.path, end)) });
   }

@@ -397,8 +397,10 @@ it('gives the client of an open job a whole lease after an election, and after a
     for (; harness.now <= ms; harness.now += 500) harness.do({ kind: 'tick' });
     return kinds(harness.do({ kind: 'jobRead', read: { epoch: 0, job, polled: true }, found })).includes('expire');
   };
-  expect([expiresAt(29_000), expiresAt(30_000)]).toEqual([false, true]);
+  expect(expiresAt(29_000)).toBe(false);
+  expect(expiresAt(30_000)).toBe(true);
   harness.do({ kind: 'poll' });
   harness.do({ kind: 'jobsRead', epoch: 0, jobs: undefined });
-  expect([expiresAt(59_000), expiresAt(60_000)]).toEqual([false, true]);
+  expect(expiresAt(59_000)).toBe(false);
+  expect(expiresAt(60_000)).toBe(true);
 });

@@ -29,7 +29,8 @@ export function listInconsistencies(state: AssignerState): string[] {
 }
 
 function countTwice({ nodes }: AssignerState, count: () => number): [number, number] {
-  const [kept, { sums }] = [count(), nodes];
+  const kept = count();
+  const { sums } = nodes;
   nodes.sums = new WeakMap();
   const computed = count();
   nodes.sums = sums;

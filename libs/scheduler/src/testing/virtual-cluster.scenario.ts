@@ -167,7 +167,8 @@ export class VirtualCluster {
     if (!isAlive) return;
     const all = [...running].map(([{ job, generation, part, attempt }, run]): NodeAttempt => {
       const runningMs = this.now - run.at;
-      const [items, itemMs] = [Math.floor(runningMs / run.itemMs), runningMs % run.itemMs];
+      const items = Math.floor(runningMs / run.itemMs);
+      const itemMs = runningMs % run.itemMs;
       return { job, generation, part, attempt, phase: 'running', items, runningMs, itemMs };
     });
     this.handle({ kind: 'heartbeat', heartbeat: { ...createHeartbeat(name, slots, []), ...lister.list(all) } });

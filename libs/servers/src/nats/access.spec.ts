@@ -7,7 +7,8 @@ import { prepareNatsAccess } from './access.js';
 const now = 1_800_000_000_000;
 
 it('uses the configuration of the last start until one of its inputs changes', async () => {
-  const [folder, authority] = [createTestFolder(), await createAuthority(now)];
+  const folder = createTestFolder();
+  const authority = await createAuthority(now);
   const prepare = async (used = authority) => {
     const access = await prepareNatsAccess(used, folder, now);
     return { access, key: await readFile(join(folder, 'bus.key'), 'utf8') };

@@ -13,7 +13,8 @@ const list = (folder: string): Promise<string[]> => readdir(folder).catch(() => 
  * Signing is slow, so the result of the last start serves while its inputs are the same. `now`: ms since 1970. @throws file system errors.
  */
 export async function prepareNatsAccess(authority: Authority, folder: string, now: number): Promise<string> {
-  const [keyFile, certificateFile] = [join(folder, 'bus.key'), join(folder, 'bus.crt')];
+  const keyFile = join(folder, 'bus.key');
+  const certificateFile = join(folder, 'bus.crt');
   const paths = { accountsFolder: join(folder, 'accounts'), keyFile, certificateFile };
   const createStamp = async (): Promise<string> => {
     const permissions = Object.keys(authority.nats.roles).map((role) => listPermissions(role as 'client'));

@@ -18,7 +18,9 @@ describe('startNatsServer', () => {
     started.push(server);
     return server;
   };
-  beforeEach(() => void (dir = createTestFolder()));
+  beforeEach(() => {
+    dir = createTestFolder();
+  });
   afterEach(async () => {
     await Promise.all(started.splice(0).map((server) => server.stop()));
   });

@@ -100,7 +100,8 @@ class NatsProcess implements NatsServer {
   async start(): Promise<void> {
     const name = `das-${createId()}`;
     const file = join(this.settings.dir, 'nats.conf');
-    const [access, host] = [await this.settings.renderAccess?.(this.settings.dir), this.#host];
+    const access = await this.settings.renderAccess?.(this.settings.dir);
+    const host = this.#host;
     await writeFile(file, formatConfig({ ...this.settings, host }, name, access), { mode: 0o600 });
     await chmod(file, 0o600);
     // The server gets its own process group, so Ctrl-C in the terminal reaches only the supervisor. The supervisor then stops the server

@@ -13,10 +13,14 @@ describe('findPostgres', () => {
     return bin;
   };
 
-  beforeEach(() => void (dir = createTestFolder()));
+  beforeEach(() => {
+    dir = createTestFolder();
+  });
 
   it('prefers DAS_PG_BIN, then the newest version, then the PATH', async () => {
-    const [nine, sixteen, other] = [await install('9/bin'), await install('16/bin'), await install('other')];
+    const nine = await install('9/bin');
+    const sixteen = await install('16/bin');
+    const other = await install('other');
     const search = { installed: dir, path: other };
     expect(await findPostgres(search)).toBe(sixteen);
     expect(await findPostgres({ ...search, installed: join(dir, 'none') })).toBe(other);

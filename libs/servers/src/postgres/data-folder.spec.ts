@@ -41,5 +41,7 @@ it('sets the time zone once, in a new file of the same owner, so that a power cu
   const after = statSync(file);
   await useBuiltInTimeZone(data);
   expect(readFileSync(file, 'utf8')).toBe("work_mem = 64\ntimezone = 'GMT'\nlog_timezone = 'GMT'\n");
-  expect([after.uid, after.gid, after.ino === before.ino]).toEqual([before.uid, before.gid, false]);
+  expect(after.uid).toEqual(before.uid);
+  expect(after.gid).toEqual(before.gid);
+  expect(after.ino === before.ino).toBe(false);
 });

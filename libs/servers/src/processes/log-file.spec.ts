@@ -5,7 +5,9 @@ import { readLastLine, openLog } from './log-file.js';
 
 describe('log files', () => {
   let folder: string;
-  beforeEach(() => void (folder = createTestFolder()));
+  beforeEach(() => {
+    folder = createTestFolder();
+  });
 
   it('are created together with their folder, readable only for the owner', () => {
     const file = join(folder, 'log', 'a.log');
@@ -40,6 +42,7 @@ describe('log files', () => {
 
   it('have no last line if they are empty or missing', () => {
     writeFileSync(join(folder, 'a.log'), '');
-    expect([readLastLine(join(folder, 'a.log')), readLastLine(join(folder, 'b.log'))]).toEqual([undefined, undefined]);
+    expect(readLastLine(join(folder, 'a.log'))).toBeUndefined();
+    expect(readLastLine(join(folder, 'b.log'))).toBeUndefined();
   });
 });

@@ -4,7 +4,8 @@ import { WatchedServer } from './server-watch.js';
 describe('a server that cannot be restarted', () => {
   /** Returns a server that does not run and cannot be started. `tries` contains the times of the attempts (s). */
   const watchBrokenServer = () => {
-    const [clock, tries] = [new FakeClock(), [] as number[]];
+    const clock = new FakeClock();
+    const tries: number[] = [];
     const restart = async () => {
       tries.push(clock.monotonic() / 1_000);
       throw new Error('no space left');

@@ -55,7 +55,8 @@ describe('an allocator', () => {
   it('waits after a failure, and pauses after three until it is resumed or a node joins', () => {
     const fail = (ledger: Ledger) => recordFailure(ledger, 'no', now - 10_000);
     const twice = fail(fail(wait(withStates('queued'))));
-    expect([requests(twice, now - 1), requests(twice)]).toEqual([false, true]);
+    expect(requests(twice, now - 1)).toBe(false);
+    expect(requests(twice)).toBe(true);
     expect(planAllocations(fail(twice), rules, now)).toEqual({ mustRequest: false, cancel: ['0'] });
     expect(planAllocations(fail(twice), { ...rules, resumedAt: now }, now).mustRequest).toBe(true);
     const joined = wait(twice, now, 'slots', [{ job: '0', isIdle: false }]);
@@ -66,9 +67,13 @@ describe('an allocator', () => {
   it('requests nothing for a job that leaves its nodes idle, until it is resumed', () => {
     const idle = [{ job: '0', isIdle: true }];
     const first = wait(withStates('running'), now, 'slots', idle);
-    expect([requests(first), requests(wait(wait(first, now + 4_999, 'slots', idle)))]).toEqual([false, true]);
+    expect(requests(first)).toBe(false);
+    expect(requests(wait(wait(first, now + 4_999, 'slots', idle)))).toBe(true);
     const later = wait(wait(first, now + 5_000, 'slots', idle), now + 60_000);
-    expect([later.wantedAt, requests(later, now + 5_000)]).toEqual([now, false]);
+    expect({ wantedAt: later.wantedAt, requests: requests(later, now + 5_000) }).toEqual({
+      wantedAt: now,
+      requests: false,
+    });
     const end = now + 60_000;
     expect(requests(wait(wait(later, end, 'retry'), end, 'placement'), end)).toBe(false);
     const facts = { jobs: [{ id: 'j', waiting: { code: 'slots' as const } }], nodes: [] };
@@ -108,10 +113,8 @@ describe('the reason why no node arrives', () => {
   });
 
   it('is omitted while any allocator makes progress', () => {
-    expect([explain(), explain(paused, withStates('starting')), explain(emptyLedger)]).toEqual([
-      undefined,
-      undefined,
-      undefined,
-    ]);
+    expect(explain()).toBeUndefined();
+    expect(explain(paused, withStates('starting'))).toBeUndefined();
+    expect(explain(emptyLedger)).toBeUndefined();
   });
 });

@@ -25,7 +25,7 @@ describe('the texts of Slurm', () => {
     [{ DAS_SLOTS: '3', DAS_MEMORY_MB: '99', SLURM_MEM_PER_NODE: '4000' }, '3', '99'],
   ])('sizes a node with 8 cores for %j', (env, slots, memory) => {
     const { DAS_SLOTS, DAS_MEMORY_MB } = toSlurmSettings('7', env, 8);
-    expect([DAS_SLOTS, DAS_MEMORY_MB]).toEqual([slots, memory]);
+    expect({ DAS_SLOTS, DAS_MEMORY_MB }).toEqual({ DAS_SLOTS: slots, DAS_MEMORY_MB: memory });
   });
 
   it('parses the queue', () => {

@@ -10,7 +10,8 @@ const repeat = <T>(times: number, ...events: T[]): T[] => Array.from({ length: t
 
 /** Returns the last step. A number lets this time pass (ms). */
 function run(...events: (ConnectionEvent | number)[]): ConnectionStep {
-  let [step, now]: [ConnectionStep, number] = [{ connection: { kinds: [] } }, 0];
+  let step: ConnectionStep = { connection: { kinds: [] } };
+  let now: number = 0;
   for (const event of events)
     if (typeof event === 'number') now += event;
     else step = stepConnection(step.connection, event, now);
@@ -25,12 +26,16 @@ describe('a connection', () => {
 
   it('fails at once if the host has never been reached', () => {
     const { shown, pauseMs } = run(ended('network'));
-    expect([shown?.state, shown?.obstacle?.kind, pauseMs]).toEqual(['failed', 'network', undefined]);
+    expect({ state: shown?.state, kind: shown?.obstacle?.kind, pauseMs }).toEqual({
+      state: 'failed',
+      kind: 'network',
+      pauseMs: undefined,
+    });
   });
 
   it('shows no outage while a busy host delays the first login', () => {
     const { shown, pauseMs } = run(ended('busy'));
-    expect([shown, pauseMs]).toEqual([undefined, 1_500]);
+    expect({ shown, pauseMs }).toEqual({ shown: undefined, pauseMs: 1_500 });
     expect(run(ended('busy'), loggedIn, preparing).shown?.state).toBe('preparing');
   });
 
@@ -61,12 +66,14 @@ describe('a login', () => {
 
   it('is repeated a few times if sshd is busy', () => {
     expect([1, 2, 3, 4].map((count) => planAfter(count, 'busy', undefined))).toEqual([1_500, 3_000, 6_000, undefined]);
-    expect([planAfter(5, 'busy', 0), planAfter(6, 'busy', 0)]).toEqual([4_000, undefined]);
+    expect(planAfter(5, 'busy', 0)).toBe(4_000);
+    expect(planAfter(6, 'busy', 0)).toBeUndefined();
   });
 
   it('is repeated by the supervisor after a lost connection, and only while the node waits', () => {
     expect([1, 2, 50].map((count) => planAfter(count, 'network', 0))).toEqual([250, 500, 10_000]);
-    expect([planAfter(5, 'dropped', 0), planAfter(6, 'dropped', 0)]).toEqual([4_000, undefined]);
+    expect(planAfter(5, 'dropped', 0)).toBe(4_000);
+    expect(planAfter(6, 'dropped', 0)).toBeUndefined();
     expect(planAfter(1, 'refused', 0)).toBeUndefined();
     expect(planAfter(1, 'network', undefined)).toBeUndefined();
     expect(planAfter(1, 'network', waitForLinkMs.busy + 1)).toBeUndefined();

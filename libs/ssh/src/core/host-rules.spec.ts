@@ -5,17 +5,16 @@ const named = { ...unnamed, isNamed: true };
 
 describe('a login', () => {
   it('is repeated after a refusal only if the person names the host', () => {
-    expect([mayLogIn('refused', { ...unnamed, canAsk: true }), mayLogIn('refused', named)]).toEqual([false, true]);
+    expect(mayLogIn('refused', { ...unnamed, canAsk: true })).toBe(false);
+    expect(mayLogIn('refused', named)).toBe(true);
     expect([mayLogIn(undefined, unnamed), mayLogIn('network', unnamed), mayLogIn('unfit', unnamed)]).not.toContain(
       false,
     );
   });
 
   it('that has a prompt waits for a command that can ask', () => {
-    expect([mayLogIn('needsLogin', unnamed), mayLogIn('needsLogin', { ...unnamed, canAsk: true })]).toEqual([
-      false,
-      true,
-    ]);
+    expect(mayLogIn('needsLogin', unnamed)).toBe(false);
+    expect(mayLogIn('needsLogin', { ...unnamed, canAsk: true })).toBe(true);
   });
 });
 

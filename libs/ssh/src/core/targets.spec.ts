@@ -72,5 +72,7 @@ describe('a list of hosts', () => {
 
 it('names a node after its host', () => {
   const name = (login: string, ...taken: string[]) => chooseName(parseLogin(login, ''), (one) => taken.includes(one));
-  expect([name('bob@m2:22'), name('10.0.0.2'), name('m2', 'm2', 'm2-2')]).toEqual(['m2', '10-0-0-2', 'm2-3']);
+  expect(name('bob@m2:22')).toBe('m2');
+  expect(name('10.0.0.2')).toBe('10-0-0-2');
+  expect(name('m2', 'm2', 'm2-2')).toBe('m2-3');
 });

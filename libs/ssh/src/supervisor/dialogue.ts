@@ -116,8 +116,10 @@ export class Dialogue {
     this.#rest = lines.pop()!.slice(0, lineCharsMax);
     for (const line of lines.filter((one) => one.startsWith(`${this.#mark} `))) {
       // The output of a profile explains no later failure.
-      const [reply, errors] = [line.slice(this.#mark.length + 1, lineCharsMax), this.ssh.errors];
-      [this.#isLoggedIn, this.ssh.errors] = [true, ''];
+      const reply = line.slice(this.#mark.length + 1, lineCharsMax);
+      const errors = this.ssh.errors;
+      this.#isLoggedIn = true;
+      this.ssh.errors = '';
       if (reply.startsWith('error ')) this.fail(explainBootError(reply.slice('error '.length), errors));
       else this.#waiting?.resolve(reply);
     }

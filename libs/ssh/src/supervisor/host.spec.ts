@@ -17,7 +17,8 @@ const createRecord = (more: Partial<HostRecord>): HostRecord => ({
 
 /** Starts a supervisor whose logins all meet the obstacle. */
 function start(record: HostRecord, obstacle: Obstacle) {
-  let [logins, onFailure] = [0, (): void => undefined];
+  let logins = 0;
+  let onFailure = (): void => undefined;
   const parts = {
     clock: new FakeClock(),
     client: { call: async () => ({ nodes: [] }) },
@@ -39,13 +40,16 @@ function start(record: HostRecord, obstacle: Obstacle) {
 
 describe('a host', () => {
   it('that has refused a login gets another only if it is named, also after a restart', async () => {
-    const [record, refusal] = [createRecord({ saved: {}, enrolment }), new Obstacle('refused', 'no')];
+    const record = createRecord({ saved: {}, enrolment });
+    const refusal = new Obstacle('refused', 'no');
     const first = start(record, refusal);
-    expect([await first.connect(unnamed), await first.connect(unnamed)]).toEqual([1, 1]);
+    expect(await first.connect(unnamed)).toBe(1);
+    expect(await first.connect(unnamed)).toBe(1);
 
     const second = start(record, refusal);
 
-    expect([await second.connect(unnamed), await second.connect(named)]).toEqual([0, 1]);
+    expect(await second.connect(unnamed)).toBe(0);
+    expect(await second.connect(named)).toBe(1);
   });
 
   it('that was removed while it was off gets no login for an old job', async () => {
@@ -53,12 +57,14 @@ describe('a host', () => {
 
     expect(await host.remove({}, new AbortController().signal)).toEqual([expect.stringContaining('its files remain')]);
 
-    expect([await connect(unnamed), host.view.obstacle?.cause]).toEqual([1, 'it was removed from the cluster']);
+    expect(await connect(unnamed)).toBe(1);
+    expect(host.view.obstacle?.cause).toBe('it was removed from the cluster');
   });
 
   it('that is busy gets further logins, and counts as connecting until the last', async () => {
     const { host, connect, clock } = start(createRecord({}), new Obstacle('busy', 'closed'));
-    const [logins, states] = [connect(named), new Set<string>()];
+    const logins = connect(named);
+    const states = new Set<string>();
     while (!states.has('failed')) {
       await new Promise(setImmediate);
       states.add(host.view.state);

@@ -69,7 +69,8 @@ export class Host {
       if (plan === 'refuse' || (plan === 'startIfIdle' && (await this.#isBusy())))
         return wish.isNamed ? ['it keeps its number of slots, because it has unfinished items'] : [];
       await this.#link?.stop();
-      [record.slots, this.#mayJoin] = [slots, wish.isNamed || record.enrolment === undefined];
+      record.slots = slots;
+      this.#mayJoin = wish.isNamed || record.enrolment === undefined;
       this.#link = this.#createLink(slots);
       return [];
     });
@@ -88,7 +89,8 @@ export class Host {
       await this.#disconnect();
       const { name: node, hasFiles } = this.record;
       const revoked = isOverSsh(await findNode(client, node)) ? await client.call(api.removeNode, { node }) : undefined;
-      [this.record.saved, this.record.enrolment] = [undefined, undefined];
+      this.record.saved = undefined;
+      this.record.enrolment = undefined;
       this.#setState({ ...off, state: 'failed', obstacle: this.#explainRemoval() });
       await this.parts.save();
       const obstacle = hasFiles ? await this.#deleteFiles(env, signal).catch(toObstacle) : undefined;
@@ -155,7 +157,8 @@ export class Host {
     if (!this.#mayJoin && !(await findNode(this.parts.client, this.record.name))) throw this.#explainRemoval();
     const reply = await this.#admit(enrolment);
     if (reply === undefined) return undefined;
-    [this.record.enrolment, this.#mayJoin] = [enrolment, false];
+    this.record.enrolment = enrolment;
+    this.#mayJoin = false;
     await this.parts.save();
     return reply;
   }

@@ -63,7 +63,8 @@ export class Logins {
 
   async #logIn(record: HostRecord, env: Env, signal: AbortSignal): Promise<Login> {
     const { cluster, clock, masterFolder } = this.options;
-    const [target, ticket] = [parseLogin(record.login, 'HOST'), createId()];
+    const target = parseLogin(record.login, 'HOST');
+    const ticket = createId();
     const cwd = existsSync(record.cwd) ? record.cwd : '/';
     const ownPath = this.#canBeMaster ? `${masterFolder}/${createId()}` : undefined;
     const { controlPath: path, ...tuned } = await tuneLogin(target, { env, cwd }, ownPath);

@@ -43,7 +43,8 @@ export async function serveHosts(options: HostsOptions, stop: AbortSignal): Prom
   const masters = join(getSshFolder(home), 'masters');
   await rm(masters, { recursive: true, force: true });
   await mkdir(masters, { recursive: true, mode: 0o700 });
-  const [records, self] = [await readHostRecords(home), await realpath('/proc/self')];
+  const records = await readHostRecords(home);
+  const self = await realpath('/proc/self');
   const place = openSocketPath(home);
   // Other processes reach the short path by the ID of this one.
   const masterFolder = join(place.path, '../masters').replace('/proc/self', self);

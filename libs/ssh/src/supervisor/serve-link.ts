@@ -44,7 +44,8 @@ export class LinkServer {
     });
     server.emit('connection', socket);
     this.closed = new Promise((resolve) => this.#session.once('close', resolve));
-    let [bytesRead, silentPings] = [0, 0];
+    let bytesRead = 0;
+    let silentPings = 0;
     this.#cancelPings = clock.callEvery(link.pingEveryMs, () => {
       silentPings = socket.bytesRead === bytesRead ? silentPings + 1 : 0;
       bytesRead = socket.bytesRead;

@@ -49,7 +49,9 @@ export class SshProcess {
     });
     this.#child = child;
     this.socket = (child.stdio[3] as Socket).on('error', () => undefined);
-    const addError = (text: string): void => void (this.errors = (this.errors + text).slice(-errorCharsMax));
+    const addError = (text: string): void => {
+      this.errors = (this.errors + text).slice(-errorCharsMax);
+    };
     const stderr = child.stderr!.setEncoding('utf8').on('data', addError);
     const drained = new Promise((resolve) => stderr.once('close', resolve));
     this.ended = new Promise((resolve) => child.once('exit', resolve).once('error', resolve))

@@ -54,7 +54,8 @@ export class Uploads {
   findBuild(): Promise<Program> {
     return this.#once('das', async () => {
       this.#checkBuild();
-      const [folder, hash] = [locateFile(''), createHash('sha256')];
+      const folder = locateFile('');
+      const hash = createHash('sha256');
       const others = await Promise.all(foldersOfWorker.map((path) => listFiles(folder, path)));
       const bundle = this.#bundleList.split('\n').flatMap((name) => (name ? `dist/${name}` : []));
       const paths = ['package.json', 'libs/programs/lock.json', ...bundle, ...others.flat()].sort();
@@ -95,7 +96,8 @@ export class Uploads {
   async #write({ id, folder, paths, prefix }: Program): Promise<string> {
     if (id.startsWith('das-')) this.#checkBuild();
     const { create } = await import('tar');
-    const [draft, hash] = [join(this.folder, `${id.replace(/-.*/, '')}.draft`), createHash('sha256')];
+    const draft = join(this.folder, `${id.replace(/-.*/, '')}.draft`);
+    const hash = createHash('sha256');
     // The compression of `tar` itself would block the links of other hosts.
     const packed = create({ cwd: folder, portable: true, strict: true, ...(prefix && { prefix }) }, [...paths]);
     await pipeline(packed, createGzip({ level: 1, chunkSize: 1 << 20 }), createWriteStream(draft, { flush: true }));

@@ -79,7 +79,9 @@ class Table {
     const real = [...this.parts.values()].filter(({ state }) => state !== 'replaced').sort((a, b) => a.from - b.from);
     const gaps = real.filter((part, i) => part.from !== (real[i - 1]?.to ?? 0) || part.to <= part.from);
     const wrong = [...this.parts].filter(([id, part]) => !isConsistent(id, part));
-    expect([gaps, wrong, real.at(-1)?.to ?? 0]).toEqual([[], [], this.cut]);
+    expect(gaps).toEqual([]);
+    expect(wrong).toEqual([]);
+    expect(real.at(-1)?.to ?? 0).toEqual(this.cut);
   }
 }
 

@@ -20,16 +20,15 @@ describe('a holder', () => {
     expect(isSameHolder(attempt(1), attempt(2))).toBe(false);
     expect(isSameHolder(anna, { kind: 'client', token: 'anna' })).toBe(true);
     expect(isSameHolder(anna, { kind: 'client', token: 'bert' })).toBe(false);
-    expect([isSameHolder(anna, attempt(1)), isSameHolder(attempt(1), anna)]).toEqual([false, false]);
+    expect(isSameHolder(anna, attempt(1))).toBe(false);
+    expect(isSameHolder(attempt(1), anna)).toBe(false);
   });
 
   it('holds the lock until its TTL expires', () => {
     const stored: StoredLock = { fence: 1, holder: anna, until: 10 };
-    expect([getHolder(stored, 9), getHolder(stored, 10), getHolder(undefined, 0)]).toEqual([
-      anna,
-      undefined,
-      undefined,
-    ]);
+    expect(getHolder(stored, 9)).toEqual(anna);
+    expect(getHolder(stored, 10)).toBeUndefined();
+    expect(getHolder(undefined, 0)).toBeUndefined();
   });
 });
 
@@ -47,18 +46,24 @@ describe('a lock', () => {
   it('never has two holders at the same time, and never uses a fence twice, for requests in any order', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        let [stored, floor, now]: [StoredLock | undefined, number, number] = [undefined, 0, 0];
+        let stored: StoredLock | undefined = undefined;
+        let floor: number = 0;
+        let now: number = 0;
         const ended = new Set<number>();
         const given = new Map<number, number>();
-        let [highest, owner, until] = [0, -1, 0];
+        let highest = 0;
+        let owner = -1;
+        let until = 0;
         for (const { kind, who, afterMs, ttlMs, fence } of steps) {
           now += afterMs;
           const holder = holders[who]!;
           const live = !ended.has(who);
           const inForce = owner >= 0 && until > now && !ended.has(owner);
           if (kind === 'end' && who >= 2) ended.add(who);
-          if (kind === 'forget' && stored !== undefined && stored.until <= now)
-            [floor, stored] = [Math.max(floor, stored.fence), undefined];
+          if (kind === 'forget' && stored !== undefined && stored.until <= now) {
+            floor = Math.max(floor, stored.fence);
+            stored = undefined;
+          }
           if (kind === 'acquire') {
             const request = { name, holder, ttlMs };
             const holderLive = !ended.has(holders.findIndex((h) => stored?.holder && isSameHolder(h, stored.holder)));
@@ -69,7 +74,9 @@ describe('a lock', () => {
               else expect(reply.fence).toBeGreaterThan(highest);
               expect(given.get(reply.fence) ?? who).toBe(who);
               given.set(reply.fence, who);
-              [highest, owner, until] = [reply.fence, who, now + ttlMs];
+              highest = reply.fence;
+              owner = who;
+              until = now + ttlMs;
             } else expect(reply.outcome === 'staleAttempt' ? !live : inForce && owner !== who).toBe(true);
             stored = write ?? stored;
           }

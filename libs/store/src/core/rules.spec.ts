@@ -275,11 +275,9 @@ describe('a plan of the leader', () => {
     const kinds = ['split', 'main', 'reduce', 'gather'] as const;
     const findAllowedKinds = (state: JobFacts['state']) =>
       kinds.filter((kind) => save(state, [createPart(kind, 0, 1, 0)]).inserted.length === 1);
-    expect([findAllowedKinds('splitting'), findAllowedKinds('running'), findAllowedKinds('gathering')]).toEqual([
-      ['split'],
-      ['main'],
-      ['reduce', 'gather'],
-    ]);
+    expect(findAllowedKinds('splitting')).toEqual(['split']);
+    expect(findAllowedKinds('running')).toEqual(['main']);
+    expect(findAllowedKinds('gathering')).toEqual(['reduce', 'gather']);
     expect(save('running', [createPart('main', 0, 2, 0)])).toMatchObject({ inserted: [], stale: true });
   });
 

@@ -49,7 +49,8 @@ it('unpacks the files of the manifest, also an empty one', async () => {
 });
 
 it('packs objects that are hard links of each other as files', async () => {
-  const [folder, names] = [createTestFolder(), Array.from({ length: 50 }, (_, index) => `objects/${index}`)];
+  const folder = createTestFolder();
+  const names = Array.from({ length: 50 }, (_, index) => `objects/${index}`);
   mkdirSync(join(folder, 'objects'));
   writeFileSync(join(folder, 'source'), 'dump');
   for (const name of names) linkSync(join(folder, 'source'), join(folder, name));
@@ -61,7 +62,8 @@ it.each([
   ['home/token', true],
   ['objects/a', false],
 ])('marks a backup with %s as secret: %s, and tar reads it', async (name, isSecret) => {
-  const [folder, file] = [createTestFolder(), join(createTestFolder(), 'backup')];
+  const folder = createTestFolder();
+  const file = join(createTestFolder(), 'backup');
   mkdirSync(join(folder, dirname(name)));
   writeFileSync(join(folder, name), 'dump');
   await packArchive(file, { folder, names: [name] }, facts);

@@ -25,7 +25,8 @@ export async function packArchive(
 ): Promise<void> {
   const files: Manifest['files'] = [];
   for (const name of names) {
-    const [hash, source] = [createHash('sha256'), createReadStream(join(folder, name), { signal })];
+    const hash = createHash('sha256');
+    const source = createReadStream(join(folder, name), { signal });
     for await (const chunk of source) hash.update(chunk as Buffer);
     files.push({ name, bytes: source.bytesRead, sha256: hash.digest('hex') });
   }
@@ -107,7 +108,8 @@ class ArchiveReader {
   #readFile(entry: ReadEntry, listed: Manifest['files'][number] | undefined): void {
     if (entry.path !== listed?.name || entry.size !== listed.bytes)
       throw new Error(`${JSON.stringify(entry.path)} differs from the manifest`);
-    const [hash, path] = [createHash('sha256'), this.folder && join(this.folder, listed.name)];
+    const hash = createHash('sha256');
+    const path = this.folder && join(this.folder, listed.name);
     if (path) mkdirSync(dirname(path), { recursive: true });
     if (path) appendFileSync(path, '', { flag: 'ax', mode: 0o600 });
     entry.on('end', () => {

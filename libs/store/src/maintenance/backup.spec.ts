@@ -54,7 +54,9 @@ type Places = Record<'file' | 'home' | 'storage', string>;
 /** `prepare` can change the connection and the folder of the objects, and returns other options. */
 async function backUp(url = source, prepare?: (db: pg.Client, storage: string) => Partial<BackupOptions> | void) {
   const folder = createTestFolder();
-  const [file, storage, home] = [join(folder, 'backup.tar.gz'), join(folder, 'old'), join(folder, 'home')];
+  const file = join(folder, 'backup.tar.gz');
+  const storage = join(folder, 'old');
+  const home = join(folder, 'home');
   for (const path of [storage, home]) mkdirSync(path);
   for (const key of ['code', 'input', 'old']) writeFileSync(join(storage, key), key === 'input' ? large : key);
   const secrets = new Map([['gossip/node-1.keyring', Buffer.from('key')]]);
@@ -85,11 +87,13 @@ async function rewrite(file: string, change: (folder: string) => Partial<Manifes
 async function expectRefusal(backup: Places, reason: string): Promise<void> {
   const { url } = await postgres.freshDatabase();
   await expect(restore(url, backup)).rejects.toThrow(reason);
-  expect([await useDatabase(url, listTables), readdirSync(backup.home)]).toEqual([[], []]);
+  expect(await useDatabase(url, listTables)).toEqual([]);
+  expect(readdirSync(backup.home)).toEqual([]);
 }
 
 it('restores equal tables, sequences, objects and keys, and raises the fences', async () => {
-  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  const backup = await backUp();
+  const { url } = await postgres.freshDatabase();
   expect(await restore(url, backup)).toEqual({ lost: 0 });
   expect(await useDatabase(url, listTables)).toEqual(await useDatabase(source, listTables));
   for (const name of await useDatabase(source, listTables)) {
@@ -104,7 +108,8 @@ it('restores equal tables, sequences, objects and keys, and raises the fences', 
 });
 
 it('renews the identity, and ends only the open jobs in place', async () => {
-  const [from, { url }] = [await copySource(), await postgres.freshDatabase()];
+  const from = await copySource();
+  const { url } = await postgres.freshDatabase();
   await queryOnce(
     from,
     `insert into jobs (id, state, sealed, items, retries, reduces, code, spec)
@@ -123,11 +128,13 @@ it('renews the identity, and ends only the open jobs in place', async () => {
 });
 
 it('gives a database with jobs of 0.1.0 an identity only if it is restored', async () => {
-  const [from, { url }] = [await copySource(), await postgres.freshDatabase()];
+  const from = await copySource();
+  const { url } = await postgres.freshDatabase();
   await queryOnce(from, 'drop table database_identity');
   await restore(url, await backUp(from));
   for (const one of [from, url]) await queryOnce(one, migrations[1]!.statements.join(';'));
-  expect([await readIdentity(from), await readIdentity(url)]).toEqual([[], [{ id: expect.any(String) }]]);
+  expect(await readIdentity(from)).toEqual([]);
+  expect(await readIdentity(url)).toEqual([{ id: expect.any(String) }]);
 });
 
 it('writes a private file, leaves nothing next to it, and overwrites no file that appears meanwhile', async () => {
@@ -143,7 +150,8 @@ it('writes a private file, leaves nothing next to it, and overwrites no file tha
 });
 
 it('keeps the rows and the bytes of objects that are collected during the dump', async () => {
-  const [from, { url }] = [await copySource(), await postgres.freshDatabase()];
+  const from = await copySource();
+  const { url } = await postgres.freshDatabase();
   const backup = await backUp(from, (_, storage) => ({
     async findTool(name, version) {
       await queryOnce(from, 'delete from objects');
@@ -152,7 +160,8 @@ it('keeps the rows and the bytes of objects that are collected during the dump',
     },
   }));
   await restore(url, backup);
-  expect([(await queryOnce(url, 'select from objects')).length, readdirSync(backup.storage).length]).toEqual([3, 3]);
+  expect((await queryOnce(url, 'select from objects')).length).toBe(3);
+  expect(readdirSync(backup.storage).length).toBe(3);
 });
 
 it('takes a new snapshot if an object is collected before it is copied', async () => {
@@ -175,7 +184,10 @@ it('takes a new snapshot if an object is collected before it is copied', async (
 it('counts an object that the storage has lost, and forgets it in the restore', async () => {
   const backup = await backUp(source, (_, storage) => rmSync(join(storage, 'old')));
   const { url } = await postgres.freshDatabase();
-  expect([backup.counts, await restore(url, backup)]).toEqual([{ included: 2, missing: 1 }, { lost: 1 }]);
+  expect({ counts: backup.counts, restore: await restore(url, backup) }).toEqual({
+    counts: { included: 2, missing: 1 },
+    restore: { lost: 1 },
+  });
   expect(await queryOnce(url, 'select key from objects order by 1')).toEqual([{ key: 'code' }, { key: 'input' }]);
 });
 
@@ -195,7 +207,8 @@ it('revokes the NATS keys of removed nodes and revoked tokens again', async () =
      insert into tokens (id, hash, user_name, scopes, created_by, created_at, revoked_at, nats_key) values
        ('d', 'd', '', '', '', 0, null, '${valid}'), ('e', 'e', '', '', '', 0, 1, '${revoked}'), ('f', 'f', '', '', '', 0, 1, null)`,
   );
-  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  const backup = await backUp();
+  const { url } = await postgres.freshDatabase();
   await queryOnce(source, 'truncate nodes, tokens');
   await restore(url, backup);
   expect(readdirSync(join(backup.home, 'nats/revoked'))).toEqual([removed, revoked]);
@@ -239,7 +252,8 @@ it('lists the users and the joined nodes that still have access', async () => {
 });
 
 it('replaces an object of which the storage has an incomplete copy', async () => {
-  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  const backup = await backUp();
+  const { url } = await postgres.freshDatabase();
   mkdirSync(backup.storage);
   writeFileSync(join(backup.storage, 'input'), large.subarray(0, 1_000), { mode: 0o444 });
   await restore(url, backup);
@@ -247,7 +261,8 @@ it('replaces an object of which the storage has an incomplete copy', async () =>
 });
 
 it('marks the database before it unpacks a file', async () => {
-  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  const backup = await backUp();
+  const { url } = await postgres.freshDatabase();
   const seen: string[][] = [];
   await useDatabase(url, (db) => {
     const query = db.query.bind(db);
@@ -285,7 +300,8 @@ it('leaves no table and no file if a step after pg_restore fails', async () => {
 });
 
 it('marks the database until the last step, so that no command uses it after a kill', async () => {
-  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  const backup = await backUp();
+  const { url } = await postgres.freshDatabase();
   const killed = useDatabase(url, (db) => {
     const query = db.query.bind(db);
     const endBeforeFences = async (text: string, values?: unknown[]) => {
@@ -314,7 +330,8 @@ it('says that a file does not exist', () => expect(checkBackup('/no/file')).reje
 it('refuses what it cannot read twice', () => expect(checkBackup('/dev/null')).rejects.toThrow('not a regular file'));
 
 it('copies every row and sequence unchanged, and accepts a database without tables', async () => {
-  const [url, empty] = [await copySource(), await postgres.freshDatabase()];
+  const url = await copySource();
+  const empty = await postgres.freshDatabase();
   await copyDatabase(empty.url, url, join(createTestFolder(), 'dump'), { findTool });
   const tables = await useDatabase(source, listTables);
   for (const name of [...tables, '(select sequencename, last_value from pg_sequences)']) {

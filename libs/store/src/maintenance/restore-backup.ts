@@ -99,7 +99,8 @@ async function unpackAndLoad(db: pg.Client, url: string, options: RestoreOptions
 async function placeFiles({ folder, manifest, home, storage, signal }: Unpacked, created: Set<string>): Promise<void> {
   for (const { name } of manifest.files) {
     signal?.throwIfAborted();
-    const [from, object] = [join(folder, name), join(storage, basename(name))];
+    const from = join(folder, name);
+    const object = join(storage, basename(name));
     if (name.startsWith('home/'))
       await restoreFile(join(home, name.slice('home/'.length)), readLazily(from), 0o600, created);
     // A key names one content forever. So a file that exists is the same object, or an incomplete copy of it.

@@ -74,7 +74,8 @@ async function beginSnapshot(db: pg.Client, folder: string, { storage, signal }:
     for (const { key } of objects) {
       signal?.throwIfAborted();
       const name = `objects/${storageKeySchema.parse(key)}`;
-      const [from, to] = [join(storage, key), join(folder, name)];
+      const from = join(storage, key);
+      const to = join(folder, name);
       // A sealed object never changes, so a link is as good as a copy.
       if (!existsSync(to)) await link(from, to).catch(() => copyFile(from, to).catch(ignoreMissing));
       if (existsSync(to)) kept.push(name);

@@ -14,7 +14,8 @@ const createJob = (more: Partial<JobRecord> = {}) =>
   }) as JobRecord;
 
 function ran(name: string, items: number): JobNode {
-  const [node, fetchedBytes] = [parseNodeId(name), name.startsWith('own') ? undefined : 0];
+  const node = parseNodeId(name);
+  const fetchedBytes = name.startsWith('own') ? undefined : 0;
   return { node, work: { node, items, fetchedBytes } };
 }
 

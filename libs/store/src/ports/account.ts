@@ -54,7 +54,8 @@ const listReturns = ({ saved }: JobNode): Cause[] =>
 
 /** A delay matters only if the machine has done nothing until the end. Unless it was then lost, its first delay is the cause. */
 function listCauses(job: JobRecord, row: JobNode): readonly Cause[] {
-  const [returns, { work, saved }] = [listReturns(row), row];
+  const returns = listReturns(row);
+  const { work, saved } = row;
   if (returns.length > 0 || work !== undefined || job.state !== 'succeeded') return returns;
   const message = explainIdleness(job, row);
   const delay = saved?.causes?.at(saved.causes.at(-1)?.kind === 'lost' ? -1 : 0);

@@ -11,7 +11,8 @@ const decide = (facts: Partial<AdmissionFacts>, now = 1) =>
 
 describe('decideAdmission', () => {
   it('admits a new node, and a known node with a new invitation', () => {
-    expect([decide({}), decide({ holder, earlier: { ...earlier, invitation: 'b' } })]).toEqual([false, false]);
+    expect(decide({})).toBe(false);
+    expect(decide({ holder, earlier: { ...earlier, invitation: 'b' } })).toBe(false);
   });
 
   it('accepts a repetition for 10 minutes', () => {

@@ -5,7 +5,8 @@ import { takeFittingJson, takeFittingParts, pages } from './reply-pages.js';
 const part = (name: string, attempts: number): OpenPart => {
   const node = parseNodeId(name);
   const live = Array.from({ length: attempts }, (_, i) => ({ attempt: 100_000 + i, node }));
-  const [from, to] = [Number.MAX_SAFE_INTEGER - 2, Number.MAX_SAFE_INTEGER - 1];
+  const from = Number.MAX_SAFE_INTEGER - 2;
+  const to = Number.MAX_SAFE_INTEGER - 1;
   return {
     part: formatPartId('gather', from, to, 30_000),
     kind: 'gather',

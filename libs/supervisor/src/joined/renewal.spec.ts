@@ -19,7 +19,8 @@ const clock = new FakeClock();
 const name = parseNodeId('w');
 
 it('follows no reply to a broker that the node cannot verify', async () => {
-  const [authority, keys] = [await createAuthority(clock.now()), await createNodeKeys(name, [])];
+  const authority = await createAuthority(clock.now());
+  const keys = await createNodeKeys(name, []);
   const known = { name, role: 'worker', natsKey: keys.natsKey } as const;
   const terms = { now: clock.now(), lifetimeMs: 60_000, like: { variablesKey: 'A'.repeat(43), natsJwt: '' } };
   const current = toNodeCredential(await issueNodeCredential(authority, known, terms), keys);

@@ -73,7 +73,8 @@ function explainFailure(urls: readonly string[], errors: readonly unknown[]): St
   );
   if (explained[0]) return explained[0];
   const reasons = [...new Set(errors.map(getErrorMessage))];
-  const [where, reason] = [urls.join(', '), reasons.join('; ')];
+  const where = urls.join(', ');
+  const reason = reasons.join('; ');
   return /certificate/i.test(reason)
     ? new StartError(`${where} has no valid certificate of this node's cluster (${reason})`, {
         hint: 'check the address and the clock; after `das cluster rotate-keys all`, this machine needs a new invitation',

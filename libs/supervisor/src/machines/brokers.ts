@@ -79,10 +79,14 @@ async function startOwnBroker(
   signal: AbortSignal,
 ): Promise<OwnBroker> {
   const { options, home, watch, address } = context;
-  const [token, record, authority] = [context.getToken(), context.getRecord(), await loadAuthority(context)];
+  const token = context.getToken();
+  const record = context.getRecord();
+  const authority = await loadAuthority(context);
   signal.throwIfAborted();
   const getHost = (): string => address.bind ?? loopback;
-  const [host, isLoopback, { clock }] = [getHost(), isLoopbackCluster(options), watch];
+  const host = getHost();
+  const isLoopback = isLoopbackCluster(options);
+  const { clock } = watch;
   const dir = join(home, 'nats');
   await mkdir(dir, { recursive: true, mode: 0o711 });
   const renderAccess = async (): Promise<string> =>

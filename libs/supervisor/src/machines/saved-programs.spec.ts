@@ -7,7 +7,8 @@ import { startCluster } from '../cluster.js';
 
 /** Creates a home with data of Postgres 99, and a folder of programs that only the returned settings name. The programs fail. */
 function prepare() {
-  const [home, programs] = [createTestFolder(), createTestFolder()];
+  const home = createTestFolder();
+  const programs = createTestFolder();
   for (const folder of [join(home, 'postgres/data'), join(programs, 'bin')]) mkdirSync(folder, { recursive: true });
   writeFileSync(join(home, 'postgres/data/PG_VERSION'), '99\n');
   for (const name of ['initdb', 'postgres', 'nats-server'])

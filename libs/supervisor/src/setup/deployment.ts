@@ -14,7 +14,8 @@ type Hosts = Readonly<Record<'nodes' | 'bus' | 'database', readonly string[]>>;
  * `bus` and `db`. `now`: ms since 1970. @throws StartError.
  */
 export async function setUpDeployment(folder: string, hosts: Hosts, now: number): Promise<void> {
-  const [admin, nodes] = [join(folder, 'admin'), join(folder, 'nodes')];
+  const admin = join(folder, 'admin');
+  const nodes = join(folder, 'nodes');
   const authority = await writeAccessFiles(folder, now);
   await writeNatsFiles({ authority, folder: join(folder, 'bus'), now }, hosts.bus);
   const databaseFile = join(nodes, 'database-url');
@@ -35,7 +36,8 @@ export async function setUpDeployment(folder: string, hosts: Hosts, now: number)
 /** Writes the authority to `nodes`, and the token and `ca.crt` to `admin`. Keeps the secrets that exist. @throws StartError. */
 async function writeAccessFiles(folder: string, now: number): Promise<Authority> {
   checkHome(folder);
-  const [admin, nodes] = [join(folder, 'admin'), join(folder, 'nodes')];
+  const admin = join(folder, 'admin');
+  const nodes = join(folder, 'nodes');
   await mkdir(folder, { recursive: true, mode: 0o755 });
   for (const path of [admin, nodes]) await mkdir(path, { recursive: true, mode: 0o700 });
   const authority = await ensureAuthority(nodes, {}, now);

@@ -23,7 +23,8 @@ const scramIterations = 4096;
 export async function writeDatabaseFiles(folder: string, hosts: readonly string[]): Promise<string> {
   await mkdir(folder, { recursive: true, mode: 0o755 });
   await ensurePassword(folder, 'postgres');
-  const [password, standby] = [await ensurePassword(folder, nodeRole), await ensurePassword(folder, 'das_standby')];
+  const password = await ensurePassword(folder, nodeRole);
+  const standby = await ensurePassword(folder, 'das_standby');
   const script = join(folder, 'init.sql');
   await updateFile(script, [
     '-- No standby exists yet, so the commits must not wait for one.',

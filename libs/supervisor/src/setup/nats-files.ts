@@ -49,7 +49,8 @@ export async function writeNatsFiles(setup: NatsSetup, hosts: readonly string[])
 async function writeConfiguration(setup: NatsSetup, name: string, own: readonly string[]): Promise<string> {
   const { authority, folder, mounts } = setup;
   const { readStoredAccounts, renderNatsAccess } = await import('@das/authority');
-  const [file, accounts] = [join(folder, `${name}.conf`), join(folder, 'accounts')];
+  const file = join(folder, `${name}.conf`);
+  const accounts = join(folder, 'accounts');
   await mkdir(accounts, { recursive: true, mode: 0o700 });
   const identityFile = toServerPath(setup, await ensureIdentity(setup));
   const settings = [...own, ...requiredNatsSettings];
@@ -89,7 +90,8 @@ async function ensureIdentity({ authority, folder, now }: NatsSetup): Promise<st
 
 async function renderRoutes(setup: NatsSetup, host: string, hosts: readonly string[]): Promise<string> {
   const { folder, now } = setup;
-  const [file, caFile] = [join(folder, 'routes.pem'), join(folder, 'routes-ca.crt')];
+  const file = join(folder, 'routes.pem');
+  const caFile = join(folder, 'routes-ca.crt');
   const earlier = await readIfPresent(file);
   if (!earlier || !existsSync(caFile) || !hosts.every((name) => new X509Certificate(earlier).checkHost(name))) {
     const { certificate, key, ca } = await (await import('@das/authority')).issueRouteIdentity(hosts, now);

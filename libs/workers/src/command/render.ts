@@ -44,7 +44,8 @@ function listWordGroups({ run, text, words = [], ...rules }: RenderedCommand): G
 
 /** Replaces the placeholders of a text that no shell reads, such as a tag. Nothing is quoted. */
 export function fillText(text: string, rules: PlaceholderRules, item: RenderedItem): string {
-  let [filled, end] = ['', 0];
+  let filled = '';
+  let end = 0;
   for (const found of findPlaceholders(text, rules, 'word')) {
     const values = listRounds([found], item).map((at) => findValue(found, item, at));
     filled += text.slice(end, found.index) + values.join(' ');

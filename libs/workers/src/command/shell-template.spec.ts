@@ -98,7 +98,8 @@ describe('shell text with placeholders', () => {
       fc.pre(run('bash', source.replaceAll('{}', 'word'), '').stdout === '<word>');
       const text = createRenderer({ run: 'shell', text: source, values }).render({ values: [item], run: {} });
       const { stdout } = spawnSync('bash', ['-c', text], { cwd: folder, stdio: ['ignore'], encoding: 'utf8' });
-      expect([stdout, existsSync(join(folder, 'ran'))]).toEqual([`<${item}>`, false]);
+      expect(stdout).toBe(`<${item}>`);
+      expect(existsSync(join(folder, 'ran'))).toBe(false);
     });
     fc.assert(property, { numRuns: 100, maxSkipsPerRun: 1 });
   });
@@ -129,7 +130,8 @@ describe('shell text with placeholders', () => {
     'OPTIND={}; echo $OPTIND',
     'echo 1 >&{}',
   ])('accepts only integers where bash evaluates the item: %j', (source) => {
-    expect([listUses(source), run('bash', source, '1').stdout]).toEqual([['integer'], '1\n']);
+    expect(listUses(source)).toEqual(['integer']);
+    expect(run('bash', source, '1').stdout).toBe('1\n');
   });
 
   it.each([
@@ -206,7 +208,7 @@ describe('the word around a placeholder for several values', () => {
     ['echo "got {}" "{1}/my dir"', 'echo "got a b" "a/my dir"'],
   ])('is repeated as a whole in %s', (text, expected) => {
     const shown = createRenderer({ run: 'shell', text, ...rules }).render({ values: ['a', 'b'], run: {} });
-    expect([shown, compileShell(text, rules).fault]).toEqual([expected, undefined]);
+    expect({ shown, fault: compileShell(text, rules).fault }).toEqual({ shown: expected, fault: undefined });
   });
 
   it('can end with the backticks around it', () => expect(compileShell('echo `ls {}/x`', rules).fault).toBeUndefined());

@@ -6,7 +6,10 @@ const mib = 1024 * 1024;
 describe('the limits of a job on a node', () => {
   it('come from the job or else from the node, and their messages name the source', () => {
     const low = combineLimits({ memoryBytes: 512 * mib }, testNodeLimits);
-    expect([low.memoryBytes, low.processes]).toEqual([512 * mib, 256]);
+    expect({ memoryBytes: low.memoryBytes, processes: low.processes }).toEqual({
+      memoryBytes: 512 * mib,
+      processes: 256,
+    });
     expect(low.words.memory.message).toBe('needed more than 512 MiB of memory (limit of the job; raise --memory)');
     expect(low.words.processes.message).toBe('needed more than 256 processes and threads (limit of the node)');
   });
@@ -19,6 +22,10 @@ describe('the limits of a job on a node', () => {
   it('are the limits of the node if the job has none', () => {
     const bounds = combineLimits({}, testNodeLimits);
     expect(bounds).toMatchObject({ ...testNodeLimits, itemOutputBytes: 16 * mib, logBytes: 1_000_000 });
-    expect([bounds.cpuMs, bounds.wallMs, bounds.stepOutputBytes]).toEqual([undefined, undefined, undefined]);
+    expect({ cpuMs: bounds.cpuMs, wallMs: bounds.wallMs, stepOutputBytes: bounds.stepOutputBytes }).toEqual({
+      cpuMs: undefined,
+      wallMs: undefined,
+      stepOutputBytes: undefined,
+    });
   });
 });

@@ -26,13 +26,19 @@ describe('the limit of printed lines', () => {
 
   it('applies per second, and counts dropped lines', () => {
     const { budget, kept } = admitLines(newLogBudget, lines(logLimits.linesPerSecondMax + 5), 100);
-    expect([kept.length, budget.dropped]).toEqual([logLimits.linesPerSecondMax, 5]);
+    expect({ keptLength: kept.length, dropped: budget.dropped }).toEqual({
+      keptLength: logLimits.linesPerSecondMax,
+      dropped: 5,
+    });
     expect(admitLines(budget, ['again'], 1100).kept).toEqual(['again']);
   });
 
   it('applies to the number of lines per attempt', () => {
     const budget = admitMany(logLimits.linesPerAttemptMax + 7, 1000);
-    expect([budget.lines, budget.dropped]).toEqual([logLimits.linesPerAttemptMax, 7]);
+    expect({ lines: budget.lines, dropped: budget.dropped }).toEqual({
+      lines: logLimits.linesPerAttemptMax,
+      dropped: 7,
+    });
   });
 
   it('applies to the number of characters per attempt', () => {

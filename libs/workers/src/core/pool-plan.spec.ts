@@ -31,21 +31,18 @@ describe('the worker pool', () => {
     expect(listSurplusWorkers([kept, idle('b1', 'b', 9)], 1, 10)).toEqual(['o1']);
   });
   it('keeps one fresh worker per slot while jobs are expected, and fewer otherwise', () => {
-    expect([
-      countStandbyWorkers(4, 1, undefined),
-      countStandbyWorkers(4, 1, 0),
-      countStandbyWorkers(4, 1, expectedMs - 1),
-      countStandbyWorkers(4, 1, expectedMs),
-    ]).toEqual([1, 4, 4, 1]);
-    expect([countStandbyWorkers(4, 4, undefined), countStandbyWorkers(1, 2, undefined)]).toEqual([4, 1]);
+    expect(countStandbyWorkers(4, 1, undefined)).toBe(1);
+    expect(countStandbyWorkers(4, 1, 0)).toBe(4);
+    expect(countStandbyWorkers(4, 1, expectedMs - 1)).toBe(4);
+    expect(countStandbyWorkers(4, 1, expectedMs)).toBe(1);
+    expect(countStandbyWorkers(4, 4, undefined)).toBe(4);
+    expect(countStandbyWorkers(1, 2, undefined)).toBe(1);
   });
   it('stops surplus fresh workers, but no bound ones', () => {
     const fresh = [...workers, idle('f2', undefined, 3)];
-    expect([
-      listSurplusFreshWorkers(fresh, 1),
-      listSurplusFreshWorkers(fresh, 2),
-      listSurplusFreshWorkers(fresh, 9),
-    ]).toEqual([['f2'], [], []]);
+    expect(listSurplusFreshWorkers(fresh, 1)).toEqual(['f2']);
+    expect(listSurplusFreshWorkers(fresh, 2)).toEqual([]);
+    expect(listSurplusFreshWorkers(fresh, 9)).toEqual([]);
   });
   it('starts only the missing fresh workers', () => {
     expect(countMissingWorkers(4, 1, 1, 0)).toBe(2);

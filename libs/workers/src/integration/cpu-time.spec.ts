@@ -28,7 +28,7 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
     'applies to each item of %s',
     async (_, text, command) => {
       const { end, lines, failures } = await jobs.ran(text, second, command);
-      expect([end.kind, lines.length, failures]).toEqual(['ended', 6, []]);
+      expect({ kind: end.kind, lines: lines.length, failures }).toEqual({ kind: 'ended', lines: 6, failures: [] });
     },
     60_000,
   );

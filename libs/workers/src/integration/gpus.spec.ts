@@ -37,7 +37,9 @@ describe.each(['bwrap', 'landlock'] as const)('two GPUs in %s (needs root, to cr
     for (const { device } of gpus) execFileSync('mknod', ['-m', '666', device, 'c', '1', '3']);
   });
   afterAll(() => rmSync(folder, { recursive: true }));
-  beforeEach(async () => void (bench = await workerBench({ how, gpus, slots: 2 })), 60_000);
+  beforeEach(async () => {
+    bench = await workerBench({ how, gpus, slots: 2 });
+  }, 60_000);
   afterEach(() => bench.close());
 
   const acquire = (job: string, count: number) => bench.pool.acquire({ job, generation: 1, gpus: count });
@@ -60,7 +62,7 @@ describe.each(['bwrap', 'landlock'] as const)('two GPUs in %s (needs root, to cr
     expect(await same).toBe(first);
     for (const worker of [first, second]) bench.pool.release(worker);
     const other = await acquire('other', 1);
-    expect([first.alive, second.alive]).toEqual([false, true]);
+    expect({ first: first.alive, second: second.alive }).toEqual({ first: false, second: true });
     const both = acquire('both', 2);
     await second.gone;
     expect(await look(other)).toMatchObject({ variable: 'a' });

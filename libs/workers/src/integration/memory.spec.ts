@@ -20,7 +20,11 @@ describe.each(['bwrap', 'landlock'] as const)('the memory limit (%s)', (how) => 
     ['memory that is only reserved', 'import mmap; mmap.mmap(-1, 1 << 30, mmap.MAP_PRIVATE)'],
   ])('does not count %s', async (_, act) => {
     const { failures, lines } = await jobs.ran(at3(act), limits);
-    expect([failures, lines.length, await wasExceeded()]).toEqual([[], 6, false]);
+    expect({ failures, lines: lines.length, wasExceeded: await wasExceeded() }).toEqual({
+      failures: [],
+      lines: 6,
+      wasExceeded: false,
+    });
   });
 
   it.each([
@@ -28,12 +32,19 @@ describe.each(['bwrap', 'landlock'] as const)('the memory limit (%s)', (how) => 
     ['shared', `import mmap; m = mmap.mmap(-1, 300 << 20); [m.write(bytes(1 << 20)) for _ in range(300)]; ${hold(0)}`],
   ])('stops a script that fills %s memory', async (_, act) => {
     const { end } = await jobs.ran(at3(act), limits);
-    expect([end, await wasExceeded()]).toEqual([{ kind: 'gone', exit: { code: null, signal: 'SIGKILL' } }, true]);
+    expect({ end, wasExceeded: await wasExceeded() }).toEqual({
+      end: { kind: 'gone', exit: { code: null, signal: 'SIGKILL' } },
+      wasExceeded: true,
+    });
   });
 
   it('counts the processes of a command together, also those whose parent has exited', async () => {
     const act = `(python3 -c "${hold(50)}" &); python3 -c "${hold(100)}" || exit`;
     const { failures, lines } = await jobs.ran(shellAt3(act), limits, plainCommand);
-    expect([failures, lines.length, await wasExceeded()]).toMatchObject([[{ item: 3, unexplained: true }], 5, true]);
+    expect({ failures, lines: lines.length, wasExceeded: await wasExceeded() }).toMatchObject({
+      failures: [{ item: 3, unexplained: true }],
+      lines: 5,
+      wasExceeded: true,
+    });
   });
 });

@@ -25,7 +25,8 @@ interface Result {
 /** Runs the files as a non-root user. The repository is mounted at a path that every user can access. */
 async function runAsOrdinaryUser(): Promise<Result[]> {
   const folder = createTestFolder();
-  const [shown, results] = [join(folder, 'repository'), join(folder, 'results.jsonl')];
+  const shown = join(folder, 'repository');
+  const results = join(folder, 'results.jsonl');
   await mkdir(shown);
   await Promise.all([chown(folder, nonRootUid, nonRootUid), chmod(folder, 0o755)]);
   const mount = ['sh', '-c', 'mount --bind "$1" "$2" && cd "$2" && shift 2 && exec "$@"', 'sh', repository, shown];

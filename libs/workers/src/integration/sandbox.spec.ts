@@ -92,7 +92,10 @@ describe('the sandbox of a node', () => {
     expect((await open('auto')).layer).toBe('bwrap');
     await sandbox?.close();
     const { layer, refused, advice } = await open('auto', '/nowhere/bwrap');
-    expect([layer, refused]).toEqual(['landlock', ['bwrap, bwrap without /proc: spawn /nowhere/bwrap ENOENT']]);
+    expect({ layer, refused }).toEqual({
+      layer: 'landlock',
+      refused: ['bwrap, bwrap without /proc: spawn /nowhere/bwrap ENOENT'],
+    });
     expect(advice).toContain('install bubblewrap');
   });
 

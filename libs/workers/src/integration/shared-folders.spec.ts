@@ -20,7 +20,9 @@ const cases = (['bwrap', 'landlock'] as const).flatMap((how) =>
 describe('a folder that the operator shares with scripts', () => {
   let umask: number;
   // The strictest umask with which a node can be started.
-  beforeEach(() => void (umask = process.umask(0o077)));
+  beforeEach(() => {
+    umask = process.umask(0o077);
+  });
   afterEach(() => void process.umask(umask));
 
   it.each(cases)(

@@ -28,7 +28,7 @@ describe.each(['bwrap', 'landlock'] as const)('programs of the distribution (%s)
     '%s',
     async (_, act) => {
       const { failures, lines } = await jobs.ran(shellAt3(`${act} || exit 1`), {}, plainCommand);
-      expect([failures, lines.length]).toEqual([[], 6]);
+      expect({ failures, lines: lines.length }).toEqual({ failures: [], lines: 6 });
     },
     60_000,
   );

@@ -31,7 +31,7 @@ describe.each([
     const waits: boolean[] = [];
     const waitForStart = async () => ({ untilMs: waits.push(worker.waitsForUs) % 2 === 1 ? 0 : 2 ** 50 });
     const { lines } = await runPart(worker, mapWith(3, { startsAhead: 2, overlap }), { waitForStart });
-    expect([lines, waits]).toEqual([['0', '1', '2'], Array(6).fill(true)]);
+    expect({ lines, waits }).toEqual({ lines: ['0', '1', '2'], waits: Array(6).fill(true) });
   });
 });
 
@@ -54,7 +54,7 @@ it.each([undefined, overlap])('each command has an empty TMPDIR, whatever the ot
   const leave = '0) rmdir "$PWD";; 1) chmod 500 .;; 2) ;; *) mkdir -p a/b && touch .c && chmod 0 a;;';
   const worker = await load('command', `cd "$TMPDIR" && ls -A | wc -l && touch x && rm x && case {} in ${leave} esac`);
   const { failures, lines } = await runPart(worker, mapWith(9, { overlap }));
-  expect([failures, lines]).toEqual([[], Array(9).fill('0')]);
+  expect({ failures, lines }).toEqual({ failures: [], lines: Array(9).fill('0') });
 });
 
 /*
@@ -112,7 +112,9 @@ describe.each([
 
   it('exceed the timeout one by one', async () => {
     const { failures, received, end } = await run(mapRange(5, 7), { timeoutMs: 300 });
-    expect([failures[0], received, end]).toMatchObject([{ item: 5, code: 'ITEM_TIMEOUT' }, 7, { isSpent: true }]);
+    expect(failures[0]).toMatchObject({ item: 5, code: 'ITEM_TIMEOUT' });
+    expect(received).toBe(7);
+    expect(end).toMatchObject({ isSpent: true });
   });
 
   it('are all reported after too many failures, so that none runs twice', async () => {

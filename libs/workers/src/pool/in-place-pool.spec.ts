@@ -31,7 +31,8 @@ afterEach(async () => {
 
 async function startIdleWorker(language: keyof typeof scripts, script = scripts[language]) {
   needs('python');
-  const [clock, folder] = [new FakeClock(), createTestFolder()];
+  const clock = new FakeClock();
+  const folder = createTestFolder();
   const python = await findPython({
     chosen: undefined,
     path: '/usr/local/bin:/usr/bin',

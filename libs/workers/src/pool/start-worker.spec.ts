@@ -26,20 +26,27 @@ describe('startWorker', () => {
   it('releases the user ID and removes the folder if the state file cannot be created', async () => {
     start = await fakeStart(clock, () => launched, { createStateFile: async () => throwNoSpace() });
     expect(await refusal()).toMatchObject({ code: 'EXECUTION_NOT_STARTED', reason: 'no space left' });
-    expect([start.did, await start.folders()]).toEqual([['claim', 'release'], []]);
+    expect({ did: start.did, folders: await start.folders() }).toEqual({ did: ['claim', 'release'], folders: [] });
   });
 
   it('also closes the state file if the process cannot be started', async () => {
     start = await fakeStart(clock, throwNoSpace);
     expect(await refusal()).toMatchObject({ code: 'EXECUTION_NOT_STARTED', reason: 'no space left' });
-    expect([start.did, await start.folders()]).toEqual([['claim', 'close', 'release'], []]);
+    expect({ did: start.did, folders: await start.folders() }).toEqual({
+      did: ['claim', 'close', 'release'],
+      folders: [],
+    });
   });
 
   it('releases the user ID and throws the first error, even if the clean-up fails', async () => {
     start = await fakeStart(clock, () => launched, { createStateFile: createFakeStateFile(throwNoSpace) });
     const failing = { ...start, launcher: { launch: async () => Promise.reject(new Error('first')) } };
     await expect(startWorker(failing)).rejects.toThrow('first');
-    expect([start.did, await start.folders(), start.faults]).toEqual([['claim', 'release'], [], [expect.any(Error)]]);
+    expect({ did: start.did, folders: await start.folders(), faults: start.faults }).toEqual({
+      did: ['claim', 'release'],
+      folders: [],
+      faults: [expect.any(Error)],
+    });
   });
 
   it('reports a failed clean-up after the exit of a worker', async () => {
@@ -48,7 +55,10 @@ describe('startWorker', () => {
     const { gone } = await startWorker(start);
     ended.end({ code: 0, signal: null });
     expect(await gone).toEqual({ code: 0, signal: null });
-    expect([start.faults, await start.folders()]).toEqual([[expect.any(Error)], []]);
+    expect({ faults: start.faults, folders: await start.folders() }).toEqual({
+      faults: [expect.any(Error)],
+      folders: [],
+    });
   });
 
   it('lets the reaper release the user ID of a started worker', async () => {
@@ -56,6 +66,9 @@ describe('startWorker', () => {
     const { gone } = await startWorker(start);
     launched.end({ code: 1, signal: null });
     await gone;
-    expect([start.did, await start.folders()]).toEqual([['claim', 'watch', 'end', 'close'], []]);
+    expect({ did: start.did, folders: await start.folders() }).toEqual({
+      did: ['claim', 'watch', 'end', 'close'],
+      folders: [],
+    });
   });
 });

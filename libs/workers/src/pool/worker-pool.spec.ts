@@ -22,7 +22,7 @@ describe('a pool whose fork server is killed', () => {
       const faults = bench.faults.filter(
         (fault) => !(fault instanceof NotStartedError && fault.cause instanceof WorkerExitedError),
       );
-      expect([next.alive, faults]).toEqual([true, []]);
+      expect({ alive: next.alive, faults }).toEqual({ alive: true, faults: [] });
       // The sandbox init exits only after the kernel has killed all processes of its namespace.
       await until(() => !isRunning(worker.process.pid));
     } finally {

@@ -48,7 +48,9 @@ describe('a machine that cannot start workers', () => {
   /** Advances the clock until the promise is settled. */
   async function inTime<T>(promise: Promise<T>): Promise<T> {
     let over = false;
-    const end = (): void => void (over = true);
+    const end = (): void => {
+      over = true;
+    };
     promise.then(end, end);
     while (!over) await clock.advanceAsync(10);
     return promise;
@@ -57,7 +59,8 @@ describe('a machine that cannot start workers', () => {
   it('fails with the reason if the first worker cannot be started', async () => {
     able = false;
     await expect(open(pool)).rejects.toThrow('a worker process could not be started: no memory');
-    expect([launches, await start.folders()]).toEqual([1, []]);
+    expect(launches).toBe(1);
+    expect(await start.folders()).toEqual([]);
   });
 
   it('reports for how long all starts have failed, until one succeeds', async () => {
@@ -74,7 +77,7 @@ describe('a machine that cannot start workers', () => {
   it('starts nothing after it is closed', async () => {
     await pool.close();
     await expect(open(pool)).rejects.toThrow('the pool is closed');
-    expect([clock.pending, launches]).toEqual([0, 0]);
+    expect({ pending: clock.pending, launches }).toEqual({ pending: 0, launches: 0 });
   });
 
   it('kills a worker that starts while the pool closes, without waiting until it is ready', async () => {
@@ -102,7 +105,8 @@ describe('a machine that cannot start workers', () => {
   });
 
   it('does not count the time in which a starting worker waits for files', async () => {
-    const [cold, wait] = [new FakeProcess(), { isOn: true }];
+    const cold = new FakeProcess();
+    const wait = { isOn: true };
     const other = await fakeStart(clock, () => cold, { attach: attachUnready });
     const copies = new WorkerPool({ ...other, slots: 1, atRest: 0 });
     const acquired = copies.acquire({ job: 'a', generation: 1, own: { isWaiting: () => wait.isOn } });
@@ -161,7 +165,7 @@ describe('a machine that cannot start workers', () => {
     able = true;
     clock.advance(1);
     await until(() => pool.size === 2);
-    expect([launches, start.faults.length]).toEqual([3, 1]);
+    expect({ launches, faults: start.faults.length }).toEqual({ launches: 3, faults: 1 });
   });
 
   it('lets an attempt wait for the next start', async () => {

@@ -118,7 +118,7 @@ describe('an invalid reply', () => {
     answer(...chunks);
     answer(...createJsonFrame('X', {}));
     const signal = expect.stringMatching(/^protocol fault: /) as unknown;
-    expect([await run, received]).toMatchObject([{ kind: 'gone', exit: { signal } }, []]);
+    expect({ run: await run, received }).toMatchObject({ run: { kind: 'gone', exit: { signal } }, received: [] });
   });
 
   it('causes a kill of the worker if it does not read the replies', async () => {
@@ -142,18 +142,21 @@ describe('an invalid reply', () => {
     once.answer(...asking);
     once.answer(...createJsonFrame('I', { functions: undefined }));
     await expect(inspecting).resolves.toEqual({});
-    expect([once.given(), once.process.signals]).toEqual([1, []]);
+    expect(once.given()).toBe(1);
+    expect(once.process.signals).toEqual([]);
     const loading = once.worker.load(script);
     once.answer(...asking);
     await expect(loading).rejects.toThrow(WorkerExitedError);
-    expect([once.given(), once.process.signals]).toEqual([1, ['SIGKILL']]);
+    expect(once.given()).toBe(1);
+    expect(once.process.signals).toEqual(['SIGKILL']);
 
     const idle = worker();
     idle.answer(...createJsonFrame('R', {}));
     await idle.worker.ready;
     idle.answer(...asking);
     await idle.process.exited;
-    expect([idle.given(), idle.process.signals]).toEqual([0, ['SIGKILL']]);
+    expect(idle.given()).toBe(0);
+    expect(idle.process.signals).toEqual(['SIGKILL']);
   });
 
   it('also causes a kill of the worker during an inspection', async () => {

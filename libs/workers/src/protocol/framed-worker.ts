@@ -43,7 +43,9 @@ export class FramedWorker implements RuntimeWorker {
     process.channel.on('error', () => undefined);
     void process.exited.then((exit) => this.#onExit(exit));
     const first = this.#receiveFrame(false);
-    this.ready = first.then(({ payload }) => void (this.python = workerMessages.ready.decode(payload).python));
+    this.ready = first.then(({ payload }) => {
+      this.python = workerMessages.ready.decode(payload).python;
+    });
     this.ready.catch(() => undefined);
     this.#send({ type: 'start', json: { parent: ownPid, ...start, ...process.start } });
   }
@@ -79,7 +81,9 @@ export class FramedWorker implements RuntimeWorker {
     if (this.#exit !== undefined) return { kind: 'gone', exit: this.#exit };
     const receiver = new RunReceiver(work, sink, {
       confirmBlock: () => this.#send({ type: 'blockStored' }),
-      onAsked: () => void (this.#pendingReplies += 1),
+      onAsked: () => {
+        this.#pendingReplies += 1;
+      },
       onAnswered: (reply) => this.#sendReply(reply),
       pause: () => this.#pause(),
       resume: () => this.#resume(),

@@ -86,7 +86,8 @@ export class FrameReader {
   }
 
   #take(length: number): Buffer {
-    let [count, available] = [0, 0];
+    let count = 0;
+    let available = 0;
     while (available < length) available += this.#chunks[count++]!.length;
     const taken = this.#chunks.splice(0, count);
     const joined = Buffer.concat(taken, length);

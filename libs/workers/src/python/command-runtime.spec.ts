@@ -28,7 +28,10 @@ describe('a command', () => {
     const how = { items: 'json', results: 'json' } as const;
     expect((await ran('cat', toJsonItems('a\nb', { a: 1 }), how)).lines).toEqual(['"a\\nb"', '{"a":1}']);
     const odd = await ran('echo 1; echo oops; echo 3', mapRange(0, 3), how);
-    expect([odd.lines, messages(odd)]).toEqual([['1', '3'], [[1, expect.stringContaining('invalid JSON')]]]);
+    expect({ lines: odd.lines, messages: messages(odd) }).toEqual({
+      lines: ['1', '3'],
+      messages: [[1, expect.stringContaining('invalid JSON')]],
+    });
   });
 
   it.each<Partial<CommandSpec>>([{}, { run: 'words', words: ['printf', '<%s>', '{a}', '{a/.}', '{n}', '{b}'] }])(
@@ -43,10 +46,10 @@ describe('a command', () => {
         fields: ['a', 'n'],
       });
       const output = await runPart(worker, toJsonItems({ a: 'd/$(x) *.gz', n: [1] }, { n: 1 }));
-      expect([output.lines, messages(output)]).toEqual([
-        ['"<d/$(x) *.gz><$(x) *><[1]><{b}>"'],
-        [[1, expect.stringContaining('no such field')]],
-      ]);
+      expect({ lines: output.lines, messages: messages(output) }).toEqual({
+        lines: ['"<d/$(x) *.gz><$(x) *><[1]><{b}>"'],
+        messages: [[1, expect.stringContaining('no such field')]],
+      });
     },
   );
 
@@ -72,8 +75,12 @@ describe('a command', () => {
     ['no-such-program {}', []],
   ])('starts a single program with the same effect as a shell: %s', async (text, expected) => {
     const run = (command: string) => ran(command, toJsonItems('$(a) *'));
-    const [direct, inShell] = [await run(text), await run(`${text} # A comment needs a shell.`)];
-    expect([direct.lines, messages(direct)]).toEqual([expected, messages(inShell)]);
+    const direct = await run(text);
+    const inShell = await run(`${text} # A comment needs a shell.`);
+    expect({ lines: direct.lines, messages: messages(direct) }).toEqual({
+      lines: expected,
+      messages: messages(inShell),
+    });
   });
 
   it('starts no shell for a single program', async () => {
@@ -84,21 +91,27 @@ describe('a command', () => {
 
   it('returns the items that were not sent', async () => {
     const { lines, failures, end } = await ran('echo {}', cutWork());
-    expect([lines, failures, end.kind]).toEqual([['"1"', '"2"'], [], 'ended']);
+    expect({ lines, failures, kind: end.kind }).toEqual({ lines: ['"1"', '"2"'], failures: [], kind: 'ended' });
   });
 
   it('fails only the items that contain a line break, and returns a line that is not UTF-8 as bytes', async () => {
     const two = await ran('cat', toJsonItems('a', 'b\nc', 'd'));
-    expect([two.lines, messages(two)]).toEqual([['"a"', '"d"'], [[1, expect.stringContaining('line break')]]]);
+    expect({ lines: two.lines, messages: messages(two) }).toEqual({
+      lines: ['"a"', '"d"'],
+      messages: [[1, expect.stringContaining('line break')]],
+    });
     const latin = await ran(`printf 'a\\nb\\344\\nc\\n'`, mapRange(0, 3));
-    expect([latin.lines, messages(latin)]).toEqual([['"a"', '{"$bytes":2,"base64":"YuQ="}', '"c"'], []]);
+    expect({ lines: latin.lines, messages: messages(latin) }).toEqual({
+      lines: ['"a"', '{"$bytes":2,"base64":"YuQ="}', '"c"'],
+      messages: [],
+    });
   });
 
   it.each(['sort -n | cat', 'all=$(cat); echo "$all"', `yes x | head -n 4; cat >/dev/null`, `cat; printf ''`])(
     'may write its output at any time: %s',
     async (text) => {
       const { lines, end } = await ran(text);
-      expect([lines.length, end.kind]).toEqual([4, 'ended']);
+      expect({ lines: lines.length, kind: end.kind }).toEqual({ lines: 4, kind: 'ended' });
     },
   );
 
@@ -249,10 +262,10 @@ describe('a command', () => {
   it('passes on both streams of each item as bytes, and says how a failed one has ended', async () => {
     const text = `printf '\\377%s' {}; head -c 100000 /dev/zero >&2; [ {} = 0 ] || { [ {} = 1 ] && exit 3 || kill -TERM $$; }`;
     const { streams, failures } = await ran(text, mapRange(0, 3));
-    expect([streams.stdout, streams.stderr.map(({ length }) => length)]).toEqual([
-      ['ÿ0', 'ÿ1', 'ÿ2'],
-      [1e5, 1e5, 1e5],
-    ]);
+    expect({ stdout: streams.stdout, stderr: streams.stderr.map(({ length }) => length) }).toEqual({
+      stdout: ['ÿ0', 'ÿ1', 'ÿ2'],
+      stderr: [1e5, 1e5, 1e5],
+    });
     expect(failures).toMatchObject([{ ending: { exitCode: 3 } }, { ending: { signal: 'SIGTERM' } }]);
   });
 
@@ -346,7 +359,7 @@ describe('a command for files', () => {
   ])('does not let a program mistake the name of a file for an option: %s', async (text, how, result) => {
     const { worker } = await workers.load({ ...code, text, command: { ...plain, ...how }, files: '/usr' });
     const { lines, failures } = await runPart(worker, toJsonItems({ name: '-rf.txt', bytes: 1, text: 'a' }));
-    expect([lines, failures]).toEqual([[JSON.stringify(result)], []]);
+    expect({ lines, failures }).toEqual({ lines: [JSON.stringify(result)], failures: [] });
   });
 });
 

@@ -21,11 +21,14 @@ const createResult = (text: string) => ({ ending: { exitCode: 0 }, stdout: toBas
 
 describe('the journal of a worker', () => {
   const workers = useWorkers(() => benchHarness({ how: 'fork' }));
-  let [folder, path, fence] = ['', '', ''];
+  let folder = '';
+  let path = '';
+  let fence = '';
 
   beforeEach(() => {
     folder = createTestFolder();
-    [path, fence] = [join(folder, 'journal'), join(folder, 'fence')];
+    path = join(folder, 'journal');
+    fence = join(folder, 'fence');
     writeFileSync(path, '.\n');
     writeFileSync(fence, '');
     for (const file of [folder, path, fence]) chmodSync(file, 0o777);
@@ -63,10 +66,8 @@ describe('the journal of a worker', () => {
     ['is missing', 'rm fence'],
   ])('stops the part if the fence %s, and tests it after the record of the start', async (_, close) => {
     expect((await run(`touch ran-{}; ${close}`)).received).toBe(1);
-    expect([listSteps(), existsSync(join(folder, 'ran-1'))]).toEqual([
-      ['start 0', 'end 0', 'start 1', 'unstarted 1'],
-      false,
-    ]);
+    expect(listSteps()).toEqual(['start 0', 'end 0', 'start 1', 'unstarted 1']);
+    expect(existsSync(join(folder, 'ran-1'))).toBe(false);
   });
 
   it('lets running items end behind a closed fence', async () => {
@@ -83,7 +84,11 @@ describe('the journal of a worker', () => {
       { end: 2, result: { failure, stderr: toBase64('why') } },
     ];
     const { lines, failures, streams } = await run('echo {} >> ran; echo new', { finished, ...more });
-    expect([lines, failures, streams.stderr[2]]).toMatchObject([['"old"', '"new"'], [{ item: 2, ...failure }], 'why']);
+    expect({ lines, failures, stderr: streams.stderr[2] }).toMatchObject({
+      lines: ['"old"', '"new"'],
+      failures: [{ item: 2, ...failure }],
+      stderr: 'why',
+    });
     expect(readFileSync(join(folder, 'ran'), 'utf8')).toBe('1\n');
   });
 
@@ -101,7 +106,7 @@ describe('the journal of a worker', () => {
     'has no end for an item that exits with %d after SIGTERM, and the worker reports none',
     async (code) => {
       const { received, failures } = await run(`trap "exit ${code}" TERM; while kill -TERM $PPID; do sleep 0.01; done`);
-      expect([received, failures, listSteps()]).toEqual([0, [], ['start 0']]);
+      expect({ received, failures, steps: listSteps() }).toEqual({ received: 0, failures: [], steps: ['start 0'] });
     },
   );
 
@@ -112,12 +117,15 @@ describe('the journal of a worker', () => {
 
   it('ends the part after an item whose output is too large for it', async () => {
     const { received, streams } = await run('head -c 9000000 /dev/zero');
-    expect([received, streams.stdout[0]?.length, listSteps()]).toEqual([1, 9_000_000, ['start 0']]);
+    expect(received).toBe(1);
+    expect(streams.stdout[0]?.length).toBe(9_000_000);
+    expect(listSteps()).toEqual(['start 0']);
   });
 
   it('starts no item without a record', async () => {
     rmSync(path);
     path = '/dev/full';
-    expect([(await run('touch ran')).received, existsSync(join(folder, 'ran'))]).toEqual([0, false]);
+    expect((await run('touch ran')).received).toBe(0);
+    expect(existsSync(join(folder, 'ran'))).toBe(false);
   });
 });

@@ -48,7 +48,8 @@ describe('two jobs', () => {
   });
 
   it('with a job log differ only by its path and their folder', () => {
-    expect([isSame({}, toCode('shell'), '/log'), isSame({}, { folder: '/other' }, '/log')]).toEqual([true, false]);
+    expect(isSame({}, toCode('shell'), '/log')).toBe(true);
+    expect(isSame({}, { folder: '/other' }, '/log')).toBe(false);
     expect(describeSeries(createProof(), '/log')).not.toBe(describeSeries(createProof(), '/other'));
   });
 });

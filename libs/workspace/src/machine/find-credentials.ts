@@ -52,7 +52,8 @@ export function isCredentialFile(path: string): boolean {
 }
 
 function readStart(path: string, bytes: number): string {
-  const [file, head] = [openSync(path, 'r'), Buffer.allocUnsafe(bytes)];
+  const file = openSync(path, 'r');
+  const head = Buffer.allocUnsafe(bytes);
   try {
     return head.toString('latin1', 0, readSync(file, head));
   } finally {

@@ -6,7 +6,9 @@ import { askPythons } from './find-software.js';
 import { readProject } from './read-path-rules.js';
 
 let root: string;
-beforeEach(() => void (root = realpathSync(createTestFolder())));
+beforeEach(() => {
+  root = realpathSync(createTestFolder());
+});
 
 function write(files: Record<string, string>): void {
   for (const [name, text] of Object.entries(files)) {

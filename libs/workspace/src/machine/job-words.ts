@@ -76,7 +76,8 @@ export class JobWords {
 
 /** A name such as `...txt` could lead a word to its own folder, or out of it. Such a word is omitted. */
 function fillWord(text: string, found: FoundPlaceholder[], item: ItemValues, positions: number[]): string[] {
-  let [filled, end] = ['', 0];
+  let filled = '';
+  let end = 0;
   for (const one of found) {
     const values = (meansAllValues(one) ? positions : [0]).map((at) => findValue(one, item, at) ?? '');
     if (values.some((value) => value === '' || (one.name.endsWith('.') && /(^|\/)\.{0,2}$/.test(value)))) return [];

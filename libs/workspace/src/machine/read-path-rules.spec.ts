@@ -7,7 +7,9 @@ import type { Proof } from '../core/proof.js';
 import { ItemPaths } from '../proofs/item-paths.js';
 
 let home: ServedHome;
-beforeEach(() => void (home = new ServedHome()));
+beforeEach(() => {
+  home = new ServedHome();
+});
 
 const join = (...paths: string[]): string => paths.map((path) => home.at(path)).join(':');
 const create = (...paths: string[]): void => home.write(Object.fromEntries(paths.map((path) => [path, ''])));
@@ -295,6 +297,7 @@ describe('the items of a job', () => {
   ])('of the project are stored only if %s needs them', async (command, count) => {
     await open(withText(command), ...Array.from({ length: 1_000 }, (_, at) => `in/${at}`), '../a');
     const { values } = home.grants.read('items');
-    expect([values.length, values.at(-1)]).toEqual([count, [1_001, '"../a"']]);
+    expect(values.length).toEqual(count);
+    expect(values.at(-1)).toEqual([1_001, '"../a"']);
   });
 });

@@ -92,11 +92,13 @@ function listOtherHomes(): string[] {
 
 /** Returns the places that words grant. Only a path outside the project grants something. */
 export function findWordPlaces(words: readonly Words[], folder: string, { root, home = [] }: FixedPlaces) {
-  const [isNarrow, links] = [createNarrowTest(home), new LinkResolver(root)];
+  const isNarrow = createNarrowTest(home);
+  const links = new LinkResolver(root);
   const isOutside = (path: string): boolean => root === undefined || !contains(root, path);
   // A word without a slash can be any text, so it opens no folder. A pattern can have matched a link, so an item follows none at its end.
   const find = (text: string, isTyped: boolean) => {
-    const [path, isPath] = [resolve(folder, text), text.includes('/')];
+    const path = resolve(folder, text);
+    const isPath = text.includes('/');
     const found = isOutside(path) ? links.resolve(path, isTyped && isPath) : undefined;
     return found && isOutside(found.path) && isNarrow(found.path) && (isPath || found.kind !== 'folder') ? [found] : [];
   };

@@ -40,7 +40,8 @@ export class GrantFolder {
     const path = join(this.path, file);
     const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     if (size <= from) return { values: [], end: from };
-    const [buffer, descriptor] = [Buffer.alloc(Math.min(size - from, bytesMax)), openSync(path, 'r')];
+    const buffer = Buffer.alloc(Math.min(size - from, bytesMax));
+    const descriptor = openSync(path, 'r');
     try {
       readSync(descriptor, buffer, 0, buffer.length, from);
     } finally {

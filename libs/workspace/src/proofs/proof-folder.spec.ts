@@ -10,7 +10,9 @@ import { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proof-folder.j
 import { tidyProofs } from '../service/tidy-proofs.js';
 
 let proofs: ProofFolder;
-beforeEach(() => void (proofs = new ProofFolder({ HOME: createTestFolder() })));
+beforeEach(() => {
+  proofs = new ProofFolder({ HOME: createTestFolder() });
+});
 
 async function store(changes: Partial<Proof> = {}) {
   const proof = createProof({ key: createWorkspaceKey(), ...changes });
@@ -22,7 +24,8 @@ async function store(changes: Partial<Proof> = {}) {
 describe('a proof', () => {
   it('is private, and is read as it was written', async () => {
     const { proof, id, file } = await store();
-    expect([statSync(file).mode & 0o777, statSync(proofs.path).mode & 0o777]).toEqual([0o600, 0o700]);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(statSync(proofs.path).mode & 0o777).toBe(0o700);
     expect(await proofs.readProof(id)).toEqual(proof);
   });
 
@@ -58,7 +61,8 @@ describe('a proof', () => {
   });
 
   it('keeps the stamp of its job log, whichever process ends it first', async () => {
-    const [{ id }, ending] = [await store(), { at: 5, isComplete: true }];
+    const { id } = await store();
+    const ending = { at: 5, isComplete: true };
     const log = { bytes: 9, head: 'Seq' };
     for (const one of [ending, { ...ending, log }, ending]) await proofs.end(id, one);
     expect((await proofs.readNote(id))?.ending).toEqual({ ...ending, log });
@@ -69,10 +73,8 @@ describe('a proof', () => {
     const { id } = await store({ series: { key, number: 1 } });
     await proofs.getSeries(key).add(id);
     await proofs.remove(id);
-    expect([await proofs.getSeries(key).read(1), readdirSync(proofs.path)]).toEqual([
-      { deleted: 'j-1' },
-      ['ended', 'series'],
-    ]);
+    expect(await proofs.getSeries(key).read(1)).toEqual({ deleted: 'j-1' });
+    expect(readdirSync(proofs.path)).toEqual(['ended', 'series']);
   });
 
   it('has records whose replay several processes can end at once', async () => {

@@ -3,7 +3,9 @@ import { createTestFolder } from '@das/testing/folder';
 import { SeriesFolder } from './series-folder.js';
 
 let series: SeriesFolder;
-beforeEach(() => void (series = new SeriesFolder(join(createTestFolder(), 'series'))));
+beforeEach(() => {
+  series = new SeriesFolder(join(createTestFolder(), 'series'));
+});
 
 it('orders jobs that start at once, so that each sees exactly those before it', async () => {
   const added = await Promise.all(Array.from({ length: 12 }, (_, at) => series.add(`w${at}`)));

@@ -106,7 +106,8 @@ function cancelUnrecorded(proofs: ProofFolder, prefix: string, records: string):
   const recorded = new Set<string>();
   for (const name of existsSync(proofs.replays) ? readdirSync(proofs.replays) : []) {
     if (!name.startsWith(prefix)) continue;
-    const [[stage = '', record = ''], file] = [name.split('@'), join(proofs.replays, name)];
+    const [stage = '', record = ''] = name.split('@');
+    const file = join(proofs.replays, name);
     if (hasContent(file) || hasContent(join(proofs.path, records, record))) recorded.add(stage);
     else rmSync(file, { force: true });
   }
@@ -114,7 +115,8 @@ function cancelUnrecorded(proofs: ProofFolder, prefix: string, records: string):
 }
 
 function clearJournal(proofs: ProofFolder, name: string): void {
-  const [file, prefix] = [join(getFolder(proofs), name), getPrefix(name)];
+  const file = join(getFolder(proofs), name);
+  const prefix = getPrefix(name);
   try {
     // Latin-1 keeps all bytes of a path.
     const [records = '', ...folders] = readFileSync(file, 'latin1').split('\0');

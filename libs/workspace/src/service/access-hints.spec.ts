@@ -12,7 +12,8 @@ const readIncludes = () => home.grants.read('includes').values;
 
 it('records each place once, and prints nothing between the output of the items', async () => {
   for (const path of ['styles/a', 'styles/b']) await report('read', path);
-  expect([readIncludes(), home.notes]).toMatchObject([[{ access: 'reads ~/styles/a', place: '~/styles' }], []]);
+  expect(readIncludes()).toMatchObject([{ access: 'reads ~/styles/a', place: '~/styles' }]);
+  expect(home.notes).toEqual([]);
 });
 
 it('warns of credentials, although the node does not mention them', async () => {

@@ -19,13 +19,16 @@ let proof: Proof;
 let watch: ClientWatch;
 let release: Cancel;
 /** The clocks of the client and of its observer. */
-let [ofClient, clock] = [new FakeClock(), new FakeClock()];
+let ofClient = new FakeClock();
+let clock = new FakeClock();
 
 beforeEach(async () => {
   // The path of the socket is longer than the kernel permits.
   proofs = new ProofFolder({ HOME: join(createTestFolder(), 'long'.repeat(30)) });
-  [ofClient, clock] = [new FakeClock(), new FakeClock()];
-  [proof, watch] = [createProof({ place: await readPlace('/') }), new ClientWatch(proofs, clock)];
+  ofClient = new FakeClock();
+  clock = new FakeClock();
+  proof = createProof({ place: await readPlace('/') });
+  watch = new ClientWatch(proofs, clock);
   release = await proofs.create(proof, ofClient);
 });
 afterEach(() => release());
@@ -64,22 +67,27 @@ describe('a client on this machine', () => {
 
   it('is never gone if its file system has no sockets', async () => {
     rmSync(join(proofs.path, `${id}.client`));
-    expect([await observeAfter(0), await observeAfter(hourMs)]).toEqual(['present', 'silent']);
+    expect(await observeAfter(0)).toBe('present');
+    expect(await observeAfter(hourMs)).toBe('silent');
   });
 });
 
 describe('a client on another host', () => {
-  beforeEach(() => void (proof = { ...proof, place: otherHost }));
+  beforeEach(() => {
+    proof = { ...proof, place: otherHost };
+  });
 
   it('is silent 15 s after its last heartbeat, but never gone', async () => {
     release();
-    expect([await observeAfter(14_000), await observeAfter(1_000)]).toEqual(['present', 'silent']);
+    expect(await observeAfter(14_000)).toBe('present');
+    expect(await observeAfter(1_000)).toBe('silent');
   });
 
   it('is present while its heartbeat changes, even if its clock is wrong', async () => {
     expect(await observeAfter(hourMs)).toBe('silent');
     ofClient.advance(2_000);
     await until(async () => (await proofs.getClientSigns(id).readHeartbeat()) === ofClient.now());
-    expect([await observeAfter(3_000), await observeAfter(15_000)]).toEqual(['present', 'silent']);
+    expect(await observeAfter(3_000)).toBe('present');
+    expect(await observeAfter(15_000)).toBe('silent');
   });
 });

@@ -40,7 +40,8 @@ export class ClientWatch {
   }
 
   async #observe({ key, place }: Proof): Promise<Presence> {
-    const [last, atMs] = [this.#last.get(key), this.clock.monotonic()];
+    const last = this.#last.get(key);
+    const atMs = this.clock.monotonic();
     if (last?.presence === 'present' && atMs - last.atMs < trustMs) return 'present';
     const signs = this.proofs.getClientSigns(toWorkspaceId(key));
     const isHere = isSameMachine(place, await (this.#place ??= readPlace('/')));

@@ -14,7 +14,10 @@ let groups: number[];
 let beforeReplay: (plans: ReplayPlan[], helper: Helper) => unknown;
 
 beforeEach(async () => {
-  [home, items, groups, beforeReplay] = [new ServedHome(), 0, [], () => undefined];
+  home = new ServedHome();
+  items = 0;
+  groups = [];
+  beforeReplay = () => undefined;
   home.write({ 'p/old': 'old' });
   await home.open();
   const { ask } = Helper.prototype;
@@ -56,15 +59,16 @@ it('commits parts in one group after one question, although each creates their f
     ...create(`d/${name}`),
   ]);
   expect(await endTogether(...logs)).toEqual(['done', 'done', 'done']);
-  expect([home.questions, groups, home.listAll('p/d')]).toEqual([[3], [3], ['a', 'b', 'c']]);
+  expect({ questions: home.questions, groups, all: home.listAll('p/d') }).toEqual({
+    questions: [3],
+    groups: [3],
+    all: ['a', 'b', 'c'],
+  });
 });
 
 it('checks a part again after one that uses its names', async () => {
   const outcomes = await endTogether(create('a'), create('a'), append('old'), append('old'));
-  expect([outcomes, groups]).toEqual([
-    ['done', 'changed', 'done', 'done'],
-    [2, 1],
-  ]);
+  expect({ outcomes, groups }).toEqual({ outcomes: ['done', 'changed', 'done', 'done'], groups: [2, 1] });
   expect(readAll()).toEqual({ a: '0', old: 'old23' });
 });
 
@@ -72,8 +76,10 @@ describe('the other parts of a group succeed if one', () => {
   async function expectAlone(log: FileChange[], outcome: string): Promise<void> {
     expect(await endTogether(create('a'), log, create('c'))).toEqual(['done', outcome, 'done']);
     expect(readAll()).toMatchObject({ a: '0', c: '2', old: 'old' });
-    if (outcome !== 'failed')
-      expect([home.listAll(), readdirSync(home.proofs.replays)]).toEqual([['a', 'c', 'old'], ['lock']]);
+    if (outcome !== 'failed') {
+      expect(home.listAll()).toEqual(['a', 'c', 'old']);
+      expect(readdirSync(home.proofs.replays)).toEqual(['lock']);
+    }
   }
 
   it('has ended', async () => {
@@ -93,7 +99,10 @@ describe('the other parts of a group succeed if one', () => {
     beforeReplay = () => home.write({ 'p/b': 'mine' });
     await expectAlone(create('b'), 'failed');
     const returned = await new Returns(home.proof, home.proofs).takeOver(ofItem(1, 2).attempt);
-    expect([returned?.failure, readAll()['b']]).toEqual([expect.stringContaining('only 0 of their 1'), 'mine']);
+    expect({ failure: returned?.failure, b: readAll()['b'] }).toEqual({
+      failure: expect.stringContaining('only 0 of their 1'),
+      b: 'mine',
+    });
   });
 
   it('kills each helper', async () => {
@@ -119,7 +128,7 @@ it('lets another process complete each part once, after a crash at each call of 
     };
     const outcomes = await endTogether(create('a'), append('log'));
     const expected = { a: '0', log: '1', old: 'old' };
-    expect([outcomes, found, readAll()]).toEqual([['done', 'done'], expected, expected]);
+    expect({ outcomes, found, all: readAll() }).toEqual({ outcomes: ['done', 'done'], found: expected, all: expected });
     for (const name of ['a', 'log']) rmSync(at(name));
   }
   expect(calls).toBeGreaterThan(8);
@@ -131,7 +140,8 @@ it('resumes a replay whose first mark a power cut has lost', async () => {
     crashReplay(plans, 1);
     truncateSync(plans[0]!.progress);
   };
-  expect([await endTogether(create('a')), readAll()]).toEqual([['done'], { a: '0', old: 'old' }]);
+  expect(await endTogether(create('a'))).toEqual(['done']);
+  expect(readAll()).toEqual({ a: '0', old: 'old' });
 });
 
 it('does not report an append as made if its staged file was deleted before the replay began', async () => {
@@ -139,7 +149,8 @@ it('does not report an append as made if its staged file was deleted before the 
     await helper.close();
     for (const name of readdirSync(at('')).filter((one) => one !== 'old')) rmSync(at(name));
   };
-  expect([await endTogether(append('old')), readAll()]).toEqual([['failed'], { old: 'old' }]);
+  expect(await endTogether(append('old'))).toEqual(['failed']);
+  expect(readAll()).toEqual({ old: 'old' });
 });
 
 it('does not take a first replay for complete if its file of progress is lost', async () => {

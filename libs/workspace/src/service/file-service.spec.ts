@@ -3,7 +3,9 @@ import { fileExtentBytes } from '@das/contracts';
 import { ServedHome } from '../testing/served-home.js';
 
 let home: ServedHome;
-beforeEach(() => void (home = new ServedHome()));
+beforeEach(() => {
+  home = new ServedHome();
+});
 
 const request = { ask: 'describe', arch: process.arch } as const;
 const variables = { LANG: 'de_DE', DAS_TOKEN: 'stays', API_KEY: 'travels', TOKEN: 'travels' };
@@ -53,7 +55,8 @@ it('sends no variable with a token, even if --env names it, and names each one t
 });
 
 it('brings a part those small inputs that it could read, and asks the cluster nothing', async () => {
-  const [most, key] = [Buffer.alloc(fileExtentBytes - 1), `-----BEGIN PRIVATE KEY-----\n${'A'.repeat(64)}`];
+  const most = Buffer.alloc(fileExtentBytes - 1);
+  const key = `-----BEGIN PRIVATE KEY-----\n${'A'.repeat(64)}`;
   const files = { diary: 'a', 'p/link': '-> diary', 'p/key': key, 'p/large': most, 'p/small': 'a', 'p/other': 'a' };
   home.write(files);
   await home.open();
@@ -62,5 +65,8 @@ it('brings a part those small inputs that it could read, and asks the cluster no
   await home.service.close();
   const extents = [{ path: home.at('p/small'), content: Buffer.from('a') }];
   expect(reply).toMatchObject({ extents, plainFolders: [home.at('p')], mustRecover: false });
-  expect([home.questions, home.grants.listReads()]).toEqual([[], { 'lab-2': [home.at('p')] }]);
+  expect({ questions: home.questions, reads: home.grants.listReads() }).toEqual({
+    questions: [],
+    reads: { 'lab-2': [home.at('p')] },
+  });
 });

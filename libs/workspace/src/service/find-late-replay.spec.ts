@@ -59,7 +59,8 @@ it.each<[string, () => unknown]>([
 
 it('ignores the replays of a running job', async () => {
   await createFile();
-  expect([home.listAll(), await find(0)]).toEqual([['new'], undefined]);
+  expect(home.listAll()).toEqual(['new']);
+  expect(await find(0)).toBeUndefined();
 });
 
 it('finds a replay without an end only once, also from a folder above its changes', async () => {

@@ -27,5 +27,6 @@ it('records only the items that have ended, and keeps an intent while its journa
     await flusher.close();
   }
 
-  expect([await readPending(), warnings]).toEqual([[''], []]);
+  expect(await readPending()).toEqual(['']);
+  expect(warnings).toEqual([]);
 });

@@ -35,10 +35,10 @@ describe('the names of a folder', () => {
     await open();
     const { names, facts } = await askNames('bin');
     expect(facts).toEqual(await Promise.all(names.map((name) => home.stat(`bin/${name}`))));
-    expect([names.toSorted(), (await askNames('bin', 1)).facts]).toEqual([
-      ['__pycache__', 'pyvenv.cfg', 'tool'],
-      undefined,
-    ]);
+    expect({ names: names.toSorted(), facts: (await askNames('bin', 1)).facts }).toEqual({
+      names: ['__pycache__', 'pyvenv.cfg', 'tool'],
+      facts: undefined,
+    });
   });
 
   it.each(['p', 'diary', '.ssh', '.', 'bin/tool', 'none'])(
@@ -64,12 +64,15 @@ describe('the names of a folder', () => {
       '__pycache__',
     ];
     for (const path of names.map((name) => `${folder}/${name}`).filter((one) => !hasOwnZone(`/${one}`)))
-      expect([path, await home.stat(path)]).toEqual([path, { zone: missing, error: 'ENOENT' }]);
+      expect({ path, stat: await home.stat(path) }).toEqual({ path, stat: { zone: missing, error: 'ENOENT' } });
   });
 
   it('predict nothing if a missing name may be written', async () => {
     await open([`${home.at('bin/new')}:rw`]);
-    expect([(await askNames('bin')).missing, (await home.stat('bin/new')).zone]).toEqual([undefined, 'work']);
+    expect({ missing: (await askNames('bin')).missing, zone: (await home.stat('bin/new')).zone }).toEqual({
+      missing: undefined,
+      zone: 'work',
+    });
   });
 });
 

@@ -101,7 +101,8 @@ it('gets the work, the software and the settings, but no file of the tools that 
 
 it('gets no file of the programs that no list knows', async () => {
   const files = Object.values(unlistedFiles).flat();
-  expect([Object.keys(unlistedFiles).length, files.length]).toEqual([30, 60]);
+  expect(Object.keys(unlistedFiles).length).toBe(30);
+  expect(files.length).toBe(60);
   for (const [path = '', mode = '644'] of files.map((file) => file.split(':'))) {
     expect(credentialPlaces.filter((place) => contains(place, path))).toEqual([]);
     home.write({ [path]: secret });
@@ -131,7 +132,8 @@ it('gets no script of the project with a token of the cluster', async () => {
 
 it('is never told that a refused file is missing', async () => {
   await open();
-  for (const [, path] of planted) expect([path, await home.stat(path)]).toMatchObject([path, { entry: {} }]);
+  for (const [, path] of planted)
+    expect({ path, stat: await home.stat(path) }).toMatchObject({ path, stat: { entry: {} } });
 });
 
 it('gets no credential through a hard link, and none of das through --include', async () => {
@@ -176,17 +178,16 @@ describe('the changes of a node widen no grant', () => {
     await getZone('p');
     home.write({ 'p/sub/pyvenv.cfg': `home = ${home.at('Documents/bin')}`, 'p/sub/conda-meta/a': '' });
     await open();
-    expect([await getZone('Documents/taxes.txt'), await home.read('p/sub/site-packages/a.ini')]).toEqual([
-      'private',
-      'refused: read',
-    ]);
+    expect(await getZone('Documents/taxes.txt')).toBe('private');
+    expect(await home.read('p/sub/site-packages/a.ini')).toBe('refused: read');
   });
 
   it('by asking for a free name before the person uses it', async () => {
     home.write({ 'films/a.mp4': '' });
     addItems('../films/a.mp4');
     await open();
-    expect([await getZone('films/b.txt'), await home.read('films/b.txt')]).toEqual(['work', 'refused: changed']);
+    expect(await getZone('films/b.txt')).toBe('work');
+    expect(await home.read('films/b.txt')).toBe('refused: changed');
     home.write({ 'films/b.txt': secret });
     expect(await home.read('films/b.txt')).toBe('refused: read');
   });

@@ -29,7 +29,8 @@ export class LibraryHints {
   list(program: string, node: string): Hint[] {
     return withWalker((walker) => {
       const search = new Search((path) => this.inspector.describe(walker, path));
-      const [files, names] = [new Set([program]), this.#listSentNames(node)];
+      const files = new Set([program]);
+      const names = this.#listSentNames(node);
       for (const path of files) {
         const needs = this.#readNeeds(walker, path, search.find(path), path === program);
         for (const name of (needs.libraries ?? []).filter((one) => !names.has(one))) {

@@ -97,7 +97,7 @@ describe('a hostile node', () => {
     await home.open({ grants: { include: [`${home.path}:rw`], variables: [] } });
     const paths = ['.ssh', '.ssh/id', '.ssh/missing', 'p/hard', 'p/dotfiles/config', '.config/das', 'diary/a.txt'];
     for (const path of [...paths, '.local/state/das/workspaces/salt', '\udc2essh/id'])
-      expect([path, await home.read(path)]).toEqual([path, 'refused: read']);
+      expect({ path, content: await home.read(path) }).toEqual({ path, content: 'refused: read' });
     expect(await list('.ssh')).toMatchObject({ answer: 'refused' });
   });
 
@@ -126,7 +126,8 @@ describe('a hostile node', () => {
 
   it.each([100, 2 * fileExtentBytes])('gives no backup of %d bytes to a copy or to a sandbox', async (bytes) => {
     fs.writeFileSync(home.at('p/monday'), secretBackupMark.padEnd(bytes, 'A'), 'latin1');
-    expect([await home.read('p/monday'), isCredentialFile(home.at('p/monday'))]).toEqual(['refused: read', true]);
+    expect(await home.read('p/monday')).toBe('refused: read');
+    expect(isCredentialFile(home.at('p/monday'))).toBe(true);
   });
 
   it.each([

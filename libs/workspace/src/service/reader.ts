@@ -99,7 +99,8 @@ export class Reader {
 
   /** Returns the facts of the paths, and as many whole inputs as fit into one extent. Omits what fails or is refused. */
   readGuesses({ paths, inputs }: Request<'begin'>, node: string): Pick<Reply<'begin'>, 'facts' | 'extents'> {
-    const [facts, wanted] = [tryOr(() => this.stat({ ask: 'stat', paths }).facts, []), new Set(inputs)];
+    const facts = tryOr(() => this.stat({ ask: 'stat', paths }).facts, []);
+    const wanted = new Set(inputs);
     let spareBytes = fileExtentBytes;
     const files = facts.flatMap(({ zone, entry }, at) => {
       const isInput = wanted.has(paths[at]!) && (zone === 'work' || zone === 'readable') && entry?.kind === 'file';
@@ -187,7 +188,9 @@ export class ReadLog {
   }
 
   #findPlace(path: string): string {
-    const [{ project, listed, home }, ancestors, parent] = [this.rules.places, listAncestors(path), dirname(path)];
+    const { project, listed, home } = this.rules.places;
+    const ancestors = listAncestors(path);
+    const parent = dirname(path);
     const whole = ancestors.find((folder) => project.has(folder) || listed.has(folder));
     if (whole !== undefined || this.#known.size >= exactMax) return whole ?? ancestors.at(-1 - upperDepth) ?? path;
     return (this.#counts.get(parent) ?? 0) < filesMax || home.has(parent) ? path : parent;

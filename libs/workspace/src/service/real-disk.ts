@@ -16,7 +16,8 @@ export const blockBytes = 4_096;
 
 /** Two mounts can have one device. The kernel compares them before it finds that the source is missing. */
 function areApart(walker: Walker, one: string, other: string): boolean {
-  const [name, second] = [stagedPrefix + createId(), new Walker()];
+  const name = stagedPrefix + createId();
+  const second = new Walker();
   try {
     renameSync(`${walker.enter(one)}/${name}`, `${second.enter(other)}/${name}`);
     return false;

@@ -24,7 +24,9 @@ const recover = (item: number, attempt: number, offset = 0) =>
 
 it('gives the recorded results to every later attempt, and to a second run of the same one', async () => {
   await send('end', 'a\nb', 0, ofItem(4, 2));
-  expect([await takeOver(2), await takeOver(3), await takeOver(9)]).toEqual(['a\nb', 'a\nb', 'a\nb']);
+  expect(await takeOver(2)).toBe('a\nb');
+  expect(await takeOver(3)).toBe('a\nb');
+  expect(await takeOver(9)).toBe('a\nb');
   expect(await send('end', 'c', 0, ofItem(4, 2))).toBe('fenced');
 });
 
@@ -48,7 +50,8 @@ it('makes no record if the end of the job deletes the draft at the last moment',
     rmSync(draft.path);
     return adopt.call(this, draft);
   });
-  expect([await send('end', 'a'), readdirSync(home.proofs.replays)]).toEqual(['fenced', ['lock']]);
+  expect(await send('end', 'a')).toBe('fenced');
+  expect(readdirSync(home.proofs.replays)).toEqual(['lock']);
 });
 
 it.each<[string, () => unknown, number]>([
@@ -83,8 +86,10 @@ it('lets exactly one of the record and the fence win', async () => {
 });
 
 it('sends a record to a copy in pages, with its failure', async () => {
-  for (let run = 0; run < 2; run += 1)
-    expect([await send('stage', 'x'.repeat(fileMessageBytes)), await send('end', 'y', 1)]).toEqual(['done', 'done']);
+  for (let run = 0; run < 2; run += 1) {
+    expect(await send('stage', 'x'.repeat(fileMessageBytes))).toBe('done');
+    expect(await send('end', 'y', 1)).toBe('done');
+  }
   await returns.records.get(toAttempt(1)).markFailed('a is half written');
   const last = { content: Buffer.from('y'), resultBytes: fileMessageBytes + 1, failure: 'a is half written' };
   expect(await recover(4, 2, fileMessageBytes)).toMatchObject(last);

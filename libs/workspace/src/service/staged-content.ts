@@ -42,7 +42,8 @@ export class StagedContent {
   /** Never throws. */
   close(): void {
     const descriptor = this.#open?.descriptor;
-    [this.#open, this.#unflushedBytes] = [undefined, 0];
+    this.#open = undefined;
+    this.#unflushedBytes = 0;
     if (descriptor !== undefined) this.#closeIfUnused(descriptor);
   }
 

@@ -77,7 +77,8 @@ export class StagedPart {
   /** Adds the next piece to the content of a change. */
   write(index: number, offset: number, piece: Uint8Array): void {
     this.#steps ??= this.#check();
-    const [change, file] = [this.#log[index], this.#files.get(index)];
+    const change = this.#log[index];
+    const file = this.#files.get(index);
     if (file === undefined || change === undefined || !('dataBytes' in change))
       throw refuse('returns content without a file');
     const [start, size] = file.ranges.at(-1) ?? [0, 0];

@@ -57,13 +57,16 @@ describe('a node only claims its attempt, so', () => {
   it('the attempt of another node can neither fence nor stage', async () => {
     home.findNode = async () => 'lab-3';
     const recover = await home.ask({ ask: 'recover', offset: 0 });
-    expect([recover.answer, await stage([file('p/new', 'x')]), home.listAll()]).toEqual(['stale', 'stale', ['old']]);
+    expect(recover.answer).toBe('stale');
+    expect(await stage([file('p/new', 'x')])).toBe('stale');
+    expect(home.listAll()).toEqual(['old']);
   });
 
   it('an attempt that ends after its last step changes nothing', async () => {
     expect(await stage([file('p/new', 'x')])).toBe('done');
     home.findNode = async () => undefined;
-    expect([await apply(), fs.existsSync(home.at('p/new'))]).toEqual(['stale', false]);
+    expect(await apply()).toBe('stale');
+    expect(fs.existsSync(home.at('p/new'))).toBe(false);
   });
 
   it('a question that was sent before the last step does not count for it', async () => {
@@ -75,7 +78,8 @@ describe('a node only claims its attempt, so', () => {
       return 'lab-2';
     };
     await home.ask({ ask: 'recover', offset: 0 });
-    expect([await late, home.listAll()]).toEqual([{ answer: 'stale' }, ['old']]);
+    expect(await late).toEqual({ answer: 'stale' });
+    expect(home.listAll()).toEqual(['old']);
   });
 });
 
@@ -84,10 +88,13 @@ describe('the changes of a part', () => {
     await send([file('p/new', 'x')]);
     await home.service.close();
     await home.open();
-    expect([await stage([file('p/new', 'x')]), home.listAll()]).toEqual(['done', ['new', 'old']]);
-    expect([await apply(), home.listAll()]).toEqual(['done', ['new', 'old']]);
+    expect(await stage([file('p/new', 'x')])).toBe('done');
+    expect(home.listAll()).toEqual(['new', 'old']);
+    expect(await apply()).toBe('done');
+    expect(home.listAll()).toEqual(['new', 'old']);
     const other = await home.end({ ask: 'stage', content: Buffer.from('y') });
-    expect([other.answer, await apply()]).toEqual(['fenced', 'fenced']);
+    expect(other.answer).toBe('fenced');
+    expect(await apply()).toBe('fenced');
   });
 
   it('appear together at the end, with their modes and times', async () => {
@@ -98,7 +105,8 @@ describe('the changes of a part', () => {
     expect(await home.ask({ ask: 'list', path: home.at('p'), from: 0 })).toMatchObject({ names: [{}, {}] });
     expect(readText('p/old')).toBe('old');
     expect(await apply()).toBe('done');
-    expect([home.listAll(), readText('p/old')]).toEqual([['old', 'out', 'out/sub', 'out/sub/tool'], 'new']);
+    expect(home.listAll()).toEqual(['old', 'out', 'out/sub', 'out/sub/tool']);
+    expect(readText('p/old')).toBe('new');
     expect(fs.statSync(tool.path)).toMatchObject({ mode: 0o100755, mtimeMs: 1_500_000_000_500, nlink: 1 });
   });
 
@@ -107,11 +115,14 @@ describe('the changes of a part', () => {
     const more = () => home.ask({ ask: 'stage', step: 1, changes: [], pieces: [toPiece(0, 'cd', 2)] });
     await Promise.all([more(), more()]);
     expect(await Promise.all([apply({}, 2), apply({}, 2)])).toEqual(['done', 'done']);
-    expect([home.listAll(), readText('p/a')]).toEqual([['a', 'old'], 'abcd']);
+    expect(home.listAll()).toEqual(['a', 'old']);
+    expect(readText('p/a')).toBe('abcd');
   });
 
   it('begin again if a step is missing', async () => {
-    expect([await apply(), await stage([file('p/a')]), await stage([], {}, 2)]).toEqual(['restart', 'done', 'restart']);
+    expect(await apply()).toBe('restart');
+    expect(await stage([file('p/a')])).toBe('done');
+    expect(await stage([], {}, 2)).toBe('restart');
     expect(home.listAll()).toEqual(['old']);
     expect(await send([file('p/a')])).toBe('done');
   });
@@ -119,14 +130,18 @@ describe('the changes of a part', () => {
   it('are all dropped if one file has appeared since', async () => {
     await stage([free('p/b'), folder('p/out'), file('p/out/a'), file('p/b'), removal('p/old')]);
     home.write({ 'p/b': 'mine' });
-    expect([await apply(), await apply()]).toEqual(['changed', 'changed']);
-    expect([home.listAll(), readText('p/b')]).toEqual([['b', 'old'], 'mine']);
+    expect(await apply()).toBe('changed');
+    expect(await apply()).toBe('changed');
+    expect(home.listAll()).toEqual(['b', 'old']);
+    expect(readText('p/b')).toBe('mine');
   });
 
   it('are all dropped if the person has edited a file', async () => {
     await stage([await asSeen('p/old'), file('p/a'), rewrite('p/old')]);
     home.write({ 'p/old': 'mine' });
-    expect([await apply(), home.listAll(), readText('p/old')]).toEqual(['changed', ['old'], 'mine']);
+    expect(await apply()).toBe('changed');
+    expect(home.listAll()).toEqual(['old']);
+    expect(readText('p/old')).toBe('mine');
   });
 
   it('delete no folder that has other content', async () => {
@@ -220,7 +235,8 @@ describe('a hostile node', () => {
         {},
         step,
       );
-    expect([outcome, await send([file('p/a')], ofItem(2))]).toEqual(['unsupported', 'done']);
+    expect(outcome).toBe('unsupported');
+    expect(await send([file('p/a')], ofItem(2))).toBe('done');
   });
 });
 
@@ -234,7 +250,8 @@ describe('no staged file remains', () => {
     expect(await home.end({ step: 1 })).toMatchObject({
       refusal: { kind: 'submitterDisk', detail: 'ENOSPC' },
     });
-    expect([home.listAll(), readText('p/old')]).toEqual([['old'], 'old']);
+    expect(home.listAll()).toEqual(['old']);
+    expect(readText('p/old')).toBe('old');
   });
 
   it.each([
@@ -244,23 +261,23 @@ describe('no staged file remains', () => {
     // The reserve is 50,000 bytes. The write finds room for its staged file, but not for the real one.
     const bavail = createChange().kind === 'folder' ? 51 : 54;
     jest.spyOn(fs, 'statfsSync').mockReturnValue({ bavail, blocks: 1_000, bsize: 1_000 } as never);
-    expect([await send([createChange()]), home.listAll(), readText('p/old')]).toEqual([
-      'submitterDisk',
-      ['old'],
-      'old',
-    ]);
+    expect(await send([createChange()])).toBe('submitterDisk');
+    expect(home.listAll()).toEqual(['old']);
+    expect(readText('p/old')).toBe('old');
   });
 
   it('if a flush fails while a large file arrives', async () => {
     const fail = (_: number, done: fs.NoParamCallback) => done(Object.assign(new Error('lost'), { code: 'EIO' }));
     jest.spyOn(fs, 'fdatasync').mockImplementation(fail);
-    expect([await send([file('p/a', 'x'.repeat(2 ** 24))]), home.listAll()]).toEqual(['submitterDisk', ['old']]);
+    expect(await send([file('p/a', 'x'.repeat(2 ** 24))])).toBe('submitterDisk');
+    expect(home.listAll()).toEqual(['old']);
   });
 
   it('if the node stays silent', async () => {
     await stage([file('p/a')]);
     await home.clock.advanceAsync(attemptIdleMs);
-    expect([home.listAll(), await apply()]).toEqual([['old'], 'restart']);
+    expect(home.listAll()).toEqual(['old']);
+    expect(await apply()).toBe('restart');
   });
 
   it.each([
@@ -284,14 +301,16 @@ describe('no staged file remains', () => {
       return moment === 'after';
     });
     await apply();
-    expect([found.length, home.listAll()]).toEqual([names.length, names]);
+    expect({ foundLength: found.length, all: home.listAll() }).toEqual({ foundLength: names.length, all: names });
     expect(fs.readdirSync(`${home.proofs.path}/replays`)).toEqual(['lock']);
   });
 
   it('if the service closes', async () => {
     await stage([file('p/a')]);
     await home.service.close();
-    expect([await stage([file('p/b')]), home.listAll(), home.clock.pending]).toEqual(['restart', ['old'], 0]);
+    expect(await stage([file('p/b')])).toBe('restart');
+    expect(home.listAll()).toEqual(['old']);
+    expect(home.clock.pending).toBe(0);
     expect(fs.readdirSync(`${home.proofs.path}/staging`)).toEqual([]);
   });
 
@@ -315,6 +334,7 @@ describe('no staged file remains', () => {
     expect(home.listAll()).toHaveLength(3);
     await tidy();
     home.service = living;
-    expect([await apply(), home.listAll()]).toEqual(['done', ['a', 'old']]);
+    expect(await apply()).toBe('done');
+    expect(home.listAll()).toEqual(['a', 'old']);
   });
 });

@@ -122,7 +122,8 @@ export class Writer {
   async #handle(attempt: Attempt, request: Step): Promise<FileReply> {
     // `end` changes the files of the submitter, so it gets a check of its own.
     if (!(await this.live.check(attempt.node, attempt.ref, request.ask === 'end'))) return { answer: 'stale' };
-    const [record, steps] = [this.returns.records.get(attempt.ref), attempt.received?.steps ?? 0];
+    const record = this.returns.records.get(attempt.ref);
+    const steps = attempt.received?.steps ?? 0;
     if (steps === 0 && record.readDecision() !== undefined) return this.returns.answerAgain(record, request);
     if (request.step < steps && request.ask === 'stage') return { answer: 'done' };
     if (request.step !== steps || this.#isClosed) return { answer: 'restart' };

@@ -50,13 +50,15 @@ export class FrameSocket {
    * @throws RangeError if the message is too large; nothing is sent then.
    */
   send(message: object, onSent?: (contents: readonly Uint8Array[]) => void): void {
-    const [pieces, output] = [encodeFrame(message), this.#output];
+    const pieces = encodeFrame(message);
+    const output = this.#output;
     if (this.#isClosed) return;
     if (output.writableCorked === 0) {
       output.cork();
       process.nextTick(() => output.uncork());
     }
-    const [last, done] = [pieces.at(-1)!, (error?: Error | null): void => void (error ?? onSent?.(pieces))];
+    const last = pieces.at(-1)!;
+    const done = (error?: Error | null): void => void (error ?? onSent?.(pieces));
     for (const piece of pieces.slice(0, -1)) output.write(piece);
     output.write(last, done);
     if (this.unsentBytes >= gatherBytes) output.uncork();

@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { FrameError, FrameReader, heartbeat, encodeFrame, headBytesMax } from './frames.js';
 
 function readAll(chunks: readonly Uint8Array[]): unknown[] {
-  const [reader, messages] = [new FrameReader(), [] as unknown[]];
+  const reader = new FrameReader();
+  const messages: unknown[] = [];
   for (const chunk of chunks) {
     reader.push(Buffer.from(chunk));
     for (let frame = reader.read(); frame !== undefined; frame = reader.read()) messages.push(frame.message);

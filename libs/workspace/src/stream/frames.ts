@@ -37,7 +37,8 @@ export function encodeFrame(message: object): Uint8Array[] {
     (content) => (contents.push(content as Uint8Array), contents.at(-1)!.length),
   );
   const start = Buffer.from(' '.repeat(prefixBytes) + JSON.stringify(head));
-  const [headBytes, bodyBytes] = [start.length - prefixBytes, contents.reduce((sum, { length }) => sum + length, 0)];
+  const headBytes = start.length - prefixBytes;
+  const bodyBytes = contents.reduce((sum, { length }) => sum + length, 0);
   if (headBytes > headBytesMax || bodyBytes > fileMessageBytes) throw new RangeError('the message is too large');
   start.writeUInt32LE(headBytes, 0);
   start.writeUInt32LE(bodyBytes, 4);
@@ -85,7 +86,8 @@ export class FrameReader {
   }
 
   #take(bytes: number): Buffer {
-    let [count, available] = [0, 0];
+    let count = 0;
+    let available = 0;
     while (available < bytes) available += this.#chunks[count++]!.length;
     const taken = this.#chunks.splice(0, count);
     const joined = Buffer.concat(taken, bytes);
@@ -97,7 +99,8 @@ export class FrameReader {
 }
 
 function readLengths(prefix: Buffer): { readonly head: number; readonly body: number } | undefined {
-  const [head, body] = [prefix.readUInt32LE(0), prefix.readUInt32LE(4)];
+  const head = prefix.readUInt32LE(0);
+  const body = prefix.readUInt32LE(4);
   if (head > headBytesMax || body > fileMessageBytes) throw new FrameError('a frame is too large');
   return head + body === 0 ? undefined : { head, body };
 }

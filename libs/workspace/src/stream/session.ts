@@ -48,7 +48,8 @@ export async function offerSession(
 /** Resolves with the session, paused just behind the proof. The session ends with the stream at the latest. */
 function expectProof(stream: Stream, session: Duplex, proof: Buffer): Promise<Duplex | undefined> {
   return new Promise((resolve) => {
-    let [tail, bytes] = [Buffer.alloc(0), 0];
+    let tail = Buffer.alloc(0);
+    let bytes = 0;
     const read = (chunk: Buffer): void => {
       tail = Buffer.concat([tail.subarray(-proof.length), chunk]);
       const at = tail.indexOf(proof);

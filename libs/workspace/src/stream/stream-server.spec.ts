@@ -28,12 +28,14 @@ async function connectPair(): Promise<[Socket, Socket]> {
 }
 
 describe('the keys of a stream', () => {
-  const [node, service] = [new StreamKey(), new StreamKey()];
+  const node = new StreamKey();
+  const service = new StreamKey();
   const secure = ([near, far]: Socket[], seenNode = node.publicKey) =>
     Promise.allSettled([node.secure(near!, service.publicKey, 'node'), service.secure(far!, seenNode, 'service')]);
 
   it('hide the content from the rendezvous', async () => {
-    const [[near, left], [right, far]] = [await connectPair(), await connectPair()];
+    const [near, left] = await connectPair();
+    const [right, far] = await connectPair();
     const seen: Buffer[] = [];
     left
       .on('data', (chunk: Buffer) => seen.push(chunk))
@@ -52,12 +54,16 @@ describe('the keys of a stream', () => {
 
 describe('a session', () => {
   async function openStream() {
-    const [node, service, [near, far]] = [new StreamKey(), new StreamKey(), await connectPair()];
+    const node = new StreamKey();
+    const service = new StreamKey();
+    const [near, far] = await connectPair();
     return Promise.all([node.secure(near, service.publicKey, 'node'), service.secure(far, node.publicKey, 'service')]);
   }
 
   it('joins the ends of one stream behind the output of a profile, and leaves no file', async () => {
-    const [[near, far], folder, [ssh, shell]] = [await openStream(), createTestFolder(), await connectPair()];
+    const [near, far] = await openStream();
+    const folder = createTestFolder();
+    const [ssh, shell] = await connectPair();
     const accepting = acceptSession(near, (name) => join(folder, name));
     const offered = await offerSession(far, async (name) => {
       shell.write('Welcome');
@@ -71,14 +77,17 @@ describe('a session', () => {
   });
 
   it('gives no byte to a host that lacks the stream', async () => {
-    const [[, far], [ssh, host]] = [await openStream(), await connectPair()];
+    const [, far] = await openStream();
+    const [ssh, host] = await connectPair();
     host.write(Buffer.alloc(2 ** 21));
 
-    expect([await offerSession(far, async () => ssh), ssh.bytesWritten]).toEqual([undefined, 0]);
+    expect(await offerSession(far, async () => ssh)).toBeUndefined();
+    expect(ssh.bytesWritten).toBe(0);
   });
 
   it('is refused by the node if the other end only echoes', async () => {
-    const [[near], path] = [await openStream(), join(createTestFolder(), 'socket')];
+    const [near] = await openStream();
+    const path = join(createTestFolder(), 'socket');
     const accepting = acceptSession(near, () => path);
     const stranger = connect(path).once('data', (proof) => stranger.end(proof));
 
@@ -86,16 +95,21 @@ describe('a session', () => {
   });
 
   it('is not awaited after the end of the stream', async () => {
-    const [[near], folder] = [await openStream(), createTestFolder()];
+    const [near] = await openStream();
+    const folder = createTestFolder();
     const accepting = acceptSession(near, (name) => join(folder, name));
     near.destroy();
 
-    expect([await accepting, readdirSync(folder)]).toEqual([undefined, []]);
+    expect(await accepting).toBeUndefined();
+    expect(readdirSync(folder)).toEqual([]);
   });
 
   it('continues the requests in their order, and ends with the lease of the first connection', async () => {
-    const [[near, left], [right, far], session] = [await connectPair(), await connectPair(), await connectPair()];
-    const [clock, replies] = [new FakeClock(), [] as unknown[]];
+    const [near, left] = await connectPair();
+    const [right, far] = await connectPair();
+    const session = await connectPair();
+    const clock = new FakeClock();
+    const replies: unknown[] = [];
     const server = new StreamServer(far, clock, () => ({ answer: 'done' }));
     const node = new FrameSocket(near, clock, {
       onFrame: ({ message }) => replies.push(message['id']) === 2 && right.destroy(),
@@ -109,7 +123,11 @@ describe('a session', () => {
     while (session[1].bytesRead === 0) await new Promise(setImmediate);
     left.pipe(right).pipe(left);
 
-    expect([await server.closed, replies, session[1].destroyed]).toEqual([undefined, [1, 2], true]);
+    expect({ closed: await server.closed, replies, destroyed: session[1].destroyed }).toEqual({
+      closed: undefined,
+      replies: [1, 2],
+      destroyed: true,
+    });
     expect(session[0].bytesRead).toBeGreaterThan(0);
   });
 });
@@ -121,18 +139,20 @@ describe('a hostile node', () => {
   it.each([[{ id: 1, ask: 'stat', paths: ['/a/../b'] }], [{ ask: 'stat', paths: [] }], [{ id: 1, ask: 'exec' }]])(
     'learns why %j ends its stream',
     async (message) => {
-      const [[near, far], clock] = [await connectPair(), new FakeClock()];
+      const [near, far] = await connectPair();
+      const clock = new FakeClock();
       const server = new StreamServer(far, clock, () => ({ answer: 'done' }));
       const heard = new Promise((onClose) =>
         new FrameSocket(near, clock, { onClose, onFrame: () => undefined }).send(message),
       );
       const reason = 'a request does not fit its schema';
-      expect([await server.closed, await heard]).toEqual([reason, reason]);
+      expect({ closed: await server.closed, heard: await heard }).toEqual({ closed: reason, heard: reason });
     },
   );
 
   it('has a limited number of open requests', async () => {
-    const [[near, far], waiting] = [await connectPair(), [] as ((reply: FileReply) => void)[]];
+    const [near, far] = await connectPair();
+    const waiting: ((reply: FileReply) => void)[] = [];
     const server = new StreamServer(far, new FakeClock(), () => new Promise((resolve) => waiting.push(resolve)));
     near.write(flood);
     await once(far, 'pause');

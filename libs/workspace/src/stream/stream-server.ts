@@ -52,7 +52,8 @@ export class StreamServer {
   }
 
   #take({ message, bytes, body }: Frame): void {
-    const [envelope, request] = [envelopeSchema.safeParse(message).data, fileRequestSchema.safeParse(message).data];
+    const envelope = envelopeSchema.safeParse(message).data;
+    const request = fileRequestSchema.safeParse(message).data;
     if (envelope === undefined || request === undefined) throw new FrameError('a request does not fit its schema');
     const reply = this.answer({ attempt: envelope.attempt, request });
     if (!('then' in reply)) return this.#send(envelope.id, reply);

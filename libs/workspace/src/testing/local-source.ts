@@ -69,7 +69,8 @@ export class LocalSource implements ViewSource {
     await this.beforeFetch(path);
     const file = join(this.cache, `${version}-${extent}`);
     if (existsSync(file)) return { file };
-    const [handle, buffer] = [openSync(path, 'r'), Buffer.alloc(fileExtentBytes)];
+    const handle = openSync(path, 'r');
+    const buffer = Buffer.alloc(fileExtentBytes);
     writeFileSync(file, buffer.subarray(0, readSync(handle, buffer, 0, fileExtentBytes, extent * fileExtentBytes)));
     closeSync(handle);
     chmodSync(file, 0o644);

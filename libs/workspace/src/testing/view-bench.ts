@@ -115,7 +115,8 @@ export class ViewBench {
 
   /** Returns a Python that runs as an ordinary user, with its own /dev/fuse that every user can open. */
   #writeOrdinaryPython(): string {
-    const [path, own] = [join(this.root, 'python'), join(this.root, 'own')];
+    const path = join(this.root, 'python');
+    const own = join(this.root, 'own');
     const script = [
       `mount -t tmpfs -o mode=755 none ${own} && mkdir ${own}/libs && mount --bind ${resolve(__dirname, '../../..')} ${own}/libs`,
       `mknod -m 666 ${own}/fuse c 10 229 && mount --bind ${own}/fuse /dev/fuse`,

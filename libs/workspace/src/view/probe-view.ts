@@ -90,7 +90,8 @@ async function readKernelSettings(): Promise<Record<string, string>> {
 }
 
 async function readUser(): Promise<NodeUser> {
-  const [uid, gid] = [process.getuid!(), process.getgid!()];
+  const uid = process.getuid!();
+  const gid = process.getgid!();
   const { stdout } = await promisify(execFile)('id', ['-gn']).catch(() => ({ stdout: String(gid) }));
   return { uid, gid, group: stdout.trim() };
 }

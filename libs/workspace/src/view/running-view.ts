@@ -69,7 +69,9 @@ export class RunningView implements LaunchedProcess, View {
     private readonly source: ViewSource,
     private readonly worker: WorkerPlace | undefined,
   ) {
-    [this.stdout, this.stderr, this.channel] = [streams.o, streams.e, streams.c];
+    this.stdout = streams.o;
+    this.stderr = streams.e;
+    this.channel = streams.c;
     this.#daemon = new Connection(streams.d, (notice) => this.#take(notice));
     this.#init = new Connection(streams.i, (notice) => this.#take(notice));
     this.exited = this.#waitForEnd();

@@ -47,7 +47,8 @@ function write(name: string, text: string, mode = 0o644): void {
 }
 
 async function start(job: string, { owner = 'ann', profile = 'p', revision = 0 } = {}) {
-  const [user, settings] = [new User(), { profile, sharedFolders: ['/usr', tools, '/missing'] }];
+  const user = new User();
+  const settings = { profile, sharedFolders: ['/usr', tools, '/missing'] };
   views.beginPart(job, revision);
   const joinSoftware = (plan: Parameters<SoftwareViews['join']>[2]) => views.join({ job, owner, settings }, user, plan);
   const shell = await bench.startShell({ source: user, joinSoftware });
@@ -81,8 +82,11 @@ function findDaemon(): number {
 
 beforeEach(() => {
   needs('fuse', 'python');
-  [bench, clock, zones] = [new ViewBench(), new FakeClock(), {}];
-  [views, tools] = [new SoftwareViews(bench.getTemplate(), clock), join(bench.home, 'tools')];
+  bench = new ViewBench();
+  clock = new FakeClock();
+  zones = {};
+  views = new SoftwareViews(bench.getTemplate(), clock);
+  tools = join(bench.home, 'tools');
   write('lib/a', 'old');
 });
 afterEach(async () => {
@@ -127,22 +131,25 @@ describe('the workers of a job', () => {
     await view.endPart();
     for (let count = 0; count < 3; count += 1) await run(line);
     const before = countReplies();
-    expect([await run(line), countReplies()]).toEqual(['olda', before]);
+    expect(await run(line)).toBe('olda');
+    expect(countReplies()).toEqual(before);
   });
 
   it('wait together, and ask through another part if one has ended', async () => {
-    const [one, other] = [await start('j'), await start('j')];
+    const one = await start('j');
+    const other = await start('j');
     let stop: (() => void) | undefined;
     one.user.beforeFetch = (path) => path.endsWith('/a') && new Promise((_, reject) => (stop = reject));
     const reading = other.run('cat ../tools/lib/a');
     await until(() => stop !== undefined);
     expect(other.user.waits).toBe(1);
     stop!();
-    expect([await reading, other.user.waits]).toEqual(['old', 0]);
+    expect({ reading: await reading, waits: other.user.waits }).toEqual({ reading: 'old', waits: 0 });
   });
 
   it('are killed if no part can ask', async () => {
-    const [one, idle] = [await start('j'), await start('j')];
+    const one = await start('j');
+    const idle = await start('j');
     idle.user.part = undefined;
     one.user.beforeFetch = (path) => path.endsWith('/a') && Promise.reject(new Error('stopped'));
     void one.run('cat ../tools/lib/a');
@@ -169,7 +176,11 @@ describe('the workers of a job', () => {
   it.each(['readable', 'private', 'work'] as const)('stop sharing after an answer of the zone %s', async (zone) => {
     zones = { a: zone };
     const { run, user, end } = await start('j');
-    expect([await run('stat -c %s ../tools/lib/a'), user.refusals, views.beginPart('j', 0)]).toEqual(['3', [], false]);
+    expect({
+      run: await run('stat -c %s ../tools/lib/a'),
+      refusals: user.refusals,
+      beginPart: views.beginPart('j', 0),
+    }).toEqual({ run: '3', refusals: [], beginPart: false });
     expect(await (await start('j')).run('stat -c %d . /usr | uniq | wc -l')).toBe('1');
     await end();
     await until(() => listStores().length === 0);
@@ -200,10 +211,13 @@ describe.each([false, true])('a shared view (after the first part: %s)', (isLate
   ])('makes all parts fall back after %s', async (line, kind) => {
     write('secret', 'x');
     zones = { secret: 'private', result: 'work' };
-    const [one, other] = [await begin(), await start('j')];
+    const one = await begin();
+    const other = await start('j');
     void one.run(`cd ../tools; ${line}`);
     await Promise.all([one.worker.exited, other.worker.exited]);
-    expect([listKinds(one.user), listKinds(other.user), views.beginPart('j', 0)]).toEqual([[kind], [kind], false]);
+    expect(listKinds(one.user)).toEqual([kind]);
+    expect(listKinds(other.user)).toEqual([kind]);
+    expect(views.beginPart('j', 0)).toBe(false);
   });
 
   it.each([
@@ -234,7 +248,8 @@ it('a cache whose locks the first part has used keeps them', async () => {
   const line = 'flock ../tools/.lock flock -n ../tools/.lock true; echo $?; flock -w 60 ../tools/.lock echo free';
   expect(await run(line)).toBe('1\nfree');
   await view.endPart();
-  expect([await run(line), user.refusals]).toEqual(['1\nfree', []]);
+  expect(await run(line)).toBe('1\nfree');
+  expect(user.refusals).toEqual([]);
 });
 
 describe('the next job', () => {
@@ -245,11 +260,11 @@ describe('the next job', () => {
     const first = await runJob('1', line);
     write('../other', '');
     const second = await runJob('2', line);
-    expect([second.output, second.stores, second.user.fetched]).toEqual([
-      'oldone',
-      first.stores,
-      ['/etc/ld.so.cache:0'],
-    ]);
+    expect({ output: second.output, stores: second.stores, fetched: second.user.fetched }).toEqual({
+      output: 'oldone',
+      stores: first.stores,
+      fetched: ['/etc/ld.so.cache:0'],
+    });
   });
 
   it.each([

@@ -56,7 +56,8 @@ describe('a part stays on the copy', () => {
   it('if it reserves space, which the file also has at home', async () => {
     const line = 'fallocate -l 2M f; fallocate -l 1 a; fallocate -l 6 a; fallocate -n -l 1M a; stat -c %s f a';
     expect(await runPart(line)).toBe('2097152\n6');
-    expect([statSync(at('f')).size, readFileSync(at('a'), 'utf8')]).toEqual([2 ** 21, 'old\n\0\0']);
+    expect(statSync(at('f')).size).toEqual(2 ** 21);
+    expect(readFileSync(at('a'), 'utf8')).toBe('old\n\0\0');
     expect(statSync(at('f')).blocks).toBeGreaterThanOrEqual(2 ** 12);
   });
 
@@ -68,7 +69,8 @@ describe('a part stays on the copy', () => {
   it('if it gives such a file a name', async () => {
     const code = 'f = os.open(".", os.O_TMPFILE | os.O_RDWR, 0o666); os.write(f, b"x")';
     expect(await runPart(py(`${code}; os.link("/proc/self/fd/%d" % f, "f", src_dir_fd=f)`))).toBe('');
-    expect([readFileSync(at('f'), 'utf8'), statSync(at('f')).mode & 0o777]).toEqual(['x', 0o644]);
+    expect(readFileSync(at('f'), 'utf8')).toBe('x');
+    expect(statSync(at('f')).mode & 0o777).toBe(0o644);
   });
 
   it.each(['chown 77 a', 'chown -h 0:0 a', py('os.chown("a", 77, -1)'), py('os.fchown(os.open("a", 0), 77, -1)')])(
@@ -142,7 +144,8 @@ except Exception as outcome: print(type(outcome).__name__)`;
     [256, undefined],
   ])('if it opens too many files for the node, but not for a limit of %d at home', async (openFiles, refusal) => {
     const { run } = await startLimitedShell(openFiles);
-    expect([await run('cat $(yes a | head -400) | wc -w'), takeRefusal()]).toEqual(['400', undefined]);
+    expect(await run('cat $(yes a | head -400) | wc -w')).toBe('400');
+    expect(takeRefusal()).toBeUndefined();
     await run('paste $(yes a | head -400) 2> /dev/null | wc -w');
     expect(takeRefusal()).toEqual(refusal);
   });

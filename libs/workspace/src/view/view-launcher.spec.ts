@@ -110,7 +110,9 @@ for path in ('exe', 'mem', 'environ', 'maps', 'fd/3'):
   });
 
   it('shows folders of the node, also after later parts have begun', async () => {
-    const [read, write, code] = [createFolder('home/project/data/set'), createFolder('out'), createFolder('code')];
+    const read = createFolder('home/project/data/set');
+    const write = createFolder('out');
+    const code = createFolder('code');
     const { worker, view, run } = await bench.startShell(showFolders(read, write));
     expect(await worker.bind(code, 'code')).toBe('/.das/code');
     await expect(worker.bind(`${code}/missing`, 'files')).rejects.toThrow(NotStartedError);
@@ -137,7 +139,8 @@ for path in ('exe', 'mem', 'environ', 'maps', 'fd/3'):
   it('lets no worker walk up from the root folder of another one', async () => {
     const shared = createFolder('shared');
     const folders = showFolders(createFolder('read'), shared);
-    const [one, other] = [await bench.startShell(folders), await bench.startShell(folders)];
+    const one = await bench.startShell(folders);
+    const other = await bench.startShell(folders);
     // A kernel with scopes hides the abstract sockets of one worker from the other.
     const start = `${python} -I -S -c 'import os, socket as k; s = k.socket(k.AF_UNIX, k.SOCK_DGRAM); a = "${shared}/socket"`;
     const walk = 'os.stat("../../..", dir_fd=k.recv_fds(s, 1, 1)[1][0])';
@@ -181,7 +184,10 @@ describe('a view', () => {
     const errors = read('stderr');
     expect(await read('stdout')).toBe('out\n');
     worker.signal('SIGTERM');
-    expect([await errors, await worker.exited]).toEqual(['err\n', { code: 7, signal: null }]);
+    expect({ errors: await errors, exited: await worker.exited }).toEqual({
+      errors: 'err\n',
+      exited: { code: 7, signal: null },
+    });
   });
 
   it.each([
@@ -195,7 +201,9 @@ describe('a view', () => {
   });
 
   it('shows the folders of a job at the requested path, without their hidden places', async () => {
-    const [path, secret, as] = [createFolder('real'), createFolder('real/secret'), join(bench.root, 'alias')];
+    const path = createFolder('real');
+    const secret = createFolder('real/secret');
+    const as = join(bench.root, 'alias');
     const shown = { path, isWritable: false };
     const hidden = [{ path: secret, isFolder: true }];
     const { run } = await bench.startShell({
@@ -205,7 +213,8 @@ describe('a view', () => {
   });
 
   it('mounts nothing at a link in a folder of the job', async () => {
-    const [outer, inner] = [createFolder('outer'), createFolder('inner')];
+    const outer = createFolder('outer');
+    const inner = createFolder('inner');
     const as = join(outer, 'link');
     symlinkSync(inner, as);
     const { folders } = showFolders(outer, inner);
@@ -219,7 +228,9 @@ describe('a view', () => {
 
   describe('with a GPU', () => {
     const before = process.env;
-    afterEach(() => void (process.env = before));
+    afterEach(() => {
+      process.env = before;
+    });
 
     it('shows the device and the driver of the node', async () => {
       const folder = createFolder('driver');
@@ -262,7 +273,10 @@ describe('a view', () => {
     // The call returns when the template has closed the output, for which it waits for the daemon.
     const { stdout } = spawnSync(process.execPath, args, { cwd: bench.scratch, encoding: 'utf8', timeout: 60_000 });
     const [ask, init] = stdout.split('\n');
-    expect([ask, Number(init) > 0, isRunning(Number(init)), listStores()]).toEqual(['stat', true, false, []]);
+    expect(ask).toBe('stat');
+    expect(Number(init) > 0).toBe(true);
+    expect(isRunning(Number(init))).toBe(false);
+    expect(listStores()).toEqual([]);
   });
 
   it('is a refusal if the disk of the node is full', async () => {

@@ -112,7 +112,8 @@ it('the second of two concurrent parts changes nothing, or has the effect of its
   const outcomes = new Set<unknown>();
   const property = fc.asyncProperty(listOperations(changing, 6), listOperations(changing, 6), (one, other) =>
     withFolders(async (copy, original) => {
-      const [first, second] = [await views[0](copy, one), await views[1](copy, other)];
+      const first = await views[0](copy, one);
+      const second = await views[1](copy, other);
       if (!first.changes || !second.changes || (await bench.replay.apply(first.changes))) return;
       await runReally(original, one);
       const outcome = await bench.replay.apply(second.changes);

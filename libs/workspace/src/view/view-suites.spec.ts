@@ -27,7 +27,8 @@ async function runInPlace(suite: string): Promise<Map<string, unknown>> {
   chownSync(cwd, user.uid, user.gid);
   const env = { PATH: '/usr/bin:/bin' };
   const child = spawn(python, args, { ...user, cwd, env, stdio: ['ignore', 'ignore', 'ignore', 'pipe'] });
-  const [ask, outcomes] = [toAsk(child.stdio[3] as Duplex), new Map<string, unknown>()];
+  const ask = toAsk(child.stdio[3] as Duplex);
+  const outcomes = new Map<string, unknown>();
   for (const name of (await ask(suite)) as string[]) outcomes.set(name, await ask(name));
   child.kill();
   await once(child, 'close');
@@ -39,7 +40,8 @@ async function runOnCopy(suite: string): Promise<Map<string, unknown>> {
   const accounts = { passwd: readFileSync('/etc/passwd', 'utf8'), group: readFileSync('/etc/group', 'utf8') };
   const worker = await bench.launch({ file: python, args }, { settings: { ...bench.settings, ...user, accounts } });
   for (const stream of [worker.stdout, worker.stderr]) stream.resume();
-  const [ask, outcomes] = [toAsk(worker.channel), new Map<string, unknown>()];
+  const ask = toAsk(worker.channel);
+  const outcomes = new Map<string, unknown>();
   for (const name of (await ask(suite)) as string[]) {
     await worker.view.beginPart();
     const outcome = await ask(name);
@@ -49,7 +51,9 @@ async function runOnCopy(suite: string): Promise<Map<string, unknown>> {
   return outcomes;
 }
 
-beforeEach(() => void (bench = new ViewBench('ordinary')));
+beforeEach(() => {
+  bench = new ViewBench('ordinary');
+});
 afterEach(() => bench.close());
 
 it.each([
@@ -58,7 +62,8 @@ it.each([
 ])(
   'each test of %s has the same outcome as in place, or falls back',
   async (suite, passedMin) => {
-    const [inPlace, onCopy] = [await runInPlace(suite), [...(await runOnCopy(suite))]];
+    const inPlace = await runInPlace(suite);
+    const onCopy = [...(await runOnCopy(suite))];
     const rows = onCopy.map(([name, outcome]) => ({ name, outcome, expected: inPlace.get(name) }));
     expect(rows.filter(({ outcome, expected }) => outcome !== expected)).toEqual([]);
     // A view that refuses everything must not pass.

@@ -109,7 +109,11 @@ describe('a part leaves the same files as the shell', () => {
     runHere('chmod -R u+w original; rm -r original', bench.root);
     runHere(setup);
     const part = await runPart(line);
-    expect([await apply(part), part.output, runHere(finish)]).toEqual(['done', expected[1], expected[2]]);
+    expect({ apply: await apply(part), output: part.output, runHere: runHere(finish) }).toEqual({
+      apply: 'done',
+      output: expected[1],
+      runHere: expected[2],
+    });
   });
 });
 
@@ -128,7 +132,9 @@ describe('the second of two concurrent parts', () => {
     ['if [ $n = 1 ]; then touch d/new; else rm -r d; fi', 'changed d', 'ls d', 'b\nnew'],
   ])('%s: %s', async (line, outcome, inspect, output) => {
     const parts = [await runPart(`n=1; ${line}`), await runPart(`n=2; ${line}`, 1)] as const;
-    expect([await apply(parts[0]), await apply(parts[1]), runHere(inspect)]).toEqual(['done', outcome, output]);
+    expect(await apply(parts[0])).toBe('done');
+    expect(await apply(parts[1])).toEqual(outcome);
+    expect(runHere(inspect)).toEqual(output);
     expect(runHere('find . -name ".das*"')).toBe('');
   });
 });
@@ -137,7 +143,9 @@ it('writes one header into an empty file from two concurrent parts', async () =>
   runHere(': > a');
   const line = '[ -s a ] || echo head >> a; echo row >> a';
   const parts = [await runPart(line), await runPart(line, 1)] as const;
-  expect([await apply(parts[0]), await apply(parts[1]), runHere('cat a')]).toEqual(['done', 'changed a', 'head\nrow']);
+  expect(await apply(parts[0])).toBe('done');
+  expect(await apply(parts[1])).toBe('changed a');
+  expect(runHere('cat a')).toBe('head\nrow');
 });
 
 describe('a file that another process has open', () => {
@@ -158,11 +166,12 @@ describe('a recorded replay', () => {
 
   it('is made once if several processes complete it', async () => {
     let others: Promise<unknown> | undefined;
-    const outcome = await apply(
-      await runPart('echo x >> a'),
-      (plan) => void (others = Promise.all([complete(plan), complete(plan)])),
-    );
-    expect([outcome, await others, runHere('cat a')]).toEqual(['done', [undefined, undefined], 'old\nx']);
+    const outcome = await apply(await runPart('echo x >> a'), (plan) => {
+      others = Promise.all([complete(plan), complete(plan)]);
+    });
+    expect(outcome).toBe('done');
+    expect(await others).toEqual([undefined, undefined]);
+    expect(runHere('cat a')).toBe('old\nx');
   });
 
   it.each([

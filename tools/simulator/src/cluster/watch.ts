@@ -61,7 +61,8 @@ export class Watch {
   /** Checks that a node has the slots and GPUs that the jobs of its running attempts request, even if an assignment names fewer. */
   checkLoad(process: Process, running: ReadonlyArray<{ spec: JobSpec; assignment: Assignment }>): void {
     const capacity = { ...nodeCapacity, slots: this.slots };
-    let [slots, gpus] = [0, 0];
+    let slots = 0;
+    let gpus = 0;
     for (const { spec, assignment } of running) {
       slots += Math.max(assignment.slots ?? 1, countNeededSlots(spec.options, capacity));
       gpus += spec.options.gpus ?? 0;

@@ -7,7 +7,8 @@ import { SimCluster } from './sim-cluster.js';
 
 /** In the order of their rank. `raft` permits no more voters. */
 const nodes = [...'onmlkjihgfedcba'];
-const [first, second] = [nodes.slice(0, 5), nodes.slice(5, 10)];
+const first = nodes.slice(0, 5);
+const second = nodes.slice(5, 10);
 const run = (cluster: SimCluster, ms: number): void => cluster.time.advanceTo(cluster.time.now + ms);
 
 function startCluster(change: Partial<ClusterOptions>): SimCluster {

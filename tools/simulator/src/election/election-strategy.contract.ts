@@ -145,7 +145,11 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
       w.healAll();
       run(w, 10_000);
       expect(leaderIn(w)).toBe(leader);
-      expect([changes, w.checker.steppedUpAt.length, w.store.term]).toEqual([1, 1, term]);
+      expect({ changes, steppedUpAtLength: w.checker.steppedUpAt.length, term: w.store.term }).toEqual({
+        changes: 1,
+        steppedUpAtLength: 1,
+        term,
+      });
     });
 
     it(

@@ -77,7 +77,8 @@ export const leaderDiesAfterCopies: DirectedScenario = (mutation) => {
 /** The changes of a part have reached the submitter, and its copy dies before the commit. */
 export const copyDiesBeforeCommit: DirectedScenario = (mutation) => {
   const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 180, 1_000, 1);
-  const [copy, { records }] = [cluster.getNode('n2'), cluster.site.openWorkspace(cluster.requirePlan('j1'))];
+  const copy = cluster.getNode('n2');
+  const { records } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
   const hasReturned = (): boolean =>
     [...(copy.executor?.runs.values() ?? [])].some((run) => records.has(run.assignment));
   // The commit of an earlier record can be on its way already.
@@ -110,7 +111,8 @@ export const slowPartIsTakenBack: DirectedScenario = (mutation) => {
 /** The request for a take-back arrives when the changes of the part have just been made. */
 export const takeBackIsLate: DirectedScenario = (mutation) => {
   const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 180, 1_000, 1);
-  const [copy, { records }] = [cluster.getNode('n2'), cluster.site.openWorkspace(cluster.requirePlan('j1'))];
+  const copy = cluster.getNode('n2');
+  const { records } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
   const findReturned = () => [...(copy.executor?.runs.values() ?? [])].find((run) => records.has(run.assignment));
   for (let step = 0; step < 50_000 && findReturned() === undefined; step += 1) wait(cluster, 0.1);
   expectThat(findReturned() !== undefined, 'the copy has returned no part');

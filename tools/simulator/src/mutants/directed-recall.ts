@@ -10,7 +10,8 @@ function assign(from: number, to: number): Assignment {
 /** The reply to a dividing commit is so late that a new leader has already assigned the kept attempt, and this attempt has ended. */
 export const keptAttemptHasEnded: DirectedScenario = (mutation) => {
   const apply = mutation.wrapExecutor?.(step) ?? step;
-  const [divided, kept] = [assign(0, 5), assign(2, 3)];
+  const divided = assign(0, 5);
+  const kept = assign(2, 3);
   const events: ExecutorEvent[] = [
     { kind: 'assigned', term: 1, assignments: [divided, kept] },
     { kind: 'returned', key: toAttemptKey(kept) },

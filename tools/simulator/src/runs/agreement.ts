@@ -100,7 +100,8 @@ function listItemTexts(cluster: Cluster, { plan, added }: Client): string[] {
 }
 
 function describeDifference(got: string, expected: string): string {
-  const [lines, expectedLines] = [splitLines(got), splitLines(expected)];
+  const lines = splitLines(got);
+  const expectedLines = splitLines(expected);
   const at = expectedLines.findIndex((line, i) => line !== lines[i]);
   const line = at < 0 ? expectedLines.length : at;
   return `${lines.length} lines instead of ${expectedLines.length}; line ${line} is ${lines[line] ?? 'missing'} instead of ${expectedLines[line] ?? 'nothing'}`;

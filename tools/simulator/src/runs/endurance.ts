@@ -30,7 +30,9 @@ export function runEndurance(options: SimulationOptions, hours: number): Enduran
   for (const node of cluster.nodes) node.start();
   const draw = createRng(options.seed + 4e9);
   const endMs = hours * hourMs;
-  let [jobs, restarts, largest] = [0, 0, { size: 0, text: 'nothing' }];
+  let jobs = 0;
+  let restarts = 0;
+  let largest = { size: 0, text: 'nothing' };
   const submit = (): void => {
     if (cluster.time.now > endMs) return;
     const contact = cluster.names[Math.floor(draw() * cluster.names.length)] as NodeId;

@@ -118,7 +118,8 @@ export function injectFaults(cluster: Cluster, everyMs: number, untilMs: number)
     if (cluster.time.now > untilMs) return;
     const kind = pick(cluster, kinds);
     counts.set(kind, (counts.get(kind) ?? 0) + 1);
-    const [node, other] = [pick(cluster, cluster.nodes), pick(cluster, cluster.nodes)];
+    const node = pick(cluster, cluster.nodes);
+    const other = pick(cluster, cluster.nodes);
     cluster.say(() => `fault: ${kind} (${node.name}, ${other.name})`);
     faults[kind]?.(cluster, node, other);
     runLater(cluster, everyMs * 2, injectFault, 30);

@@ -29,7 +29,8 @@ export interface LargeRun {
 const failoverMaxMs: Readonly<Record<StrategyName, number>> = { bully: 3_000, raft: 3_000, lease: 4_500 };
 /** Delay until membership reports a dead node (ms). It is longer than every failover, so that none depends on the report. */
 const deadMs = 5_000;
-const [itemMs, itemsPerSlot] = [8_000, 5];
+const itemMs = 8_000;
+const itemsPerSlot = 5;
 const jobMaxMs = 300_000;
 const stepMs = 10;
 
@@ -42,7 +43,8 @@ export function simulateLarge(seed: number, strategy: StrategyName, size: LargeS
   const tenth = Math.floor(nodes / 10);
   const large = { controlNodes };
   const cluster = new Cluster(parseSimulationOptions(seed, { nodes: nodes + tenth, slots, large, strategy, loss: 0 }));
-  const [founders, joiners] = [cluster.nodes.slice(0, nodes), cluster.nodes.slice(nodes)];
+  const founders = cluster.nodes.slice(0, nodes);
+  const joiners = cluster.nodes.slice(nodes);
   startAll(cluster, founders);
   const plan = createPlainJob(cluster.names[0] as NodeId, 6_000, nodes * slots * itemsPerSlot, itemMs);
   const client = cluster.users.submit(plan);

@@ -20,7 +20,8 @@ export function runSeeds(from: number, to: number, options: (seed: number) => Si
   const faults = new Map<string, number>();
   const broken: { seed: number; message: string }[] = [];
   const log: string[] = [];
-  let [runs, virtualMs] = [0, 0];
+  let runs = 0;
+  let virtualMs = 0;
   for (let seed = from; seed <= to && broken.length < brokenMax; seed += 1) {
     runs += 1;
     try {

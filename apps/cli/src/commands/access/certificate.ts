@@ -30,7 +30,9 @@ export async function prepareCertificate(
   const authority = await loadClusterAuthority(context, client, '--certificate');
   const ca = authority.ca.certificate;
   const toPath = (name: string): string => join(io.cwd, basename(name));
-  const [certificatePath, keyPath, caPath] = [toPath(`${user}.crt`), toPath(`${user}.key`), toPath('ca.crt')];
+  const certificatePath = toPath(`${user}.crt`);
+  const keyPath = toPath(`${user}.key`);
+  const caPath = toPath('ca.crt');
   const hasCa = existsSync(caPath) && readFileSync(caPath, 'utf8') === ca;
   const taken = [certificatePath, keyPath, ...(hasCa ? [] : [caPath])].find((path) => existsSync(path));
   if (taken !== undefined)

@@ -33,7 +33,8 @@ export function checkProxy(env: Env): Finding[] {
 /** Finds the remains of earlier clusters in a home. */
 export async function findLeftovers(home: string, state: ClusterState | undefined): Promise<Finding[]> {
   const texts: string[] = [];
-  const [lock, data] = [join(home, 'lock'), join(home, 'postgres', 'data')];
+  const lock = join(home, 'lock');
+  const data = join(home, 'postgres', 'data');
   if (!existsSync(getStateFile(home)) && existsSync(lock) && isHomeLocked(home))
     texts.push(`a supervisor runs without ${getStateFile(home)}; stop it with \`fuser -k -TERM ${lock}\``);
   if (await hasStaleLock(data))

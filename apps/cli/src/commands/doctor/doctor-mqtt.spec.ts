@@ -6,5 +6,8 @@ it('recommends set_tcp_nodelay only if a request takes as long as a delayed ackn
     says: 'a request through mqtt://b takes 0.4 ms',
   });
   const slow = judgeRequestTime('mqtt://b', 43);
-  expect([slow.level, slow.says]).toEqual(['warning', expect.stringContaining('set_tcp_nodelay true')]);
+  expect({ level: slow.level, says: slow.says }).toEqual({
+    level: 'warning',
+    says: expect.stringContaining('set_tcp_nodelay true'),
+  });
 });

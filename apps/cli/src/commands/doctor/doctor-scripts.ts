@@ -78,7 +78,8 @@ export function checkSandboxes(nodes: readonly NodeView[]): Finding[] {
   const limited = alive.filter(({ sandbox, sandboxWarning }) => sandbox === 'bwrap' && sandboxWarning !== undefined);
   const names: string[] = limited.map(({ name }) => name);
   const strong = findNodes('bwrap').filter((name) => !names.includes(name));
-  const [weak, open] = [findNodes('landlock'), findNodes('none')];
+  const weak = findNodes('landlock');
+  const open = findNodes('none');
   const toFindings = (level: Finding['level'], found: readonly string[], says: string): Finding[] =>
     found.length === 0 ? [] : [{ level, what: 'sandbox', says: `${says} on ${formatNames(found)}` }];
   return [

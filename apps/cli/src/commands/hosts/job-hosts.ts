@@ -26,7 +26,8 @@ const hasNode = ({ state }: HostView): boolean => state === 'starting' || state 
 
 /** Prints the notes about the hosts of a job, and records the time that each has needed to become ready (ms). */
 function followHosts({ clock, note }: Context, runsHere: boolean) {
-  const [began, readyAfterMs] = [clock.monotonic(), new Map<string, number>()];
+  const began = clock.monotonic();
+  const readyAfterMs = new Map<string, number>();
   let hadHost = false;
   const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
     for (const [at, host] of hosts.entries()) {

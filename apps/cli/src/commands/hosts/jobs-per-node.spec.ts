@@ -51,9 +51,9 @@ describe('das run -j 4 -S a', () => {
     };
     jest.spyOn(JobHosts, 'open').mockResolvedValue(hosts as unknown as JobHosts);
     const { err } = await stub.das(['run', '-j', '4', '-S', 'a', '--detach', '--range', '0:3', 'job.py']);
-    expect([err, stub.uploads[0]]).toEqual([
-      expect.stringContaining('8 in all'),
-      expect.stringContaining('"concurrency":"4/node"'),
-    ]);
+    expect({ err, uploads: stub.uploads[0] }).toEqual({
+      err: expect.stringContaining('8 in all'),
+      uploads: expect.stringContaining('"concurrency":"4/node"'),
+    });
   });
 });

@@ -47,7 +47,8 @@ export interface Stay {
 /** Returns how long the node stays. In an allocation, the default time limit is the one of Slurm. @throws UsageError. */
 export async function planStay(context: Context<StartOptions>): Promise<Stay> {
   const { options, io, clock } = context;
-  const [job, now] = [readSlurmJob(io.env), clock.now()];
+  const job = readSlurmJob(io.env);
+  const now = clock.now();
   const leftMs = job === undefined || options.timeLimit !== undefined ? undefined : await readTimeLeft(context, job);
   // A failed call of `squeue` must not waste an allocation for which the user has waited.
   const drainTime = job !== undefined && (options.timeLimit ?? leftMs) === undefined ? undefined : options.drainTime;

@@ -7,7 +7,8 @@ import { UsageError } from '../../core/parse.js';
 
 /** Returns the home, the place of its objects, and the URL of its database if that is external. @throws HomeAccessError. */
 export function locateData({ options, io }: Context): { home: string; storage: string; url: string | undefined } {
-  const [home, url] = [resolveHomes(options, io).up, readSecretSetting(io.env, 'DAS_DATABASE_URL')];
+  const home = resolveHomes(options, io).up;
+  const url = readSecretSetting(io.env, 'DAS_DATABASE_URL');
   checkHome(home);
   return { home, url, storage: io.env['DAS_OBJECTS'] || (url === undefined ? join(home, 'objects') : 'postgres') };
 }
@@ -18,7 +19,9 @@ export async function runOnDatabase<T>(
   work: (url: string, signal: AbortSignal) => Promise<T>,
   useOwnDatabase = useHomeDatabase,
 ): Promise<T> {
-  const [{ io, clock }, { home, url }, abort] = [context, locateData(context), new AbortController()];
+  const { io, clock } = context;
+  const { home, url } = locateData(context);
+  const abort = new AbortController();
   const stopListening = io.onInterrupt(() => abort.abort());
   const run = (found: string) => work(found, abort.signal);
   const running = url === undefined ? useOwnDatabase({ home, env: io.env, clock }, run) : run(url);

@@ -32,7 +32,9 @@ const remainingSteps = {
 /** `das cluster rotate-keys all`: replaces every secret that the cluster has created. @throws UsageError, before anything has changed. */
 export async function rotateSecrets(given: Context<ConfirmOptions>): Promise<void> {
   const context = await withSavedSettings(given);
-  const [{ home, url }, { env }, now] = [locateData(context), context.io, context.clock.now()];
+  const { home, url } = locateData(context);
+  const { env } = context.io;
+  const now = context.clock.now();
   await checkRotation(context, home);
   requireDatabase(home, url);
   if (url !== undefined) await checkHomeHasSecrets(home);
@@ -84,7 +86,8 @@ function describeLoss(home: string, { users, nodes }: Awaited<ReturnType<typeof 
 }
 
 function createReseal(oldToken: string, newToken: string): Reseal {
-  const [before, after] = [new SecretBox(deriveVariablesKey(oldToken)), new SecretBox(deriveVariablesKey(newToken))];
+  const before = new SecretBox(deriveVariablesKey(oldToken));
+  const after = new SecretBox(deriveVariablesKey(newToken));
   return (job, sealedEnv) => {
     // An interrupted rotation may have used the new key already.
     const text = before.open(job, sealedEnv) ?? after.open(job, sealedEnv);

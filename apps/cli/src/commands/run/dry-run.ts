@@ -81,7 +81,8 @@ async function listCommands(
         .join(''),
     );
   // A range can be too long to count its items.
-  const [range, sample] = [printsAll ? undefined : items.range, items.sample ?? Infinity];
+  const range = printsAll ? undefined : items.range;
+  const sample = items.sample ?? Infinity;
   const countMax = Math.min(sample, range === undefined ? Infinity : shownMax);
   let count = 0;
   for await (const item of upload?.listBlocks?.() ?? readAllItems({ ...items, upload, command })) {

@@ -14,7 +14,8 @@ const stalledPipeMs = 3_000;
 
 /** Opens the files of `--input` or `--files`. Returns undefined without these flags. @throws UsageError. */
 export async function openNamedInput(context: Context, items: ItemPlan): Promise<Upload | undefined> {
-  const [{ io }, { input, files, format }] = [context, items];
+  const { io } = context;
+  const { input, files, format } = items;
   const given = files ?? input;
   const live = input?.join() === '-' ? openLiveInput(context, items) : undefined;
   if (live !== undefined) return live;

@@ -178,7 +178,8 @@ export class JobRun {
   }
 
   #handleSignal(received: NodeJS.Signals | undefined): void {
-    const [job, { mode, output }] = [this.#job, this];
+    const job = this.#job;
+    const { mode, output } = this;
     // An open job gets its items from this process, and a joblog its lines. Such a job cannot continue alone.
     const canContinue = !mode.isInPlace && job?.open === undefined && output.gnuOutput?.writesFiles !== true;
     if (received === 'SIGHUP' && canContinue)

@@ -138,7 +138,8 @@ class Pipe {
   }
 
   async *#readItems(): AsyncGenerator<string, void> {
-    const [{ io }, { upload }] = [this.context, this.piped];
+    const { io } = this.context;
+    const { upload } = this.piped;
     try {
       const own = upload?.liveItems?.();
       const format = own ? ({ format: 'ndjson' } as const) : upload?.liveFormat;

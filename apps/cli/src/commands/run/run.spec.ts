@@ -21,7 +21,11 @@ it.each([
     flag,
     value,
   ]);
-  expect([code, err, stub.requests.at(-1)]).toEqual([2, expect.stringContaining(`field: ${flag}`), '/v1/nodes']);
+  expect({ code, err, requests: stub.requests.at(-1) }).toEqual({
+    code: 2,
+    err: expect.stringContaining(`field: ${flag}`),
+    requests: '/v1/nodes',
+  });
 });
 
 it('suggests --read for an included file outside of the folder', async () =>

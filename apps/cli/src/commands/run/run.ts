@@ -37,7 +37,8 @@ export async function run(given: Context<RunFlags>, _: string, typed: readonly s
 
 /** Adds the fields of the submission that a retry does not have. */
 function completeSpec(context: Context, plan: RunPlan): SpecFields {
-  const [input, { sample }] = [describeInput(plan.items), plan.items];
+  const input = describeInput(plan.items);
+  const { sample } = plan.items;
   // The mode learns from the joblog whether it is resumed.
   const ownResume = plan.output.gnu.joblog !== undefined && { resume: undefined };
   return { ...plan.spec, ...ownResume, input, sample, origin: createOrigin(context, plan) };

@@ -34,7 +34,7 @@ describe('the text of a unit', () => {
     const file = join(createTestFolder(), 'das.service');
     writeFileSync(file, formatUnit({ ...unit, scope }));
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', file], { encoding: 'utf8' });
-    expect([status, stderr]).toEqual([0, expect.not.stringContaining('das.service')]);
+    expect({ status, stderr }).toEqual({ status: 0, stderr: expect.not.stringContaining('das.service') });
   });
 });
 
@@ -52,7 +52,7 @@ describe('das service', () => {
     await save(command, settings);
     const { out, err } = await service('install --print', { ...settings, DAS_TOKEN: 'hidden' });
     expect(out).toContain(`--home "${getHome()}" ${command} --supervised\nEnvironment="PATH=/nowhere"\n`);
-    expect([out.includes('hidden'), err]).toEqual([false, '']);
+    expect({ includes: out.includes('hidden'), err }).toEqual({ includes: false, err: '' });
   });
 
   it('does not guess what to run', async () => {

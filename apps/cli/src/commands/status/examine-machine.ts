@@ -26,7 +26,8 @@ import { probe } from './probe.js';
  */
 export async function examineMachine(context: Context): Promise<MachineFacts | undefined> {
   const { options, io } = context;
-  const [homes, used] = [resolveHomes(options, io), resolveHome(options, io)];
+  const homes = resolveHomes(options, io);
+  const used = resolveHome(options, io);
   const state = (await findSupervisor(used)) && (await readState(used));
   const [servers, { joined, join: start }] = await Promise.all([
     readServerRecord(homes.up),
@@ -73,7 +74,8 @@ async function examineNode(home: string, node: ClusterState['nodes'][number]): P
 
 async function listDownServers(state: ClusterState): Promise<MachineFacts['downServers']> {
   const checks = serverNames.map(async (key) => {
-    const [server, name] = [state[key], serverKinds[key].title];
+    const server = state[key];
+    const name = serverKinds[key].title;
     return server?.logFile === undefined || (await isRunning(server)) ? [] : [{ name, logFile: server.logFile }];
   });
   return (await Promise.all(checks)).flat();

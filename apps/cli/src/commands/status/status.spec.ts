@@ -6,8 +6,9 @@ import { StubCluster } from '../../testing/stub-cluster.js';
 
 describe('das status', () => {
   const stub = StubCluster.forTests();
-  const reply = (route: string, body: object): void =>
-    void (stub.routes[`GET ${route}`] = (_, response) => response.end(JSON.stringify(body)));
+  const reply = (route: string, body: object): void => {
+    stub.routes[`GET ${route}`] = (_, response) => response.end(JSON.stringify(body));
+  };
   const waitingRow = (id: string) => ({ id, state: 'waiting', waiting: { code: 'placement', text: 'It waits.' } });
   beforeEach(() => {
     reply('/v1/session', { user: 'ada', scopes: ['admin'] });
@@ -66,7 +67,8 @@ describe('das status', () => {
   it('prints an outage as JSON', async () => {
     closeTestServers();
     const { code, out } = await stub.das(['status', '--json']);
-    expect([code, JSON.parse(out)]).toMatchObject([1, { isHealthy: false, troubles: [{ code: 'unreachable' }] }]);
+    expect(code).toBe(1);
+    expect(JSON.parse(out)).toMatchObject({ isHealthy: false, troubles: [{ code: 'unreachable' }] });
   });
 
   it('names a server that the supervisor restarts, and other commands point to it', async () => {

@@ -21,7 +21,8 @@ export async function showTop(context: Context): Promise<void> {
 async function showUntilQuit({ io, options }: Context, terminal: Terminal, first: TopView): Promise<void> {
   const ended = new AbortController();
   const quit = (): void => ended.abort();
-  let [view, note] = [first, ''];
+  let view = first;
+  let note = '';
   const draw = (): void => screen.draw(renderTop(view, screen.size, note));
   const screen = new Screen(terminal, quit, draw);
   const stopListening = io.onInterrupt(quit);
@@ -35,7 +36,8 @@ async function showUntilQuit({ io, options }: Context, terminal: Terminal, first
     const client = await createContext({ ...io, err: showNote }, options).createClient();
     await client.learn(ended.signal);
     for await (const newest of watchCluster(client, ended.signal)) {
-      [view, note] = [newest, ''];
+      view = newest;
+      note = '';
       draw();
     }
   } finally {
@@ -50,8 +52,11 @@ async function showUntilQuit({ io, options }: Context, terminal: Terminal, first
 const enter = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const leave = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 /** Between these two control sequences, the terminal does not redraw its content. */
-const [beginUpdate, endUpdate] = ['\u001b[?2026h', '\u001b[?2026l'];
-const [toStart, clearLine, clearBelow] = ['\u001b[H', '\u001b[K', '\u001b[J'];
+const beginUpdate = '\u001b[?2026h';
+const endUpdate = '\u001b[?2026l';
+const toStart = '\u001b[H';
+const clearLine = '\u001b[K';
+const clearBelow = '\u001b[J';
 
 const ctrlC = '\u0003';
 

@@ -7,7 +7,8 @@ import { type ConfirmOptions, confirmLoss } from '../confirm-loss.js';
 
 /** Asks before DAS_TOKEN replaces the token of a home. The variable may be meant for another cluster. @throws UsageError. */
 export async function confirmOtherToken(context: Context<ConfirmOptions>, home: string): Promise<void> {
-  const [given, stored] = [context.io.env['DAS_TOKEN'], resolveToken(home, {})];
+  const given = context.io.env['DAS_TOKEN'];
+  const stored = resolveToken(home, {});
   if (!given || stored === undefined || given === stored) return;
   await confirmLoss(
     context,
@@ -48,7 +49,8 @@ export async function confirmOtherCluster(
   home: string,
   { url, pin }: Readonly<Record<'url' | 'pin', string>>,
 ): Promise<void> {
-  const [{ joined }, ca] = [await readHomeRecord(home), await readHomeCa(home)];
+  const { joined } = await readHomeRecord(home);
+  const ca = await readHomeCa(home);
   if (joined === undefined || ca === undefined || joined.url === url || computePin(ca) === pin) return;
   await confirmLoss(
     context,

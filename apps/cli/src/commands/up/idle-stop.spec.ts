@@ -18,7 +18,8 @@ describe('a cluster that stops when it is idle', () => {
   afterEach(() => jest.restoreAllMocks());
 
   async function start() {
-    const [home, clock] = [createTestFolder(), new FakeClock()];
+    const home = createTestFolder();
+    const clock = new FakeClock();
     const cluster = { open: 0, ended: 0, replies: true, isIdle: false };
     const count = async () => (cluster.replies ? cluster : Promise.reject(new Error('no reply')));
     await watchIdleCluster({ home, clock, count, onIdle: () => (cluster.isIdle = true) });
@@ -63,6 +64,7 @@ describe('a cluster that stops when it is idle', () => {
 
   it('is not mistaken for a later cluster of the same home', async () => {
     const { home } = await start();
-    expect([await stopsWhenIdle(home, process.pid), await stopsWhenIdle(home, process.pid + 1)]).toEqual([true, false]);
+    expect(await stopsWhenIdle(home, process.pid)).toBe(true);
+    expect(await stopsWhenIdle(home, process.pid + 1)).toBe(false);
   });
 });

@@ -69,12 +69,15 @@ interface IdleWatch {
  */
 export async function watchIdleCluster({ home, clock, count, onIdle }: IdleWatch): Promise<Cancel> {
   await writeFile(getMarker(home), String(process.pid), { mode: 0o600 });
-  let [lastUse, sinceMs] = ['', clock.monotonic()];
+  let lastUse = '';
+  let sinceMs = clock.monotonic();
   const check = async (): Promise<void> => {
     const { open, ended } = await count();
     const use = `${ended} ${(await stat(getMarker(home))).mtimeMs}`;
-    if (open > 0 || use !== lastUse) [lastUse, sinceMs] = [use, clock.monotonic()];
-    else if (clock.monotonic() - sinceMs >= idleStopMs && !mustKeepPorts(home)) onIdle();
+    if (open > 0 || use !== lastUse) {
+      lastUse = use;
+      sinceMs = clock.monotonic();
+    } else if (clock.monotonic() - sinceMs >= idleStopMs && !mustKeepPorts(home)) onIdle();
   };
   // After `cancelIdleStop`, every check fails, so the cluster is never idle.
   return clock.callEvery(idleCheckMs, () => void check().catch(() => (lastUse = '')));

@@ -35,7 +35,8 @@ export async function installMissing(
       },
     );
   const pins = offered.flatMap((name) => findPin(name) ?? []);
-  const [names, size] = [formatPrograms(offered), formatBytes(sumBytes(listArchives(pins)))];
+  const names = formatPrograms(offered);
+  const size = formatBytes(sumBytes(listArchives(pins)));
   if (!isAllowed && !(await agrees(context, `This machine lacks ${names}. Download ${size} into ${folder}? [Y/n]`)))
     throw new StartError(`this machine lacks ${names}; the line below downloads ${size}, and needs no root`, {
       hint:

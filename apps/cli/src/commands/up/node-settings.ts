@@ -28,7 +28,8 @@ export function withNodeSettings(context: Context<StartOptions>): Context<StartO
   const env = { ...io.env };
   for (const name of pathSettings) if (env[name]) env[name] = resolve(io.cwd, env[name]);
   for (const field of startFields) {
-    const [{ scope }, given] = [field, options[field.name]];
+    const { scope } = field;
+    const given = options[field.name];
     if (typeof scope === 'string' || given === undefined || given === false) continue;
     const texts = given === true ? [] : [given].flat();
     env[scope.variable] = scope.ifSet ?? texts.map((text) => checkValue(text, field, context)).join(',');

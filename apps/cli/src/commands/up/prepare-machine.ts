@@ -69,7 +69,8 @@ const postgresVersion = 17;
  * replaces a program is checked by its reader.
  */
 export async function listMissingPrograms(env: Env, command: Command, home?: string): Promise<string[]> {
-  const [path, further] = [env['PATH'] ?? '', listProgramFolders(env)];
+  const path = env['PATH'] ?? '';
+  const further = listProgramFolders(env);
   const isSet = (...names: string[]): boolean => names.some((name) => env[name]);
   const isFound = (name: string): boolean => findProgram(name, path, further) !== undefined;
   const usesPostgres = command !== 'join' && !isSet('DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE');

@@ -9,7 +9,8 @@ describe('the options and settings of a start', () => {
   let home: string;
   let notes: string[];
   beforeEach(async () => {
-    [home, notes] = [createTestFolder(), []];
+    home = createTestFolder();
+    notes = [];
     const env = { DAS_SLOTS: '4', DAS_DATABASE_URL: 'postgres://u:pw@h/d', DAS_TOKEN: 't', DAS_URL: 'u', PATH: '/bin' };
     await start({ nodes: '2', split: true, detach: true }, env);
   });
@@ -69,6 +70,7 @@ describe('the options and settings of a start', () => {
 
   it('are forgotten after --reset', async () => {
     await start({ reset: true, yes: true });
-    expect([await start({}), notes]).toEqual([[{}, {}], []]);
+    expect(await start({})).toEqual([{}, {}]);
+    expect(notes).toEqual([]);
   });
 });

@@ -9,7 +9,8 @@ import { runSupervised } from './up-detached.js';
 /** The part of `das up` that connects to hosts. Resolves after the signal, when their nodes have stopped. */
 export async function superviseHosts(context: Context, cluster: Cluster, stop: AbortSignal): Promise<void> {
   const { io, clock, options } = context;
-  const [{ home }, client] = [cluster, await connectToOwnCluster(cluster, clock)];
+  const { home } = cluster;
+  const client = await connectToOwnCluster(cluster, clock);
   const connectsSaved = !('stopWhenIdle' in options);
   const openTunnel: Cluster['openTunnel'] = (target) => cluster.openTunnel(target);
   await serveHosts({ home, env: io.env, client, clock, openTunnel, connectsSaved, log: context.say }, stop);

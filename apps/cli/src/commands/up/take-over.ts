@@ -18,7 +18,8 @@ const neutralOptions = ['home', 'json', 'detach', 'yes'];
  * @throws UsageError if the cluster is busy and the options require a restart. Nothing has changed then.
  */
 export async function takeOverCluster(context: Context<StartOptions>, home: string): Promise<boolean> {
-  const [supervisor, state] = [await findSupervisor(home), await readState(home)];
+  const supervisor = await findSupervisor(home);
+  const state = await readState(home);
   if (supervisor === undefined || state === undefined || !(await stopsWhenIdle(home, supervisor.pid))) return false;
   const { open } = await countJobs(await context.createClient());
   if (open === 0) {

@@ -47,7 +47,12 @@ describe('a start in the background', () => {
   it('is stopped by an interrupt', async () => {
     const outcome = start();
     interrupt?.();
-    expect([await outcome, child.exitCode, messages, interrupt]).toEqual(['interrupted', 0, ['stopping …'], undefined]);
+    expect({ outcome: await outcome, exitCode: child.exitCode, messages, interrupt }).toEqual({
+      outcome: 'interrupted',
+      exitCode: 0,
+      messages: ['stopping …'],
+      interrupt: undefined,
+    });
   });
 
   it.each([
@@ -56,17 +61,22 @@ describe('a start in the background', () => {
   ])('that exits with %i counts as %s', async (code, outcome) => {
     child.kill('SIGKILL');
     child = spawn(process.execPath, ['-e', `process.exit(${code})`]);
-    expect([await start(), messages]).toEqual([outcome, []]);
+    expect(await start()).toEqual(outcome);
+    expect(messages).toEqual([]);
   });
 
   it('is stopped after a timeout', async () => {
-    expect([await start(120_000), child.exitCode, messages]).toEqual(['late', 0, ['stopping …']]);
+    expect(await start(120_000)).toBe('late');
+    expect(child.exitCode).toBe(0);
+    expect(messages).toEqual(['stopping …']);
   });
 
   it('continues to run when the cluster is ready', async () => {
     const supervisor = { pid: child.pid, started: '' };
     const state = { version: 1, state: 'ready', supervisor, tokenFile: join(home, 'token'), nodes: [] };
     writeFileSync(join(home, 'cluster.json'), JSON.stringify({ ...state, machine: identifyMachine() }));
-    expect([await start(), child.exitCode, messages]).toEqual(['ready', null, []]);
+    expect(await start()).toBe('ready');
+    expect(child.exitCode).toBe(null);
+    expect(messages).toEqual([]);
   });
 });

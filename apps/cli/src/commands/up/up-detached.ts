@@ -145,7 +145,8 @@ type Waiter = Pick<Context, 'clock' | 'say'> & { readonly io: Pick<ProcessIo, 'o
  */
 export async function waitForStart(child: ChildProcess, home: string, context: Waiter): Promise<StartOutcome> {
   const { io, clock } = context;
-  let [exited, interrupted] = [false, false];
+  let exited = false;
+  let interrupted = false;
   child.once('exit', () => (exited = true));
   // The child process has its own session, so Ctrl-C in the terminal reaches only this process.
   const removeListener = io.onInterrupt(() => (interrupted = true));

@@ -23,7 +23,8 @@ function parseNeighbours(text: string): RelayChoices['via'] {
   if (entries.length > neighboursMax) throw createValueError(text, 'a short list of neighbours', '--via', expected);
   return entries.map((entry) => {
     const [, name, ipv6, digits] = /^(?:([\w.-]{1,253})|\[([\da-f:.]{2,45})\]):(\d+)$/i.exec(entry) ?? [];
-    const [host, port] = [name ?? ipv6, parsePort(digits, '--via')];
+    const host = name ?? ipv6;
+    const port = parsePort(digits, '--via');
     if (host !== undefined && port !== undefined) return { host, port };
     throw createValueError(entry, 'the address of a neighbour', '--via', expected);
   });

@@ -34,7 +34,8 @@ export async function runCluster(typed: Context<StartOptions>): Promise<void> {
   // A supervised process also gets the saved address, which may be missing.
   await checkValues(given.options.supervised === true ? undefined : given.options.bind, listWantedPorts(given));
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
-  const [recalled, known] = [await recallStart(given, 'up', home), await readServerRecord(home)];
+  const recalled = await recallStart(given, 'up', home);
+  const known = await readServerRecord(home);
   const context = known ? await withServerOptions(recalled, home, known) : recalled;
   const { options } = context;
   const warning = known ? undefined : await findBindWarning(options.bind);

@@ -43,7 +43,8 @@ export interface Translated {
 /** @throws UsageError that names all refused GNU options, or for an invalid value. */
 export function translateGnuOptions(used: readonly UsedGnuOption[]): Translated {
   checkRefused(used);
-  const [allFlags, notes] = [[] as string[], new Set<string>()];
+  const allFlags: string[] = [];
+  const notes = new Set<string>();
   let options: GnuSettings = {};
   for (const { option, value } of used) {
     const { flags = [], note, ...more } = 'translate' in option ? option.translate(value, options) : {};

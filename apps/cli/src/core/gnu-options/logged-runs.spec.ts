@@ -30,7 +30,10 @@ it.each([
 
 it('remembers a removed line for later jobs, and does not write it again', () => {
   const later = new LoggedRuns(toLog(0), new LoggedRuns(toLog(0), index).formatIndex());
-  expect([later.changes.removed, later.wasLogged(toOutcome(9, 2))]).toEqual([['5 7 2'], true]);
+  expect({ removed: later.changes.removed, wasLogged: later.wasLogged(toOutcome(9, 2)) }).toEqual({
+    removed: ['5 7 2'],
+    wasLogged: true,
+  });
 });
 
 it('gives each line of a killed client to one run', () => {
@@ -44,5 +47,8 @@ it.each([
   [untimedRun, createIndex({ item: 0, output: { stdout: '', stderr: '' } })],
 ])('reports a removed line with the run %j only once', (run, before) => {
   const runs = new LoggedRuns(toLog(), before);
-  expect([runs.changes.removed, runs.formatIndex()]).toEqual([[run], '']);
+  expect({ removed: runs.changes.removed, formatIndex: runs.formatIndex() }).toEqual({
+    removed: [run],
+    formatIndex: '',
+  });
 });

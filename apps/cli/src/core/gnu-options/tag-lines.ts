@@ -1,4 +1,5 @@
-const [lineFeed, carriageReturn] = [0x0a, 0x0d];
+const lineFeed = 0x0a;
+const carriageReturn = 0x0d;
 
 /** Returns the length of the whole lines at the start of the bytes. As in GNU parallel, a carriage return ends a line too. */
 export const measureLines = (bytes: Uint8Array): number =>

@@ -65,7 +65,8 @@ interface Border {
 }
 
 function toBorder({ recordStart, recordEnd = recordStart === undefined ? '\n' : '' }: ItemOptions): Border {
-  const [start, end] = [encodeExactly(recordStart ?? ''), encodeExactly(recordEnd)];
+  const start = encodeExactly(recordStart ?? '');
+  const end = encodeExactly(recordEnd);
   return { start, end, both: Buffer.concat([end, start]) };
 }
 
@@ -75,7 +76,8 @@ export async function* cutBlocks(
   options: ItemOptions,
 ): AsyncGenerator<Buffer, void> {
   const { groupSize, lineCount, blockBytes = blockBytesDefault } = options;
-  const [unread, border] = [new Unread(source), toBorder(options)];
+  const unread = new Unread(source);
+  const border = toBorder(options);
   try {
     await unread.takeLines(Number(options.skipsFirstLine ?? false));
     const header = await unread.takeLines(options.headerLines ?? 0);

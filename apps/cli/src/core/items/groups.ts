@@ -40,7 +40,8 @@ export const isGrouped = ({ groupSize, lineCount, grouping }: ItemOptions): bool
 export async function* groupRows(batches: Batches<Row>, options: ItemOptions, room: Room): AsyncGenerator<Row[], void> {
   const { groupSize, lineCount, grouping } = options;
   const rowsMax = Math.max(groupSize ?? lineCount ?? Infinity, 1);
-  let [group, bytes] = [[] as Row[], room.commandBytes];
+  let group: Row[] = [];
+  let bytes = room.commandBytes;
   const take = (): Row => ((bytes = room.commandBytes), group.splice(0).flat());
   for await (const rows of batches) {
     const items: Row[] = [];

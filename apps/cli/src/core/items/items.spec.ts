@@ -96,11 +96,13 @@ describe('the blocks are those of GNU parallel', () => {
 
 it('a group that would be too long for a command is cut, with a report', async () => {
   let cuts = 0;
-  const onCut = (): void => void (cuts += 1);
+  const onCut = (): void => {
+    cuts += 1;
+  };
   const room = { bytesPerValue: 50_000, uses: 1, commandBytes: 0, slots: 1, onCut };
   const items: Row[] = [];
   for await (const batch of groupRows([[['a'], ['b'], ['c']]], { groupSize: 3 }, room)) items.push(...batch);
-  expect([items, cuts]).toEqual([[['a', 'b'], ['c']], 1]);
+  expect({ items, cuts }).toEqual({ items: [['a', 'b'], ['c']], cuts: 1 });
 });
 
 it('a line without an end does not fill the memory', async () => {

@@ -35,7 +35,9 @@ export const splitWords = (words: readonly string[], { delimiter = '\n' }: ItemO
 
 /** Perl knows only these spaces in bytes. */
 const space = String.raw`[ \t\n\v\f\r]`;
-const [blank, leading, trailing] = [new RegExp(`^${space}*$`), new RegExp(`^${space}+`), new RegExp(`${space}$`)];
+const blank = new RegExp(`^${space}*$`);
+const leading = new RegExp(`^${space}+`);
+const trailing = new RegExp(`${space}$`);
 
 /** Applies `-E`, `-r` and the continued lines of `-L`. */
 export async function* selectLines(

@@ -38,7 +38,8 @@ export async function readHeaders(
   given: readonly Source[],
   options: ValueOptions,
 ): Promise<{ readonly names: ValueRules['names']; readonly sources: readonly Source[] }> {
-  const [names, sources] = [[] as string[], [] as Source[]];
+  const names: string[] = [];
+  const sources: Source[] = [];
   for (const [at, source] of given.entries()) {
     let { batches } = source;
     if (at === 0 && options.skipsFirstLine === true) ({ batches } = await takeLine(batches));

@@ -172,7 +172,8 @@ export function diagnoseCluster(
     const step = `run \`das up --detach\` on the other server machines; if DAS already runs there, let them reach the port 5432 of ${survival.primary}`;
     return [createFault('standby', 'no standby confirms the commits, so jobs wait', step)];
   }
-  const [store, leader] = [find('store'), find('leader')];
+  const store = find('store');
+  const leader = find('leader');
   if (store !== undefined || survival?.commitsWait)
     return [createFault('store', 'the database does not reply, so jobs wait', suggestPrimary(machine) ?? next)];
   if (leader === undefined) return [];

@@ -12,7 +12,8 @@ const create = (state: Host['state'], more: Partial<Host> = {}): Host => ({
 
 describe('a host', () => {
   it('gets one note for each slow step, warning, outage and failure', () => {
-    const [uploading, lost] = [create('preparing', { step: 'uploading das' }), create('lost', { obstacle })];
+    const uploading = create('preparing', { step: 'uploading das' });
+    const lost = create('lost', { obstacle });
     const ready = create('ready', { warnings: ['no FUSE'] });
     const story = [create('connecting'), uploading, uploading, ready, ready, lost, lost, create('ready')];
 

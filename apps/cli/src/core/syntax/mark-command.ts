@@ -46,7 +46,8 @@ export function markCommand(args: readonly string[], vocabulary: Vocabulary): Ma
 
 /** A retry keeps the items of its job, so it has only the GNU options of scheduling. The parser reports all others. */
 function translateRetry(start: Reading, vocabulary: Vocabulary): MarkedLine {
-  const [own, used] = [[] as string[], [] as UsedGnuOption[]];
+  const own: string[] = [];
+  const used: UsedGnuOption[] = [];
   let rest = start.rest.slice(1);
   while (rest.length > 0 && rest[0] !== '--') {
     const flag = readFlag(rest, vocabulary);
@@ -60,7 +61,8 @@ function translateRetry(start: Reading, vocabulary: Vocabulary): MarkedLine {
 
 /** Reads known flags with their values, up to another word. `isEnd` gets the remaining words before each flag. */
 function readFlags(before: Reading, vocabulary: Vocabulary, isEnd?: (rest: readonly string[]) => boolean): Reading {
-  const [own, used] = [[...before.own], [...before.used]];
+  const own = [...before.own];
+  const used = [...before.used];
   let { rest } = before;
   for (let flag; isEnd?.(rest) !== true && (flag = readFlag(rest, vocabulary)) !== undefined; rest = flag.rest) {
     own.push(...flag.own);

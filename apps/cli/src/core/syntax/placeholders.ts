@@ -29,7 +29,8 @@ export const namesItem = (text: string, kind: 'shell' | 'word' = 'word'): boolea
 export function quoteWords(words: readonly string[], rules: PlaceholderRules): string {
   const quote = (text: string): string => (text === '' ? '' : formatShellWords([text]));
   const quoteWord = (word: string): string => {
-    let [quoted, end] = ['', 0];
+    let quoted = '';
+    let end = 0;
     for (const { text, index } of findPlaceholders(word, rules, 'word')) {
       quoted += quote(word.slice(end, index)) + text;
       end = index + text.length;

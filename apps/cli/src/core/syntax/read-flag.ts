@@ -43,7 +43,8 @@ export function readFlag(
   if (arity === 'none' && attached !== undefined && !isLong)
     return readFlag([flag, `-${attached}`, ...following], vocabulary);
   const count = attached === undefined ? countValues(arity, following, vocabulary, option) : 0;
-  const [values, rest] = [following.slice(0, count), following.slice(count)];
+  const values = following.slice(0, count);
+  const rest = following.slice(count);
   if (option === undefined) return { own: [word, ...values], rest };
   const value = attached ?? values[0];
   if (value === undefined ? arity === 'one' : arity === 'none')

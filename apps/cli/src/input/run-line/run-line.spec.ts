@@ -45,7 +45,8 @@ describe('das run', () => {
   ])('--dry-run prints a text that gives bash the unchanged item: %j', async (command) => {
     const item = 'a  $(echo b) `echo c` \'"\\ \u001b[2J\u202e\n';
     const { out } = await run('--dry-run', '-0', command, ':::', item);
-    expect([out.includes('\u001b'), execFileSync('bash', ['-c', out]).toString()]).toEqual([false, `${item}.`]);
+    expect(out.includes('\u001b')).toBe(false);
+    expect(execFileSync('bash', ['-c', out]).toString()).toBe(`${item}.`);
   });
 
   it.each([

@@ -24,7 +24,8 @@ const workspace = toWorkspaceId(key);
 
 /** Returns a client of a cluster with one job, and the changes that it has been asked for. */
 function createCluster({ job: fields, isUnknown, isLate, slowRequests = 0 }: Case) {
-  const [job, changes] = [view('running', { workspace, ...fields }), [] as string[]];
+  const job = view('running', { workspace, ...fields });
+  const changes: string[] = [];
   async function call(operation: unknown, { concurrency }: { concurrency?: number }): Promise<object> {
     if (operation === api.getJobDefaults) return { cluster: 'c', database: 'd', user: 'ann' };
     if (isUnknown === true)
@@ -41,7 +42,8 @@ function createCluster({ job: fields, isUnknown, isLate, slowRequests = 0 }: Cas
 }
 
 async function submit(given: Case) {
-  const [proofs, { client, changes }] = [new ProofFolder({ HOME: createTestFolder() }), createCluster(given)];
+  const proofs = new ProofFolder({ HOME: createTestFolder() });
+  const { client, changes } = createCluster(given);
   const proof: Proof = {
     ...{ key, cluster: 'c', database: 'd', user: 'ann', job: 'j-1', folder: '/', place: await readPlace('/') },
     ...{ params: {}, variables: {}, umask: 0, limits: {}, grants: { include: [], variables: [] } },
@@ -67,9 +69,11 @@ it.each<[string, Case, string[], string]>([
 ])('a job that %s', async (_, given, expected, remains) => {
   const { client, proofs, changes, release } = await submit(given);
   await stopAbandonedJobs({ client, proofs }).finally(release);
-  const [note, isOpen] = [await proofs.readNote(workspace), (await proofs.readProof(workspace)) !== undefined];
+  const note = await proofs.readNote(workspace);
+  const isOpen = (await proofs.readProof(workspace)) !== undefined;
   const kind = isOpen ? 'proof of' : note?.ending?.isComplete === true ? 'complete' : 'note of';
-  expect([changes, note === undefined ? 'nothing' : `${kind} ${note.job}`]).toEqual([expected, remains]);
+  expect(changes).toEqual(expected);
+  expect(note === undefined ? 'nothing' : `${kind} ${note.job}`).toEqual(remains);
 });
 
 it.each<[string, Case, boolean]>([

@@ -68,7 +68,8 @@ async function resume(
   found: readonly FoundMember[],
   joblog?: KnownLog,
 ): Promise<Joined> {
-  const [memory, keepsFailed] = [selectMemory(found), joblog?.keepsFailed];
+  const memory = selectMemory(found);
+  const keepsFailed = joblog?.keepsFailed;
   if (memory[0]?.workspace !== undefined) await check.checkJob(memory[0].job, memory[0].workspace);
   if (joblog === undefined || countsByValue(joblog, memory)) {
     const jobs = await check.markJobs(await describeJobs(context, memory, joblog), memory);
@@ -127,7 +128,8 @@ async function noteUnfinished(context: MemberContext, newest: FoundMember | unde
     return;
   const view = await findJob(context, newest.job);
   if (view === undefined || isOutdated(view) || view.items.committed === view.items.total) return;
-  const [{ committed, total }, interrupted] = [view.items, await listInterrupted(context.proofs, view)];
+  const { committed, total } = view.items;
+  const interrupted = await listInterrupted(context.proofs, view);
   if (committed + interrupted.length === 0) return;
   const done = `${formatNumber(committed)} of ${formatCount(total, 'item')} done`;
   context.note(`job ${view.id} of this command is unfinished, with ${done}. Without --resume, all given items run`);

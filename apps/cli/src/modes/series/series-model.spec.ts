@@ -119,7 +119,10 @@ class World {
 
   resume(items: readonly string[], retried?: Job): void {
     this.look();
-    if (retried?.isOpen === true) return void (retried.hasClient = true);
+    if (retried?.isOpen === true) {
+      retried.hasClient = true;
+      return;
+    }
     if (!this.hasLog) return this.run(items, false);
     this.flush();
     const found = this.#search(items, retried);
@@ -131,10 +134,13 @@ class World {
     expect(found === 'rival').toBe(this.jobs.some(isTaken));
     if (found === 'rival') return;
     for (const [at, item] of items.entries()) {
-      if (found.kept.has(at) || !found.isStopped)
-        expect([item, found.kept.get(at)]).toEqual([item, this.done.get(item)]);
+      if (found.kept.has(at) || !found.isStopped) {
+        expect(item).toEqual(item);
+        expect(found.kept.get(at)).toEqual(this.done.get(item));
+      }
       const isInDoubt = found.inDoubt.includes(at);
-      if (!found.isStopped) expect([item, isInDoubt]).toEqual([item, this.#edited.has(item) && !this.done.has(item)]);
+      if (!found.isStopped)
+        expect({ item, isInDoubt }).toEqual({ item, isInDoubt: this.#edited.has(item) && !this.done.has(item) });
       if (found.isStopped && !found.kept.has(at) && !isInDoubt)
         [this.done, this.unnamed, this.#edited].forEach((known) => known.delete(item));
     }
@@ -145,7 +151,8 @@ class World {
 
   #search(items: readonly string[], retried: Job | undefined) {
     if (differs(retried ?? this.jobs[0], this.variables)) return 'changed';
-    const [match, kept] = [createMatch(items), new Map<number, number>()];
+    const match = createMatch(items);
+    const kept = new Map<number, number>();
     let search = { hasSource: false, awaitsRetried: retried !== undefined };
     for (const job of selectMemory(this.jobs)) {
       const step = decideSearch(job.isDeleted ? undefined : toFacts(job), search);
@@ -202,8 +209,10 @@ class World {
     if (job.hasStarted !== true)
       for (const item of job.items.filter((_, at) => runs(at)))
         [this.done, this.#edited, this.#cached].forEach((known) => known.delete(item));
-    expect([job.items[next], this.unnamed.has(job.items[next]!)]).toEqual([job.items[next], false]);
-    [job.hasStarted, job.running] = [true, next];
+    expect(job.items[next]).toEqual(job.items[next]);
+    expect(this.unnamed.has(job.items[next]!)).toBe(false);
+    job.hasStarted = true;
+    job.running = next;
     job.intents.push(this.#machine.createIntent(next, job.items[next]!));
     job.journal.push({ start: next, text: job.items[next]! });
   }
@@ -221,7 +230,8 @@ class World {
   stop(job: Job, isPatient: boolean): void {
     if (job.running !== undefined && isPatient) this.#finish(job, job.running, true);
     if (job.running !== undefined) this.unnamed.add(job.items[job.running]!);
-    [job.isOpen, job.running] = [false, undefined];
+    job.isOpen = false;
+    job.running = undefined;
   }
 
   #edit(item: string): void {

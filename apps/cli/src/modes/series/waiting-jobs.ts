@@ -6,7 +6,8 @@ import type { Context } from '../../context.js';
 import { findJob, readOpenProofs, stopAbandonedJobs } from './abandoned-jobs.js';
 
 /** Time limit for the list of the waiting jobs, and for the end of abandoned ones (ms). */
-const [listMs, stopMs] = [3_000, 20_000];
+const listMs = 3_000;
+const stopMs = 20_000;
 
 /** Returns a context whose client first stops the jobs that have lost their own client. So no command shows such a job as running. */
 export function withoutAbandonedJobs(context: Context): Context {
@@ -31,7 +32,8 @@ export async function listWaitingJobs(context: Context, isStopping: boolean): Pr
     const detached = (await readOpenProofs(proofs)).filter(({ isDetached }) => isDetached);
     const client = detached.length === 0 ? undefined : await context.createClient();
     if (!(client instanceof CliClient) || client.endpoint.home === undefined) return [];
-    const [watch, signal] = [new ClientWatch(proofs, context.clock), AbortSignal.timeout(listMs)];
+    const watch = new ClientWatch(proofs, context.clock);
+    const signal = AbortSignal.timeout(listMs);
     const notes = detached.map(async (proof) => {
       const waits = proof.job !== undefined && (isStopping || (await watch.observe(proof)) !== 'present');
       const view = waits ? await findJob({ client, signal }, proof.job) : undefined;

@@ -73,7 +73,9 @@ describe('the file service in the background', () => {
     unlock?.();
     const whenFree = await tries();
     cluster = 'other';
-    expect([whileLocked, whenFree, await tries()]).toEqual([false, true, false]);
+    expect(whileLocked).toBe(false);
+    expect(whenFree).toBe(true);
+    expect(await tries()).toBe(false);
   });
 
   it.each([
@@ -90,12 +92,15 @@ describe('the file service in the background', () => {
   it('stays the client of its job after another refusal, until a signal', async () => {
     await submit();
     refusePolls(403, 'WORKSPACE_KEY_MISSING');
-    const [signs, serving] = [new ProofFolder(getEnv()).getClientSigns(toWorkspaceId(key)), serve()];
+    const signs = new ProofFolder(getEnv()).getClientSigns(toWorkspaceId(key));
+    const serving = serve();
     const hasAskedSince = (at: number) => at >= 0 && stub.requests.includes('/v1/jobs/j-1', at);
     await until(() => hasAskedSince(stub.requests.indexOf('/v1/jobs/j-1/workspace')));
     const before = await signs.isListening();
     stub.interrupt?.('SIGTERM');
-    expect([before, (await serving).code, await signs.isListening()]).toEqual([true, 0, false]);
+    expect(before).toBe(true);
+    expect((await serving).code).toBe(0);
+    expect(await signs.isListening()).toBe(false);
   });
 
   it('ends when its proof is deleted', async () => {

@@ -96,7 +96,8 @@ export class NodeStreams {
 
   /** Outlasts an outage, because the node would otherwise lose the work of its part. */
   async #findNodes(attempts: JobAttempt[]): Promise<(string | null)[]> {
-    const [{ client, job }, { signal }] = [this.served, this.#stopped];
+    const { client, job } = this.served;
+    const { signal } = this.#stopped;
     while (!signal.aborted) {
       try {
         return (await client.call(api.findAttemptNodes, { job, attempts }, { signal })).nodes;

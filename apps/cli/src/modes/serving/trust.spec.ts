@@ -4,7 +4,8 @@ import { toWorkspaceId } from '@das/workspace';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();
-let [key, cluster] = ['', ''];
+let key = '';
+let cluster = '';
 const das = (words: string[], url = stub.url) =>
   stub.das(words, { DAS_URL: url, HOME: stub.cwd, PATH: process.env['PATH']! });
 

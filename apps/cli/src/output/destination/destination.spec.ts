@@ -26,7 +26,12 @@ describe('the destination of a result', () => {
   });
 
   const at = (name: string): string => join(cwd, name);
-  const io = () => ({ cwd, out: async (data: string | Uint8Array) => void (printed += String(data)) });
+  const io = () => ({
+    cwd,
+    out: async (data: string | Uint8Array) => {
+      printed += String(data);
+    },
+  });
   async function write(output: string, content = 'new\n'): Promise<void> {
     const into = await openDestination(output, io());
     await into.write(Buffer.from(content));
@@ -38,7 +43,8 @@ describe('the destination of a result', () => {
     await into.write(Buffer.from('1\n'));
     expect(() => readFileSync(at('r'))).toThrow('ENOENT');
     await into.finish();
-    expect([readFileSync(at('r'), 'utf8'), readdirSync(cwd)]).toEqual(['1\n', ['r']]);
+    expect(readFileSync(at('r'), 'utf8')).toBe('1\n');
+    expect(readdirSync(cwd)).toEqual(['r']);
   });
 
   it('keeps its content if the result is discarded', async () => {
@@ -46,14 +52,16 @@ describe('the destination of a result', () => {
     const into = await openDestination('r', io());
     await into.write(Buffer.from('half'));
     await into.abandon();
-    expect([readFileSync(at('r'), 'utf8'), readdirSync(cwd)]).toEqual(['old', ['r']]);
+    expect(readFileSync(at('r'), 'utf8')).toBe('old');
+    expect(readdirSync(cwd)).toEqual(['r']);
   });
 
   it('has the mode of the file that it replaces', async () => {
     writeFileSync(at('r'), 'old');
     chmodSync(at('r'), 0o640);
     await write('r');
-    expect([statSync(at('r')).mode & 0o7777, readFileSync(at('r'), 'utf8')]).toEqual([0o640, 'new\n']);
+    expect(statSync(at('r')).mode & 0o7777).toBe(0o640);
+    expect(readFileSync(at('r'), 'utf8')).toBe('new\n');
   });
 
   it('may have a name of the maximum length', async () => {
@@ -65,7 +73,8 @@ describe('the destination of a result', () => {
     writeFileSync(at('r'), 'old');
     await checkOutput('r', io());
     await checkOutput('s', io());
-    expect([readFileSync(at('r'), 'utf8'), readdirSync(cwd)]).toEqual(['old', ['r']]);
+    expect(readFileSync(at('r'), 'utf8')).toBe('old');
+    expect(readdirSync(cwd)).toEqual(['r']);
   });
 
   describe('in a folder of another user', () => {
@@ -88,7 +97,8 @@ describe('the destination of a result', () => {
       await into.write(Buffer.from('new\n'));
       expect(readFileSync(at('r'), 'utf8')).toBe('old');
       await into.finish();
-      expect([readFileSync(at('r'), 'utf8'), readdirSync(cwd)]).toEqual(['new\n', ['r']]);
+      expect(readFileSync(at('r'), 'utf8')).toBe('new\n');
+      expect(readdirSync(cwd)).toEqual(['r']);
     });
 
     it('is rejected with the name of the folder if it is a new file', async () => {
@@ -104,14 +114,16 @@ describe('the destination of a result', () => {
     symlinkSync('deep/r', at('one'));
     symlinkSync('one', at('two'));
     await write('two');
-    expect([lstatSync(at('two')).isSymbolicLink(), lstatSync(at('one')).isSymbolicLink()]).toEqual([true, true]);
+    expect(lstatSync(at('two')).isSymbolicLink()).toBe(true);
+    expect(lstatSync(at('one')).isSymbolicLink()).toBe(true);
     expect(readFileSync(at('deep/r'), 'utf8')).toBe('new\n');
   });
 
   it('is created if it is the missing target of a symbolic link', async () => {
     symlinkSync('later', at('link'));
     await write('link');
-    expect([lstatSync(at('link')).isSymbolicLink(), readFileSync(at('later'), 'utf8')]).toEqual([true, 'new\n']);
+    expect(lstatSync(at('link')).isSymbolicLink()).toBe(true);
+    expect(readFileSync(at('later'), 'utf8')).toBe('new\n');
   });
 
   it('is written directly if it is a pipe', async () => {
@@ -122,7 +134,8 @@ describe('the destination of a result', () => {
       await write(name, `${name}\n`);
       expect(await read).toBe(`${name}\n`);
     }
-    expect([lstatSync(at('pipe')).isFIFO(), readdirSync(cwd).sort()]).toEqual([true, ['link', 'pipe']]);
+    expect(lstatSync(at('pipe')).isFIFO()).toBe(true);
+    expect(readdirSync(cwd).sort()).toEqual(['link', 'pipe']);
   });
 
   it('throws OutputClosedError if the reader of a pipe has closed it', async () => {
@@ -137,7 +150,8 @@ describe('the destination of a result', () => {
   it.each(['-', '/dev/stdout', '/dev/fd/1', 'link'])('is standard output for the name %s', async (name) => {
     symlinkSync('/dev/stdout', at('link'));
     await write(name);
-    expect([printed, readdirSync(cwd)]).toEqual(['new\n', ['link']]);
+    expect(printed).toBe('new\n');
+    expect(readdirSync(cwd)).toEqual(['link']);
   });
 
   it.each([

@@ -111,7 +111,8 @@ export class CommandResults {
   }
 
   async #printAll(signal: AbortSignal, onPrinted: PrintListener): Promise<void> {
-    const [{ io }, { gnu }] = [this.context, this.plan];
+    const { io } = this.context;
+    const { gnu } = this.plan;
     const { stdout, stderr } = this.#chooseStreams();
     const lines = stdout && this.#readJson(signal);
     if (gnu.lineBuffer === true) return this.#printLive({ stdout, stderr }, signal, onPrinted);

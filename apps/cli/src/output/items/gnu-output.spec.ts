@@ -14,7 +14,9 @@ type Job = readonly [items: string, finished: string, unflushed?: Ranges];
 let cwd: string;
 /** The items of the job before that the last job has printed ahead of its own. */
 let printedFirst: string;
-beforeEach(() => void (cwd = createTestFolder()));
+beforeEach(() => {
+  cwd = createTestFolder();
+});
 
 const toOutput = (letter: string) => ({
   stdout: '',
@@ -30,7 +32,9 @@ const listOutcomes = ([items, finished]: Job): CommandOutcome[] =>
 const createReader = (job: Job): JobReader => ({
   batches: Readable.from([listOutcomes(job)]),
   readItem: async (item) => JSON.stringify(job[0][item]),
-  print: async (outcomes) => void (printedFirst += outcomes.map(({ item }) => job[0][item]).join('')),
+  print: async (outcomes) => {
+    printedFirst += outcomes.map(({ item }) => job[0][item]).join('');
+  },
 });
 
 /**
@@ -57,7 +61,8 @@ async function resume(own: Job, before?: Job, inJournal = '', printedMax = Infin
 
 it('logs an item only after its output, which the next job prints even if the item has left the input', async () => {
   expect(await resume(['abc', 'abc'], undefined, '', 1)).toBe('1a');
-  expect([await resume(['cd', 'cd'], ['abc', 'abc']), printedFirst]).toEqual(['1a 2b 1c 2d', 'b']);
+  expect(await resume(['cd', 'cd'], ['abc', 'abc'])).toBe('1a 2b 1c 2d');
+  expect(printedFirst).toBe('b');
 });
 
 describe('a job log that a crash has shortened', () => {
@@ -66,8 +71,10 @@ describe('a job log that a crash has shortened', () => {
     expect(await resume(['e', 'e'], ['abcde', 'abc'], 'cd')).toBe('1a 2b 3c 4d 1e');
   });
 
-  it('gets neither the line nor the output of an unflushed item, which runs again', async () =>
-    expect([await resume(['b', ''], ['ab', 'ab', [{ from: 1, to: 2 }]]), printedFirst]).toEqual(['1a', 'a']));
+  it('gets neither the line nor the output of an unflushed item, which runs again', async () => {
+    expect(await resume(['b', ''], ['ab', 'ab', [{ from: 1, to: 2 }]])).toBe('1a');
+    expect(printedFirst).toBe('a');
+  });
 
   it('gets a half-written line again', async () => {
     await resume(['abc', 'ab']);

@@ -115,7 +115,8 @@ export class BatchWriter {
 
   async flush(): Promise<void> {
     const [first, ...more] = this.#pieces;
-    [this.#pieces, this.#bytes] = [[], 0];
+    this.#pieces = [];
+    this.#bytes = 0;
     if (first !== undefined)
       await this.into[this.#stream]?.(more.length === 0 ? first : Buffer.concat([first, ...more]));
   }

@@ -6,7 +6,11 @@ import { LivePrinter } from './live-printer.js';
 function setUp(keepsOrder = false) {
   const clock = new FakeClock();
   let text = '';
-  const writer = new BatchWriter({ stdout: async (bytes) => void (text += Buffer.from(bytes).toString()) });
+  const writer = new BatchWriter({
+    stdout: async (bytes) => {
+      text += Buffer.from(bytes).toString();
+    },
+  });
   const printer = new ItemPrinter(writer, () => {
     throw new Error('no objects');
   });

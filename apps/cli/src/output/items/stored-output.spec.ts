@@ -14,7 +14,8 @@ const stdout = { $bytes: bytes.length, sha256: 'a'.repeat(64), crc32: crc32(byte
 
 /** The cluster names `key`, and sends `content`. The file `o-1` has the same content. */
 function setUp(key: string, content = bytes) {
-  const [home, methods] = [createTestFolder(), [] as unknown[]];
+  const home = createTestFolder();
+  const methods: unknown[] = [];
   const file = join(home, 'objects', 'o-1');
   mkdirSync(join(home, 'objects'));
   writeFileSync(file, content);

@@ -21,7 +21,8 @@ export function JobControls({ job, row }: { readonly job: JobView; readonly row:
   const [isOpen, setOpen] = useState(false);
   const isSupported = useSupport('PATCH /v1/jobs/{id}');
   const isLost = useLive('connection')?.state === 'lost';
-  const [pause, edit] = [useChange(job.id), useChange(job.id)];
+  const pause = useChange(job.id);
+  const edit = useChange(job.id);
   const isPaused = job.waiting?.code === 'paused';
   // Another client can change the job. The stream reports a pause, but no options.
   const differs = isPaused !== (row.waiting?.code === 'paused');

@@ -12,10 +12,13 @@ const node = parseNodeId('node-1');
 const start = (item: number) => ({ start: item, text: 'a' });
 const end = (item: number) => ({ end: item, result: { stdout: `${item}` } });
 const interrupted = 'item 2 was interrupted and runs again: a';
-let [folder, notes, runs] = [new JournalFolder(''), [] as string[], 0];
+let folder = new JournalFolder('');
+let notes: string[] = [];
+let runs = 0;
 
 beforeEach(async () => {
-  [folder, notes] = [new JournalFolder(join(createTestFolder(), 'journals')), []];
+  folder = new JournalFolder(join(createTestFolder(), 'journals'));
+  notes = [];
   await folder.create();
 });
 
@@ -50,13 +53,15 @@ describe('a later attempt', () => {
   it('fences the earlier one, takes its results, and names its running item', async () => {
     const { fence } = await runKilled();
     const next = await runAttempt();
-    expect([statSync(fence).size, statSync(next.fence).size]).toEqual([1, 0]);
-    expect([next.finished, notes]).toEqual([[end(0)], [interrupted]]);
+    expect(statSync(fence).size).toBe(1);
+    expect(statSync(next.fence).size).toBe(0);
+    expect({ finished: next.finished, notes }).toEqual({ finished: [end(0)], notes: [interrupted] });
   });
 
   it('reads a journal only behind its fence', async () => {
     const { fence } = await runKilled();
-    const [read, sizes] = [folder.read.bind(folder), [] as number[]];
+    const read = folder.read.bind(folder);
+    const sizes: number[] = [];
     folder.read = (name) => (sizes.push(statSync(fence).size), read(name));
     await runAttempt();
     expect(sizes).toEqual([1, 1]);
@@ -74,7 +79,8 @@ describe('a later attempt', () => {
     const stale = createAttempt({ findNode: () => undefined });
     await expect(stale.handOver(Promise.resolve())).rejects.toThrow(RefusedError);
     await stale.close(false);
-    expect([notes, readdirSync(folder.path).length]).toEqual([[], 3]);
+    expect(notes).toEqual([]);
+    expect(readdirSync(folder.path).length).toBe(3);
   });
 
   it.each([
@@ -82,7 +88,10 @@ describe('a later attempt', () => {
     ['a missing folder', () => rmSync(folder.path, { recursive: true })],
   ])('names all items after %s', async (_, damage) => {
     damage((await runKilled()).path);
-    expect([(await runAttempt()).finished, notes]).toEqual([[], [expect.stringContaining('items 1-5 may have run')]]);
+    expect({ finished: (await runAttempt()).finished, notes }).toEqual({
+      finished: [],
+      notes: [expect.stringContaining('items 1-5 may have run')],
+    });
   });
 
   it('trusts the end of a journal after a restart only if its attempt has closed it', async () => {
@@ -117,7 +126,7 @@ describe('the end of an attempt', () => {
 
   it('keeps only the interrupted item after a stop', async () => {
     await commit((await runKilled()).journal, 1);
-    expect([(await runAttempt()).finished, notes]).toEqual([[], [interrupted]]);
+    expect({ finished: (await runAttempt()).finished, notes }).toEqual({ finished: [], notes: [interrupted] });
   });
 
   it('records that the items of an earlier journal are committed', async () => {
@@ -125,6 +134,8 @@ describe('the end of an attempt', () => {
     const { journal, replay } = await runAttempt();
     journal.markReported();
     await commit(journal, 5);
-    expect([(await runAttempt()).finished, notes.length, existsSync(replay!)]).toEqual([[], 1, false]);
+    expect((await runAttempt()).finished).toEqual([]);
+    expect(notes.length).toBe(1);
+    expect(existsSync(replay!)).toBe(false);
   });
 });

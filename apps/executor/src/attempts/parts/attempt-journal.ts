@@ -89,7 +89,8 @@ export class AttemptJournal {
     for (const { topic, message } of notes) await this.context.logs.noteRepeat(this.assignment.job, topic, message);
     this.#writer = gone;
     this.#continuesOthers = finished.length + notes.length > 0;
-    const [folder, json] = [this.#folder!, finished.length === 0 ? undefined : JSON.stringify(finished)];
+    const folder = this.#folder!;
+    const json = finished.length === 0 ? undefined : JSON.stringify(finished);
     const paths = await folder.handOver(this.name, json).catch((error: unknown) => refuseFolder(folder, error));
     return { ...paths, isShared };
   }

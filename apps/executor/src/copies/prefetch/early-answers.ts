@@ -27,11 +27,13 @@ export class EarlyAnswers {
   /** Lets the first request of the part carry as many questions as fit, and keeps the answers. */
   async askWithBegin(questions: Questions, begin: (first: Questions) => Promise<Begun>): Promise<Begun> {
     const paths = questions.paths.filter((path) => this.findUsed(path) === undefined).slice(0, fileMessagePaths);
-    const [wanted, askedAt] = [new Set(questions.inputs), this.job.clock.monotonic()];
+    const wanted = new Set(questions.inputs);
+    const askedAt = this.job.clock.monotonic();
     const begun = await begin({ paths, inputs: paths.filter((path) => wanted.has(path)), folders: questions.folders });
     const contents = new Map(begun.extents.map(({ path, content }) => [path, content]));
     for (const [at, path] of paths.slice(0, begun.facts.length).entries()) {
-      const [facts, content] = [begun.facts[at]!, contents.get(path)];
+      const facts = begun.facts[at]!;
+      const content = contents.get(path);
       this.#facts.set(path, { facts: Promise.resolve(facts), askedAt });
       if (facts.entry && content) this.job.extents.adopt({ path, entry: facts.entry, extent: 0 }, content);
     }

@@ -34,7 +34,9 @@ export class PythonPrefetcher implements Prefetcher {
   /** Python reads a file in each of its `.dist-info` folders. */
   async #followScan(path: string): Promise<void> {
     const { index } = this.software;
-    const [name, type, parent] = [basename(path), extname(dirname(path)), dirname(dirname(path))];
+    const name = basename(path);
+    const type = extname(dirname(path));
+    const parent = dirname(dirname(path));
     const key = join(parent, type, name);
     if (type === '' || this.#scans.set(key, (this.#scans.get(key) ?? 0) + 1).get(key) !== scanFolders.least) return;
     const siblings = [...(index.findNames(parent) ?? [])]

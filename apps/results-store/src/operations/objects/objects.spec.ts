@@ -39,7 +39,8 @@ describe('objects in Postgres', () => {
   });
 
   it('replace a doubted copy only if it is damaged', async () => {
-    const [good, bad] = [encodeText('x'), encodeText('y')];
+    const good = encodeText('x');
+    const bad = encodeText('y');
     const send = async (key: string, raw: Uint8Array) => {
       await store.putObjectPage({ key, page: 0, confirmed: 0 }, raw);
       await store.sealObject({ sha256, key, bytes: raw.length });
@@ -77,7 +78,7 @@ describe('objects in Postgres', () => {
       await store.deleteJob({ job });
       counts.push(await countAfter(60_000));
     }
-    expect([counts, await sql('select from job_objects')]).toEqual([[1, 0], []]);
+    expect({ counts, sql: await sql('select from job_objects') }).toEqual({ counts: [1, 0], sql: [] });
   });
 
   it('leave no bytes behind if their upload was deleted before it was complete', async () => {

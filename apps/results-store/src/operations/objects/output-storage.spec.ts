@@ -35,7 +35,9 @@ const listFiles = () => Promise.allSettled(requests).then(() => readdirSync(fold
 const begin = (key: string) => store.putObjectPage({ key, page: 0, confirmed: 0, job }, Buffer.from('a'));
 
 beforeEach(async () => {
-  [folder, requests, bytesThroughStore] = [createTestFolder(), [], 0];
+  folder = createTestFolder();
+  requests = [];
+  bytesThroughStore = 0;
   store = await testStore(postgres.url, undefined, undefined, folder);
   job = await new Scenario(store, store).create();
   const ask = (async ({ name }: Operation<never, unknown>, body: never, raw = new Uint8Array()) => {
@@ -57,7 +59,7 @@ it.each<[string, number, WritePage | undefined, number]>([
 ])('output %s, and becomes an object of its job', async (_, size, writePage, expected) => {
   const bytes = randomBytes(size);
   const stored = await outputs.store([bytes.subarray(0, 7), bytes.subarray(7)], job, writePage);
-  expect([stored, bytesThroughStore]).toEqual([describeBytes(bytes), expected]);
+  expect({ stored, bytesThroughStore }).toEqual({ stored: describeBytes(bytes), bytesThroughStore: expected });
   const { key } = (await store.findObjects({ objects: [stored.sha256], heldBy: job })).objects[0]!;
   expect(await listFiles()).toEqual([key]);
   expect(readFileSync(join(folder, key)).equals(bytes)).toBe(true);

@@ -25,7 +25,8 @@ interface HeadRow {
 
 /** Returns a handler for `readItems`, with a cache of its own. */
 export function createItemReader(): StoreOperation<'readItems'> {
-  const [cache, searches] = [new BlockCache(), new Map<string, Promise<HeadRow[]>>()];
+  const cache = new BlockCache();
+  const searches = new Map<string, Promise<HeadRow[]>>();
   // Small parts that start together usually lie in one block, so one search finds it for all.
   const search = async (db: Database, request: StoreRequest<'readItems'>): Promise<HeadRow[]> => {
     const key = `${request.job} ${request.generation}`;

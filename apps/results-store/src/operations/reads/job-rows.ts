@@ -77,7 +77,8 @@ function selectMatching(db: Database, position: Position, filter: Filter): Build
 }
 
 const gather = inline(encodeOutputKind('gather'));
-const [map, main] = [inline(encodeOutputKind('map')), inline(encodeOutputKind('main'))];
+const map = inline(encodeOutputKind('map'));
+const main = inline(encodeOutputKind('main'));
 /** Adds the counts of the items and the size of the result to the first `count` jobs. */
 const selectRows = (jobs: Builder, count: number, order: Sql): Sql => sql`
   select j.id, j.name, j.state, j.sealed, j.is_paused, j.items, j.cut, j.rejected, j.failure, j.created_at, j.finished_at, ${sumsColumns}, r.*

@@ -30,12 +30,10 @@ interface TimedJob {
 }
 
 const toCode = (state: Parameters<typeof encodeEndedState>[0]): Sql => inline(encodeEndedState(state));
-const [committed, failed, cancelled, replaced] = [
-  toCode('committed'),
-  toCode('failed'),
-  toCode('cancelled'),
-  toCode('replaced'),
-];
+const committed = toCode('committed');
+const failed = toCode('failed');
+const cancelled = toCode('cancelled');
+const replaced = toCode('replaced');
 const mapCode = inline(encodePartKind('map'));
 
 /**

@@ -53,7 +53,8 @@ describe('AlertBook', () => {
   });
 
   it('continues the alerts of another node, and does not repeat them', () => {
-    const [first, second] = [new AlertBook(), new AlertBook()];
+    const first = new AlertBook();
+    const second = new AlertBook();
     for (const alert of update(first, [late], 0)) second.record(alert, 'begin', at(500));
     expect(update(second, [late], 1_000)).toEqual([]);
     expect(second.listUnnotified()).toEqual([]);
@@ -128,7 +129,7 @@ it('reports a hundred nodes with the same problem in one alert, which lasts unti
   const many = Array.from({ length: 100 }, (_, i) => ({ ...late, node: parseNodeId(`n-${i}`) }));
   update(book, [late], 0);
   const [group, ...others] = update(book, [late, ...many], 1_000);
-  expect([group?.node, others]).toEqual([undefined, []]);
+  expect({ node: group?.node, others }).toEqual({ node: undefined, others: [] });
   expect(group?.text).toMatch(/^100 nodes \(n-0, .* and 91 others\); for example, late$/);
   // The node that had its own alert keeps it.
   update(book, [late, ...many.slice(99)], 100_000);

@@ -89,7 +89,8 @@ export class ItemOutputs {
   /** Yields the bytes of the items in input order: for each one its standard output, and then its standard error. */
   async *readFrames(record: JobRecord, query: Query, gone?: () => boolean): AsyncGenerator<OutputFrame[], void> {
     const streams = query.stream === undefined ? outputStreams : [query.stream];
-    let [toSkip, size] = [query.from, 0];
+    let toSkip = query.from;
+    let size = 0;
     const batch: OutputFrame[] = [];
     for await (const outcomes of this.readOutcomes(record, gone)) {
       for await (const { stream, data } of this.#expand(record, outcomes, streams)) {

@@ -60,7 +60,8 @@ export class JobFiles {
     const files: OutputFile[] = [];
     const text = search.toLowerCase();
     let last: FilePosition | undefined;
-    let [bytes, read] = [0, 0];
+    let bytes = 0;
+    let read = 0;
     const first = after === undefined ? findStartOf(fromItem) : parsePosition(after);
     for await (const { file, position } of this.list(job, first)) {
       const matches = (file.item ?? Infinity) >= fromItem && file.path.toLowerCase().includes(text);

@@ -8,7 +8,8 @@ import { JobStream } from './job-stream.js';
 describe('JobStream', () => {
   it('does not end the stream of an ended job before a slow follower has delivered the stored events', async () => {
     const job = parseJobId('j-1');
-    const [clock, events] = [new FakeClock(), new MemoryEventLog()];
+    const clock = new FakeClock();
+    const events = new MemoryEventLog();
     await events.append({ event: 'note', job, at: 1, message: 'late' });
     const follow = events.follow.bind(events);
     events.follow = async (...request) => clock.callAfter(1_000, () => void follow(...request));
@@ -19,6 +20,6 @@ describe('JobStream', () => {
     const options = { after: 0, kinds: ['note'] as const, isLast: () => false, graceMs: 300 };
     const ended = new JobStream(clock, events, store, signals).follow(job, options, sink, ({ event }) => event.event);
     for (let step = 0; step < 20; step++) await clock.advanceAsync(100);
-    expect([await ended, write.mock.calls]).toEqual(['over', [['note']]]);
+    expect({ ended: await ended, calls: write.mock.calls }).toEqual({ ended: 'over', calls: [['note']] });
   });
 });

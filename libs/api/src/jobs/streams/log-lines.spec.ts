@@ -23,7 +23,9 @@ const texts = ({ lines }: { lines: { text: string }[] }): string[] => lines.map(
 describe('collectLines', () => {
   it('returns the newest lines first, and counts the older ones', async () => {
     const found = await collectLines(events(10), { after: undefined, limit: 3 });
-    expect([texts(found), found.next, found.omitted]).toEqual([['9b', '10a', '10b'], 10, 17]);
+    expect(texts(found)).toEqual(['9b', '10a', '10b']);
+    expect(found.next).toBe(10);
+    expect(found.omitted).toBe(17);
     expect(found.lines[0]).toMatchObject({ at: 5, node: 'n', part: 'map:0-1', err: false });
   });
 
@@ -51,7 +53,8 @@ describe('collectLines', () => {
     it('returns as many of the newest lines as fit into a message', async () => {
       const page = await collectLines(events(100, 0, padding), { after: undefined, limit: 1_000 });
       expect(countBytes(page)).toBeLessThan(limits.payloadBytesMax);
-      expect([texts(page).at(-2), page.lines.length + page.omitted]).toEqual(['100a', 200]);
+      expect(texts(page).at(-2)).toBe('100a');
+      expect(page.lines.length + page.omitted).toBe(200);
     });
 
     it('returns every line once, in pages that fit into a message', async () => {
@@ -67,7 +70,7 @@ describe('collectLines', () => {
 
     it('returns an event that is larger than a page', async () => {
       const page = await collectLines(events(2, 0, 'x'.repeat(limits.pageBytesMax)), { after: 0, limit: 1_000 });
-      expect([page.lines.length, page.next, page.more]).toEqual([2, 1, true]);
+      expect({ lines: page.lines.length, next: page.next, more: page.more }).toEqual({ lines: 2, next: 1, more: true });
     });
   });
 });

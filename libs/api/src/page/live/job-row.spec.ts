@@ -29,7 +29,11 @@ const failure = { code: 'ITEM_FAILED', message: 'ValueError: bad luck\nmore', it
 describe('toRow', () => {
   it('shows an idle open job as running, without a total', () => {
     const row = toRow(stored({ sealed: false, items: 250 }), context({ slots: 0 }));
-    expect([row.state, row.summary, row.items]).toEqual(['running', 'Open for more items', undefined]);
+    expect({ state: row.state, summary: row.summary, items: row.items }).toEqual({
+      state: 'running',
+      summary: 'Open for more items',
+      items: undefined,
+    });
   });
 
   it('estimates the time left from the measured speed, or from the average since the submission', () => {
@@ -40,7 +44,9 @@ describe('toRow', () => {
 
   it('estimates nothing while an item has been running for longer than the estimate', () => {
     const estimate = (rate: number, oldestMs: number) => toRow(stored(), context({ rate, oldestMs })).leftMs;
-    expect([estimate(75, 9_000), estimate(75, 60_000), estimate(750, 2_000)]).toEqual([10_000, undefined, 1_000]);
+    expect(estimate(75, 9_000)).toBe(10_000);
+    expect(estimate(75, 60_000)).toBeUndefined();
+    expect(estimate(750, 2_000)).toBe(1_000);
   });
 
   it.each<[string, Partial<StoredRow>, Partial<RowContext>]>([
@@ -98,7 +104,8 @@ describe('ProgressRates', () => {
 
 describe('shareResult', () => {
   it('loads once for all callers during the given time', async () => {
-    let [now, loads] = [0, 0];
+    let now = 0;
+    let loads = 0;
     const read = shareResult(
       { monotonic: () => now as never },
       () => 1_000,

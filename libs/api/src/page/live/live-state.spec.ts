@@ -13,7 +13,8 @@ const createState = (bus: object, monotonic: () => number): LiveState =>
   );
 
 it('the state of the web page contains a job that has just ended, without reading the ended jobs every second', async () => {
-  let [now, reads] = [0, 0];
+  let now = 0;
+  let reads = 0;
   let endJob = (): unknown => undefined;
   const openJobs: object[] = [];
   const endedJobs: object[] = [];
@@ -67,5 +68,6 @@ it('a lost node is in the list of changes, even if many jobs have changed since'
     body: replies.get(operation) ?? { rows: lastEnded ? [] : rows, now: 0 },
   });
   const changes = await createState({ request }, () => 0).getChanges();
-  expect([changes.length, changes[0]]).toEqual([51, lost]);
+  expect(changes.length).toBe(51);
+  expect(changes[0]).toEqual(lost);
 });

@@ -48,7 +48,8 @@ const toProgressAgeMax: ToAgeMax = (loadMs) => Math.min(progressMsMax, Math.max(
 /** Time for which the totals of all jobs are cached for all open pages (ms). It is long, because counting reads the whole table. */
 const summaryMs = 10_000;
 /** Times for which the totals of all jobs, and the list of ended jobs, are cached while no job ends (ms). */
-const [quietSummaryMs, quietRowsMs] = [60_000, 20_000];
+const quietSummaryMs = 60_000;
+const quietRowsMs = 20_000;
 /** Timeout for the store. If it is exceeded, the page shows that the database does not respond. */
 const storeMs = 3_000;
 /**
@@ -247,7 +248,8 @@ export class LiveState implements OnApplicationShutdown {
       else if (!jobs.has(job)) jobs.set(job, slots);
     }
     const sum = (key: 'slots' | 'running'): number => available.reduce((total, node) => total + node[key], 0);
-    const [all, busy] = [sum('slots'), sum('running')];
+    const all = sum('slots');
+    const busy = sum('running');
     this.isFull = all > 0 && busy >= all;
     return { nodes, leader, jobs, oldest, all, busy };
   }

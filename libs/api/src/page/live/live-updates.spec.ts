@@ -6,7 +6,13 @@ it('all pages are updated every second, or every two seconds if every slot has b
   const state = { isFull: false };
   const updates = new LiveUpdates(clock, state);
   const counts = [0, 0];
-  const stops = counts.map((_, i) => updates.add({ update: async () => void (counts[i]! += 1) }));
+  const stops = counts.map((_, i) =>
+    updates.add({
+      update: async () => {
+        counts[i]! += 1;
+      },
+    }),
+  );
   expect(counts).toEqual([1, 1]);
   clock.advance(4_000);
   expect(counts).toEqual([5, 5]);

@@ -23,7 +23,8 @@ export class ProgressRates {
   /** Returns the number of items per second. Returns undefined if the speed was not measured for long enough. */
   getRate(id: string): number | undefined {
     const samples = this.#samples.get(id) ?? [];
-    const [first, last] = [samples[0], samples.at(-1)];
+    const first = samples[0];
+    const last = samples.at(-1);
     if (first === undefined || last === undefined || last.at - first.at < windowMs / 5) return undefined;
     return Math.max(0, (1_000 * (last.done - first.done)) / (last.at - first.at));
   }

@@ -123,7 +123,8 @@ function describeSlowItems(timeline: StoredTimeline, { slots, wallMs }: Facts): 
   const { itemMs } = timeline;
   const toExtraMs = ({ items, ms }: Items): number => ms - items * itemMs;
   const none: Items = { from: 0, items: 0, ms: 0 };
-  let [best, range] = [none, none];
+  let best = none;
+  let range = none;
   for (const { from, items, ms } of listParts(timeline)) {
     const isSlow = itemMs > 0 && ms / items >= slowFactor * itemMs;
     range = isSlow ? { from: range === none ? from : range.from, items: range.items + items, ms: range.ms + ms } : none;

@@ -91,10 +91,10 @@ describe('the notes of a report', () => {
   it('count the parts of each loss of a node once', () => {
     const losses = [ran('node-2', 0, 0, 1_000, lost), ran('node-2', 0, 2_000, 3_000, lost)];
     const [first, second] = toTexts(createJobReport(5_000, [...losses, ran('node-2', 0, 4_000, 5_000)]));
-    expect([first, second]).toEqual([
-      'node-2 was unavailable for 1.0 s; its part ran again. No result was lost.',
-      'node-2 was unavailable for 1.0 s; its part ran again. No result was lost.',
-    ]);
+    expect({ first, second }).toEqual({
+      first: 'node-2 was unavailable for 1.0 s; its part ran again. No result was lost.',
+      second: 'node-2 was unavailable for 1.0 s; its part ran again. No result was lost.',
+    });
   });
 
   it('name the items that take much longer than the median', () => {

@@ -30,7 +30,10 @@ describe('running attempts', () => {
   it('are added to a timeline with the slot and duration of the latest heartbeat', () => {
     const { slots, spans, counts } = timelineAt(1_000, [done(1_000)]);
     expect(slots[spans.lane[1]!]).toEqual([node, 1]);
-    expect([spans.start[1], spans.ms[1], spans.item[1], spans.items[1]]).toEqual([500, 500, 7, 2]);
+    expect(spans.start[1]).toBe(500);
+    expect(spans.ms[1]).toBe(500);
+    expect(spans.item[1]).toBe(7);
+    expect(spans.items[1]).toBe(2);
     expect(counts).toMatchObject({ done: 1, running: 1 });
   });
 
@@ -58,7 +61,8 @@ describe('the event for a web page', () => {
   });
 
   it('contains the attempts that ended recently, even if an earlier event contained them', () => {
-    const [one, other] = [recentAt(11_000, [done(10_900)]), recentAt(12_000, [done(10_900)])];
+    const one = recentAt(11_000, [done(10_900)]);
+    const other = recentAt(12_000, [done(10_900)]);
     expect(findSpansEvent(one, before)).toMatchObject({ spans: { out: ['done', 'running'], item: [10_900, 7] } });
     expect(findSpansEvent(other, one)).toBe(other.event);
   });
@@ -96,7 +100,8 @@ it('sums up the ended and the running attempts of each node, and reports the slo
   );
   // All slots were busy for the first 4 s. One node was slower than the others.
   const cells = names.map((node, i) => {
-    const [ms, code] = [64 * 4_000, 64 * (i === 700 ? 4_000 : 3_000)];
+    const ms = 64 * 4_000;
+    const code = 64 * (i === 700 ? 4_000 : 3_000);
     return { ...sums, node, slot: 0, bin: 39, ms, shownMs: ms, code, itemsCode: code };
   });
   const lost = names.slice(0, 100).map((node): SlotAttempt => {
@@ -117,7 +122,9 @@ it('sums up the ended and the running attempts of each node, and reports the slo
   const timelines = createTimelines(() => stored);
   const timeline = await timelines.read('j-1');
   expect([0, 39, 40, 90].map((bin) => timeline.bins?.busy[5]?.[bin])).toEqual([100, 100, 0, 50]);
-  expect([timeline.slots.length, timeline.widths?.[5], timeline.counts.running]).toEqual([1_000, 64, 32_000]);
+  expect(timeline.slots.length).toBe(1_000);
+  expect(timeline.widths?.[5]).toBe(64);
+  expect(timeline.counts.running).toBe(32_000);
   expect(JSON.stringify(stored).length).toBeLessThan(limits.pageBytesMax);
   const report = await timelines.readReport('j-1');
   expect(report).toMatchObject({ slots: 64_000, moreNodes: 990, nodes: { 0: { name: 'node-700', slots: 64 } } });
@@ -132,5 +139,8 @@ it('has one lane per node before the first attempt has ended', async () => {
     return options.wide ? createBinnedTimeline(times, range, [], [], [], options) : createTimeline(times, []);
   });
   const { widths, bins } = await timelines.read('j-1');
-  expect([widths?.length, widths?.[0], bins?.busy[0]?.[0], bins?.busy[0]?.[90]]).toEqual([1_000, 32, 0, 100]);
+  expect(widths?.length).toBe(1_000);
+  expect(widths?.[0]).toBe(32);
+  expect(bins?.busy[0]?.[0]).toBe(0);
+  expect(bins?.busy[0]?.[90]).toBe(100);
 });

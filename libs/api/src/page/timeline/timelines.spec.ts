@@ -46,7 +46,8 @@ describe('Timelines', () => {
   });
 
   it('start no second read while one is running, and repeat a failed read after a minute at the latest', async () => {
-    let [now, reads] = [0, 0];
+    let now = 0;
+    let reads = 0;
     let fail: (error: Error) => void = () => undefined;
     const request = (operation: unknown, _: object, { tryMs = 0 }: { tryMs?: number }) => {
       if (operation !== readTimeline) return Promise.resolve({ body: { changes: [] } });
@@ -91,10 +92,8 @@ describe('Timelines', () => {
       {} as never,
       heartbeats,
     );
-    const [one, other] = [
-      await timelines.readAttempts(parseJobId('j-1')),
-      await timelines.readAttempts(parseJobId('j-1')),
-    ];
+    const one = await timelines.readAttempts(parseJobId('j-1'));
+    const other = await timelines.readAttempts(parseJobId('j-1'));
     expect(one).toBe(other);
     expect(asked).toEqual([readTimeline]);
   });
@@ -116,7 +115,10 @@ describe('Timelines', () => {
       );
     const job = parseJobId('j-1');
     beforeEach(() => {
-      [now, asked, known, body] = [0, [], [], { startedAt: 1, slots: [], spans: emptySpans, counts: {} }];
+      now = 0;
+      asked = [];
+      known = [];
+      body = { startedAt: 1, slots: [], spans: emptySpans, counts: {} };
     });
 
     it('read only the attempts that ended since the previous read, and those that a cached timeline lacks', async () => {

@@ -45,7 +45,8 @@ const toStoredAgeMax: ToAgeMax<ReadTimeline> = (loadMs, timeline) => {
   return Math.max(storedMsMin, Math.min(restFactor * loadMs, timeline === undefined ? failedMsMax : Infinity));
 };
 /** Limits for the time for which recent attempts are cached (ms). The minimum is shorter than the interval of the live events. */
-const [recentMsMin, recentMsMax] = [900, 5_000];
+const recentMsMin = 900;
+const recentMsMax = 5_000;
 const toRecentAgeMax: ToAgeMax = (loadMs) => Math.min(recentMsMax, Math.max(recentMsMin, restFactor * loadMs));
 const readsMax = 100;
 const toSharedReport = convertOnce(createReport);

@@ -52,7 +52,7 @@ describe('cutting NDJSON', () => {
 
   it('rejects bytes that are not UTF-8, and reports the line', () => {
     const fault = catchFault(() => cut('json', [Uint8Array.of(0x31, 0x0a, 0x22, 0xff, 0x22)]));
-    expect([fault.code, fault.details.line]).toEqual(['INPUT_NOT_JSON', 2]);
+    expect({ code: fault.code, line: fault.details.line }).toEqual({ code: 'INPUT_NOT_JSON', line: 2 });
   });
 });
 
@@ -76,7 +76,7 @@ describe('the size of an item', () => {
 
   it('must not exceed the limit, even if only escaping makes the item too large', () => {
     const fault = catchFault(() => cutItems('json', `1\n"${'x'.repeat(limits.itemBytesMax)}"\n`));
-    expect([fault.code, fault.details.line]).toEqual(['INPUT_ITEM_TOO_LARGE', 2]);
+    expect({ code: fault.code, line: fault.details.line }).toEqual({ code: 'INPUT_ITEM_TOO_LARGE', line: 2 });
     expect(catchFault(() => cutItems('text', '"'.repeat(limits.itemBytesMax / 2))).code).toBe('INPUT_ITEM_TOO_LARGE');
   });
 
@@ -94,9 +94,10 @@ describe('blocks', () => {
       encodeText('0\n'.repeat(limits.blockItemsMax + 1)),
       encodeText(`"${'y'.repeat(300)}"\n`.repeat(2_000)),
     ]);
-    let [items, no] = [0, 0];
+    let items = 0;
+    let no = 0;
     for (const block of blocks) {
-      expect([block.no, block.from]).toEqual([no++, items]);
+      expect({ no: block.no, from: block.from }).toEqual({ no: no++, from: items });
       expect(block.bytes.length).toBeLessThanOrEqual(limits.blockBytes);
       expect(block.to - block.from).toBeLessThanOrEqual(limits.blockItemsMax);
       expect(decodeBlock(block).split('\n')).toHaveLength(block.to - block.from + 1);
@@ -146,7 +147,11 @@ describe('blocks', () => {
       fc.property(fc.nat(20), places, fc.constantFrom('{"a":}', 'nul', '1 2', '"\u0001"'), (before, cuts, bad) => {
         const bytes = encodeText(`${'[]\n'.repeat(before)}${bad}\n7\n`);
         const fault = catchFault(() => cut('json', splitBytes(bytes, cuts)));
-        expect([fault.code, fault.details.line, fault.details.text]).toEqual(['INPUT_NOT_JSON', before + 1, bad]);
+        expect({ code: fault.code, line: fault.details.line, text: fault.details.text }).toEqual({
+          code: 'INPUT_NOT_JSON',
+          line: before + 1,
+          text: bad,
+        });
       }),
     ));
 });

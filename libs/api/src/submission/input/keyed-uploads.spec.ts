@@ -42,7 +42,8 @@ describe('submissions with the same key', () => {
   let apis: Record<'a' | 'b', TestNode>;
 
   beforeEach(async () => {
-    [clock, closing] = [new FakeClock(), []];
+    clock = new FakeClock();
+    closing = [];
     hub = new MemoryHub(clock);
     store = await new FakeStore(createBus(node1, 'results-store')).start();
     apis = { a: await startApi(node1), b: await startApi(node2) };
@@ -58,7 +59,8 @@ describe('submissions with the same key', () => {
   async function startApi(node: NodeId): Promise<TestNode> {
     const bus = createBus(node, 'job-splitter');
     const log = { warn: () => undefined } as unknown as Logger;
-    const [front, running] = [new StoreClient(bus, clock, apiLimits.storeTimeoutMs), new RunningUploads(node, bus)];
+    const front = new StoreClient(bus, clock, apiLimits.storeTimeoutMs);
+    const running = new RunningUploads(node, bus);
     await bus.handle(jobsUploading, async ({ job }) => ({ uploading: running.has(job) }));
     return {
       uploads: new Uploads(clock, front, new JobCreator(node, bus, log, front, running), running),
@@ -127,7 +129,8 @@ describe('submissions with the same key', () => {
         code: 'IDEMPOTENCY_KEY_IN_USE',
       });
     expect(await outcome(first)).toEqual({ job: job.spec.job });
-    expect([store.jobs.size, store.abandoned.filter((id) => id === job.spec.job)]).toEqual([1, []]);
+    expect(store.jobs.size).toBe(1);
+    expect(store.abandoned.filter((id) => id === job.spec.job)).toEqual([]);
   });
 
   it.each([
@@ -155,7 +158,8 @@ describe('submissions with the same key', () => {
       (error: unknown) => (ended = error),
     );
     for (let steps = 0; ended === undefined && steps < 2 * lines; steps += 1) await clock.advanceAsync(minuteMs);
-    expect([ended, readInput(store.job(job.spec.job))]).toEqual(['running', text.join('')]);
+    expect(ended).toBe('running');
+    expect(readInput(store.job(job.spec.job))).toEqual(text.join(''));
   });
 
   it('are rejected before the second upload is complete', async () => {
@@ -190,7 +194,8 @@ describe('submissions with the same key', () => {
     await apis.a.die();
     const job = createKeyedJob(node2);
     expect(await outcome(apis.b.uploads.upload(job, [four]))).toEqual({ job: job.spec.job });
-    expect([[...store.jobs.keys()], store.abandoned[0]]).toEqual([[job.spec.job], lost.spec.job]);
+    expect([...store.jobs.keys()]).toEqual([job.spec.job]);
+    expect(store.abandoned[0]).toEqual(lost.spec.job);
   });
 
   it('create one job if the reply to the first was lost', async () => {

@@ -86,7 +86,7 @@ describe('a tar archive as input', () => {
     const items = readTarItems(bytes, objects, new FakeClock());
     let last = 0;
     for await (const blocks of cutFiles(items, { find } as never, { sample: 1 })) last = blocks.at(-1)?.to ?? last;
-    expect([last, stored.size]).toEqual([1, 1]);
+    expect({ last, storedSize: stored.size }).toEqual({ last: 1, storedSize: 1 });
   });
 
   it('is refused if it is incomplete or contains a link', async () => {

@@ -36,10 +36,12 @@ describe('storing new jobs', () => {
     let ids = 0;
     const createBus = (service: string) =>
       new TypedServiceBus(hub.connect(), { node: parseNodeId('node-1'), service }, clock, () => `id-${(ids += 1)}`);
-    const [bus, theirs] = [createBus('job-splitter'), createBus('results-store')];
+    const bus = createBus('job-splitter');
+    const theirs = createBus('results-store');
     store = await new FakeStore(theirs).start();
     const log = { warn: () => undefined } as unknown as Logger;
-    const [front, running] = [new StoreClient(bus, clock, apiLimits.storeTimeoutMs), new RunningUploads(bus.node, bus)];
+    const front = new StoreClient(bus, clock, apiLimits.storeTimeoutMs);
+    const running = new RunningUploads(bus.node, bus);
     creator = new JobCreator(bus.node, bus, log, front, running);
     uploads = new Uploads(clock, front, creator, running);
     closeStore = () => theirs.close();
@@ -99,7 +101,7 @@ describe('storing new jobs', () => {
     };
     const job = of();
     expect(await outcome(send(job))).toMatchObject({ state: 'running' });
-    expect([store.jobs.size, store.abandoned]).toEqual([1, []]);
+    expect({ jobs: store.jobs.size, abandoned: store.abandoned }).toEqual({ jobs: 1, abandoned: [] });
   });
 
   it('does not accept a job that can be read, but whose creation the store never confirms', async () => {
@@ -187,7 +189,8 @@ describe('storing new jobs', () => {
     it('continues if it paused for less than ten minutes', async () => {
       const job = uploadJob();
       const { state, ms } = await outcome(uploads.upload(job, blocks(9 * minuteMs)));
-      expect([state, readJobInput(job)]).toEqual(['running', '0\n1\n2\n3\n']);
+      expect(state).toBe('running');
+      expect(readJobInput(job)).toBe('0\n1\n2\n3\n');
       expect(ms).toBeGreaterThanOrEqual(9 * minuteMs);
     });
 

@@ -7,7 +7,8 @@ it('compares positions only for {#}', () => {
     const toKey = createSandboxKeys(spec as unknown as JobSpec, text);
     return toKey('{"n":7}', 0)[0] === toKey('{"n":7}', 1)[0];
   };
-  expect([ignoresPosition('echo {#}'), ignoresPosition('echo {n}')]).toEqual([false, true]);
+  expect(ignoresPosition('echo {#}')).toBe(false);
+  expect(ignoresPosition('echo {n}')).toBe(true);
 });
 
 it('ignores the order of the fields of an item', () => {

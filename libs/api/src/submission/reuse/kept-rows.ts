@@ -24,14 +24,18 @@ export class KeptRows {
 
   /** Adds results, which have no line ends. Short results of consecutive items are encoded together, which is much faster. */
   async addResults(results: readonly { readonly item: number; readonly result: string }[]): Promise<void> {
-    let [first, chars] = [0, 0];
+    let first = 0;
+    let chars = 0;
     let run: string[] = [];
     for (const { item, result } of results) {
       if (run.length > 0 && (item !== first + run.length || chars + result.length >= runCharsMax)) {
         await this.add(first, `${run.join('\n')}\n`, run.length);
         run = [];
       }
-      if (run.length === 0) [first, chars] = [item, 0];
+      if (run.length === 0) {
+        first = item;
+        chars = 0;
+      }
       run.push(result);
       chars += result.length + 1;
     }
@@ -76,6 +80,9 @@ export class KeptRows {
   async send(): Promise<void> {
     const request = { job: this.job, rows: this.#rows, objects: await this.#listHeldObjects() };
     await this.store.ask(keepResults, request, Buffer.concat(this.#chunks));
-    [this.#rows, this.#chunks, this.#objects, this.#bytes] = [[], [], new Set(), 0];
+    this.#rows = [];
+    this.#chunks = [];
+    this.#objects = new Set();
+    this.#bytes = 0;
   }
 }

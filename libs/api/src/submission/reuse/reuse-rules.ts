@@ -78,7 +78,8 @@ export function findObstacle({ spec: old, sealed }: JobRecord, spec: JobSpec): s
   if (!sealed) return `not all items of job ${old.job} are known`;
   if (old.retry?.mixed !== undefined)
     return `job ${old.job} has kept results from other ${old.retry.mixed.causes.join(' and ')}`;
-  const [before, now] = [listCauses(old), listCauses(spec)];
+  const before = listCauses(old);
+  const now = listCauses(spec);
   const differences = Object.keys({ ...before, ...now }).filter((name) => !isDeepStrictEqual(before[name], now[name]));
   return differences.length === 0 ? undefined : `job ${old.job} differs in ${differences.join(', and in ')}`;
 }

@@ -30,7 +30,8 @@ async function reuse(...listed: object[]) {
   };
   const results = { readAll: () => iterate([{ item: 5, result: '25' }]) };
   const files = { list: () => iterate(...listed.map((file) => ({ file: { item: 5, ...file } }))) };
-  const [earlier, variables] = [new EarlierResults(store as never), { haveEqualValues: () => true }];
+  const earlier = new EarlierResults(store as never);
+  const variables = { haveEqualValues: () => true };
   const reuser = new Reuser(store as never, results as never, earlier, files as never, variables as never);
   const job = await reuser.plan({ spec: createSpec('j-new', 4, 'j-old') } as unknown as NewJob);
   await job.prepare?.(2);

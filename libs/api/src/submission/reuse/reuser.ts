@@ -116,13 +116,15 @@ export class Reuser {
   async #copyFiles(source: JobRecord, job: JobId, moves: Moves): Promise<void> {
     const rows = this.earlier.openRows(job, 'files', source.spec.job);
     // The lines of an item are added together, because its rows are numbered.
-    let [target, lines] = [0, ''];
+    let target = 0;
+    let lines = '';
     for await (const { file } of this.files.list(source.spec.job)) {
       const item = moves.get(file.item ?? -1);
       if (item === undefined) continue;
       if (item !== target) {
         await rows.add(target, lines);
-        [target, lines] = [item, ''];
+        target = item;
+        lines = '';
       }
       lines += `${JSON.stringify({ ...file, item })}\n`;
       if (file.bytes > 0) await rows.addObject(file.pack?.object ?? file.sha256);

@@ -45,14 +45,16 @@ async function* iterate<T>(...pages: T[]): AsyncGenerator<T> {
 /** Submits a job after the earlier ones, newest first. A missing one was deleted. Returns the items that run, and what is kept. */
 async function submit(own: Stored, earlier: (Stored | undefined)[], { codeText = '', spec = {}, series = {} } = {}) {
   const texts = new Map(earlier.map((job, at) => [`j-${at}`, job ? toTexts(job) : []]));
-  const [kept, notes] = [new Map<number, string>(), [] as string[]];
+  const kept = new Map<number, string>();
+  const notes: string[] = [];
   const find = (id: string) => earlier[Number(id.slice(2))];
   const ask = async (
     operation: unknown,
     { job, rows = [], inDoubt }: { job: string; inDoubt?: Ranges; rows?: { from: number; to: number }[] },
     raw = '',
   ) => {
-    const [stored, items] = [find(job), texts.get(job)?.length];
+    const stored = find(job);
+    const items = texts.get(job)?.length;
     const record = stored && {
       spec: toSpec(job, stored.values, stored.spec),
       state: stored.state ?? 'cancelled',
@@ -137,10 +139,10 @@ it('takes results from the journals, and names the interrupted items by their ne
   const { runs, notes } = await submit({ items: 'b c d' }, [
     { items: 'a+ b c d', entry, finished: '{"item":1,"value":1}\n' },
   ]);
-  expect([runs, notes.slice(1)]).toEqual([
-    'c d',
-    ['item 2 was interrupted and runs again: c', expect.stringMatching(/^items 2-3 may have run/)],
-  ]);
+  expect({ runs, notes: notes.slice(1) }).toEqual({
+    runs: 'c d',
+    notes: ['item 2 was interrupted and runs again: c', expect.stringMatching(/^items 2-3 may have run/)],
+  });
 });
 
 describe('after an interruption', () => {
@@ -175,7 +177,8 @@ describe('after an interruption', () => {
   it('gives the lines in doubt their own group', async () => {
     const earlier = { items: 'a,b c-', values: grouped, entry: { inDoubt: first(1) } };
     const { runs, notes } = await submit({ items: 'x,a b,c', values: grouped }, [earlier]);
-    expect([runs, notes.at(-1)]).toEqual(['x a,b c', 'in doubt: 2']);
+    expect(runs).toBe('x a,b c');
+    expect(notes.at(-1)).toBe('in doubt: 2');
   });
 });
 
@@ -193,7 +196,7 @@ it('runs only the lines of a group that are not done, and keeps the output of wh
   const { runs, kept } = await submit({ items: 'x,a b,c d,e', values: grouped }, [
     { items: 'a,b+ y,c+ d', values: grouped },
   ]);
-  expect([runs, kept]).toEqual(['x d,e', ['"j-0 a,b+"', '{"stdout":"","stderr":"","skipped":true}']]);
+  expect({ runs, kept }).toEqual({ runs: 'x d,e', kept: ['"j-0 a,b+"', '{"stdout":"","stderr":"","skipped":true}'] });
 });
 
 it('skips failed items and logged numbers only as a job log asks', async () => {

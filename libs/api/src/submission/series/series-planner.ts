@@ -97,7 +97,9 @@ const toKeepingSpec = (spec: JobSpec, { jobs }: Series): JobSpec =>
 async function regroup(spec: JobSpec, blocks: InputBlocks, search: SeriesSearch): Promise<InputBlocks> {
   const perLine = spec.command?.values?.perLine;
   if (typeof perLine !== 'number') return blocks;
-  const [match, toKeys, lines] = [createMatch(), createSeriesKeys(spec), [] as unknown[][]];
+  const match = createMatch();
+  const toKeys = createSeriesKeys(spec);
+  const lines: unknown[][] = [];
   for await (const complete of blocks)
     for (const text of complete.flatMap(({ bytes }) => Buffer.from(bytes).toString().split('\n').slice(0, -1))) {
       match.addItem(toKeys(text, match.items));

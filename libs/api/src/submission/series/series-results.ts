@@ -62,7 +62,8 @@ export class SeriesResults {
   }
 
   #describe(kept: number, items: number, silent: number): void {
-    const [{ retry }, { clock, search }] = [this.spec, this.context];
+    const { retry } = this.spec;
+    const { clock, search } = this.context;
     if (retry === undefined || this.#sources.some(({ spec }) => spec.job !== retry.of))
       this.notes.push(describeKept(kept, items, this.#sources, clock.now()));
     if (silent > 0) this.notes.push('some done lines were in other groups, so their output is not printed again');
@@ -86,15 +87,14 @@ export class SeriesResults {
   /** Gives an empty result to each marked item that `lacksResult`. Returns their number. */
   async #skip(marked: Uint8Array, lacksResult: (item: number) => boolean, exitCode?: number): Promise<number> {
     const { job } = this.spec;
-    const [rows, line] = [
-      this.context.earlier.openRows(job, 'map', job),
-      `${formatSkipped(this.spec, { exitCode })}\n`,
-    ];
+    const rows = this.context.earlier.openRows(job, 'map', job);
+    const line = `${formatSkipped(this.spec, { exitCode })}\n`;
     let count = 0;
     for (let item = marked.indexOf(1); item >= 0; item = marked.indexOf(1, item + 1)) {
       if (!lacksResult(item)) continue;
       await rows.add(item, line);
-      [this.#hasResult[item], count] = [1, count + 1];
+      this.#hasResult[item] = 1;
+      count = count + 1;
     }
     if (count > 0) await rows.send();
     return count;

@@ -82,7 +82,10 @@ export class SeriesSearch {
       const source = await this.read(entry);
       const step = decideSearch(source, search);
       if (step === 'refuse') throw createDeletedFault(this.#spec, entry.job);
-      if (step === 'stop') return void (this.stoppedAt = entry.job);
+      if (step === 'stop') {
+        this.stoppedAt = entry.job;
+        return;
+      }
       if (step === 'read') yield source!;
       const isRetried = entry.job === retried;
       // The retried job contains all items.
@@ -96,7 +99,8 @@ export class SeriesSearch {
 
   /** Lets a job decide the items that no newer one contains. @throws Fault REQUEST_INVALID if they have moved, or have another form. */
   async claim(match: SeriesMatch, { record }: Source): Promise<void> {
-    const [toKeys, isOpaque] = [createSeriesKeys(record.spec), hasOpaqueItems(this.#spec)];
+    const toKeys = createSeriesKeys(record.spec);
+    const isOpaque = hasOpaqueItems(this.#spec);
     const isNumbered = isOpaque || usesPosition(this.#spec, this.job.codeText);
     match.beginJob();
     const claim = (text: string, earlier: number): void => {

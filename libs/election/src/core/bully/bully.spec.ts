@@ -31,7 +31,7 @@ function short(effect: ElectionEffect): Short {
   if (message.kind === 'ok') return { kind: 'sendOk', to, round: message.round, leader: message.leader };
   if (message.kind !== 'election') throw new Error(`not bully's: ${message.kind}`);
   const { kind, from, ...rest } = message;
-  expect([kind, from]).toEqual(['election', B]);
+  expect({ kind, from }).toEqual({ kind: 'election', from: B });
   return { kind: 'sendElection', to, ...rest };
 }
 
@@ -613,7 +613,8 @@ describe('following', () => {
     const node = new TestNode();
     const message = { kind: 'coordinator', leader: id('c'), term: 1, resigned: false } as const;
     const hear = (lagMs: number) => waits(node.feed({ kind: 'message', message: { ...message, lagMs } }));
-    expect([hear(100), hear(900)]).toEqual([{ election: 1_400 }, { election: 3_000 }]);
+    expect(hear(100)).toEqual({ election: 1_400 });
+    expect(hear(900)).toEqual({ election: 3_000 });
     expect(waits(node.at(500).feed({ kind: 'connected' }))).toEqual({ election: 2_500 });
   });
   it('ignores timers of earlier phases', () => {

@@ -61,7 +61,8 @@ describe('a node that outranks the leader', () => {
     expect(elections(probe.advanceTo(34_000).coordinator('Z', 2))).toHaveLength(1);
   });
   it('sends no request to a higher-ranked leader, or if preemption is disabled', () => {
-    const [worse, off] = [new BullyProbe(), new BullyProbe({ preempt: false })];
+    const worse = new BullyProbe();
+    const off = new BullyProbe({ preempt: false });
     worse.coordinator('c', 1);
     off.coordinator('a', 1);
     expect(elections(worse.advanceTo(20_000).coordinator('c', 1))).toEqual([]);

@@ -18,11 +18,12 @@ describe('a leader that was elected with another list of voters', () => {
   it('is reported once, with both lists and the correction', () => {
     const probe = new RaftProbe().becomeVoter();
     const [text, ...more] = errors(receiveCoordinator(probe, 'x', 1, toNodeIds('x', 'y', 'z')));
-    expect([text, more]).toEqual([
-      'b has the voters a, b, c, but x was elected by x, y, z: b neither votes nor leads; ' +
+    expect({ text, more }).toEqual({
+      text:
+        'b has the voters a, b, c, but x was elected by x, y, z: b neither votes nor leads; ' +
         'stop all control nodes and start them again',
-      [],
-    ]);
+      more: [],
+    });
     expect(errors(receiveCoordinator(probe, 'x', 1, toNodeIds('z', 'y', 'x')))).toEqual([]);
     expect(raft.findLeader(probe.state, probe.now)).toMatchObject({ leader: 'x', configMismatch: text });
   });
@@ -57,6 +58,7 @@ describe('a leader that was elected with another list of voters', () => {
     const probe = new RaftProbe().becomeVoter();
     receiveCoordinator(probe, 'c', 1, toNodeIds('c', 'b', 'a'));
     receiveCoordinator(probe, 'c', 1, undefined);
-    expect([findMismatch(probe), errors(receiveCoordinator(probe, 'c', 1, voters))]).toEqual([undefined, []]);
+    expect(findMismatch(probe)).toBeUndefined();
+    expect(errors(receiveCoordinator(probe, 'c', 1, voters))).toEqual([]);
   });
 });

@@ -24,7 +24,8 @@ export function encodeSlot({ vote, n }: Slot): string {
 function decodeSlot(text: string): Slot | undefined {
   const match = line.exec(text);
   if (match === null || crc32(match[1] as string) !== match[5]) return undefined;
-  const [n, round] = [Number(match[2]), Number(match[3])];
+  const n = Number(match[2]);
+  const round = Number(match[3]);
   if (!Number.isSafeInteger(n) || !Number.isSafeInteger(round)) return undefined;
   return { n, vote: { round, votedFor: match[4] === '.' ? undefined : (match[4] as NodeId) } };
 }

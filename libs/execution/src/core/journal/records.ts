@@ -78,8 +78,10 @@ function parseLine(line: string): object | undefined {
 /** Reads any text. A damaged line is skipped. Only the submitter can write the file, so a line with a valid checksum is trusted. */
 export function parseJournal(text: string): Journal {
   const hasLastLine = text.endsWith(`\n${lastLine}`);
-  const [started, ended] = [new Map<number, string>(), new Map<number, EndRecord>()];
-  let [head, isIntact] = [undefined as JournalHead | undefined, hasLastLine];
+  const started = new Map<number, string>();
+  const ended = new Map<number, EndRecord>();
+  let head = undefined as JournalHead | undefined;
+  let isIntact = hasLastLine;
   for (const line of (hasLastLine ? text.slice(0, -lastLine.length - 1) : text).split('\n')) {
     const record = parseLine(line) as JournalRecord | undefined;
     if (record === undefined) isIntact = false;

@@ -110,7 +110,8 @@ describe('the leftovers of an ended job', () => {
 
   it('have the success of an item that has also failed, in each order of the journals', () => {
     const journals = [find([end(1, true)]), find([end(1)], {}, { tries: 1 })];
-    expect([read(journals).finished, read(journals.toReversed()).finished]).toEqual([[end(1)], [end(1)]]);
+    expect(read(journals).finished).toEqual([end(1)]);
+    expect(read(journals.toReversed()).finished).toEqual([end(1)]);
   });
 
   it('omit the committed items', () => {

@@ -33,11 +33,12 @@ describe('labels', () => {
     for (let first = 0; first < 256; first++) {
       const other = removeLabel(Uint8Array.of(first, 1, 97, 98));
       const found = typeof other === 'object' && other.ok ? other.value.label.length : -1;
-      expect([first, found]).toEqual([first, first === 244 ? 1 : 0]);
+      expect({ first, found }).toEqual({ first, found: first === 244 ? 1 : 0 });
     }
     for (const version of [0, 1] as const) {
       const [packet = nack] = encodePackets([nack], true, { ...wire, encryptionVersion: version });
-      expect([packet[0], decodeKinds(packet, wire)]).toEqual([244, 'nack']);
+      expect(packet[0]).toBe(244);
+      expect(decodeKinds(packet, wire)).toBe('nack');
     }
   });
 
@@ -48,7 +49,8 @@ describe('labels', () => {
       expect(fault(labelled, wire)).toBe('label');
     expect(fault(nack, createWire({ label: encodeAscii('blue') }))).toBe('label');
     const behindProxy = createWire({ label: encodeAscii('blue'), skipInboundLabelCheck: true });
-    expect([decodeKinds(nack, behindProxy), fault(labelled, behindProxy)]).toEqual(['nack', 'label']);
+    expect(decodeKinds(nack, behindProxy)).toBe('nack');
+    expect(fault(labelled, behindProxy)).toBe('label');
   });
 });
 
@@ -62,7 +64,8 @@ describe('a stream', () => {
     const bytes = addLabel(encodeStream(message, wire), wire.label);
     const reader = new StreamReader(wire, 'dialler');
     const progress = [...bytes].map((byte) => reader.feed(Uint8Array.of(byte)).kind);
-    expect([progress.slice(0, -1).every((kind) => kind === 'more'), progress.at(-1)]).toEqual([true, 'message']);
+    expect(progress.slice(0, -1).every((kind) => kind === 'more')).toBe(true);
+    expect(progress.at(-1)).toBe('message');
     expect(read(bytes, createWire({ label: encodeAscii('red') }))).toMatchObject({ fault: { code: 'label' } });
     expect(read(unhex('f400'), wire)).toMatchObject({ fault: { code: 'label' } });
   });

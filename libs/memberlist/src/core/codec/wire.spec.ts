@@ -38,7 +38,9 @@ describe('a packet', () => {
       const messages = [nack, encodeUser(encodeAscii('x'.repeat(300))), nack];
       const [packet = new Uint8Array(0), ...others] = encodePackets(messages, form.crc, wire);
       const { messages: back, faults } = decodePacket(packet, wire);
-      expect([others, faults, back.map(({ kind }) => kind)]).toEqual([[], [], ['nack', 'user', 'nack']]);
+      expect(others).toEqual([]);
+      expect(faults).toEqual([]);
+      expect(back.map(({ kind }) => kind)).toEqual(['nack', 'user', 'nack']);
       expect(back[1]).toEqual({ kind: 'user', payload: encodeAscii('x'.repeat(300)) });
       if (form.compression) {
         expect(packet.length).toBeLessThan(200);
@@ -137,7 +139,8 @@ describe('padding', () => {
     }
     for (const wrong of [[], [0], [17], [...key(0, 15), 17], [...key(0, 31), 17]])
       expect(unpad(Uint8Array.from(wrong)).ok).toBe(false);
-    expect([getEncryptionOverhead(0), getEncryptionOverhead(1)]).toEqual([45, 29]);
+    expect(getEncryptionOverhead(0)).toBe(45);
+    expect(getEncryptionOverhead(1)).toBe(29);
   });
 });
 
@@ -153,19 +156,16 @@ describe('a keyring', () => {
 
   it('adds keys at the end, uses only installed keys and never removes its primary key', () => {
     const ring = createKeyring(key(1));
-    expect([ring.add(key(2)), ring.add(key(3)), ring.add(key(2)), ring.add(key(1, 5))]).toEqual([
-      undefined,
-      undefined,
-      undefined,
-      'badKeySize',
-    ]);
-    expect([ring.use(key(9)), ring.use(key(3))]).toEqual(['notInstalled', undefined]);
+    expect(ring.add(key(2))).toBeUndefined();
+    expect(ring.add(key(3))).toBeUndefined();
+    expect(ring.add(key(2))).toBeUndefined();
+    expect(ring.add(key(1, 5))).toBe('badKeySize');
+    expect(ring.use(key(9))).toBe('notInstalled');
+    expect(ring.use(key(3))).toBeUndefined();
     expect(ring.keys).toEqual([key(3), key(1), key(2)]);
-    expect([ring.remove(key(3)), ring.remove(key(9)), ring.remove(key(1))]).toEqual([
-      'isPrimary',
-      undefined,
-      undefined,
-    ]);
+    expect(ring.remove(key(3))).toBe('isPrimary');
+    expect(ring.remove(key(9))).toBeUndefined();
+    expect(ring.remove(key(1))).toBeUndefined();
     expect(ring.keys).toEqual([key(3), key(2)]);
   });
 });

@@ -43,7 +43,14 @@ describe('a push/pull', () => {
 
   it('shows incomplete members to the delegate with defaults, and ignores an unknown state', () => {
     let seen: readonly Member[] = [];
-    const bench = new SingleNode({ bindPort: 7000 }, { mergeProblem: (members) => void (seen = members) });
+    const bench = new SingleNode(
+      { bindPort: 7000 },
+      {
+        mergeProblem: (members) => {
+          seen = members;
+        },
+      },
+    );
     const states: NodeState[] = [
       { name: 'b', incarnation: 1, state: 9, addr: Uint8Array.of(1), port: 0, meta: undefined, vsn },
       { name: 'c', incarnation: 1, state: 0, ...createAddress(3), meta: undefined, vsn },

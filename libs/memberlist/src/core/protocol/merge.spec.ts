@@ -8,7 +8,8 @@ describe('an update of the local attributes', () => {
     const bench = new SingleNode();
     const effects = bench.run({ kind: 'update', meta: encodeAscii('new'), token: 7 });
     expect(bench.getMember('me')).toMatchObject({ incarnation: 2, meta: encodeAscii('new') });
-    expect([listChanges(effects), effects.at(-1)]).toEqual([['update me'], { kind: 'broadcastDone', token: 7 }]);
+    expect(listChanges(effects)).toEqual(['update me']);
+    expect(effects.at(-1)).toEqual({ kind: 'broadcastDone', token: 7 });
     bench.hearAlive('b');
     expect(bench.run({ kind: 'update', meta: encodeAscii('newer'), token: 8 }).map(({ kind }) => kind)).toEqual([
       'member',
@@ -87,6 +88,9 @@ describe('a pause of this process', () => {
     bench.run({ kind: 'paused', lateMs: 29_000 });
     const effects = bench.run({ kind: 'wake' });
     expect(listChanges(effects)).toEqual([]);
-    expect([bench.getMember('b').state, bench.node.awareness.score]).toEqual(['alive', 1]);
+    expect({ state: bench.getMember('b').state, score: bench.node.awareness.score }).toEqual({
+      state: 'alive',
+      score: 1,
+    });
   });
 });

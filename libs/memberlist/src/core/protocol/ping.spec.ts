@@ -19,7 +19,8 @@ describe('an ack', () => {
   it('is not sent for a ping to another node', () => {
     const bench = new Bench(0);
     bench.hear({ kind: 'ping', seqNo: 5, node: 'you', ...source });
-    expect([bench.sent, bench.effects.at(-1)]).toMatchObject([[], { kind: 'note', code: 'wrongNode' }]);
+    expect(bench.sent).toEqual([]);
+    expect(bench.effects.at(-1)).toMatchObject({ kind: 'note', code: 'wrongNode' });
   });
 
   it('is sent together with as many queued broadcasts as fit into the datagram', () => {

@@ -82,7 +82,8 @@ describe('a contact', () => {
   };
 
   it('counts for `probeChoice` probe intervals', () => {
-    const [fresh, old] = [firstAfter(0), firstAfter(2 * few.probeIntervalMs + 1)];
+    const fresh = firstAfter(0);
+    const old = firstAfter(2 * few.probeIntervalMs + 1);
     expect(fresh.first).not.toBe(fresh.next);
     expect(old.first).toBe(old.next);
   });
@@ -129,7 +130,9 @@ describe('a suspicion by another member', () => {
     const plain = new Bench(4, { ...choice, probeChoice: 1 });
     const first = plain.sent.length;
     suspect(plain, 3, 2);
-    expect([again.listSentSince(before), busy.listSentSince(during), plain.listSentSince(first)]).toEqual([[], [], []]);
+    expect(again.listSentSince(before)).toEqual([]);
+    expect(busy.listSentSince(during)).toEqual([]);
+    expect(plain.listSentSince(first)).toEqual([]);
   });
 
   it('is checked by about six members in a cluster of any size', () => {
@@ -168,13 +171,15 @@ describe('a member that suspects another one', () => {
     );
     const after = bench.sent.length;
     bench.pass(600);
-    expect([bench.getState(2), reminders(bench, after)]).toEqual(['alive', []]);
+    expect(bench.getState(2)).toBe('alive');
+    expect(reminders(bench, after)).toEqual([]);
   });
 
   it('sends no separate reminders if `probeChoice` is 1', () => {
     const bench = new Bench(1, { ...choice, probeChoice: 1 });
     bench.waitForPing();
     bench.pass(1_200);
-    expect([bench.getState(2), reminders(bench, 0)]).toEqual(['suspect', []]);
+    expect(bench.getState(2)).toBe('suspect');
+    expect(reminders(bench, 0)).toEqual([]);
   });
 });

@@ -8,10 +8,11 @@ describe('a probe', () => {
     const bench = new Bench(1);
     bench.node.awareness.apply(2);
     const ping = bench.waitForPing();
-    expect([ping.to, ping.seqNo, ping.crc]).toEqual([2, 1, true]);
+    expect({ to: ping.to, seqNo: ping.seqNo, crc: ping.crc }).toEqual({ to: 2, seqNo: 1, crc: true });
     bench.now = ping.at + 7;
     bench.hear({ kind: 'ack', seqNo: 1, payload: encodeAscii('load') });
-    expect([bench.getState(2), bench.score]).toEqual(['alive', 1]);
+    expect(bench.getState(2)).toBe('alive');
+    expect(bench.score).toBe(1);
     expect(bench.effects.at(-1)).toMatchObject({
       kind: 'probed',
       rttMs: expect.closeTo(7, 6),
@@ -57,7 +58,8 @@ describe('a probe', () => {
     bench.pass(600);
     reply(bench, seqNo);
     bench.pass(450);
-    expect([bench.getState(to), bench.effects.some(({ kind }) => kind === 'probed')]).toEqual(['alive', false]);
+    expect(bench.getState(to)).toBe('alive');
+    expect(bench.effects.some(({ kind }) => kind === 'probed')).toBe(false);
   });
 
   it('continues after a nack, because an ack may still arrive', () => {
@@ -95,7 +97,8 @@ describe('a probe', () => {
     bench.run({ kind: 'sendFailed', seqNo });
     expect(bench.listSentSince(before)).toHaveLength(2);
     bench.hear({ kind: 'ack', seqNo, payload: undefined });
-    expect([bench.getState(to), bench.score]).toEqual(['alive', 2]);
+    expect(bench.getState(to)).toBe('alive');
+    expect(bench.score).toBe(2);
   });
 
   it('includes the suspicion if the target is suspect, so that it can refute', () => {
@@ -142,7 +145,10 @@ describe('the local health after a failed probe', () => {
   };
 
   it('is unchanged if all relays send a nack, and is worse by one for each missing nack or if relays do not support nacks', () => {
-    expect([fail(3), fail(2), fail(0), fail(9)]).toEqual([0, 1, 3, 0]);
+    expect(fail(3)).toBe(0);
+    expect(fail(2)).toBe(1);
+    expect(fail(0)).toBe(3);
+    expect(fail(9)).toBe(0);
     expect(fail(0, new Uint8Array(0))).toBe(1);
   });
 });

@@ -67,14 +67,18 @@ function moveStalestToFront({ node, now }: StepContext): void {
   // Ignore contacts before this time. In a cluster of thousands, this node has had no contact with most members. A member with a single old
   // contact would otherwise be probed after all members without contact.
   const oldest = now - probeChoice * probeIntervalMs;
-  let [stalest, stalestAt] = [probeIndex, Number.POSITIVE_INFINITY];
+  let stalest = probeIndex;
+  let stalestAt = Number.POSITIVE_INFINITY;
   for (let position = probeIndex; position < probeIndex + probeChoice; position++) {
     const member = table.getAt(position);
     if (member === undefined) break;
     if (!isProbed(node, member)) continue;
     const lastContact = member.state === 'suspect' ? Number.NEGATIVE_INFINITY : evidence.getLastContact(member.name);
     const at = lastContact < oldest ? Number.NEGATIVE_INFINITY : lastContact;
-    if (at < stalestAt) [stalest, stalestAt] = [position, at];
+    if (at < stalestAt) {
+      stalest = position;
+      stalestAt = at;
+    }
   }
   table.exchange(probeIndex, stalest);
 }

@@ -10,7 +10,8 @@ describe.each(['hearAlive', 'suspect', 'hearDead'] as const)('a false message (%
   });
 
   it('with the highest accepted incarnation can be refuted a second later', () => {
-    const [accused, other] = [new SingleNode(), new SingleNode()];
+    const accused = new SingleNode();
+    const other = new SingleNode();
     const highest = getIncarnationMax(0);
     other.hearAlive('a');
     other[hear]('a', highest);

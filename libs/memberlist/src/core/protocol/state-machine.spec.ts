@@ -16,7 +16,10 @@ describe('alive', () => {
     bench.node.queue.reset();
     bench.now = 500;
     expect(bench.hearAlive('b')).toEqual([]);
-    expect([bench.getMember('b').stateChange, bench.queued]).toEqual([0, []]);
+    expect({ stateChange: bench.getMember('b').stateChange, queued: bench.queued }).toEqual({
+      stateChange: 0,
+      queued: [],
+    });
     bench.hearAlive('b', 2);
     expect(bench.getMember('b')).toMatchObject({ incarnation: 2, stateChange: 0 });
   });
@@ -59,7 +62,7 @@ describe('alive', () => {
     const bench = new SingleNode();
     bench.hearAlive('me', 2, { meta: encodeAscii('wrong') });
     expect(bench.getMember('me')).toMatchObject({ incarnation: 3, meta: new Uint8Array(0) });
-    expect([bench.queued, bench.node.awareness.score]).toEqual([['alive me 3'], 1]);
+    expect({ queued: bench.queued, score: bench.node.awareness.score }).toEqual({ queued: ['alive me 3'], score: 1 });
   });
 
   it('from another address is a conflict until the name is free', () => {
@@ -121,7 +124,8 @@ describe('suspect', () => {
     expect(bench.suspect('b', 4)).toEqual([]);
     expect(listChanges(bench.suspect('b', 5))).toEqual(['suspect b']);
     bench.node.queue.reset();
-    expect([bench.suspect('b', 5), bench.queued]).toEqual([[], []]);
+    expect(bench.suspect('b', 5)).toEqual([]);
+    expect(bench.queued).toEqual([]);
   });
 
   it('is broadcast, and the member is declared dead unless it refutes', () => {
@@ -133,7 +137,10 @@ describe('suspect', () => {
     // With two members, there is no other member to confirm the suspicion. It therefore lasts the minimum of 4 s.
     expect(listChanges(bench.pass(3_999))).toEqual([]);
     expect(listChanges(bench.pass(1))).toEqual(['leave b']);
-    expect([bench.getMember('b').state, bench.queued]).toEqual(['dead', ['dead b 1']]);
+    expect({ state: bench.getMember('b').state, queued: bench.queued }).toEqual({
+      state: 'dead',
+      queued: ['dead b 1'],
+    });
   });
 
   it('is broadcast again for each new confirmation, which shortens the suspicion', () => {
@@ -166,7 +173,7 @@ describe('suspect', () => {
     const bench = new SingleNode();
     bench.suspect('me', 7);
     expect(bench.getMember('me')).toMatchObject({ state: 'alive', incarnation: 8 });
-    expect([bench.queued, bench.node.awareness.score]).toEqual([['alive me 8'], 1]);
+    expect({ queued: bench.queued, score: bench.node.awareness.score }).toEqual({ queued: ['alive me 8'], score: 1 });
   });
 });
 
@@ -178,7 +185,11 @@ describe('dead', () => {
     expect(bench.hearDead('b', 4)).toEqual([]);
     expect(listChanges(bench.hearDead('b', 5))).toEqual(['leave b']);
     bench.node.queue.reset();
-    expect([bench.hearDead('b', 9), bench.queued, bench.getMember('b').incarnation]).toEqual([[], [], 5]);
+    expect({
+      hearDead: bench.hearDead('b', 9),
+      queued: bench.queued,
+      incarnation: bench.getMember('b').incarnation,
+    }).toEqual({ hearDead: [], queued: [], incarnation: 5 });
   });
 
   it('is not reverted by an alive of the same incarnation', () => {

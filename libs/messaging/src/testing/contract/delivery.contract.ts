@@ -3,8 +3,11 @@ import { type Bench, bytes, collector, message, decodePayload } from './tools.co
 /** The contract tests for delivery: messages arrive complete, at the right subscribers and in order. */
 export function deliveryContract(bench: Bench): void {
   it('delivers a message unchanged to every subscriber without a queue', async () => {
-    const [sender, one, two] = [await bench().connect(), await bench().connect(), await bench().connect()];
-    const [first, second] = [collector(), collector()];
+    const sender = await bench().connect();
+    const one = await bench().connect();
+    const two = await bench().connect();
+    const first = collector();
+    const second = collector();
     await one.subscribe('t.all', {}, first.handler);
     await two.subscribe('t.all', {}, second.handler);
     const envelope = {
@@ -37,8 +40,10 @@ export function deliveryContract(bench: Bench): void {
   });
 
   it('matches one token with *, and one or more tokens with > at the end', async () => {
-    const [sender, subscriber] = [await bench().connect(), await bench().connect()];
-    const [star, rest] = [collector(), collector()];
+    const sender = await bench().connect();
+    const subscriber = await bench().connect();
+    const star = collector();
+    const rest = collector();
     await subscriber.subscribe('w.*.c', {}, star.handler);
     await subscriber.subscribe('w.>', {}, rest.handler);
     for (const subject of ['w.b.c', 'w.b', 'w', 'w.b.c.d', 'w.x.c']) await sender.publish(message(subject, subject));
@@ -74,7 +79,8 @@ export function deliveryContract(bench: Bench): void {
 /** The contract tests for the order of the messages of one sender. */
 export function orderContract(bench: Bench): void {
   it('keeps the order of one sender on one subject', async () => {
-    const [sender, subscriber] = [await bench().connect(), await bench().connect()];
+    const sender = await bench().connect();
+    const subscriber = await bench().connect();
     const seen = collector();
     await subscriber.subscribe('o.s', {}, seen.handler);
     const texts = Array.from({ length: 1_000 }, (_, n) => String(n));
@@ -84,7 +90,10 @@ export function orderContract(bench: Bench): void {
 
   it('keeps the subscriptions of one connection to the same subject apart', async () => {
     const bus = await bench().connect();
-    const [closed, kept, one, two] = [collector(), collector(), collector(), collector()];
+    const closed = collector();
+    const kept = collector();
+    const one = collector();
+    const two = collector();
     const first = await bus.subscribe('o.same', {}, closed.handler);
     await bus.subscribe('o.same', {}, kept.handler);
     for (const member of [one, two]) await bus.subscribe('o.same', { queue: 'q' }, member.handler);
@@ -92,7 +101,9 @@ export function orderContract(bench: Bench): void {
     for (let sent = 0; sent < 100; sent += 1) await bus.publish(message('o.same', ''));
     await Promise.all([kept.until(100), one.until(1), two.until(1)]);
     await bus.close();
-    expect([closed.got.length, kept.got.length, one.got.length + two.got.length]).toEqual([0, 100, 100]);
+    expect(closed.got.length).toBe(0);
+    expect(kept.got.length).toBe(100);
+    expect(one.got.length + two.got.length).toBe(100);
   });
 
   it('runs no handler before publish has returned to the sender', async () => {

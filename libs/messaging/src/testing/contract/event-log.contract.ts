@@ -108,7 +108,8 @@ export function eventLogContract(name: string, start: () => Promise<EventLog>): 
     it('delivers the events after a given event, filtered by kind, until it is cancelled', async () => {
       await log.append(note(job, 'before'));
       const [first] = await log.read(parseJobId(job), { after: 0, limit: 1 });
-      const [narrow, all] = [follower(), follower()];
+      const narrow = follower();
+      const all = follower();
       const cancel = await log.follow(
         parseJobId(job),
         { after: first?.seq ?? 0, kinds: ['note', 'log'] },

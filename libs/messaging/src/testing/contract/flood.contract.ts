@@ -4,9 +4,13 @@ import { collector, message } from './tools.contract.js';
 /** The contract test for adapters that read from a socket. */
 export function floodContract(connect: () => Promise<MessageBus>): void {
   it('lets the event loop turn while it works through a backlog', async () => {
-    const [sender, subscriber] = [await connect(), await connect()];
-    const [count, seen, cell] = [900, collector(), new Int32Array(new SharedArrayBuffer(4))];
-    let [inTurn, inTurnMax] = [0, 0];
+    const sender = await connect();
+    const subscriber = await connect();
+    const count = 900;
+    const seen = collector();
+    const cell = new Int32Array(new SharedArrayBuffer(4));
+    let inTurn = 0;
+    let inTurnMax = 0;
     await subscriber.subscribe('f.flood', {}, (received) => {
       if (inTurn === 0) setImmediate(() => (inTurn = 0));
       inTurnMax = Math.max(inTurnMax, (inTurn += 1));

@@ -5,7 +5,8 @@ import { type Bench, bytes, changes, getFaultCode, message, decodePayload } from
 /** The contract tests for closing a bus, and for an outage of its server. */
 export function lifecycleContract(bench: Bench): void {
   it('delivers nothing to a closed subscription, while others continue', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     const closed = await responder.subscribe('c.sub', {}, async () => ({ payload: bytes('old') }));
     await closed.close();
     await closed.close();
@@ -17,7 +18,8 @@ export function lifecycleContract(bench: Bench): void {
   });
 
   it('waits for running handlers, which can use the bus, before it closes', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     await caller.subscribe('c.further', {}, async () => ({ payload: bytes('further') }));
     let release: () => void = () => undefined;
     let resolveRunning: () => void = () => undefined;
@@ -46,7 +48,8 @@ export function lifecycleContract(bench: Bench): void {
   });
 
   it('reports an outage of the server, sends nothing during it, and restores its subscriptions afterwards', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     await responder.subscribe('s.echo', { queue: 'q' }, async (received) => ({ payload: received.payload }));
     const ups = [caller, responder].map((bus) => changes(bus));
     const cancelled: boolean[] = [];

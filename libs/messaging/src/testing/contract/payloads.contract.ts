@@ -6,7 +6,8 @@ import { type Bench, getFaultCode, collector, message, decodePayload } from './t
 /** The contract tests for the size limits of payloads, and for raw bytes. */
 export function payloadsContract(bench: Bench): void {
   it('rejects a message beyond the size limit before it is sent, and still works afterwards', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     const seen = collector();
     await responder.subscribe('r.large', {}, async (received) => {
       await seen.handler(received);
@@ -23,7 +24,8 @@ export function payloadsContract(bench: Bench): void {
   });
 
   it('includes the headers in the size limit', async () => {
-    const [caller, subscriber] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const subscriber = await bench().connect();
     const seen = collector();
     await subscriber.subscribe('r.exact', {}, seen.handler);
     const fits = { subject: 'r.exact', envelope: {}, payload: new Uint8Array(limits.payloadBytesMax) };
@@ -33,7 +35,8 @@ export function payloadsContract(bench: Bench): void {
   });
 
   it('replaces control characters in the headers of requests and replies', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     const hostile = 'a\r\nb\u0000c\u001bd\u0085e\uffff€';
     await responder.subscribe('r.control', {}, async ({ envelope, headers }) => ({
       payload: Buffer.from(`${envelope.epoch}|${headers?.['x-note']}`),
@@ -41,11 +44,13 @@ export function payloadsContract(bench: Bench): void {
     }));
     const sent = { ...message('r.control', '', { epoch: hostile }), headers: { 'x-note': hostile } };
     const reply = await caller.request(sent, { timeoutMs: 60_000 });
-    expect([decodePayload(reply), reply.headers]).toEqual(['a b c d e €|a b c d e €', { 'x-note': 'a b c d e €' }]);
+    expect(decodePayload(reply)).toBe('a b c d e €|a b c d e €');
+    expect(reply.headers).toEqual({ 'x-note': 'a b c d e €' });
   });
 
   it('transfers a mebibyte with all byte values in both directions', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     await responder.subscribe('r.raw', {}, async (received) => ({ payload: received.payload }));
     const payload = Uint8Array.from({ length: limits.pageBytesMax }, (_, n) => (n * 31) % 256);
     const reply = await caller.request({ subject: 'r.raw', envelope: {}, payload }, { timeoutMs: 60_000 });
@@ -53,14 +58,16 @@ export function payloadsContract(bench: Bench): void {
   });
 
   it('transfers raw bytes next to a body in both directions, and includes them in the size limit', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     await responder.subscribe('r.both', {}, async (received) => {
       const { body, raw } = decodeBody(received);
       return encodeBody({ received: body }, Buffer.concat([raw, raw]));
     });
     const request = (raw: Uint8Array) => ({ subject: 'r.both', envelope: {}, ...encodeBody({ n: 1 }, raw) });
     const { body, raw } = decodeBody(await caller.request(request(Buffer.from('ab')), { timeoutMs: 60_000 }));
-    expect([body, Buffer.from(raw).toString()]).toEqual([{ received: { n: 1 } }, 'abab']);
+    expect(body).toEqual({ received: { n: 1 } });
+    expect(Buffer.from(raw).toString()).toBe('abab');
     const tooLarge = request(new Uint8Array(limits.payloadBytesMax));
     expect(await getFaultCode(caller.request(tooLarge, { timeoutMs: 60_000 }))).toBe('PAYLOAD_TOO_LARGE');
   });

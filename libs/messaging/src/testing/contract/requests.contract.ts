@@ -5,7 +5,8 @@ import { type Bench, bytes, collector, getFaultCode, message, decodePayload } fr
 /** The contract tests for requests. A request gets one reply, or a fault with the reason. */
 export function requestsContract(bench: Bench): void {
   it('replies to a request with the result of the handler', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     await responder.subscribe('r.echo', {}, async (received, wantsReply) => ({
       payload: bytes(`${decodePayload(received)}!${String(wantsReply)}`),
       bodyBytes: 2,
@@ -18,7 +19,8 @@ export function requestsContract(bench: Bench): void {
   });
 
   it('assigns the replies to many concurrent requests correctly', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     await responder.subscribe('r.many', {}, async (received) => ({ payload: received.payload }));
     const texts = Array.from({ length: 300 }, (_, n) => `n${n}`);
     const replies = await Promise.all(texts.map((t) => caller.request(message('r.many', t), { timeoutMs: 60_000 })));
@@ -26,7 +28,8 @@ export function requestsContract(bench: Bench): void {
   });
 
   it('has received all that the server had for it after a flush', async () => {
-    const [bus, received] = [await bench().connect(), collector()];
+    const bus = await bench().connect();
+    const received = collector();
     await bus.subscribe('r.earlier', {}, received.handler);
     await bus.publish(message('r.earlier', 'x'.repeat(500_000)));
     await bus.flush();
@@ -42,7 +45,8 @@ export function requestsContract(bench: Bench): void {
   });
 
   it('fails when the timeout of the request expires', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     let release: () => void = () => undefined;
     await responder.subscribe('r.slow', {}, () => new Promise((resolve) => (release = () => resolve(undefined))));
     expect(await getFaultCode(caller.request(message('r.slow', ''), { timeoutMs: 30 }))).toBe('REQUEST_TIMEOUT');
@@ -50,7 +54,8 @@ export function requestsContract(bench: Bench): void {
   });
 
   it('sends an error reply if the handler rejects: the code of the Fault or INTERNAL, and never a stack', async () => {
-    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const caller = await bench().connect();
+    const responder = await bench().connect();
     await responder.subscribe('r.fault', {}, () =>
       Promise.reject(new Fault('JOB_NOT_FOUND', 'no job x', { field: 'job', expected: 'an id', hint: 'das jobs' })),
     );

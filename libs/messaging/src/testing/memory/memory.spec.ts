@@ -17,7 +17,8 @@ messageBusContract('memory', async () => {
 
 messageBusContract('within a process', async () => {
   const clock = new SystemClock();
-  const [hub, local] = [new MemoryHub(clock), new LocalHandlers()];
+  const hub = new MemoryHub(clock);
+  const local = new LocalHandlers();
   return {
     connect: async () => new InProcessBus(hub.connect(), local, clock),
     stopServer: async () => hub.stop(),
@@ -56,7 +57,8 @@ describe('InProcessBus', () => {
 describe('MemoryHub', () => {
   it('delivers a copy, so that the sender can reuse its buffer', async () => {
     const hub = new MemoryHub(new SystemClock());
-    const [sender, subscriber] = [hub.connect(), hub.connect()];
+    const sender = hub.connect();
+    const subscriber = hub.connect();
     const received = new Promise<Uint8Array>((resolve) => {
       void subscriber.subscribe('a', {}, async (message) => {
         resolve(message.payload);

@@ -306,12 +306,14 @@ describe('lost nodes and messages', () => {
       return cluster.wait(1_000).sendHeartbeat('node-1', 1, held).attempts.length;
     };
     const assigned = Array.from({ length: 110 }, nextPart);
-    expect([assigned.slice(0, 100), assigned.slice(100)]).toEqual([Array(100).fill(1), Array(10).fill(0)]);
+    expect(assigned.slice(0, 100)).toEqual(Array(100).fill(1));
+    expect(assigned.slice(100)).toEqual(Array(10).fill(0));
   });
 
   it('asks a node to stop unknown attempts', () => {
     const cluster = new Scenario();
-    const [job, part] = [createJobRecord('x', 1).spec.job, formatPartId('map', 0, 1, 0)];
+    const job = createJobRecord('x', 1).spec.job;
+    const part = formatPartId('map', 0, 1, 0);
     const unknownAttempt = { job, generation: 1, part, attempt: 1 };
     const held = [{ ...unknownAttempt, phase: 'running' as const, items: 0, runningMs: 0 }];
     cluster.wait(5_000);
@@ -474,7 +476,9 @@ describe('late, repeated and unknown events', () => {
   ])('ignores an attempt %s', (_what, report) => {
     const { cluster, attempt } = oneAttempt();
     const planned = cluster.finish(attempt, report);
-    expect([mustSave(planned), planned.loads, planned.advances]).toEqual([false, [], []]);
+    expect(mustSave(planned)).toBe(false);
+    expect(planned.loads).toEqual([]);
+    expect(planned.advances).toEqual([]);
     expect(cluster.listAttempts(parseNodeId('node-1'))).toHaveLength(1);
   });
 
@@ -518,7 +522,8 @@ describe('late, repeated and unknown events', () => {
 
   it('decides nothing for a job that is still being uploaded', () => {
     const planned = new Scenario().load(createJobRecord('j', 5, { state: 'submitted', sealed: false }));
-    expect([mustSave(planned), planned.advances]).toEqual([false, []]);
+    expect(mustSave(planned)).toBe(false);
+    expect(planned.advances).toEqual([]);
   });
 });
 

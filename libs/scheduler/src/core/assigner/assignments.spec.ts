@@ -98,7 +98,11 @@ describe('the last part of a job', () => {
     const cluster = Scenario.withNode(1);
     const [attempt] = cluster.load(createJobRecord('j', 1)).attempts;
     const planned = cluster.finish(attempt!, { ended: true });
-    expect([planned.advances, cluster.state.jobs.size, cluster.state.stopping.size]).toEqual([[], 0, 0]);
+    expect({
+      advances: planned.advances,
+      jobs: cluster.state.jobs.size,
+      stoppingSize: cluster.state.stopping.size,
+    }).toEqual({ advances: [], jobs: 0, stoppingSize: 0 });
   });
 
   it('removes the job if the end of the job is announced before the commit', () => {
@@ -107,6 +111,9 @@ describe('the last part of a job', () => {
     const [attempt] = cluster.load(record).attempts;
     cluster.do({ kind: 'jobRemoved', job: record.spec.job, succeeded: true });
     expect(cluster.finish(attempt!, { ended: true }).loads).toEqual([]);
-    expect([cluster.state.stopping.size, cluster.sendHeartbeat('node-1', 4, []).notes]).toEqual([0, []]);
+    expect({ stoppingSize: cluster.state.stopping.size, notes: cluster.sendHeartbeat('node-1', 4, []).notes }).toEqual({
+      stoppingSize: 0,
+      notes: [],
+    });
   });
 });

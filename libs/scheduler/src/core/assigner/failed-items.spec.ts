@@ -45,7 +45,7 @@ describe('a job with failed items', () => {
     const record = createJobRecord('j', 200, { spec: optionsWith({ itemsPerPart: 50, halt: 'soon' }) });
     const [first, second] = cluster.load(record).attempts;
     const planned = cluster.finish(first!, { items: 49, failed: failures(1) });
-    expect([planned.advances, planned.attempts]).toEqual([[], []]);
+    expect({ advances: planned.advances, attempts: planned.attempts }).toEqual({ advances: [], attempts: [] });
     expect(cluster.finish(second!).advances).toMatchObject([{ to: 'failed' }]);
   });
 
@@ -90,7 +90,10 @@ describe('a job with failed items', () => {
     const cluster = Scenario.withNode(1);
     const [first] = cluster.load(twoParts({ tolerate: '100%' })).attempts;
     const planned = cluster.finish(first!, { items: 49, failed: [{ ...failure(0), code: 'OUTPUT_LOST' }] });
-    expect([planned.attempts, planned.advances]).toMatchObject([[], [{ failure: { code: 'OUTPUT_LOST' } }]]);
+    expect({ attempts: planned.attempts, advances: planned.advances }).toMatchObject({
+      attempts: [],
+      advances: [{ failure: { code: 'OUTPUT_LOST' } }],
+    });
   });
 
   it('fails with the failure of its first item, whichever was reported first', () => {

@@ -4,7 +4,8 @@ import type { Plan } from './plan.js';
 import type { Incident } from './incidents.js';
 
 type Act = (scenario: Scenario, attempt: Plan['attempts'][number]) => unknown;
-const [job, node] = [parseJobId('a'), parseNodeId('node-1')];
+const job = parseJobId('a');
+const node = parseNodeId('node-1');
 
 it.each<[string, Act, Incident[]]>([
   ['a commit', (scenario, attempt) => scenario.finish(attempt), []],

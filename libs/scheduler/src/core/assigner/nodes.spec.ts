@@ -7,7 +7,8 @@ const node = parseNodeId('node-1');
 
 /** Starts two attempts on a node whose heartbeats list only changes. */
 function start() {
-  const [scenario, lister] = [new Scenario(), new AttemptLister(0)];
+  const scenario = new Scenario();
+  const lister = new AttemptLister(0);
   const report = (all: NodeAttempt[]): Plan =>
     scenario.wait(1_000).do({ kind: 'heartbeat', heartbeat: { ...createHeartbeat(node, 2, []), ...lister.list(all) } });
   report([]);

@@ -69,7 +69,11 @@ describe('loading many open parts', () => {
     for (const { live } of [...job.parts.values()])
       for (const { ref, node } of [...live.values()]) s.finish({ ...ref, node });
     expect([...countParts(), onNodes()]).toEqual([200, 0, 200, 0]);
-    expect([s.state.outbox.ending, s.state.outbox.resend, s.state.stopping.size]).toEqual([[], [], 0]);
+    expect({
+      ending: s.state.outbox.ending,
+      resend: s.state.outbox.resend,
+      stoppingSize: s.state.stopping.size,
+    }).toEqual({ ending: [], resend: [], stoppingSize: 0 });
   });
 });
 

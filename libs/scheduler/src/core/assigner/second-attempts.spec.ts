@@ -13,7 +13,8 @@ import { ItemTimes } from './tracker/item-times.js';
 
 type Attempt = Plan['attempts'][number];
 const { options: defaults } = createJobRecord('x', 1).spec;
-const [node1, node2] = [parseNodeId('node-1'), parseNodeId('node-2')];
+const node1 = parseNodeId('node-1');
+const node2 = parseNodeId('node-2');
 
 /** A job with two items on node-1. Item 0 is committed after `medianMs`, and item 1 still runs. */
 class SlowJob extends Scenario {
@@ -56,7 +57,7 @@ describe('a slow item', () => {
     expect(sends[0]?.assignments).toMatchObject([{ second: true }]);
     expect(widen(sends[0]?.assignments[0])?.timeSlice).toBeUndefined();
     expect(notes[0]?.message).toMatch(/^item 2 has run for 2 s on node-1, so it also starts on node-2/);
-    expect([ended, drops]).toEqual([[], []]);
+    expect({ ended, drops }).toEqual({ ended: [], drops: [] });
     expect(job.runFor(99_000, { itemMs: 99_000 }, { slots: 4 }).attempts).toEqual([]);
   });
 

@@ -40,7 +40,8 @@ export function watchAttempt(state: AssignerState, live: LiveAttempt, reported: 
 }
 
 function locate({ jobs, nodes }: AssignerState, live: LiveAttempt): Located | undefined {
-  const [job, node] = [jobs.get(live.ref.job), nodes.get(live.node)];
+  const job = jobs.get(live.ref.job);
+  const node = nodes.get(live.node);
   const part = job?.parts.get(live.ref.part);
   return job && node && part?.live.get(live.ref.attempt) === live ? { job, part, node, live } : undefined;
 }

@@ -2,7 +2,8 @@ import { NumberMatch, SeriesMatch } from './series-match.js';
 
 /** Each word is an item, and each letter a line. A capital letter marks an earlier item that is done. The newest job comes first. */
 function compare(items: string, ...jobs: string[]) {
-  const [match, copied] = [new SeriesMatch(), [] as string[]];
+  const match = new SeriesMatch();
+  const copied: string[] = [];
   for (const item of items.split(' ')) match.addItem([...item]);
   for (const words of jobs.map((job) => job.split(' '))) {
     match.beginJob();
@@ -27,19 +28,24 @@ it('copies only the result of a group with exactly the same lines', () =>
 
 it('finds a group of which only some lines are done, and cuts the groups again', () => {
   const { match, mixed } = compare('xab cde fg', 'ABC de');
-  expect([mixed, match.regroup()]).toEqual([0, [0, 1, 4, 6]]);
+  expect(mixed).toBe(0);
+  expect(match.regroup()).toEqual([0, 1, 4, 6]);
 });
 
 it('says which items run again, and which ones no job has decided', () => {
   const { match } = compare('x b a', 'A b');
   expect([0, 1, 2].map((earlier) => match.findRepeat(earlier))).toEqual([undefined, 1, undefined]);
   expect([0, 1, 3].map((item) => match.isUndecided(item))).toEqual([true, false, false]);
-  expect([match.findUnfinished(), match.hasClaims, match.isComplete]).toEqual([1, true, false]);
-  expect([match.finish(0), compare('a', 'A').match.findUnfinished()]).toEqual([undefined, undefined]);
+  expect(match.findUnfinished()).toBe(1);
+  expect(match.hasClaims).toBe(true);
+  expect(match.isComplete).toBe(false);
+  expect(match.finish(0)).toBeUndefined();
+  expect(compare('a', 'A').match.findUnfinished()).toBeUndefined();
 });
 
 it('keeps each number of a retry once', () => {
   const match = new NumberMatch(2);
   expect([1, 1, 2].map((item) => match.finish(item))).toEqual([1, undefined, undefined]);
-  expect([match.findRepeat(0), match.listDone().isDone.join('')]).toEqual([0, '01']);
+  expect(match.findRepeat(0)).toBe(0);
+  expect(match.listDone().isDone.join('')).toBe('01');
 });

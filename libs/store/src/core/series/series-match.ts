@@ -2,7 +2,9 @@
 import { LineIndex } from './line-index.js';
 
 /** The states of a claim. `equal`: it is not done, and both items have exactly the same lines, so they have the same result. */
-const [different, equal, done] = [0, 1, 2];
+const different = 0;
+const equal = 1;
+const done = 2;
 
 /** Connects the items of one earlier job with the items of a new one. */
 export interface ItemMatch {
@@ -79,7 +81,8 @@ export class SeriesMatch implements ItemMatch {
   /** Lets an earlier item decide its lines, unless a newer job has done so. Returns the new item with the first of them. */
   claim(earlier: number, keys: readonly string[]): number | undefined {
     let item: number | undefined;
-    let [at, inPlace] = [0, 0];
+    let at = 0;
+    let inPlace = 0;
     for (const key of keys) {
       const line = this.#findLine(key);
       if (line !== undefined && this.#claimOfLine[line] === -1) {
@@ -110,7 +113,8 @@ export class SeriesMatch implements ItemMatch {
   /** Returns the claim of an item of the current job. The claims are in the order of their items. */
   #findClaim(item: number): number | undefined {
     const { earlier } = this.#claims;
-    let [low, high] = [this.#firstClaim, earlier.length];
+    let low = this.#firstClaim;
+    let high = earlier.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (earlier[middle]! < item) low = middle + 1;

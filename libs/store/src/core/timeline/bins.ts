@@ -116,7 +116,8 @@ export function createBinnedTimeline(
   const placed = placeAttempts(repeated, wide ?? allCells);
   const widths = wide && countSlots([...wide, ...placed]);
   const toLanes = <T extends UsedSlot>(all: readonly T[]) => (wide ? all.map((one) => ({ ...one, slot: 0 })) : all);
-  const [cells, others] = [toLanes(allCells), toLanes(placed)];
+  const cells = toLanes(allCells);
+  const others = toLanes(placed);
   const until = findBinStart(range, range.count);
   const near = others.filter(
     ({ from, to, out }) => to >= range.from && from <= until && (isComplete || out !== 'done'),

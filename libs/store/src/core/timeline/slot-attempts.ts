@@ -40,7 +40,8 @@ export function placeAttempts(attempts: readonly SlotAttempt[], known: readonly 
   const unplaced = attempts.filter(({ slot }) => slot === unknownSlot).sort((a, b) => a.from - b.from);
   if (unplaced.length === 0) return placed;
   const toNode = ({ node }: UsedSlot): NodeId => node;
-  const [placedOn, knownOn] = [groupBy(placed, toNode), groupBy(known, toNode)];
+  const placedOn = groupBy(placed, toNode);
+  const knownOn = groupBy(known, toNode);
   for (const [name, waiting] of groupBy(unplaced, toNode)) {
     const own = placedOn.get(name) ?? [];
     const slots = [...new Set([...own, ...(knownOn.get(name) ?? [])].map(({ slot }) => slot))].sort((a, b) => a - b);

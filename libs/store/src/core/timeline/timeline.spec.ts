@@ -31,7 +31,9 @@ describe('a timeline', () => {
   it('gives a queued attempt the slot that became free first, starting at the end of the previous attempt', () => {
     const known = [ran(0, 0, 900), ran(1, 0, 600)];
     const { spans } = createTimeline({ now: 2_000, startedAt: 0 }, [...known, ran(-1, 500, 2_000, lost)]);
-    expect([spans.lane.at(-1), spans.start.at(-1), spans.ms.at(-1)]).toEqual([1, 600, 1_400]);
+    expect(spans.lane.at(-1)).toBe(1);
+    expect(spans.start.at(-1)).toBe(600);
+    expect(spans.ms.at(-1)).toBe(1_400);
   });
 
   it('contains the lost attempts of a node that has completed nothing, and the time for which this node was unavailable', () => {

@@ -3,7 +3,8 @@ import type { RequestOf, createToken } from '@das/contracts';
 import { type NewScenario, type Scenario, node1, node2, sha256 } from './scenario.js';
 
 const proof = sha256('the token of the cluster');
-const [id, hash] = ['abcdefghij', sha256('a token')];
+const id = 'abcdefghij';
+const hash = sha256('a token');
 const createKey = (letter: string): string => 'U'.padEnd(56, letter);
 const failsWith = (promise: Promise<unknown>, code: string) => expect(promise).rejects.toMatchObject({ code });
 
@@ -49,7 +50,8 @@ export function accessRules(given: NewScenario): void {
     const report = { version: '1', restUrl: 'https://a' };
 
     it('are listed from their admission, and cannot take the ID of another node', async () => {
-      const [permit, uuid] = [{ slots: 2, labels: { zone: 'a' } }, '0b1c2d3e-0000-4000-8000-000000000000'];
+      const permit = { slots: 2, labels: { zone: 'a' } };
+      const uuid = '0b1c2d3e-0000-4000-8000-000000000000';
       const first = { name: node1, role: 'authority', natsKey: createKey('B') } as const;
       await invite();
       await s.store.admitNode({ name: node2, natsKey: createKey('A'), hash, permit });
@@ -70,7 +72,8 @@ export function accessRules(given: NewScenario): void {
     it.each([true, false])(
       'lose their row and key at their end only if they are temporary (in order: %s)',
       async (hasLeft) => {
-        const [natsKey, permit] = [createKey('A'), { slots: 1, labels: { temporary: 'slurm-1' } }];
+        const natsKey = createKey('A');
+        const permit = { slots: 1, labels: { temporary: 'slurm-1' } };
         await invite();
         await admit('B', node1);
         await s.store.admitNode({ name: node2, natsKey, hash, permit });

@@ -14,10 +14,13 @@ export function changeRules(given: NewScenario): void {
     it('is stored with one event, even if the request is repeated', async () => {
       const { s, job, change } = await start();
       const changes = { priority: 200, rate: null, deadlineMs: 60_000 };
-      expect([(await change(changes)).outcome, (await change(changes)).outcome]).toEqual(['changed', 'same']);
+      expect((await change(changes)).outcome).toBe('changed');
+      expect((await change(changes)).outcome).toBe('same');
       const { spec, ageMs } = (await s.other.getJob({ job })).job!;
       expect(spec).toMatchObject({ revision: 1, options: { priority: 200, concurrency: 4, deadlineMs: 60_000 } });
-      expect(['rate' in spec.options, typeof ageMs, await s.drainEvents()]).toEqual([false, 'number', ['note']]);
+      expect('rate' in spec.options).toBe(false);
+      expect(typeof ageMs).toBe('number');
+      expect(await s.drainEvents()).toEqual(['note']);
     });
 
     it('keeps a simultaneous change of another option', async () => {
@@ -44,7 +47,8 @@ export function changeRules(given: NewScenario): void {
       expect(await reserve()).toMatchObject({ firstAt: first.firstAt + 8 * first.gapMs, rateRevision: 0 });
       await change({ rate: '1/s' });
       const { firstAt, now, ...rest } = await reserve();
-      expect([firstAt <= now + 1_050, rest]).toEqual([true, { gapMs: 1_050, rateRevision: 1 }]);
+      expect(firstAt <= now + 1_050).toBe(true);
+      expect(rest).toEqual({ gapMs: 1_050, rateRevision: 1 });
     });
 
     it('does not apply to an ended job', async () => {

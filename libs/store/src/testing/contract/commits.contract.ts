@@ -5,7 +5,9 @@ import { type NewScenario, mapRow, node1, node2, createJobSpec, type Scenario } 
 export function commitRules(given: NewScenario): void {
   describe('commits', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     it('accepts exactly one attempt, and recognizes its repeated commit', async () => {
       const [job, part] = await s.start();
@@ -144,9 +146,11 @@ export function commitRules(given: NewScenario): void {
       const isSame = async (...args: [typeof whole, Parameters<typeof s.commit>[2]?]) =>
         (await s.commit(job, args[0]!, args[1])).isSame === true;
       const rest = { done: [[10, 13]], unfinished: [[13, 20]] } as const;
-      expect([await isSame(whole), await isSame(divided, rest)]).toEqual([false, false]);
+      expect(await isSame(whole)).toBe(false);
+      expect(await isSame(divided, rest)).toBe(false);
       await isSame(retried, { done: [[20, 29]], failed: [29] });
-      expect([await isSame(whole), await isSame(divided, rest)]).toEqual([true, true]);
+      expect(await isSame(whole)).toBe(true);
+      expect(await isSame(divided, rest)).toBe(true);
       expect(await isSame(whole, { done: [[0, 5]], unfinished: [[5, 10]] })).toBe(false);
       expect(await isSame(divided, { done: [[10, 20]] })).toBe(false);
       expect(
@@ -302,7 +306,9 @@ export function commitRules(given: NewScenario): void {
       );
       const outcomes = (await Promise.all(commits)).map(({ outcome }) => outcome);
       const count = (wanted: string) => outcomes.filter((outcome) => outcome === wanted).length;
-      expect([count('committed'), count('REQUEST_INVALID'), count('staleAttempt')]).toEqual([72, 8, 80]);
+      expect(count('committed')).toBe(72);
+      expect(count('REQUEST_INVALID')).toBe(8);
+      expect(count('staleAttempt')).toBe(80);
       for (const job of jobs) expect(await s.readCounts(job)).toMatchObject({ committed: 36, open: 4 });
     });
   });

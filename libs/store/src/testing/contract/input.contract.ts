@@ -17,7 +17,9 @@ const codeText = 'def map(item): return item\n';
 export function inputRules(given: NewScenario): void {
   describe('jobs and their items', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     it('creates a job once, in the state that its input requires', async () => {
       const first = async (spec: ReturnType<typeof createJobSpec>) =>
@@ -115,7 +117,8 @@ export function inputRules(given: NewScenario): void {
     });
 
     it('deletes an interrupted upload, but not a running job', async () => {
-      const [upload, running] = [await s.create(createJobSpec({ input: { kind: 'blocks' } })), await s.create()];
+      const upload = await s.create(createJobSpec({ input: { kind: 'blocks' } }));
+      const running = await s.create();
       await append(s, upload, createBlock(0, 0, 3));
       for (const job of [upload, running]) await s.store.abandonJob({ job, reason: 'the client went away' });
       expect(await s.store.getJob({ job: upload })).toEqual({});
@@ -145,20 +148,21 @@ export function inputRules(given: NewScenario): void {
       for (const nothing of [await read(24, 30), await read(5, 5), await read(0, 5, 2)])
         expect(nothing).toMatchObject({ lines: 0 });
       const { blocks, more } = await s.store.listBlocks({ job, generation: 1, after: 0 });
-      expect([blocks.map(({ no, from, to }) => [no, from, to]), more]).toEqual([
-        [
-          [1, 8, 16],
-          [2, 16, 24],
-        ],
-        false,
+      expect(blocks.map(({ no, from, to }) => [no, from, to])).toEqual([
+        [1, 8, 16],
+        [2, 16, 24],
       ]);
+      expect(more).toBe(false);
     });
 
     it('returns the code for its digest', async () => {
       const spec = createJobSpec();
       await s.create(spec);
       const { body, raw } = await s.store.readBlob({ digest: spec.code, chunk: 0 });
-      expect([body, decodeText(raw)]).toEqual([{ found: true, chunks: 1 }, 'def map(item): return item\n']);
+      expect({ body, decodeText: decodeText(raw) }).toEqual({
+        body: { found: true, chunks: 1 },
+        decodeText: 'def map(item): return item\n',
+      });
       expect((await s.store.readBlob({ digest: spec.code, chunk: 1 })).body.found).toBe(false);
       expect((await s.store.readBlob({ digest: sha256('unknown'), chunk: 0 })).body).toEqual({
         found: false,

@@ -14,10 +14,13 @@ const submit = (s: Scenario, spec: JobSpec, digest?: string, key = 'k', owner = 
 export function keyRules(given: NewScenario): void {
   describe('submission keys', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     it('return the existing job for the same body, reject another body, and are separate for each owner', async () => {
-      const [first, again] = [createJobSpec(), createJobSpec()];
+      const first = createJobSpec();
+      const again = createJobSpec();
       expect(await submit(s, first, body)).toMatchObject({ existed: false, job: { spec: { job: first.job } } });
       const same = await submit(s, again, body);
       expect(same).toMatchObject({ existed: true, job: { spec: { job: first.job } }, key: { verdict: 'same' } });
@@ -72,7 +75,9 @@ export function keyRules(given: NewScenario): void {
     });
 
     it('are free after their upload was interrupted or cancelled', async () => {
-      const [broken, cancelled, third] = [upload(), upload(), upload()];
+      const broken = upload();
+      const cancelled = upload();
+      const third = upload();
       await submit(s, broken);
       await s.store.abandonJob({ job: broken.job, reason: 'the client went away' });
       expect((await submit(s, cancelled)).existed).toBe(false);

@@ -15,7 +15,9 @@ export function lastCommitRules(given: NewScenario): void {
 
   describe('the last commit', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     it('completes its job, announces it once, and returns the same outcome if it is repeated', async () => {
       const [job, part] = await whole(s);
@@ -23,7 +25,11 @@ export function lastCommitRules(given: NewScenario): void {
       expect((await s.store.getJob({ job })).job).toMatchObject({ state: 'succeeded', finishedAt: expect.any(Number) });
       expect(await s.readOutput(job)).toBe(createLines(0, 10));
       const again = await s.commit(job, part, mayEndJob);
-      expect([again.outcome, again.ended, again.whole]).toEqual(['alreadyCommitted', true, undefined]);
+      expect({ outcome: again.outcome, ended: again.ended, whole: again.whole }).toEqual({
+        outcome: 'alreadyCommitted',
+        ended: true,
+        whole: undefined,
+      });
       expect((await s.advance(job, 'succeeded')).outcome).toBe('advanced');
       expect((await s.advance(job, 'failed')).outcome).toBe('jobEnded');
       expect(await s.drainEvents()).toEqual(['running 1', 'succeeded 1']);
@@ -47,7 +53,7 @@ export function lastCommitRules(given: NewScenario): void {
       const [first, second] = await s.assign(cut, [0, 4, 10]);
       await s.commit(cut, first!);
       const reply = await s.commit(cut, second!, mayEndJob);
-      expect([reply.ended, reply.whole]).toEqual([true, undefined]);
+      expect({ ended: reply.ended, whole: reply.whole }).toEqual({ ended: true, whole: undefined });
     });
 
     it('completes its job once if two concurrent commits may each be the last', async () => {
@@ -66,7 +72,7 @@ export function lastCommitRules(given: NewScenario): void {
     ])('has no complete result if its rows are %s', async (_, rows) => {
       const [job, part] = await whole(s);
       const reply = await s.commit(job, part, { rows, ...mayEndJob });
-      expect([reply.ended, reply.whole]).toEqual([true, undefined]);
+      expect({ ended: reply.ended, whole: reply.whole }).toEqual({ ended: true, whole: undefined });
     });
 
     it('has no complete result if rows were staged before it', async () => {
@@ -74,7 +80,9 @@ export function lastCommitRules(given: NewScenario): void {
       const [request, raw] = s.commitRequest(job, part, { rows: [mapRow(0, 5)] });
       await s.store.stageOutput({ attempt: request.attempt, rows: request.rows }, raw);
       const reply = await s.commit(job, part, { rows: [mapRow(5, 10)], ...mayEndJob });
-      expect([reply.ended, reply.whole, await s.readOutput(job)]).toEqual([true, undefined, createLines(0, 10)]);
+      expect(reply.ended).toBe(true);
+      expect(reply.whole).toBeUndefined();
+      expect(await s.readOutput(job)).toEqual(createLines(0, 10));
     });
 
     it('completes the job only if its sender set `mayEndJob`', async () => {
@@ -99,14 +107,18 @@ export function lastCommitRules(given: NewScenario): void {
     ] as const)('does not complete a job that has %s', async (_, outcome, options) => {
       const [job, part] = await whole(s, { options });
       const reply = await s.commit(job, part, { ...outcome, ...mayEndJob });
-      expect([reply.outcome, reply.ended, await getState(s, job)]).toEqual(['committed', undefined, 'running']);
+      expect(reply.outcome).toBe('committed');
+      expect(reply.ended).toBeUndefined();
+      expect(await getState(s, job)).toBe('running');
     });
 
     it.each(['gather', 'reduce'] as const)('does not complete a job whose script defines %s', async (step) => {
       const [job, part] = await whole(s, { functions: { [step]: true } });
       const rows = step === 'reduce' ? { rows: [] } : {};
       const reply = await s.commit(job, part, { ...rows, ...mayEndJob });
-      expect([reply.outcome, reply.ended, await getState(s, job)]).toEqual(['committed', undefined, 'running']);
+      expect(reply.outcome).toBe('committed');
+      expect(reply.ended).toBeUndefined();
+      expect(await getState(s, job)).toBe('running');
     });
 
     it('may belong to a step', async () => {
@@ -124,7 +136,9 @@ export function lastCommitRules(given: NewScenario): void {
       const [job, part] = await whole(s);
       const fatal = { code: 'SCRIPT_IMPORT', message: 'it cannot be imported' };
       const reply = await s.commit(job, part, { done: [], rows: [], more: { mayEndJob: true, fatal } });
-      expect([reply.outcome, reply.ended, await getState(s, job)]).toEqual(['committed', undefined, 'running']);
+      expect(reply.outcome).toBe('committed');
+      expect(reply.ended).toBeUndefined();
+      expect(await getState(s, job)).toBe('running');
     });
 
     it('is rejected and does not complete the job if its attempt was ended', async () => {

@@ -9,7 +9,9 @@ export function liveAttemptRules(given: NewScenario): void {
       const [job, part] = await s.start();
       const find = async (attempt: number, generation = 1) =>
         (await s.store.findLiveAttempt({ job, generation, part, attempt })).node;
-      expect([await find(1), await find(2), await find(1, 2)]).toEqual([node1, undefined, undefined]);
+      expect(await find(1)).toEqual(node1);
+      expect(await find(2)).toBeUndefined();
+      expect(await find(1, 2)).toBeUndefined();
       await s.save(job, { ended: [[part, 1]] });
       expect(await find(1)).toBeUndefined();
     });

@@ -14,7 +14,8 @@ const createHolder = (job: JobId, part: PartId, attempt = 1, node: NodeId = node
   attempt,
   node,
 });
-const [anna, bert] = [client('anna'), client('bert')];
+const anna = client('anna');
+const bert = client('bert');
 
 const take = (store: ResultStore, holder: LockHolder, name = 'stock') => store.acquireLock({ name, holder, ttlMs });
 async function acquireFence(store: ResultStore, holder: LockHolder, name = 'stock'): Promise<number> {
@@ -30,16 +31,18 @@ function requireTime({ locks }: Scenario): NonNullable<Scenario['locks']> {
 export function lockRules(given: NewScenario): void {
   describe('locks of users', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     it('grants a lock to one of twenty clients, and returns the holder and the expiry time to the others', async () => {
       const asked = Array.from({ length: 20 }, (_, i) => take(i % 2 ? s.store : s.other, client(`c${i}`)));
       const replies = await Promise.all(asked);
       const had = replies.flatMap((reply) => (reply.outcome === 'acquired' ? [reply] : []));
       const held = replies.flatMap((reply) => (reply.outcome === 'held' ? [reply] : []));
-      expect([had.length, held.length]).toEqual([1, 19]);
+      expect({ hadLength: had.length, heldLength: held.length }).toEqual({ hadLength: 1, heldLength: 19 });
       for (const { by, expiresAt, leftMs } of held) {
-        expect([by, expiresAt]).toEqual([{ kind: 'client', user: 'admin' }, had[0]?.expiresAt]);
+        expect({ by, expiresAt }).toEqual({ by: { kind: 'client', user: 'admin' }, expiresAt: had[0]?.expiresAt });
         expect(leftMs).toBeGreaterThan(0);
         expect(leftMs).toBeLessThanOrEqual(ttlMs);
       }
@@ -96,7 +99,8 @@ export function lockRules(given: NewScenario): void {
       expect(await release(anna)).toEqual({ outcome: 'notHeld' });
       await take(s.store, anna);
       expect(await release(bert)).toEqual({ outcome: 'notHeld' });
-      expect([await release(anna), await release(anna)]).toEqual([{ outcome: 'released' }, { outcome: 'notHeld' }]);
+      expect(await release(anna)).toEqual({ outcome: 'released' });
+      expect(await release(anna)).toEqual({ outcome: 'notHeld' });
     });
 
     it('treats locks with different names separately', async () => {
@@ -119,7 +123,9 @@ export function lockRules(given: NewScenario): void {
 
   describe('locks held by an attempt', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     const acquireForAttempt = async (s: Scenario) => {
       const job = await s.create();

@@ -90,7 +90,8 @@ export function objectRules(given: NewScenario): void {
 
     it('are held by the jobs that refer to them, and by the jobs that continue these jobs', async () => {
       const { store } = await given();
-      const [first, other] = [createJobSpec({}), createJobSpec({})];
+      const first = createJobSpec({});
+      const other = createJobSpec({});
       const names = ['input', 'stored', 'found', 'foreign'].map(sha256);
       for (const [at, object] of names.entries()) {
         await store.putObjectPage({ key: `o-${at}`, page: 0, confirmed: 0 }, encodeText('a'));
@@ -106,7 +107,8 @@ export function objectRules(given: NewScenario): void {
         (await store.findObjects({ objects: names, heldBy })).objects
           .map(({ sha256: name }) => names.indexOf(name))
           .sort();
-      expect([await list(first.job), await list(other.job)]).toEqual([[0, 1, 2], [3]]);
+      expect(await list(first.job)).toEqual([0, 1, 2]);
+      expect(await list(other.job)).toEqual([3]);
       await store.cancelJob({ job: first.job, reason: 'enough' });
       const retry = createJobSpec({ retry: { of: first.job, items: 'all' } });
       await create(retry);

@@ -35,15 +35,18 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
       expect(both.map(({ outcome }) => outcome).sort()).toEqual(['same', 'stored']);
       for (const wrong of [add(s, job, 0, 2, { text: '8\n9\n' }), add(s, job, 1, 3), add(s, job, 3, 4)])
         expect(await wrong).toEqual({ outcome: 'different', items: 2 });
-      expect([await seal(s, job, 1), await seal(s, job, 2)]).toEqual(['different', 'sealed']);
+      expect(await seal(s, job, 1)).toBe('different');
+      expect(await seal(s, job, 2)).toBe('sealed');
       expect((await add(s, job, 2, 3)).outcome).toBe('closed');
       await s.store.cancelJob({ job, reason: 'enough' });
-      expect([(await add(s, job, 0, 2)).outcome, await seal(s, job, 2)]).toEqual(['same', 'sealed']);
+      expect((await add(s, job, 0, 2)).outcome).toBe('same');
+      expect(await seal(s, job, 2)).toBe('sealed');
     });
 
     it('need the workspace of the job, also to be repeated', async () => {
       const s = await setup();
-      const [own, other] = [{ workspace: 'a'.repeat(64) }, { workspace: 'b'.repeat(64) }];
+      const own = { workspace: 'a'.repeat(64) };
+      const other = { workspace: 'b'.repeat(64) };
       const job = await createOpenJob(s, { workspace: { id: own.workspace } });
       const outcomes = [];
       for (const more of [{}, other, own, {}, own]) outcomes.push((await add(s, job, 0, 1, more)).outcome);
@@ -54,7 +57,8 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
     it('cannot be added to an upload, nor can a client seal one', async () => {
       const s = await setup();
       const job = await createOpenJob(s, { input: { kind: 'blocks' } });
-      expect([(await add(s, job, 0, 1)).outcome, await seal(s, job, 0)]).toEqual(['closed', 'closed']);
+      expect((await add(s, job, 0, 1)).outcome).toBe('closed');
+      expect(await seal(s, job, 0)).toBe('closed');
     });
 
     it('are read in one page from many small blocks', async () => {
@@ -67,11 +71,14 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
 
     it('start in the same transaction only if they are single and the job has no other work', async () => {
       const s = await setup();
-      const [job, paused] = [await createOpenJob(s), await createOpenJob(s, { paused: true })];
+      const job = await createOpenJob(s);
+      const paused = await createOpenJob(s, { paused: true });
       const start = async (from: number, to = from + 1, id = job) =>
         (await add(s, id, from, to, { startOn: node2 })).started?.part;
       expect(await start(0)).toMatchObject({ part: 'map:0-1', live: [{ attempt: 1, node: node2 }] });
-      expect([await start(0), await start(1), await start(0, 1, paused)]).toEqual([undefined, undefined, undefined]);
+      expect(await start(0)).toBeUndefined();
+      expect(await start(1)).toBeUndefined();
+      expect(await start(0, 1, paused)).toBeUndefined();
       await s.commit(job, formatPartId('map', 0, 1, 0), { node: node2 });
       await s.commit(job, (await s.assign(job, [1, 2]))[0]!);
       expect((await s.advance(job, 'succeeded')).outcome).toBe('partsOpen');
@@ -104,7 +111,8 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
       }
       await s.locks?.pass(0.6 * open.leaseMs);
       expect((await s.store.loadJobs({ job })).jobs[0]?.record.isOverdue).toBe(true);
-      expect([await expire(s, job), await expire(s, job)]).toEqual(['cancelled', 'same']);
+      expect(await expire(s, job)).toBe('cancelled');
+      expect(await expire(s, job)).toBe('same');
     });
 
     it('seal it if no items arrive, although its lease is renewed', async () => {

@@ -9,7 +9,7 @@ async function retry(s: Scenario, of: JobId, items: 'failed' | 'all' = 'failed',
   const spec = createJobSpec({ input: { kind: 'blocks' }, retry: { of, items } });
   expect(sha256(code)).toBe(spec.code);
   const { job, existed } = await s.store.createJob({ spec, codeText: code, items: count }, none);
-  expect([existed, job.state, job.items]).toEqual([false, 'running', count]);
+  expect({ existed, state: job.state, items: job.items }).toEqual({ existed: false, state: 'running', items: count });
   return spec.job;
 }
 
@@ -58,7 +58,9 @@ export function retryRules(given: NewScenario): void {
 
   describe('a retry', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     /** Returns a job of ten items: 2 and 5 failed, 6 and 7 were cancelled, and 8 and 9 never belonged to a part. */
     const failedJob = async (s: Scenario): Promise<JobId> => {
@@ -137,7 +139,8 @@ export function retryRules(given: NewScenario): void {
 
     it('of all items keeps no result', async () => {
       const job = await retry(s, await failedJob(s), 'all');
-      expect([await s.open(job), await s.readOutput(job)]).toEqual([[], '']);
+      expect(await s.open(job)).toEqual([]);
+      expect(await s.readOutput(job)).toBe('');
       const [part] = await s.assign(job, [0, 10]);
       await s.commit(job, part!);
       expect(await s.readOutput(job)).toBe(createLines(0, 10));

@@ -6,7 +6,9 @@ import { type NewScenario, type Scenario, node1, node2, createJobSpec } from './
 export function savePlanRules(given: NewScenario): void {
   describe('the plan of a leader', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     it('is rejected without changes if its term is outdated', async () => {
       const job = await s.create();
@@ -39,7 +41,9 @@ export function savePlanRules(given: NewScenario): void {
     });
 
     it('omits changes that no longer apply, and reports their job', async () => {
-      const [job, ended, fine] = [await s.create(), await s.create(), await s.create()];
+      const job = await s.create();
+      const ended = await s.create();
+      const fine = await s.create();
       const [part] = await s.assign(job, [0, 4]);
       await s.commit(job, part!);
       await s.store.cancelJob({ job: ended, reason: 'enough' });
@@ -178,7 +182,8 @@ export function savePlanRules(given: NewScenario): void {
         (await s.advance(job, to, [], 1, s.store, failed)).outcome;
       for (const known of [0, 1, 3]) expect(await advance('succeeded', known)).toBe('partsOpen');
       expect((await s.store.getJob({ job })).job?.state).toBe('running');
-      expect([await advance('succeeded', 2), await advance('succeeded', 0)]).toEqual(['advanced', 'advanced']);
+      expect(await advance('succeeded', 2)).toBe('advanced');
+      expect(await advance('succeeded', 0)).toBe('advanced');
       const other = await s.create(createJobSpec({ options: { retries: 0 } }));
       await s.commit(other, (await s.assign(other, [0, 10]))[0]!, { done: [[0, 9]], failed: [9] });
       expect((await s.advance(other, 'failed', [], 1, s.store, 0)).outcome).toBe('advanced');
@@ -257,8 +262,17 @@ export function savePlanRules(given: NewScenario): void {
         const [[commit, advance], cancel] = await Promise.all([finish(), s.other.cancelJob({ job, reason: 'race' })]);
         const { job: record } = await s.store.getJob({ job });
         if (record?.state === 'succeeded')
-          expect([commit, advance, cancel.outcome]).toEqual(['committed', 'advanced', 'ended']);
-        else expect([record?.state, advance, cancel.outcome]).toEqual(['cancelled', 'jobEnded', 'cancelled']);
+          expect({ commit, advance, outcome: cancel.outcome }).toEqual({
+            commit: 'committed',
+            advance: 'advanced',
+            outcome: 'ended',
+          });
+        else
+          expect({ state: record?.state, advance, outcome: cancel.outcome }).toEqual({
+            state: 'cancelled',
+            advance: 'jobEnded',
+            outcome: 'cancelled',
+          });
         expect(await s.readOutput(job)).toBe(commit === 'committed' ? '0\n1\n2\n3\n4\n5\n6\n7\n8\n9\n' : '');
         expect(await s.readCounts(job)).toMatchObject({ open: 0, committed: commit === 'committed' ? 10 : 0 });
       }

@@ -3,7 +3,8 @@ import { sessionLimits } from '@das/contracts';
 import type { NewScenario, Scenario } from './scenario.js';
 
 const toHash = (n: number): string => n.toString(16).padStart(64, '0');
-const [proof, otherProof] = ['a'.repeat(64), 'b'.repeat(64)];
+const proof = 'a'.repeat(64);
+const otherProof = 'b'.repeat(64);
 
 export function sessionRules(given: NewScenario): void {
   describe('sessions', () => {
@@ -22,7 +23,8 @@ export function sessionRules(given: NewScenario): void {
       expect(await start(1)).toMatchObject({ session: { tokenId: 'cluster' } });
       expect(await start(2, { proof: otherProof })).toEqual({});
       await s.store.setClusterToken(otherProof);
-      expect([await exists(1), await exists(2)]).toEqual([false, false]);
+      expect(await exists(1)).toBe(false);
+      expect(await exists(2)).toBe(false);
     });
 
     it('replace a ticket for one of twenty requests, which can be repeated', async () => {
@@ -34,13 +36,15 @@ export function sessionRules(given: NewScenario): void {
 
     it('expire, also as tickets', async () => {
       await start(99, { validMs: 0 });
-      expect([await exists(99), await redeem(1)]).toEqual([false, undefined]);
+      expect(await exists(99)).toBe(false);
+      expect(await redeem(1)).toBeUndefined();
     });
 
     it('end alone or all together', async () => {
       await Promise.all([start(1), start(2)]);
       await s.store.endSessions({ hash: toHash(1) });
-      expect([await exists(1), await exists(2)]).toEqual([false, true]);
+      expect(await exists(1)).toBe(false);
+      expect(await exists(2)).toBe(true);
       await s.store.endSessions({ hash: 'all' });
       expect(await exists(2)).toBe(false);
     });
@@ -48,7 +52,8 @@ export function sessionRules(given: NewScenario): void {
     it('are limited for each token', async () => {
       await start(0);
       for (let n = 1; n <= sessionLimits.perTokenMax; n += 1) await start(n, { validMs: sessionLimits.sessionMs });
-      expect([await exists(0), await exists(1)]).toEqual([false, true]);
+      expect(await exists(0)).toBe(false);
+      expect(await exists(1)).toBe(true);
     });
   });
 }

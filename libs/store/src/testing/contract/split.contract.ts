@@ -6,7 +6,9 @@ import { type NewScenario, type Scenario, node1, node2, createJobSpec } from './
 export function splitRules(given: NewScenario): void {
   describe('split', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     const splitting = async (s: Scenario) => {
       const job = await s.create(createJobSpec({ input: { kind: 'split' }, functions: { split: true } }));

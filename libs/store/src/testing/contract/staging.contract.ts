@@ -4,7 +4,9 @@ import { type NewScenario, createLines, mapRow, node2, type Scenario } from './s
 export function stagingRules(given: NewScenario): void {
   describe('staged output', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     const row = (from: number, to: number, seq: number, text: string) => ({
       row: { ...mapRow(from, to, text, seq).row, bytes: text.length },

@@ -6,7 +6,9 @@ import { type NewScenario, node1, node2, type Scenario } from './scenario.js';
 export function termRules(given: NewScenario): void {
   describe('terms', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     it('are granted to one of twenty claims', async () => {
       const { term } = await s.store.currentTerm({});

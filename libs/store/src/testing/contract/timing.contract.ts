@@ -6,7 +6,9 @@ import { type NewScenario, createJobSpec, node1, node2, type Scenario } from './
 export function timingRules(given: NewScenario): void {
   describe('the timing of an attempt', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     const timing = { slot: 2, phases: [5, 30, 8, 900] };
 
@@ -19,7 +21,8 @@ export function timingRules(given: NewScenario): void {
       await s.commit(job, inPlace!, { more: { timing } });
       await Promise.all([commitCopy(0, 2 ** 33), commitCopy(1, 5)]);
       await commitCopy(2, 0);
-      const [left, cold] = [parseNodeId('node-3'), parseNodeId('node-4')];
+      const left = parseNodeId('node-3');
+      const cold = parseNodeId('node-4');
       const reason = { message: 'it reads \u0000', hint: 'Include it' };
       const fits: NodeFit[] = [
         { node: node2, fit: { kind: 'warmCopy', epoch: 'e1' } },
@@ -112,7 +115,9 @@ export function timingRules(given: NewScenario): void {
 
   describe('a timeline', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     /** Runs five attempts of a job. One divides its part, one is lost with its node, one fails, and two complete their parts. */
     async function runJob() {
@@ -203,7 +208,7 @@ export function timingRules(given: NewScenario): void {
       const read = (recentMs: number) => s.store.readTimeline({ job, recentMs, attemptsMax: 10 });
       expect((await read(60_000)).spans.out).toHaveLength(5);
       const { now, spans, bins } = await read(0);
-      expect([spans.out, bins]).toEqual([[], undefined]);
+      expect({ out: spans.out, bins }).toEqual({ out: [], bins: undefined });
       expect(now).toBeGreaterThan(0);
     });
 
@@ -214,7 +219,9 @@ export function timingRules(given: NewScenario): void {
         attemptsMax: 10,
         runningNodes: 2,
       });
-      expect([timeline.slots.join(' '), widths, bins?.busy.length]).toEqual(['node-1,0 node-2,0', [2, 1], 2]);
+      expect(timeline.slots.join(' ')).toBe('node-1,0 node-2,0');
+      expect(widths).toEqual([2, 1]);
+      expect(bins?.busy.length).toBe(2);
       expect(spans.lane).toEqual([0, 0, 0]);
       expect(timeline.counts).toEqual(counts);
       expect(use).toMatchObject([

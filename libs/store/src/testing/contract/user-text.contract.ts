@@ -10,7 +10,9 @@ const failure = { code: 'SCRIPT_RAISED', message: text, itemText: text, tracebac
 export function userTextRules(given: NewScenario): void {
   describe('text of users with characters that PostgreSQL cannot decode', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     const change = { name: text, filename: text, params: { [text]: text } };
 

@@ -6,7 +6,9 @@ import { type NewScenario, createLines, node1, createJobSpec, decodeText, type S
 export function viewRules(given: NewScenario): void {
   describe('reading', () => {
     let s: Scenario;
-    beforeEach(async () => void (s = await given()));
+    beforeEach(async () => {
+      s = await given();
+    });
 
     it('returns output pages in item order for any order of commits, and stops before a gap if requested', async () => {
       const job = await s.create();
@@ -129,7 +131,7 @@ export function viewRules(given: NewScenario): void {
       const second = await s.store.listJobs({ limit: 3, cursor: first.next });
       const ids = [...first.jobs, ...second.jobs].map(({ spec }) => spec.job);
       expect(new Set(ids)).toEqual(new Set(jobs));
-      expect([ids.length, second.next]).toEqual([5, undefined]);
+      expect({ ids: ids.length, next: second.next }).toEqual({ ids: 5, next: undefined });
       expect((await s.store.listJobs({ limit: 10, state: 'cancelled' })).jobs.map(({ spec }) => spec.job)).toEqual([
         jobs[2],
       ]);
@@ -143,10 +145,12 @@ export function viewRules(given: NewScenario): void {
 
     it('lists only the commands that run once, or only the other jobs', async () => {
       const command = commandSchema.parse({ run: 'words', words: ['true'], once: true });
-      const [job, once] = [await s.create(), await s.create(createJobSpec({ command }))];
+      const job = await s.create();
+      const once = await s.create(createJobSpec({ command }));
       const list = async (filter: object): Promise<JobId[]> =>
         (await s.store.listJobs({ limit: 10, ...filter })).jobs.map(({ spec }) => spec.job);
-      expect([await list({ once: true }), await list({ once: false })]).toEqual([[once], [job]]);
+      expect(await list({ once: true })).toEqual([once]);
+      expect(await list({ once: false })).toEqual([job]);
     });
 
     it('lists the jobs of one folder, whatever its path contains', async () => {
@@ -156,14 +160,18 @@ export function viewRules(given: NewScenario): void {
       const [own, other] = [await create('/a'), await create(odd), await s.create()];
       const list = async (folder: string): Promise<JobId[]> =>
         (await s.store.listJobs({ limit: 10, folder })).jobs.map(({ spec }) => spec.job);
-      expect([await list('/a'), await list(odd), await list('/')]).toEqual([[own], [other], []]);
+      expect(await list('/a')).toEqual([own]);
+      expect(await list(odd)).toEqual([other]);
+      expect(await list('/')).toEqual([]);
     });
 
     it('lists samples only on request', async () => {
-      const [job, sample] = [await s.create(), await s.create(createJobSpec({ options: { sample: 10 } }))];
+      const job = await s.create();
+      const sample = await s.create(createJobSpec({ options: { sample: 10 } }));
       const list = async (filter: object): Promise<JobId[]> =>
         (await s.store.listJobs({ limit: 10, ...filter })).jobs.map(({ spec }) => spec.job);
-      expect([await list({}), await list({ sample: true })]).toEqual([[job], [sample]]);
+      expect(await list({})).toEqual([job]);
+      expect(await list({ sample: true })).toEqual([sample]);
       const { rows } = await s.store.listJobRows({ limit: 10, groups: [], running: [] });
       expect(rows.map((row) => row.job)).toEqual([job]);
       expect((await s.store.summarizeJobs({ hours: 1 })).open).toBe(1);
@@ -188,7 +196,9 @@ export function viewRules(given: NewScenario): void {
 
     it('lists the jobs that ended last, also if newer jobs ended before them', async () => {
       const create = () => s.create(createJobSpec({ options: { retries: 0 } }));
-      const [long, short, open] = [await create(), await create(), await create()];
+      const long = await create();
+      const short = await create();
+      const open = await create();
       for (const job of [short, long]) await s.advance(job, 'failed');
       const { rows } = await s.store.listJobRows({ limit: 10, groups: [], running: [open], lastEnded: true });
       expect(rows.map(({ job }) => job).sort()).toEqual([long, short].sort());
@@ -207,7 +217,9 @@ export function viewRules(given: NewScenario): void {
       await s.commit(job, part!, { done: [[0, 8]], more: { failures } });
       const count = async (search: string) =>
         (await s.store.listJobRows({ limit: 10, groups: [], running: [], search })).rows.length;
-      expect([await count('first'), await count('key "second"'), await count('third')]).toEqual([1, 1, 0]);
+      expect(await count('first')).toBe(1);
+      expect(await count('key "second"')).toBe(1);
+      expect(await count('third')).toBe(0);
     });
 
     it('lists rows without code, by state, text and time, in pages', async () => {
@@ -251,13 +263,15 @@ export function viewRules(given: NewScenario): void {
       const first = await row({ limit: 3 });
       const second = await row({ limit: 3, cursor: first.next! });
       expect([...first.rows, ...second.rows].map(({ job }) => job)).toEqual(all.rows.map(({ job }) => job));
-      expect([first.rows.length, second.next]).toEqual([3, undefined]);
+      expect({ rows: first.rows.length, next: second.next }).toEqual({ rows: 3, next: undefined });
 
       const { hours, ...totals } = await s.store.summarizeJobs({ hours: 24 });
       expect(totals).toEqual({ open: 1, succeeded: 1, failed: 1, cancelled: 1 });
       expect(hours).toHaveLength(24);
       const sum = (key: 'succeeded' | 'failed' | 'cancelled') => hours.reduce((total, hour) => total + hour[key], 0);
-      expect([sum('succeeded'), sum('failed'), sum('cancelled')]).toEqual([1, 1, 1]);
+      expect(sum('succeeded')).toBe(1);
+      expect(sum('failed')).toBe(1);
+      expect(sum('cancelled')).toBe(1);
     });
 
     it('lists parts in pages, in order and with their attempts', async () => {
@@ -266,9 +280,11 @@ export function viewRules(given: NewScenario): void {
       await s.commit(job, parts[1]!, { done: [[2, 4]], unfinished: [[4, 9]] });
       const all = ['map:0-2', 'map:2-4', 'map:4-9', 'map:9-10'];
       const { parts: page, more } = await s.store.listParts({ job, limit: 3 });
-      expect([page.map(({ part }) => part), more]).toEqual([all.slice(0, 3), true]);
+      expect(page.map(({ part }) => part)).toEqual(all.slice(0, 3));
+      expect(more).toBe(true);
       const rest = await s.store.listParts({ job, limit: 3, after: page[2]!.part });
-      expect([rest.parts.map(({ part }) => part), rest.more]).toEqual([all.slice(3), false]);
+      expect(rest.parts.map(({ part }) => part)).toEqual(all.slice(3));
+      expect(rest.more).toBe(false);
       expect(page[1]).toMatchObject({
         state: 'committed',
         busyMs: 10,
@@ -280,7 +296,8 @@ export function viewRules(given: NewScenario): void {
     });
 
     it('tells the leader how old a job with a deadline is', async () => {
-      const [late, other] = [await s.create(createJobSpec({ options: { deadlineMs: 60_000 } })), await s.create()];
+      const late = await s.create(createJobSpec({ options: { deadlineMs: 60_000 } }));
+      const other = await s.create();
       const { jobs } = await s.store.loadJobs({});
       const ages = new Map(jobs.map(({ record }) => [record.spec.job, record.ageMs]));
       expect(ages.get(late)).toBeGreaterThanOrEqual(0);
@@ -289,7 +306,8 @@ export function viewRules(given: NewScenario): void {
     });
 
     it('appends each event of a job once and in order, and reads them by position and kind', async () => {
-      const [job, other] = [await s.create(), await s.create()];
+      const job = await s.create();
+      const other = await s.create();
       const note = (key: string, of = job) => ({
         key,
         event: { event: 'note' as const, job: of, at: 1, message: `${key}\0` },
@@ -319,7 +337,8 @@ export function viewRules(given: NewScenario): void {
       const read = async (kind: EventKind) =>
         (await s.store.readEvents({ job, after: 0, limit: 9, kinds: [kind] })).events;
       const log = await read('log');
-      expect([log.length, await read('stderr')]).toEqual([2, [log[1]]]);
+      expect(log.length).toBe(2);
+      expect(await read('stderr')).toEqual([log[1]]);
       expect(await s.store.findNewestEvent({ job, kind: 'log' })).toEqual({ seq: log[1]?.seq });
     });
 
@@ -333,7 +352,7 @@ export function viewRules(given: NewScenario): void {
       const event = { event: 'log' as const, job, at: 1, ...source, lines };
       await s.store.appendEvents({ events: ['a', 'b', 'c'].map((key) => ({ key, event })) });
       const { events, more } = await s.store.readEvents({ job, after: 0, limit: 9, kinds: ['log'] });
-      expect([events.length, more]).toEqual([fitting, true]);
+      expect({ events: events.length, more }).toEqual({ events: fitting, more: true });
     });
   });
 }

@@ -6,7 +6,9 @@ import { MemoryResultStore } from './memory-result-store.js';
 function steppingClock(): Clock & { pass(ms: number): void } {
   let now = 1_700_000_000_000;
   const cancel = () => () => undefined;
-  const pass = (ms: number) => void (now += ms);
+  const pass = (ms: number) => {
+    now += ms;
+  };
   return {
     now: () => toEpochMs(now++),
     monotonic: () => toDurationMs(now++),

@@ -5,7 +5,8 @@ import { read as readToken } from './tokens.js';
 export const findSession: MemoryOperation<'findSession'> = (context, { hash }) => {
   const row = context.data.sessions.get(hash);
   if (row === undefined) return {};
-  const [token, leftMs] = [readToken(context, { hash: row.proof }), row.expiresAt - context.clock.now()];
+  const token = readToken(context, { hash: row.proof });
+  const leftMs = row.expiresAt - context.clock.now();
   return token?.state === 'valid' && leftMs > 0 ? { session: { tokenId: token.id, leftMs } } : {};
 };
 
@@ -20,7 +21,8 @@ export const startSession: MemoryOperation<'startSession'> = (context, { hash, p
 };
 
 export const redeemTicket: MemoryOperation<'redeemTicket'> = (context, { ticket, hash }) => {
-  const [{ sessions }, now] = [context.data, context.clock.now()];
+  const { sessions } = context.data;
+  const now = context.clock.now();
   const row = sessions.get(ticket);
   sessions.delete(ticket);
   if (row && row.expiresAt > now) sessions.set(hash, { ...row, expiresAt: now + sessionLimits.sessionMs });

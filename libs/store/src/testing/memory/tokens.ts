@@ -24,7 +24,8 @@ export function setClusterToken({ data, clock }: MemoryContext, hash: string): v
 }
 
 export const findToken: MemoryOperation<'findToken'> = (context, key) => {
-  const [token, now] = [read(context, key), context.clock.now()];
+  const token = read(context, key);
+  const now = context.clock.now();
   if (token?.state === 'valid') change(context, token.id, { usedAt: now });
   return { token, now };
 };

@@ -59,7 +59,7 @@ export function itemRules({ it, load, mapped }: StartHarness, scripts: FilterScr
 
     it('accepts a part without items', async () => {
       const { lines, end } = await mapped(scripts.identity, mapRange(7, 7));
-      expect([lines, end]).toEqual([[], { kind: 'ended', items: 0 }]);
+      expect({ lines, end }).toEqual({ lines: [], end: { kind: 'ended', items: 0 } });
     });
 
     it('runs several parts of its job', async () => {

@@ -24,7 +24,7 @@ export function lockRules({ it, load }: StartHarness, scripts: RuntimeScripts): 
       const { worker } = await load(scripts.locks);
       const { calls, lock } = granting();
       const { lines, end } = await runPart(worker, mapRange(0, 2), { lock });
-      expect([lines, end.kind]).toEqual([['1', '2'], 'ended']);
+      expect({ lines, kind: end.kind }).toEqual({ lines: ['1', '2'], kind: 'ended' });
       const release = (fence: number) => ({ op: 'release', name: 'stock', fence });
       expect(calls).toEqual([acquire, release(1), acquire, release(2)]);
     });

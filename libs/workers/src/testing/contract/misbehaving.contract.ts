@@ -7,7 +7,11 @@ export function misbehaviourRules({ it, load, mapped }: StartHarness, scripts: M
   describe('a misbehaving script', () => {
     it('returns the remaining items after 20 failures', async () => {
       const { failures, received, end } = await mapped(scripts.raises, mapRange(0, 1000));
-      expect([failures.length, received, end.kind]).toEqual([20, 20, 'ended']);
+      expect({ failures: failures.length, received, kind: end.kind }).toEqual({
+        failures: 20,
+        received: 20,
+        kind: 'ended',
+      });
     });
 
     it('can print text in any language', async () => {
@@ -25,7 +29,7 @@ export function misbehaviourRules({ it, load, mapped }: StartHarness, scripts: M
       const { worker } = await load(scripts.forks);
       for (const _ of [1, 2]) {
         const { lines, end } = await runPart(worker, mapRange(0, 3));
-        expect([lines, end.kind]).toEqual([['0', '1', '2'], 'ended']);
+        expect({ lines, kind: end.kind }).toEqual({ lines: ['0', '1', '2'], kind: 'ended' });
       }
     });
 

@@ -17,7 +17,7 @@ export function resultRules({ it, mapped }: StartHarness, scripts: MapScripts): 
 
     it('is missing, without a failure, for the items that were not sent', async () => {
       const { lines, failures, end } = await mapped(scripts.identity, cutWork());
-      expect([lines, failures, end.kind]).toEqual([['1', '2'], [], 'ended']);
+      expect({ lines, failures, kind: end.kind }).toEqual({ lines: ['1', '2'], failures: [], kind: 'ended' });
     });
 
     it('is missing for an item that is nested too deeply, and only for that item', async () => {

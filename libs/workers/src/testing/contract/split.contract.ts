@@ -60,7 +60,7 @@ export function splitRules({ it, load }: StartHarness, scripts: RuntimeScripts):
         // The script waits for this lock before it yields its second item. It gets the lock only after its first item has arrived.
         lock: () => received.then(() => ({ fence: 1 })),
       });
-      expect([end, sent]).toEqual([{ kind: 'ended', items: 2 }, ['1\n', '2\n']]);
+      expect({ end, sent }).toEqual({ end: { kind: 'ended', items: 2 }, sent: ['1\n', '2\n'] });
     });
 
     it('rejects text, bytes and mappings instead of items', async () => {
@@ -68,14 +68,15 @@ export function splitRules({ it, load }: StartHarness, scripts: RuntimeScripts):
         const { worker } = await load(scripts.splitsWrongly, { kind });
         const { end, blocks } = await runPart(worker, splitWork());
         const message = expect.stringContaining('split must yield or return a list of items, but it returned a ');
-        expect([end, blocks]).toMatchObject([{ kind: 'failed', failure: { message } }, []]);
+        expect({ end, blocks }).toMatchObject({ end: { kind: 'failed', failure: { message } }, blocks: [] });
       }
     });
 
     it('ends after the items of a trial', async () => {
       const { worker } = await load(scripts.splits, { count: 1e9, sign: 1 });
       const { end, blocks } = await runPart(worker, splitWork([], 10));
-      expect([end, blocks.map(({ text }) => text).join('')]).toEqual([{ kind: 'ended', items: 10 }, createLines(10)]);
+      expect(end).toEqual({ kind: 'ended', items: 10 });
+      expect(blocks.map(({ text }) => text).join('')).toEqual(createLines(10));
     });
 
     it('may return no items', async () => {

@@ -22,7 +22,7 @@ export function stepRules({ it, load }: StartHarness, scripts: RuntimeScripts): 
       const { worker } = await load(scripts.combineAsksToExit);
       const { failures, received, end } = await runPart(worker, mapRange(0, 3, 7));
       expect(failures).toMatchObject([{ item: 0, message: expect.stringContaining('exit(3)') }]);
-      expect([received, end.kind]).toEqual([1, 'ended']);
+      expect({ received, kind: end.kind }).toEqual({ received: 1, kind: 'ended' });
     });
 
     it('reduces keys in their order, with values in item order', async () => {

@@ -39,10 +39,12 @@ export function testWorkerPool(how: LaunchMode): void {
     expect(await ask(first)).toBe(1);
     bench.pool.release(first);
     const again = await loadWorker('a', counting);
-    expect([again === first, await ask(again)]).toEqual([true, 2]);
+    expect(again === first).toBe(true);
+    expect(await ask(again)).toBe(2);
     bench.pool.release(again);
     const other = await loadWorker('b', counting);
-    expect([other === first, await ask(other)]).toEqual([false, 1]);
+    expect(other === first).toBe(false);
+    expect(await ask(other)).toBe(1);
     const generation = await bench.pool.acquire({ job: 'a', generation: 2 });
     expect(generation).not.toBe(first);
   });
@@ -114,7 +116,7 @@ def map(item):
     });
     if (!asRoot) return;
     expect(seen.uid).toBeGreaterThanOrEqual(uidBase);
-    expect([seen.gid, seen.groups]).toEqual([seen.uid, []]);
+    expect({ gid: seen.gid, groups: seen.groups }).toEqual({ gid: seen.uid, groups: [] });
   });
 
   it('prevents that a worker signals another one or reads its folder', async () => {
@@ -166,14 +168,16 @@ def map(item):
     await worker.gone;
     await until(() => !pids.some(isRunning));
     const after = await bench.folders();
-    expect([before.length, before.filter((name) => !after.includes(name)).length]).toEqual([3, 1]);
+    expect(before.length).toBe(3);
+    expect(before.filter((name) => !after.includes(name)).length).toBe(1);
   });
 
   it('leaves no process and no folder when it closes', async () => {
     const [, pids] = await startsChildren();
     const { reaper } = bench;
     await bench.pool.close();
-    expect([await bench.folders(), bench.pool.size]).toEqual([[], 0]);
+    expect(await bench.folders()).toEqual([]);
+    expect(bench.pool.size).toBe(0);
     await reaper.close();
     await until(() => ![...pids, reaper.pid ?? 0].some(isRunning));
   });

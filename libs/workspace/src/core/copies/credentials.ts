@@ -49,7 +49,8 @@ export function isCredential(
   use: 'software' | 'setting' | 'data' = 'data',
 ): boolean {
   const isSoftware = use === 'software';
-  const [name, isPackage] = [getName(path), isSoftware && packageFolder.test(path)];
+  const name = getName(path);
+  const isPackage = isSoftware && packageFolder.test(path);
   if (!isPackage && secretName.test(name) && !codeName.test(name)) return true;
   const head = readHead?.() ?? '';
   if (head.startsWith(secretBackupMark)) return true;

@@ -26,7 +26,8 @@ interface Segment {
 const segmentTypes = { load: 1, dynamic: 2, interpreter: 3 };
 const segmentFlags = { executable: 1, writable: 2 };
 const tags = { needed: 1, strings: 5, rpath: 15, runpath: 29 };
-const [segmentBytes, tagBytes] = [56, 16];
+const segmentBytes = 56;
+const tagBytes = 16;
 /** A damaged file must not cause much work. */
 const limits = { segments: 64, tags: 512, textBytes: 1_024, extents: 512 };
 /** A segment with at most this number of extents travels as a whole. */
@@ -82,13 +83,15 @@ function readText(read: ReadAt, offset: number): string {
 }
 
 function listExtents({ offset, bytes }: Segment): number[] {
-  const [first, end] = [Math.floor(offset / fileExtentBytes), Math.ceil((offset + bytes) / fileExtentBytes)];
+  const first = Math.floor(offset / fileExtentBytes);
+  const end = Math.ceil((offset + bytes) / fileExtentBytes);
   return Array.from({ length: Math.min(end - first, limits.extents) }, (_, index) => first + index);
 }
 
 /** The first segment has the symbols and the relocations, unless it also has the code. */
 function listLoadedExtents(segment: Segment): number[] {
-  const [extents, { offset, flags }] = [listExtents(segment), segment];
+  const extents = listExtents(segment);
+  const { offset, flags } = segment;
   const hasTables = offset === 0 && (flags & segmentFlags.executable) === 0;
   const isWhole = hasTables || (flags & segmentFlags.writable) !== 0 || extents.length <= smallExtents;
   return isWhole ? extents : [extents[0]!, extents.at(-1)!];

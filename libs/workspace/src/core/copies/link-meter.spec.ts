@@ -1,7 +1,8 @@
 import { LinkMeter } from './link-meter.js';
 
 function measure(megabits: number, roundTripMs: number): LinkMeter {
-  const [meter, ms] = [new LinkMeter(), (8 * 2 ** 20) / megabits / 1_000];
+  const meter = new LinkMeter();
+  const ms = (8 * 2 ** 20) / megabits / 1_000;
   for (let count = 0; count < 7; count += 1) meter.addReply(100, roundTripMs, 0);
   // The submitter is busy, and one frame was buffered while the node was.
   for (const receivedMs of [ms, 0, ms, ms]) meter.addReply(2 ** 20, 500 + roundTripMs, receivedMs);

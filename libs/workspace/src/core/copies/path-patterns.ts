@@ -18,7 +18,8 @@ export class PathPatterns {
 
   /** Returns a function that learns from each path that the part with these items uses. */
   watch(items: readonly string[]): (path: string) => void {
-    const [named, stems] = [new Set(items), new Set(items.map(getStem))];
+    const named = new Set(items);
+    const stems = new Set(items.map(getStem));
     return (path) => {
       if (named.has(path)) return;
       const pattern = toPattern(path, stems);

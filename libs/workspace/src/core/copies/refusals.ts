@@ -71,7 +71,8 @@ export interface Include {
 
 /** Returns how the submitter can permit a refused read or write. Returns undefined if no flag does that. */
 export function findInclude(refusal: CopyRefusal, folders: Folders): Include | undefined {
-  const [{ kind, path = '/', detail }, { home }] = [refusal, folders];
+  const { kind, path = '/', detail } = refusal;
+  const { home } = folders;
   if ((kind !== 'read' && kind !== 'write') || findBar(refusal, folders) !== undefined) return undefined;
   const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', home);
   // A node chooses the name. It must neither control the terminal, nor become a pattern that permits other paths.

@@ -106,7 +106,9 @@ function isSoftware(find: Find, path: string, { closedAt, ownerOnlyAt, kind }: P
 
 function decideData(rules: PathRules, find: Find, path: string, traits: PathTraits): Zone {
   const { kind, freeIn = '', closedAt, ownerOnlyAt } = traits;
-  const [home, cache, work] = [find('home'), find('cache'), find('work')];
+  const home = find('home');
+  const cache = find('cache');
+  const work = find('work');
   const isHidden = home !== undefined && path.startsWith(`${home}/.`);
   const isNew = freeIn !== '' && (rules.fresh.has(freeIn) || hasStem(rules, path, freeIn));
   const isSibling = kind === 'file' && ownerOnlyAt !== path && hasStem(rules, path, getParent(path));

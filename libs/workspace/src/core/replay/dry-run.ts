@@ -134,7 +134,8 @@ export class DryRun {
 
   #find(folder: Entry, name: string): Entry | undefined {
     if (folder.children.has(name) || folder.origin === undefined) return folder.children.get(name);
-    const [origin, path] = [join(folder.origin, name), join(folder.path, name)];
+    const origin = join(folder.origin, name);
+    const path = join(folder.path, name);
     const old = this.#inspect(origin).entry;
     const entry = old && { kind: old.kind, device: old.device, origin, old, path, children: new Map() };
     folder.children.set(name, entry);

@@ -30,5 +30,6 @@ it('limits a group', () => expect(divide(Array.from({ length: 65 }, () => folder
 
 it('keeps few names of a log with very many folders, and lets it commit alone', () => {
   const names = listUsedNames(Array.from({ length: 5_000 }, (_, at) => remove(`/p/${at}/a`)));
-  expect([names.shared.size, mayJoinGroup([{ names }], { names: listUsedNames([folder('/q')]) })]).toEqual([1, false]);
+  expect(names.shared.size).toBe(1);
+  expect(mayJoinGroup([{ names }], { names: listUsedNames([folder('/q')]) })).toBe(false);
 });

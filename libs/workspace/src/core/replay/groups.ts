@@ -21,7 +21,8 @@ const unifySpelling = (path: string): string => path.normalize().toUpperCase();
 
 /** Returns the paths that decide whether a log can join a group. */
 export function listUsedNames(log: readonly FileChange[]): UsedNames {
-  const [exclusive, shared] = [new Set<string>(), new Set<string>()];
+  const exclusive = new Set<string>();
+  const shared = new Set<string>();
   for (const change of log) {
     const isShared = change.kind === 'folder' || (change.kind === 'expect' && change.seen === 'folder');
     for (const path of (change.kind === 'rename' ? [change.from, change.path] : [change.path]).map(unifySpelling)) {

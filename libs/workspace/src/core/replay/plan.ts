@@ -85,8 +85,10 @@ class Planner {
   }
 
   #rename({ from, path }: Change<'rename'>): Step {
-    const [source, target] = [this.run.open(from), this.run.open(path)];
-    const [{ entry }, replaced] = [source, target.entry];
+    const source = this.run.open(from);
+    const target = this.run.open(path);
+    const { entry } = source;
+    const replaced = target.entry;
     if (entry === undefined || contains(from, path) || contains(path, from)) throw conflict(from);
     if (entry.old && entry.old.identity.inode === replaced?.old?.identity.inode) throw conflict(path);
     const isApart = this.run.disk.areApart(this.run.findHost(from), this.run.findHost(path));
@@ -150,7 +152,8 @@ class Planner {
     }
     const { staged, ranges } = this.#stage(index, path);
     if (change.kind === 'append') return { kind: 'append', path, staged, dataBytes, newMode, set };
-    const [{ keptBytes, bytes }, old] = [change, entry?.old?.identity];
+    const { keptBytes, bytes } = change;
+    const old = entry?.old?.identity;
     if (keptBytes > Math.min(bytes, Number(old?.bytes))) throw conflict(path);
     return { kind: 'write', path, origin: entry!.origin!, staged, old, keptBytes, bytes, ranges, set };
   }

@@ -87,7 +87,8 @@ export class Copy {
       if (recorded === undefined) cluster.site.openWorkspace(plan).checkCopy(assignment);
     };
     const begin = (): void => {
-      [this.#waitedMs, this.#waitsSinceMs] = [this.measure().waitedMs, undefined];
+      this.#waitedMs = this.measure().waitedMs;
+      this.#waitsSinceMs = undefined;
       done(recorded);
     };
     this.#ask(serve, () => this.run.runAfter(this.#factor * fetchMs, begin));
@@ -108,7 +109,9 @@ export class Copy {
     this.run.runAfter(this.#factor * stageMs, () => {
       this.mustStay = true;
       this.#ask(
-        () => void (isRecorded ||= workspace.applyCopy(assignment, worked, executor.process)),
+        () => {
+          isRecorded ||= workspace.applyCopy(assignment, worked, executor.process);
+        },
         () => (isRecorded ? commit() : this.run.refuse()),
       );
     });

@@ -101,7 +101,8 @@ export class MapWork implements Work {
     const { from, to, tries } = assignment;
     const runMs = findTimeSlice(assignment)?.runMs ?? Number.POSITIVE_INFINITY;
     this.#beganMs = this.run.executor.process.readClock();
-    let [until, ms] = [from, 0];
+    let until = from;
+    let ms = 0;
     const mayStart = (): boolean => until < to && ms < runMs;
     for (; mayStart() && (plan.crashes.get(until) ?? 0) <= tries; until += 1)
       this.#endsMs.push((ms += plan.msPerItem + this.#findDelayMs(until)));
@@ -135,7 +136,10 @@ export class MapWork implements Work {
   /** Reports the results of the items below `upTo`. If the worker has crashed, it was running the item `upTo` at that time. */
   #end(upTo: number, hasCrashed: boolean): void {
     if (this.#beganMs === undefined) return;
-    if (this.#afterDivision !== undefined) return void (this.#afterDivision = () => this.#end(upTo, hasCrashed));
+    if (this.#afterDivision !== undefined) {
+      this.#afterDivision = () => this.#end(upTo, hasCrashed);
+      return;
+    }
     const busyMs = this.run.executor.process.readClock() - this.#beganMs;
     this.#beganMs = undefined;
     const { assignment } = this.run;

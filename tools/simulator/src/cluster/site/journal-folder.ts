@@ -55,7 +55,10 @@ export class JournalFolder {
   shorten(file: JournalFile, accepted: Accepted, continuesOthers: boolean): void {
     const remaining = listRemainingRecords(parseJournal(file.text), accepted);
     if (remaining?.length === 1 && !continuesOthers) this.#files.delete(file);
-    else if (remaining !== undefined) [file.text, file.isFlushed] = [formatJournal(remaining), true];
+    else if (remaining !== undefined) {
+      file.text = formatJournal(remaining);
+      file.isFlushed = true;
+    }
   }
 
   /** Each journal that was not flushed can lose its end, or all of its text. */

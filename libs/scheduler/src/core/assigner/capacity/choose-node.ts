@@ -111,8 +111,10 @@ function findBestNode(
     // If nodes are equal, an open job uses its contact node. That node can then start single items without the leader.
     else if (getOpenInput(job.record.spec) && node.node === job.record.spec.contact) score += 0.001;
     if (part?.avoid === node.node) score -= 1_000;
-    if (score > bestScore || (score === bestScore && node.order < (best?.order ?? 0)))
-      [best, bestScore] = [node, score];
+    if (score > bestScore || (score === bestScore && node.order < (best?.order ?? 0))) {
+      best = node;
+      bestScore = score;
+    }
   }
   return best;
 }

@@ -18,7 +18,7 @@ describe('a job whose options change', () => {
     const text = 'It is paused; das job resume j continues it.';
     expect(listWaiting(cluster.state, cluster.now, 0)).toEqual([{ job, waiting: { code: 'paused', text } }]);
     const { attempts, sends } = cluster.load(change(2, { concurrency: 3, rate: '5/s' }));
-    expect([attempts.length, sends[0]?.spec.options.rate]).toEqual([3, '5/s']);
+    expect({ attempts: attempts.length, rate: sends[0]?.spec.options.rate }).toEqual({ attempts: 3, rate: '5/s' });
   });
 
   it.each([false, true])('stays paused for a new leader, which then gets an older record (reload: %s)', (reloads) => {

@@ -67,7 +67,8 @@ export function assessOutlook(state: AssignerState, job: TrackedJob, now: number
 /** The limit grows with the nodes that are served, so that a large cluster does not start at two nodes per heartbeat. */
 function admitsColdNode(state: AssignerState, job: TrackedJob, now: number): boolean {
   const isInTurn = ({ waitsForFiles, sentAt }: LiveAttempt): boolean => waitsForFiles && now - sentAt < turnMs;
-  let [fetching, served] = [0, 0];
+  let fetching = 0;
+  let served = 0;
   for (const node of listCopies(state, job)) {
     const isCold = job.fits.isFetching(node.node);
     if (isCold && listAttemptsOn(node, job).some(isInTurn)) fetching += 1;

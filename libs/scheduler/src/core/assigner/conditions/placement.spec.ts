@@ -50,10 +50,12 @@ describe('the placement of jobs', () => {
   it('lets a job wait for a node that fits, and fails it with the reason after 5 minutes', () => {
     heartbeat('node-1');
     const { notes, advances } = load('gpu', { options: { ...options, placement: { gpu: ['yes'] } } });
-    expect([notes, advances]).toMatchObject([
-      [{ message: expect.stringMatching(/waits up to 5 minutes.* no node has gpu=yes: it is missing on node-1$/) }],
-      [],
-    ]);
+    expect({ notes, advances }).toMatchObject({
+      notes: [
+        { message: expect.stringMatching(/waits up to 5 minutes.* no node has gpu=yes: it is missing on node-1$/) },
+      ],
+      advances: [],
+    });
     expect(cluster.wait(awayMs - 1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toEqual([]);
     expect(cluster.wait(1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toMatchObject([
       { to: 'failed', failure: { code: 'NODE_NONE_FITS', message: 'no node has gpu=yes: it is missing on node-1' } },

@@ -49,7 +49,8 @@ describe('the repair of a range', () => {
   });
 
   it('is repeated if a child reports during the read', () => {
-    const [planned, kept] = [refuse(), openPart('map', 3, 4, running)];
+    const planned = refuse();
+    const kept = openPart('map', 3, 4, running);
     const again = cluster.finish({ ...first, part: kept.part });
     answer(planned, [kept], { committed: 9 });
     expect(listParts()).toEqual([first.part, second.part]);
@@ -113,7 +114,9 @@ describe('the repair of a range', () => {
 
 describe('a poll causes no reload', () => {
   const open = { ...record, sealed: false, cut: 20 };
-  beforeEach(() => void (cluster = Scenario.withNode(2)));
+  beforeEach(() => {
+    cluster = Scenario.withNode(2);
+  });
 
   it('if it overtakes the announcement of an assigned item', () => {
     cluster.load(open);

@@ -6,7 +6,8 @@ import { awayMs } from '../config.js';
 import { listWaiting } from './waiting.js';
 
 const gib = 2 ** 30;
-const [node, node2] = [parseNodeId('node-1'), parseNodeId('node-2')];
+const node = parseNodeId('node-1');
+const node2 = parseNodeId('node-2');
 
 function createJob(id: string, items: number, options: Partial<StoredOptions> = {}) {
   const defaults = createJobRecord(id, items).spec.options;

@@ -86,7 +86,7 @@ describe('the reason why a job waits', () => {
     const [first] = cluster.load(createJobRecord('j', 10, { spec: { options } })).attempts;
     const reason = { code: 'OBJECTS_UNAVAILABLE', message: 'the storage does not reply' };
     const returned = cluster.finish(first!, { outcome: 'abandoned', incompatible: reason });
-    expect([returned.attempts, returned.advances]).toEqual([[], []]);
+    expect({ attempts: returned.attempts, advances: returned.advances }).toEqual({ attempts: [], advances: [] });
     expect(find(cluster)).toEqual({ code: 'files', text: 'Its files cannot be read: the storage does not reply' });
     // The node receives one part as a test. This part waits for its files, so the node still gets no other part of the job.
     expect(cluster.wait(10_000).sendHeartbeat('node-1', 4).attempts).toMatchObject([{ job: 'j' }]);
@@ -96,12 +96,15 @@ describe('the reason why a job waits', () => {
       { ...trial!, node: parseNodeId('node-1') },
       { outcome: 'abandoned', incompatible: reason },
     );
-    expect([attempts, notes]).toEqual([[], []]);
+    expect({ attempts, notes }).toEqual({ attempts: [], notes: [] });
     const [other] = cluster.load(createJobRecord('other', 1, { spec: { options } })).attempts;
     expect(other?.job).toBe('other');
     cluster.finish(other!);
     const later = cluster.wait(3_600_000).sendHeartbeat('node-1', 1);
-    expect([later.advances, later.attempts]).toMatchObject([[], [{ job: 'j' }]]);
+    expect({ advances: later.advances, attempts: later.attempts }).toMatchObject({
+      advances: [],
+      attempts: [{ job: 'j' }],
+    });
   });
 
   it.each([

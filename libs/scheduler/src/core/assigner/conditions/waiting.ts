@@ -148,10 +148,8 @@ function explainSlots(state: AssignerState, job: TrackedJob, { priorities, now }
   const { record, attempts, fits } = job;
   const withheld = listWithheld(state, job, now).filter((node) => takesWork(job, node));
   if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getCopyUse(node) === 'trial')) {
-    const [own, text] = [
-      findAbsentPlace(state, job, now),
-      'Only your machine can run its next items, and all slots there are busy.',
-    ];
+    const own = findAbsentPlace(state, job, now);
+    const text = 'Only your machine can run its next items, and all slots there are busy.';
     return own === undefined ? { code: 'slots', text, used: Math.ceil(attempts.slots) } : describeReturn(job, [own]);
   }
   const placed = state.nodes.countOnce(record.spec, (node) => (isSuitable(job, node) ? countJobSlots(job, node) : 0));

@@ -88,13 +88,16 @@ describe('an idle slot in place', () => {
     report('lab', toProgress(2_700, 2_700));
     expect(listAsked(report('lab', toProgress(3_000, 2_700)))).toEqual([]);
     const asking = finishInPlace();
-    expect([listAsked(asking), listSent(asking), asking.ended]).toEqual([['map:2-3'], [], []]);
+    expect(listAsked(asking)).toEqual(['map:2-3']);
+    expect(listSent(asking)).toEqual([]);
+    expect(asking.ended).toEqual([]);
     expect(listAsked(report('lab', toProgress(3_100, 2_800)))).toEqual([]);
     cluster.wait(500);
     expect(listAsked(report('own'))).toEqual(['map:2-3']);
     const { ended, notes } = confirm('lab');
-    expect([ended, notes]).toEqual([[expect.objectContaining({ pin: {} })], []]);
-    expect([ended[0]!.isReturn, listLive('own')]).toMatchObject([undefined, [{ part: 'map:2-3' }]]);
+    expect({ ended, notes }).toEqual({ ended: [expect.objectContaining({ pin: {} })], notes: [] });
+    expect(ended[0]!.isReturn).toBeUndefined();
+    expect(listLive('own')).toMatchObject([{ part: 'map:2-3' }]);
   });
 
   it.each([
@@ -162,7 +165,8 @@ describe('a warm copy', () => {
 
   it('gets one part in advance, which does not count as running', () => {
     expect(listSent(warmUp(20))).toEqual(['lab map:4-5', 'lab map:5-6']);
-    expect([listSent(report('lab')), readProgress()?.running]).toEqual([[], 2]);
+    expect(listSent(report('lab'))).toEqual([]);
+    expect(readProgress()?.running).toBe(2);
     expect(listSent(finish('lab'))).toEqual(['lab map:6-7']);
   });
 
@@ -183,6 +187,7 @@ describe('a copy on a slow link', () => {
     finish('lab');
     while (listLive('lab').length > 0) finish('lab', { busyMs: 5_000, onCopy: toProgress(5_000, 4_000) });
     const { times, record } = [...cluster.state.jobs.values()][0]!;
-    expect([times.msPerItem, record.items - record.cut]).toEqual([1_000, 4]);
+    expect(times.msPerItem).toBe(1_000);
+    expect(record.items - record.cut).toBe(4);
   });
 });

@@ -107,7 +107,8 @@ function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): L
     0,
   );
   if (idle === 0) return [];
-  const [queued, slow]: [LiveAttempt[], LiveAttempt[]] = [[], []];
+  const queued: LiveAttempt[] = [];
+  const slow: LiveAttempt[] = [];
   for (const node of listCopies(state, job))
     for (const live of listAttemptsOn(node, job)) {
       const offer = findOffer(live);
@@ -133,7 +134,8 @@ function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttemp
   // Otherwise, other jobs occupy the slots in place.
   if (!listNodesInPlace(state, job).some(({ node }) => job.attempts.countOn(node) > 0)) return [];
   return cold.filter((live) => {
-    const [offer, workMs] = [live.waitsForFiles ? findOffer(live) : undefined, estimateWorkMs(job, live)];
+    const offer = live.waitsForFiles ? findOffer(live) : undefined;
+    const workMs = estimateWorkMs(job, live);
     return offer !== undefined && !promisesItem(offer, workMs, leftMs + workMs);
   });
 }

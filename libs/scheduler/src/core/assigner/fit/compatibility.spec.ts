@@ -31,10 +31,10 @@ describe('a job that some nodes cannot run', () => {
     const [first, second] = load().attempts;
     cluster.sendHeartbeat('node-2', 2);
     const planned = cluster.finish(first!, refusal('node-1'));
-    expect([planned.notes, planned.attempts]).toMatchObject([
-      [{ message: '[node-1] cannot run this job: no /v on node-1' }],
-      [],
-    ]);
+    expect({ notes: planned.notes, attempts: planned.attempts }).toMatchObject({
+      notes: [{ message: '[node-1] cannot run this job: no /v on node-1' }],
+      attempts: [],
+    });
     expect(cluster.finish(second!, refusal('node-1')).notes).toEqual([]);
     for (let round = 0; round < 5; round += 1) {
       const [running] = cluster.plans.flatMap(({ attempts }) => attempts).slice(-1);
@@ -122,9 +122,9 @@ describe('a job that no available node can run', () => {
     const message =
       'no node can run this job now. It waits up to 5 minutes for a suitable node (unavailable: node-2). node-1: no /v on node-1';
     const { advances, notes } = lose('node-2');
-    expect([advances, notes]).toMatchObject([[], [{}, { job: 'j', message }]]);
+    expect({ advances, notes }).toMatchObject({ advances: [], notes: [{}, { job: 'j', message }] });
     const later = cluster.wait(recheckAfterMs - 1).sendHeartbeat('node-1', 1);
-    expect([later.advances, later.notes]).toEqual([[], []]);
+    expect({ advances: later.advances, notes: later.notes }).toEqual({ advances: [], notes: [] });
     cluster.do({ kind: 'jobsStale', jobs: [parseJobId('j')] });
     expect(cluster.load(record()).notes).toEqual([]);
     expect(cluster.sendHeartbeat('node-2', 1).attempts).toMatchObject([{ node: 'node-2' }]);
@@ -170,10 +170,10 @@ describe('a job that no available node can run', () => {
     cluster.sendHeartbeat('node-2', 1, [{ ...toRef(next!), phase: 'running', items: 0, runningMs: 900 }]);
     cluster.wait(awayMs - 1);
     const rejected = cluster.finish(next!, refusal('node-2'));
-    expect([rejected.advances, rejected.notes]).toMatchObject([
-      [],
-      [{}, { message: expect.stringContaining('waits up to 5 minutes for a suitable node. node-1: ') }],
-    ]);
+    expect({ advances: rejected.advances, notes: rejected.notes }).toMatchObject({
+      advances: [],
+      notes: [{}, { message: expect.stringContaining('waits up to 5 minutes for a suitable node. node-1: ') }],
+    });
     // One minute after node-1 rejected the job, the leader sends node-1 one attempt, to test whether node-1 still rejects the job.
     const [trial] = rejected.attempts;
     cluster.wait(1);
@@ -236,11 +236,11 @@ describe('a node that rejected a job', () => {
 
   it('receives one trial attempt after a minute, while the other parts continue elsewhere', () => {
     const [trial, ...more] = cluster.sendHeartbeat('node-1', 4).attempts;
-    expect([trial, more]).toMatchObject([{ node: 'node-1' }, []]);
+    expect({ trial, more }).toMatchObject({ trial: { node: 'node-1' }, more: [] });
     expect(cluster.finish(running, slow).attempts).toMatchObject([{ node: 'node-2' }]);
     expect(cluster.wait(recheckAfterMs).sendHeartbeat('node-1', 4).attempts).toEqual([]);
     const rejected = cluster.finish(trial!, refusal('node-1'));
-    expect([rejected.notes, rejected.attempts]).toEqual([[], []]);
+    expect({ notes: rejected.notes, attempts: rejected.attempts }).toEqual({ notes: [], attempts: [] });
     expect(cluster.wait(recheckAfterMs - 1).sendHeartbeat('node-1', 4).attempts).toEqual([]);
     expect(cluster.wait(1).sendHeartbeat('node-1', 4).attempts).toMatchObject([{ node: 'node-1' }]);
   });

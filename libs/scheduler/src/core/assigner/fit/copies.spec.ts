@@ -113,7 +113,8 @@ describe('a node that needs a copy', () => {
     expect(listSent(report('lab'))).toEqual([]);
     cluster.wait(100);
     expect(listSent(report('lab'))).toEqual(['lab map:4-5 trial', 'lab map:5-6 trial', 'lab map:6-7 trial']);
-    expect([listNotes(), listSent(commit('lab'))]).toEqual([[], ['lab map:1-2 trial']]);
+    expect(listNotes()).toEqual([]);
+    expect(listSent(commit('lab'))).toEqual(['lab map:1-2 trial']);
   });
 
   it('gets no part if the items have stopped waiting in between', () => {
@@ -342,10 +343,8 @@ describe('a refusal on a copy', () => {
   it('lets the job wait if its own node is down', () => {
     start({ lab: 1 });
     giveBack('lab', refused);
-    expect([findFailure(), findWaiting()?.text]).toEqual([
-      undefined,
-      'It waits for own on your machine. Start it there with das up or das join.',
-    ]);
+    expect(findFailure()).toBeUndefined();
+    expect(findWaiting()?.text).toBe('It waits for own on your machine. Start it there with das up or das join.');
   });
 });
 
@@ -375,21 +374,24 @@ describe('a part that falls back', () => {
   it('runs in place, and the node gets the next one', () => {
     startTrial();
     expect(listSent(sendHome())).toEqual(['lab map:3-4 trial']);
-    expect([listSent(commit('own')), listNotes()]).toEqual([['own map:1-2 plain'], []]);
+    expect(listSent(commit('own'))).toEqual(['own map:1-2 plain']);
+    expect(listNotes()).toEqual([]);
   });
 
   it('makes the node leave only as the third one in a row', () => {
     startTrial();
     for (const step of [sendHome, sendHome, () => commit('lab'), sendHome, sendHome]) step();
     expect(findSaved('lab')?.fit.kind).toBe('warmCopy');
-    expect([sendHome().fits, listLive('lab')]).toMatchObject([[{ fit: { kind: 'left' } }], []]);
+    expect(sendHome().fits).toMatchObject([{ fit: { kind: 'left' } }]);
+    expect(listLive('lab')).toEqual([]);
   });
 
   it('is no strike if it has started before the previous strike', () => {
     start({ own: 1, lab: 8 });
     waitForCopies();
     for (let part = 0; part < 8; part += 1) sendHome();
-    expect([listNotes(), listLive('lab').length]).toEqual([[], 8]);
+    expect(listNotes()).toEqual([]);
+    expect(listLive('lab').length).toBe(8);
   });
 });
 
@@ -401,21 +403,25 @@ describe('a file service that is unavailable', () => {
     giveBack('lab', away);
     for (let round = 0; round < 2 * cluster.state.config.returnsMax; round++) {
       giveBack('lab', away);
-      expect([listLive('lab'), findWaiting()]).toEqual([[], { code: 'files', text }]);
+      expect(listLive('lab')).toEqual([]);
+      expect(findWaiting()).toEqual({ code: 'files', text });
       cluster.wait(awayMs);
       expect(listSent(report('lab'))).toHaveLength(1);
       reportAs('lab', { runningMs: 60_500 });
       expect(findWaiting()).toEqual({ code: 'files', text });
     }
-    expect([listNotes(), findFailure()]).toEqual([[text], undefined]);
+    expect(listNotes()).toEqual([text]);
+    expect(findFailure()).toBeUndefined();
     commit('lab');
-    expect([listLive('lab').length, findWaiting()]).toEqual([1, undefined]);
+    expect(listLive('lab').length).toBe(1);
+    expect(findWaiting()).toBeUndefined();
   });
 
   it('is not the reason to wait while a node is in place', () => {
     startTrial();
     giveBack('lab', away);
-    expect([listNotes(), findWaiting()?.code]).toEqual([[text], 'slots']);
+    expect(listNotes()).toEqual([text]);
+    expect(findWaiting()?.code).toBe('slots');
   });
 });
 
@@ -428,13 +434,16 @@ describe('a job whose client is absent', () => {
     giveBack('own', absent);
     for (let round = 0; round < 2 * cluster.state.config.returnsMax; round++) {
       giveBack('own', absent);
-      expect([listLive('own'), findWaiting()]).toEqual([[], { code: 'client', text }]);
+      expect(listLive('own')).toEqual([]);
+      expect(findWaiting()).toEqual({ code: 'client', text });
       cluster.wait(3_000);
       expect(listSent(report('own'))).toHaveLength(1);
     }
-    expect([listNotes(), findFailure()]).toEqual([[], undefined]);
+    expect(listNotes()).toEqual([]);
+    expect(findFailure()).toBeUndefined();
     commit('own');
-    expect([listLive('own').length, findWaiting()]).toEqual([2, undefined]);
+    expect(listLive('own').length).toBe(2);
+    expect(findWaiting()).toBeUndefined();
   });
 });
 
@@ -485,7 +494,8 @@ describe('the leader records', () => {
       );
       commit('lab');
     }
-    expect([listCauses().length, cluster.state.outbox.isPlanFull]).toEqual([10, false]);
+    expect(listCauses().length).toBe(10);
+    expect(cluster.state.outbox.isPlanFull).toBe(false);
   });
 
   it('that a copy has waited for its turn to fetch', () => {

@@ -81,7 +81,8 @@ describe('a job in place without a slot on its own node', () => {
     expect(explain()).toBe('It waits for the connection to a and b.');
     expect(report('a', 1).attempts).toHaveLength(1);
     refuse('a', 'WORKSPACE_UNAVAILABLE');
-    expect([findFailure(), explain()]).toEqual([undefined, 'It waits for the connection to b.']);
+    expect(findFailure()).toBeUndefined();
+    expect(explain()).toBe('It waits for the connection to b.');
     expect(report('b', 1).attempts).toHaveLength(1);
   });
 

@@ -68,7 +68,8 @@ describe('a job in place', () => {
     report('last');
     cluster.load(createRecord());
     for (let index = 0; index < 200; index++) refuse(`lab-${index}`);
-    expect([listNotes().length, findFailure()]).toEqual([0, undefined]);
+    expect(listNotes().length).toBe(0);
+    expect(findFailure()).toBeUndefined();
     refuse('last', {}, 'another user');
     expect(findFailure()?.message).toMatch(
       /^no node can run items in your environment: last: another user; lab-0, .*lab-8 and 191 others: no proof$/,

@@ -150,7 +150,8 @@ export function recordRefusal(
   reason: Failure & { readonly exitCode?: number | undefined },
   now: number,
 ): Pin | undefined {
-  const [{ node }, { code, item, message, exitCode }] = [live, reason];
+  const { node } = live;
+  const { code, item, message, exitCode } = reason;
   const apply = (event: FitEvent): undefined => void applyFit(state, job, node, event, now);
   if (code === 'WORKSPACE_UNAVAILABLE') {
     apply({ kind: 'lackedWorkspace', reason });

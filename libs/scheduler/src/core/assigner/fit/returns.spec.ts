@@ -27,7 +27,10 @@ describe('a node that returns every part', () => {
 
   it('receives single parts after 2 and 4 s, and then one part each minute, while the job continues elsewhere', () => {
     cluster.load(createJobRecord('j', 100, { spec: { options } }));
-    expect([pass(1), pass(9), pass(50), pass(60)]).toEqual([4, 2, 0, 1]);
+    expect(pass(1)).toBe(4);
+    expect(pass(9)).toBe(2);
+    expect(pass(50)).toBe(0);
+    expect(pass(60)).toBe(1);
     const plans = cluster.plans.flatMap(({ advances, notes }) => [...advances, ...notes]);
     expect(plans).toEqual([
       { job: 'j', message: '[broken] could not run its items 3 times in a row: no space left on device' },

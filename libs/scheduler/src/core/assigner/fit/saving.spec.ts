@@ -9,6 +9,11 @@ it('saves many long reasons in several plans, because a request has a maximum si
   for (let index = 0; index < 20; index += 1)
     cluster.state.outbox.unsavedFits.push({ job: parseJobId('j'), node: parseNodeId(`lab-${index}`), fit });
   const first = cluster.do({ kind: 'tick' });
-  expect([first.fits.length, mustSave(first), cluster.state.outbox.isPlanFull]).toEqual([16, true, true]);
-  expect([cluster.do({ kind: 'tick' }).fits.length, cluster.state.outbox.isPlanFull]).toEqual([4, false]);
+  expect(first.fits.length).toBe(16);
+  expect(mustSave(first)).toBe(true);
+  expect(cluster.state.outbox.isPlanFull).toBe(true);
+  expect({ fits: cluster.do({ kind: 'tick' }).fits.length, isPlanFull: cluster.state.outbox.isPlanFull }).toEqual({
+    fits: 4,
+    isPlanFull: false,
+  });
 });

@@ -44,7 +44,8 @@ class Cluster {
     },
     /** Replaces the leader. The new one knows only the store. */
     elect: () => {
-      const [node, above] = [parseNodeId('own'), this.#context.data.term];
+      const node = parseNodeId('own');
+      const above = this.#context.data.term;
       store.claimTerm(this.#context, { node, above });
       this.#scheduler = createScheduler(this.#context.data.term, node, defaultAssignerConfig, Infinity, this.#now);
       this.#handle({ kind: 'poll' });
@@ -52,7 +53,8 @@ class Cluster {
     },
     /** `submit ITEMS [ITEMS_PER_PART]` */
     submit: (count, perPart = '1') => {
-      const [items, options] = [Number(count), { ...spec.options, itemsPerPart: Number(perPart) }];
+      const items = Number(count);
+      const options = { ...spec.options, itemsPerPart: Number(perPart) };
       const input = { kind: 'range', from: 0, to: items } as const;
       store.createJob(this.#context, { spec: { ...spec, input, options }, codeText: 'x', items }, noBytes);
       this.#handle({ kind: 'poll' });
@@ -66,7 +68,9 @@ class Cluster {
       this.#report(node as NodeId, assignment, { outcome: 'abandoned', incompatible });
     },
     /** `cut NODE`: the node keeps its attempts, and sends nothing until `connect NODE`. */
-    cut: (node) => void (this.#nodes.get(node as NodeId)!.isCut = true),
+    cut: (node) => {
+      this.#nodes.get(node as NodeId)!.isCut = true;
+    },
     connect: (node) => {
       this.#nodes.get(node as NodeId)!.isCut = false;
       this.#sendHeartbeats();
@@ -81,7 +85,8 @@ class Cluster {
     },
     /** Lets each attempt take a second, until the job ends. Prints the number of busy slots in each second. */
     finish: () => {
-      const [from, busy] = [this.output.length, [] as number[]];
+      const from = this.output.length;
+      const busy: number[] = [];
       while (this.#scheduler.assigner.jobs.size > 0 && busy.length < 100) {
         const running = [...this.#nodes].flatMap(([name, node]) => node.running.map(() => name));
         busy.push(running.length);
@@ -184,7 +189,8 @@ class Cluster {
 const folder = join(__dirname, '../../../../testdata');
 
 it.each(readdirSync(folder))('%s', (name) => {
-  const [cluster, expected] = [new Cluster(), readFileSync(join(folder, name), 'utf8')];
+  const cluster = new Cluster();
+  const expected = readFileSync(join(folder, name), 'utf8');
   const blocks = expected
     .trimEnd()
     .split('\n\n')

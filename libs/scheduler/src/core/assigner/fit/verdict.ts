@@ -43,7 +43,8 @@ function decideVerdict(state: AssignerState, job: TrackedJob, now: number): Verd
   const isInPlace = getMode(job.record.spec) === 'inPlace';
   if (!isInPlace && !isRestricted(job)) return undefined;
   const refusals: Refusal[] = [];
-  let [isDrained, isProbed] = [false, false];
+  let isDrained = false;
+  let isProbed = false;
   for (const node of state.nodes.values()) {
     if (!isSuitable(job, node)) continue;
     const fit = fits.get(node.node);
@@ -131,7 +132,8 @@ const isDown = ({ nodes, detector }: AssignerState, node: NodeId, now: number): 
  * get no files while the machine of the submitter is away.
  */
 export function findAbsentPlace(state: AssignerState, job: TrackedJob, now: number): NodeId | undefined {
-  const [own, parts] = [listOwnNodes(job), [...job.parts.values()]];
+  const own = listOwnNodes(job);
+  const parts = [...job.parts.values()];
   if (job.record.spec.command !== undefined && parts.some(({ pin }) => pin !== undefined))
     return [...own, ...job.fits.inPlace].find((node) => isDown(state, node, now));
   return own.find((node) => isDown(state, node, now) && parts.some(({ lostOn }) => lostOn === node));

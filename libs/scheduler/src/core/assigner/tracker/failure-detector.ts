@@ -86,7 +86,8 @@ export class FailureDetector {
   findSilent(nodes: NodeTable, now: number): LossReport[] {
     const gapMs = now - this.lastTick;
     this.lagMs = Math.max(this.#slowestSaveMs, this.lagMs - Math.max(0, gapMs));
-    [this.lastTick, this.#slowestSaveMs] = [now, 0];
+    this.lastTick = now;
+    this.#slowestSaveMs = 0;
     // After a late tick, this process was paused or had no CPU time, so it possibly missed heartbeats.
     if (gapMs > slowMs) this.#grantTimeout(now);
     if (!this.connected || gapMs > slowMs || now < this.#checkAt) return [];

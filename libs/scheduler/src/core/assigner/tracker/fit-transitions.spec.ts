@@ -38,5 +38,5 @@ it.each([
   ['committedCopy struckOut restarted committedCopy', 'left', 'left'],
 ])('after %s, a node is %s, and stored as %s', (names, kind, stored) => {
   const fit = names.split(' ').reduce<Fit>((before, name) => moveFit(before, events[name]!, 0), untried);
-  expect([fit.kind, toStoredFit(fit).kind]).toEqual([kind, stored]);
+  expect({ fit: fit.kind, kind: toStoredFit(fit).kind }).toEqual({ fit: kind, kind: stored });
 });

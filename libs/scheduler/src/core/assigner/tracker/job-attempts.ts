@@ -50,7 +50,10 @@ export class JobAttempts {
     this.slots -= slots;
     if (this.countOn(node) > 1) this.#onNode.set(node, this.countOn(node) - 1);
     else this.#onNode.delete(node);
-    if (jobSlot === undefined) return void (this.#unnumbered -= 1);
+    if (jobSlot === undefined) {
+      this.#unnumbered -= 1;
+      return;
+    }
     this.#used.delete(jobSlot);
     this.#lowest = Math.min(this.#lowest, jobSlot);
   }

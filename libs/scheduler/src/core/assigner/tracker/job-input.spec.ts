@@ -21,11 +21,11 @@ describe('an open job', () => {
     const { scenario, add } = start(1);
     for (let item = 0; item < 50; item += 1) {
       const { sends, loads, attempts } = add(item);
-      expect([widen(sends[0]?.assignments[0])?.lines, sends[0]?.assignments[0]?.mayEndJob, loads]).toEqual([
-        `${item}\n`,
-        undefined,
-        [],
-      ]);
+      expect({
+        lines: widen(sends[0]?.assignments[0])?.lines,
+        mayEndJob: sends[0]?.assignments[0]?.mayEndJob,
+        loads,
+      }).toEqual({ lines: `${item}\n`, mayEndJob: undefined, loads: [] });
       expect(scenario.finish(attempts[0]!).advances).toEqual([]);
     }
     expect(scenario.state.jobs.get(job)?.input.lines.texts).toEqual(['49']);
@@ -74,7 +74,7 @@ describe('an open job', () => {
     expect(widen(sends[0]?.assignments[0])?.lines).toBeUndefined();
     scenario.finish(attempts[0]!);
     const [long] = add(3, { lines: `${'1'.repeat(limits.inlineCharsMax)}\n` }).sends[0]!.assignments;
-    expect([long?.part, widen(long)?.lines]).toEqual(['map:3-4', undefined]);
+    expect({ part: long?.part, lines: widen(long)?.lines }).toEqual({ part: 'map:3-4', lines: undefined });
   });
 
   it('is read again after a lost announcement, and does not assign an item that the store has assigned', () => {
@@ -92,6 +92,6 @@ describe('an open job', () => {
   it('continues although all of its items have failed', () => {
     const scenario = Scenario.withNode(1);
     const { advances, attempts } = scenario.load({ ...record, items: 31, cut: 30 }, { failed: 30 });
-    expect([advances, attempts.length]).toEqual([[], 1]);
+    expect({ advances, attempts: attempts.length }).toEqual({ advances: [], attempts: 1 });
   });
 });

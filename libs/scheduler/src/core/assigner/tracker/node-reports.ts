@@ -21,7 +21,8 @@ export class NodeReports {
   /** Returns the keys of the changed attempts. Returns undefined if the attempts are unknown, because a heartbeat was missed. */
   add(heartbeat: ExecutorHeartbeat, now: number): { changed: string[]; hasRestarted: boolean } | undefined {
     const { epoch, sequence, attempts, ended } = heartbeat;
-    [this.heardAt, this.suspectedLoss] = [now, undefined];
+    this.heardAt = now;
+    this.suspectedLoss = undefined;
     const isNext = epoch === this.#epoch && this.#sequence !== undefined && sequence === this.#sequence + 1;
     const isKnown = ended === undefined || (isNext && this.attempts.size <= limits.nodeAttemptsMax);
     this.#sequence = isKnown ? sequence : undefined;

@@ -54,7 +54,10 @@ export class StoreErrors {
 
   /** Records a failed request. `refusal` is set if it can never succeed. Returns a message for the clients if the leader gives up. */
   add(refusal: Failure | undefined, now: number): string | undefined {
-    if (refusal !== undefined) [this.#refusals, this.#refusal] = [this.#refusals + 1, refusal];
+    if (refusal !== undefined) {
+      this.#refusals = this.#refusals + 1;
+      this.#refusal = refusal;
+    }
     const isGivenUp = this.#refusals >= endRefusalsMax;
     const pauseMs = this.hasAny ? getBackoffMs(retryPauseMs, this.#count - 1, retryPauseMaxMs) : 0;
     this.pauseUntil(isGivenUp ? Number.POSITIVE_INFINITY : now + pauseMs);

@@ -96,7 +96,8 @@ const committingMax = 100;
 export const countOpen = (node: TrackedNode): number => (node.open ??= sumOpen(node));
 
 function sumOpen({ live, slots }: TrackedNode): number {
-  let [open, committing] = [0, 0];
+  let open = 0;
+  let committing = 0;
   for (const attempt of live.values()) {
     if (attempt.committing) committing += 1;
     else open += attempt.slots;
