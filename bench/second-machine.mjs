@@ -109,10 +109,8 @@ async function measureCost(site) {
 async function measureProgram(site, name, cases) {
   const { sample } = ordinaryJobs[name];
   await prepare(site, ordinaryJobs[name], sample);
-  const [, { seconds }] = [
-    await runXargs(site, ordinaryJobs[name], [0, 1]),
-    await runXargs(site, ordinaryJobs[name], [0]),
-  ];
+  await runXargs(site, ordinaryJobs[name], [0, 1]);
+  const { seconds } = await runXargs(site, ordinaryJobs[name], [0]);
   const job = { ...ordinaryJobs[name], itemSeconds: seconds / sample };
   return { ...(await measureShort(site, job, cases)), ...(await measureLong(site, job, cases)) };
 }

@@ -103,8 +103,9 @@ export class VirtualCluster {
   /** The simulator's runner performs the requests to the store and the timers. It needs only this part of its surroundings. */
   #createRunner() {
     const ask = (_caller, operation, request, _options, done) => this.#askStore(operation, request, noBytes, done);
-    /** @type {any[]} */
+    /** @type {any} */
     const cluster = { store: { ask }, say: () => undefined };
+    /** @type {any} */
     const process = { readClock: () => this.clock.monotonic(), runAfter: (ms, act) => this.clock.callAfter(ms, act) };
     return new SchedulerRunner(
       cluster,

@@ -7,7 +7,8 @@ const folder = join(import.meta.dirname, '../../docs/adr');
 
 function readRecord(file) {
   const text = readFileSync(join(folder, file), 'utf8');
-  const [[, title], [, subject] = []] = [/^# (.+)/.exec(text), /^- Subject: (.+)/m.exec(text) ?? []];
+  const [, title] = /^# (.+)/.exec(text);
+  const [, subject] = /^- Subject: (.+)/m.exec(text) ?? [];
   if (subject === undefined) throw new Error(`${file} needs a line "- Subject: "`);
   return { subject, line: `- [${title}](${file})` };
 }

@@ -11,9 +11,11 @@ const isRoot = process.getuid?.() === 0;
 /** The workers and servers of root run as other users, who may have no access to the clone. */
 const chooseFolder = (name) => (isRoot ? `/opt/das-test-${name}` : join(root, '.ci', name));
 const condaFolder = chooseFolder('programs');
-/** The oldest and the newest Python that sdk/python/pyproject.toml declares. A folder has the version as its name, so none gets outdated. */
+/** The oldest Python that sdk/python/pyproject.toml declares. */
 const oldestVersion = '3.9';
+/** The newest Python that it declares. */
 const newestVersion = '3.15';
+// A folder has the version as its name, so none gets outdated.
 const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(chooseFolder('pythons'), version));
 /** Older than the Postgres of Debian 12 and Ubuntu 24.04, so a home can be converted between the two. */
 const otherPostgresVersion = '14';

@@ -15,8 +15,9 @@ import { findProcesses, signalAll, suspend } from '../support/processes.js';
 const slots = { 'node-1': 2, 'node-2': 2, 'lab-2': 4 };
 const site = new CopySite(slots['lab-2'], { nodes: 2, slots: slots['node-1'], detectors: {} });
 
-/** `tools/reliability.mjs` asks for more faults, and for a longer outage. */
+/** `tools/reliability.mjs` asks for more faults. */
 const faultCount = Number(process.env['FAULTS'] ?? 4);
+/** `tools/reliability.mjs` asks for a longer outage. */
 const outageSeconds = Number(process.env['OUTAGE_SECONDS'] ?? 0);
 const faultsPerJob = 20;
 /** The slots finish about this many items from one fault to the next. */

@@ -13,8 +13,9 @@ const site = new CopySite();
 const { run, machines } = site;
 const job = new ReturningJob(site);
 
-/** The throttled link needs 16 s for the large file. The fault happens after an eighth of it. */
+/** The throttled link needs 16 s for the large file. */
 const fileBytes = 16_000_000;
+/** The fault happens after an eighth of the file. */
 const faultBytes = 2_000_000;
 
 /** In both commands, only item 1 has the large file. `<item>.in` are the inputs, and `large` is what `1.out` must be. */

@@ -81,7 +81,12 @@ export async function followSteps(
     const { code, stdout, stderr } = await shell(command.replace(jobIds, (shown) => job ?? shown));
     job = stdout.match(jobIds)?.[0] ?? job;
     const reason = findReason(output);
-    if (reason !== undefined) expect([command, code !== 0, findReason(stderr)]).toEqual([command, true, reason]);
+    if (reason !== undefined)
+      expect({ command, hasFailed: code !== 0, reason: findReason(stderr) }).toEqual({
+        command,
+        hasFailed: true,
+        reason,
+      });
     else if (code !== 0 || !matches(stdout, output))
       expect({ command, code, stdout, stderr }).toEqual({ command, code: 0, stdout: output, stderr });
   }

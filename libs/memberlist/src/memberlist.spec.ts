@@ -54,14 +54,16 @@ describe('joining', () => {
 
   it('succeeds if one of several nodes replies, and requires an address', async () => {
     const lab = new Lab();
-    const [, b] = [lab.startNode('a', '10.0.0.1'), lab.startNode('b', '10.0.0.2')];
+    lab.startNode('a', '10.0.0.1');
+    const b = lab.startNode('b', '10.0.0.2');
     expect(await lab.settle(b.join(['10.0.0.9', '/x', '10.0.0.1']))).toBe(1);
     await expect(lab.settle(b.join([]))).rejects.toThrow(/no address/);
   });
 
   it('requires node names in addresses if `requireNodeNames` is set', async () => {
     const lab = new Lab();
-    const [, b] = [lab.startNode('a', '10.0.0.1'), lab.startNode('b', '10.0.0.2', { requireNodeNames: true })];
+    lab.startNode('a', '10.0.0.1');
+    const b = lab.startNode('b', '10.0.0.2', { requireNodeNames: true });
     await expect(lab.settle(b.join(['10.0.0.1']))).rejects.toThrow(/node name is required/);
     expect(await lab.settle(b.join(['a/10.0.0.1']))).toBe(1);
   });
@@ -187,7 +189,7 @@ describe('the lifetime of a node', () => {
     results = [fail, fail, () => [encodeAscii('news')]];
     lab.time.advance(5_000);
     expect(notes.filter((detail) => detail.includes('failed'))).toHaveLength(2);
-    expect([heard, names(a), names(b)]).toEqual([['news'], ['a', 'b'], ['a', 'b']]);
+    expect({ heard, a: names(a), b: names(b) }).toEqual({ heard: ['news'], a: ['a', 'b'], b: ['a', 'b'] });
   });
 
   it('reports a timeout of leave and update', async () => {

@@ -1,8 +1,11 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 
 const algorithm = 'aes-256-gcm';
+/** Size of a key of AES-256. */
 const keyBytes = 32;
+/** The size of a nonce that NIST SP 800-38D recommends for GCM. */
 const nonceBytes = 12;
+/** Size of the longest authentication tag of GCM. */
 const tagBytes = 16;
 
 /** Encrypts the secrets of jobs. Every node has the key, but the database does not. */

@@ -23,8 +23,9 @@ export function NodesPanel() {
   return <Panel title="Nodes">{cluster === undefined ? <Loading /> : <NodesTable nodes={cluster.nodes} />}</Panel>;
 }
 
-/** Number of nodes that the list of a large cluster shows at first, and at most. */
+/** Number of nodes that the list of a large cluster shows at first. */
 const firstRows = 20;
+/** Maximum number of nodes in that list. */
 const rowsMax = 200;
 
 /** The nodes of a large cluster: groups that are also filters, and the first nodes that match. */

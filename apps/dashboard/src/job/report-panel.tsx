@@ -9,8 +9,9 @@ import styles from './report.module.css';
 import { describeSpeedUp, shareTexts, toShareRows } from './shares.js';
 import { hasEnded } from '../live/use-job.js';
 
-/** Limits for the interval at which the report of a running job is read again (ms). */
+/** Shortest interval at which the report of a running job is read again (ms). */
 const pollMsMin = 10_000;
+/** Longest interval at which that report is read again (ms). */
 const pollMsMax = 30_000;
 /** Returns that interval. The older a job is, the more slowly its report changes. This does not apply before the job uses its first slot. */
 const toPollMs = ({ slotMs, wallMs }: Report): number =>

@@ -3,8 +3,9 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { client } from '../api.js';
 import { useLive } from './connection.js';
 
-/** Intervals at which the page requests nodes of a large cluster (ms): a few nodes, and all of them. */
+/** Interval at which the page requests a few nodes of a large cluster (ms). */
 const fewMs = 2_000;
+/** Interval at which the page requests all nodes of a large cluster (ms). */
 const allMs = 60_000;
 
 /** Requests nodes of a large cluster, because its live state contains only some of them. Requests nothing in a small cluster. */

@@ -182,7 +182,8 @@ export class TimelineChart {
     const next =
       from < 0 ? attempts.end.findIndex((end) => end > start) : moveSelection(attempts, layout.rows, from, key);
     this.#select(next, this.#selected?.isPinned);
-    const [begin = 0, end = 0] = [attempts.start[next], attempts.end[next]];
+    const begin = attempts.start[next] ?? 0;
+    const end = attempts.end[next] ?? 0;
     if (this.#view === undefined || (end > this.#view.from && begin < this.#view.to)) return;
     const length = this.#view.to - this.#view.from;
     const left = Math.max(0, Math.min(this.#whole.to - length, (begin + end - length) / 2));

@@ -430,7 +430,9 @@ describe('a take-back', () => {
 
   it('is confirmed only when the worker has exited', async () => {
     const { shell, publish, discard, exit } = await askBack({});
-    expect([discard.mock.calls, publish.mock.calls, shell.attempts.list().length]).toEqual([[[]], [], 1]);
+    expect(discard.mock.calls).toEqual([[]]);
+    expect(publish.mock.calls).toEqual([]);
+    expect(shell.attempts.list()).toHaveLength(1);
     await exit();
     expect(publish.mock.calls).toEqual([[expect.anything(), expect.objectContaining({ isTakenBack: true })]]);
     expect(shell.attempts.list()).toEqual([]);

@@ -16,7 +16,7 @@ export const toScopePrefix = (scope: string): string => `${scope}.`;
 /** A file occupies at least this much of a disk (bytes). */
 const fileBytesMin = 4_096;
 
-/** These need half the CPU time of their siblings in `fs/promises`. */
+// These two need half the CPU time of their siblings in `fs/promises`.
 const writeExtent = promisify(writeWithCallback);
 const renameExtent = promisify(rename);
 

@@ -56,7 +56,9 @@ describe('a job in place', () => {
     const send = async (given?: string) => (await post('/v1/jobs', map, given).set('Idempotency-Key', 'k')).body;
     const { id } = await send(key);
     const reused = { code: 'IDEMPOTENCY_KEY_REUSED' };
-    expect([await send(key), await send(newKey), await send()]).toMatchObject([{ id }, reused, reused]);
+    expect(await send(key)).toMatchObject({ id });
+    expect(await send(newKey)).toMatchObject(reused);
+    expect(await send()).toMatchObject(reused);
   });
 
   it('needs no scope for the network and for folders', async () => {

@@ -21,8 +21,9 @@ const conflictTriesMax = 6;
 /** Pause before the first retry in milliseconds. Each further pause is longer by the same amount. */
 const conflictWaitMs = 3;
 
-/** Maximum number of scans that run at once, and that wait. The other connections stay free for commits and for the term of the leader. */
+/** Maximum number of scans that run at once. The other connections stay free for commits and for the term of the leader. */
 const scansMax = 2;
+/** Maximum number of scans that wait for their turn. */
 const waitingScansMax = 32;
 
 /** Runs a prepared statement, in a transaction or on its own. */

@@ -36,10 +36,11 @@ import * as terms from './terms.js';
 import * as views from './reads/views.js';
 
 /**
- * The commit of a part that ran for `longPartMs` waits up to `gatherMs` for other commits. In a large cluster, commits arrive too evenly to
+ * The commit of a part that ran for this time (ms) waits for other commits. In a large cluster, commits arrive too evenly to
  * meet by chance, and a transaction for one commit costs several times as much CPU time as a place in a batch.
  */
 const longPartMs = 5_000;
+/** Longest time for which such a commit waits (ms). */
 const gatherMs = 25;
 
 /** The handlers that need only the database. */

@@ -15,7 +15,7 @@ const programs = join(__dirname, 'on-host.mjs');
 const nodeProgram = join(repository, 'apps/node/dist/main.js');
 const token = 'distant-'.padEnd(32, 'x');
 
-/** The hosts that are not nodes. One runs Postgres, one runs NATS, and `user` sends the requests of the test. */
+// The hosts that are not nodes. One runs Postgres, one runs NATS, and `user` sends the requests of the test.
 export const database = 'database';
 export const bus = 'bus';
 const user = 'user';

@@ -14,9 +14,11 @@ export interface TlsIdentity {
 
 /** A connection that has not completed its handshake in this time is closed (ms). */
 const handshakeMs = 10_000;
-/** A record of TLS begins with its type, two bytes for the version, and two for the length. */
+/** The first byte of a TLS record that contains a handshake (RFC 8446, section 5.1). */
 const handshakeType = 22;
+/** Position of the record's length, behind the type and two bytes for the version. */
 const lengthOffset = 3;
+/** The header of a record ends with the two bytes of the length. */
 const headerBytes = 5;
 
 const plainText = 'This port uses TLS. Replace http:// by https:// in the address.\n';

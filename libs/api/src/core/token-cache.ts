@@ -1,7 +1,8 @@
 import type { TokenRecord } from '@das/contracts';
 
-/** Time for which a reply of the store is used (ms), and the same while the store is unavailable. */
+/** Time for which a reply of the store is used (ms). */
 const freshMs = 60_000;
+/** Time for which a reply is used while the store is unavailable (ms). */
 const staleMs = 600_000;
 
 /** A reply of the store about a token. */

@@ -4,8 +4,11 @@ import { CLOCK, LOGGER, type Logger, writeAudit } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import type { Response } from 'express';
 
+/** Maximum number of failed logins from one address within {@link windowMs}. */
 const failuresMax = 20;
+/** Time for which failed logins are counted (ms). */
 const windowMs = 60_000;
+/** Maximum number of addresses whose failures are kept in memory. */
 const addressesMax = 10_000;
 const refusals = ['UNAUTHORIZED', 'INVITATION_INVALID'];
 
@@ -29,7 +32,8 @@ export class Logins {
   }
 
   #refuse(response: Response, fault: Fault): Fault {
-    const [address = '', now] = [response.req.ip, this.clock.monotonic()];
+    const address = response.req.ip ?? '';
+    const now = this.clock.monotonic();
     let failures = this.#failures.get(address);
     if (failures === undefined || failures.until <= now) {
       this.#failures.set(address, (failures = { count: 0, until: now + windowMs }));

@@ -9,7 +9,9 @@ import { Entries } from './entries.js';
 const link = 0o120000;
 const regular = 0o100000;
 const madeOnUnix = 3;
+/** The compression method of an entry that is not compressed. */
 const stored = 0;
+/** The compression method Deflate (RFC 1951). */
 const deflated = 8;
 /** Maximum number of entries. Unlike the limit of a bundle, it also counts folders. */
 const entriesMax = 0xffff;

@@ -56,7 +56,8 @@ describe('formulas', () => {
         6,
       );
       expect(getPushPullScale(30_000, n)).toBe(row.pushPull30);
-      expect([getRetransmitLimit(2, n), getRetransmitLimit(4, n)]).toEqual([row.retransmit2, row.retransmit4]);
+      expect(getRetransmitLimit(2, n)).toBe(row.retransmit2);
+      expect(getRetransmitLimit(4, n)).toBe(row.retransmit4);
     },
   );
 

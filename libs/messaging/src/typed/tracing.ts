@@ -75,8 +75,9 @@ export async function runInSpan<T>(
  * its parent. If the system clock was set after the start of the process, returns whole milliseconds.
  */
 function readExactTime(): number {
-  // oxlint-disable-next-line no-restricted-globals -- The SDK reads these clocks for all other spans.
+  // oxlint-disable-next-line no-restricted-globals -- The SDK reads this clock for all other spans.
   const exact = performance.timeOrigin + performance.now();
+  // oxlint-disable-next-line no-restricted-globals -- The SDK reads this clock too.
   const whole = Date.now();
   return Math.abs(exact - whole) < 2 ? exact : whole;
 }

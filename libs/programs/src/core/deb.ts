@@ -1,4 +1,6 @@
+/** Size of the signature with which an `ar` archive begins. */
 const signatureBytes = 8;
+/** Size of the header before each member of the archive. */
 const headerBytes = 60;
 
 /**

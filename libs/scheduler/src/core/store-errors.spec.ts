@@ -58,7 +58,10 @@ class FakeCluster {
         found: jobs.find(({ record }) => record.spec.job === effect.read.job),
       };
     if (effect.kind === 'readParts') return { kind: 'partsRead', read: effect.read, parts: [], bytesPerItem: 0 };
-    if (effect.kind === 'wait') return (void (this.now += effect.ms), { kind: 'waited', epoch: effect.epoch });
+    if (effect.kind === 'wait') {
+      this.now += effect.ms;
+      return { kind: 'waited', epoch: effect.epoch };
+    }
     if (effect.kind !== 'advance') return undefined;
     const { job, to } = effect.request;
     const record = { ...createJobRecord(job, 0), state: to, finishedAt: 1 };

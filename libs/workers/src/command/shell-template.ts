@@ -144,7 +144,8 @@ function createSlot(
   variables: Record<string, Placeholder>,
 ): Slot | string {
   const marker = toMarker(index);
-  const [use, quoting = 'other'] = [expanded.get(marker), quotings.get(marker)];
+  const use = expanded.get(marker);
+  const quoting = quotings.get(marker) ?? 'other';
   if (use === undefined) return text;
   const isInSequence = source.endsWith('..', index) || source.startsWith('..', index + text.length);
   const placeholder = {

@@ -208,7 +208,7 @@ describe('a part falls back', () => {
   ])('after %s', async (line, refusal) => {
     const { changes } = await runPart(line);
     await shells[0]!.run('exec 7>&-');
-    expect([changes, new Set(takeRefusals())]).toEqual([[], new Set([refusal])]);
+    expect({ changes, refusals: new Set(takeRefusals()) }).toEqual({ changes: [], refusals: new Set([refusal]) });
   });
 
   it('if it removes bytecode, but not if it replaces it', async () => {

@@ -51,8 +51,9 @@ async function showUntilQuit({ io, options }: Context, terminal: Terminal, first
 // it.
 const enter = '\u001b[?1049h\u001b[?25l\u001b[?7l';
 const leave = '\u001b[?7h\u001b[?25h\u001b[?1049l';
-/** Between these two control sequences, the terminal does not redraw its content. */
+/** After this control sequence, the terminal does not redraw its content. */
 const beginUpdate = '\u001b[?2026h';
+/** Lets the terminal redraw its content again. */
 const endUpdate = '\u001b[?2026l';
 const toStart = '\u001b[H';
 const clearLine = '\u001b[K';

@@ -117,7 +117,10 @@ async function* cutBeforeSize(
   firstSize: number,
   lineCount: number | undefined,
 ): AsyncGenerator<Buffer, void> {
-  for (let [size, seen] = [firstSize, 0], isFull = true; isFull;) {
+  let size = firstSize;
+  let seen = 0;
+  let isFull = true;
+  while (isFull) {
     seen += size - (seen % size);
     isFull = await unread.fill(seen);
     const window = unread.bytes.subarray(0, seen);
@@ -133,8 +136,11 @@ async function* cutBeforeSize(
 /** Returns the size of the most lines whose number is a multiple of `count`. */
 function measureLines(bytes: Buffer, count: number): number {
   let size = 0;
-  for (let [line, at] = [1, bytes.indexOf(newline)]; at >= 0; line += 1, at = bytes.indexOf(newline, at + 1))
+  let line = 0;
+  for (let at = bytes.indexOf(newline); at >= 0; at = bytes.indexOf(newline, at + 1)) {
+    line += 1;
     if (line % count === 0) size = at + 1;
+  }
   return size;
 }
 

@@ -5,8 +5,9 @@ import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { findJob, readOpenProofs, stopAbandonedJobs } from './abandoned-jobs.js';
 
-/** Time limit for the list of the waiting jobs, and for the end of abandoned ones (ms). */
+/** Time limit for the list of the waiting jobs (ms). */
 const listMs = 3_000;
+/** Time limit for the end of abandoned jobs (ms). */
 const stopMs = 20_000;
 
 /** Returns a context whose client first stops the jobs that have lost their own client. So no command shows such a job as running. */

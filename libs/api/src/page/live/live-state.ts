@@ -47,8 +47,9 @@ const restFactor = 100;
 const toProgressAgeMax: ToAgeMax = (loadMs) => Math.min(progressMsMax, Math.max(sharedMs, restFactor * loadMs));
 /** Time for which the totals of all jobs are cached for all open pages (ms). It is long, because counting reads the whole table. */
 const summaryMs = 10_000;
-/** Times for which the totals of all jobs, and the list of ended jobs, are cached while no job ends (ms). */
+/** Time for which the totals of all jobs are cached while no job ends (ms). */
 const quietSummaryMs = 60_000;
+/** Time for which the list of ended jobs is cached while no job ends (ms). */
 const quietRowsMs = 20_000;
 /** Timeout for the store. If it is exceeded, the page shows that the database does not respond. */
 const storeMs = 3_000;

@@ -26,7 +26,8 @@ function addRunningToLanes(timeline: StoredTimeline, known: RunningAttempts): St
         (sum, start) => sum + (attempts / starts.length) * Math.max(0, Math.min(now, to) - Math.max(from, start)),
         0,
       );
-    const [before = 0, ended = { ...createEmptyUse(), node, slot: 0 }] = [widths[lane], use[lane]];
+    const before = widths[lane] ?? 0;
+    const ended = use[lane] ?? { ...createEmptyUse(), node, slot: 0 };
     const width = Math.max(before, attempts);
     const busy = (bins.busy[lane] ?? empty).map((percent, bin) => {
       const ms = measure(bins.from + bin * bins.stepMs, bins.from + (bin + 1) * bins.stepMs);

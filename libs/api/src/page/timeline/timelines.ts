@@ -44,8 +44,9 @@ const toStoredAgeMax: ToAgeMax<ReadTimeline> = (loadMs, timeline) => {
   if (timeline !== undefined && timeline.bins === undefined) return storedMsMin;
   return Math.max(storedMsMin, Math.min(restFactor * loadMs, timeline === undefined ? failedMsMax : Infinity));
 };
-/** Limits for the time for which recent attempts are cached (ms). The minimum is shorter than the interval of the live events. */
+/** Shortest time for which recent attempts are cached (ms). It is shorter than the interval of the live events. */
 const recentMsMin = 900;
+/** Longest time for which recent attempts are cached (ms). */
 const recentMsMax = 5_000;
 const toRecentAgeMax: ToAgeMax = (loadMs) => Math.min(recentMsMax, Math.max(recentMsMin, restFactor * loadMs));
 const readsMax = 100;

@@ -1,9 +1,11 @@
 /* For each item of a new job, the newest earlier job that contains it decides whether it is done (ADR 121). */
 import { LineIndex } from './line-index.js';
 
-/** The states of a claim. `equal`: it is not done, and both items have exactly the same lines, so they have the same result. */
+/** State of a claim that is not done, and whose items have different lines. */
 const different = 0;
+/** State of a claim that is not done, and whose items have exactly the same lines. So they have the same result. */
 const equal = 1;
+/** State of a claim that is done. */
 const done = 2;
 
 /** Connects the items of one earlier job with the items of a new one. */

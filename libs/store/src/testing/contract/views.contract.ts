@@ -157,7 +157,9 @@ export function viewRules(given: NewScenario): void {
       const odd = `/a/\0${Array.from({ length: 4_000 }, (_, at) => String.fromCodePoint(0x4e00 + at)).join('')}`;
       const create = (folder: string) =>
         s.create(createJobSpec({ options: { origin: { client: '', folder, sources: [] } } }));
-      const [own, other] = [await create('/a'), await create(odd), await s.create()];
+      const own = await create('/a');
+      const other = await create(odd);
+      await s.create();
       const list = async (folder: string): Promise<JobId[]> =>
         (await s.store.listJobs({ limit: 10, folder })).jobs.map(({ spec }) => spec.job);
       expect(await list('/a')).toEqual([own]);

@@ -26,7 +26,9 @@ interface Segment {
 const segmentTypes = { load: 1, dynamic: 2, interpreter: 3 };
 const segmentFlags = { executable: 1, writable: 2 };
 const tags = { needed: 1, strings: 5, rpath: 15, runpath: 29 };
+/** Size of a program header (`Elf64_Phdr`). */
 const segmentBytes = 56;
+/** Size of an entry of the dynamic section (`Elf64_Dyn`). */
 const tagBytes = 16;
 /** A damaged file must not cause much work. */
 const limits = { segments: 64, tags: 512, textBytes: 1_024, extents: 512 };
