@@ -8,6 +8,7 @@ const testFiles = tests.map((name) => `**/${name}`);
 /** The rules for all files. They need no types. */
 const commonRules = {
   ...setRules('error', [
+    'das/one-statement',
     'eqeqeq',
     'no-array-constructor',
     'no-unused-expressions',
@@ -84,7 +85,7 @@ const typeScriptRules = {
 
 export default {
   plugins: ['typescript', 'react', 'import', 'oxc'],
-  jsPlugins: ['eslint-plugin-regexp'],
+  jsPlugins: ['eslint-plugin-regexp', './tools/lint/one-statement.mjs'],
   categories: { correctness: 'off' },
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   env: { node: true },

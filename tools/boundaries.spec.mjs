@@ -10,6 +10,7 @@ import config from '../oxlint.config.mjs';
 import { compositionRoot, folders, projects } from './boundaries.mjs';
 
 const root = new URL('..', import.meta.url).pathname;
+const jsPlugins = config.jsPlugins.map((name) => (name.startsWith('.') ? join(root, name) : name));
 
 const run = (folder, args) => spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
 
@@ -29,7 +30,7 @@ function checkImports(folder) {
 function lint(files) {
   const folder = mkdtempSync(join(tmpdir(), 'das-lint-'));
   try {
-    for (const [file, text] of [...files, ['.oxlintrc.json', JSON.stringify(config)]]) {
+    for (const [file, text] of [...files, ['.oxlintrc.json', JSON.stringify({ ...config, jsPlugins })]]) {
       mkdirSync(dirname(join(folder, file)), { recursive: true });
       writeFileSync(join(folder, file), text);
     }
@@ -63,6 +64,7 @@ const folderRule = 'folders';
 const nameRule = 'eslint(no-restricted-imports)';
 const globalRule = 'eslint(no-restricted-globals)';
 const propertyRule = 'eslint(no-restricted-properties)';
+const statementRule = 'das(one-statement)';
 const core = 'libs/store/src/core/example.ts';
 const kernel = 'libs/kernel/src/a.ts';
 const library = 'libs/store/src/a.ts';
@@ -71,6 +73,10 @@ const page = 'apps/dashboard/src/a.tsx';
 const exportFrom = (name) => `export { x } from '${name}';`;
 
 const forbidden = [
+  ['a tuple declares two names', app, 'export const [a, b] = [1, 2];', statementRule],
+  ['a tuple assigns two fields', app, '[x.a, x.b] = [x.a + 1, x.ab];', statementRule],
+  ['void hides an assignment', app, 'export const f = () => void (x.a = 1);', statementRule],
+  ['an assertion compares unnamed values', app, 'expect([a, b]).toEqual([1, 2]);', statementRule],
   ['kernel imports contracts', kernel, exportFrom('@das/contracts'), importRule],
   ['kernel imports a package', kernel, exportFrom('zod'), importRule],
   ['kernel imports a built-in', kernel, exportFrom('node:path'), 'built-ins'],
@@ -143,6 +149,8 @@ const forbidden = [
 ];
 
 const allowed = [
+  ['a tuple swaps two fields', app, '[x.a, x.b] = [x.b, x.a];'],
+  ['an assertion compares a list', app, 'expect([...a, ...b]).toEqual([1, 2]);'],
   ['kernel imports itself', kernel, "export type { Clock } from './time.js';"],
   [
     'contracts imports zod and kernel',
