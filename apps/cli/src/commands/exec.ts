@@ -167,7 +167,7 @@ async function execOn(context: Context<ExecOptions>, client: ClusterClient, give
       return exitCodes.succeeded;
     }
     void client.learn(interrupt.signal);
-    const write = stopIfClosed(io.write, client, job.id);
+    const write = stopIfClosed(context, client, job.id);
     const copying = copyCommandOutput(client, job.id, { follow: true, signal: interrupt.signal }, write);
     await withWaitNotes({ client, job, note, interrupted: interrupt.pressed }, interrupt.waitFor(copying));
     job = await interrupt.waitFor(client.call(api.getJob, { job: job.id }));
@@ -183,10 +183,12 @@ async function execOn(context: Context<ExecOptions>, client: ClusterClient, give
 
 /** If the reader of the output has closed the pipe (`| head`), stops the command, as SIGPIPE would stop a local command. */
 const stopIfClosed =
-  (write: WriteStream, client: ClusterClient, job: string): WriteStream =>
+  ({ io, warn }: Context, client: ClusterClient, job: string): WriteStream =>
   (stream, bytes) =>
-    write(stream, bytes).catch(async (thrown: unknown) => {
-      await client.call(api.cancelJob, { job }).catch(() => undefined);
+    io.write(stream, bytes).catch(async (thrown: unknown) => {
+      await client
+        .call(api.cancelJob, { job })
+        .catch(() => warn(`the command may still run; to stop it, run: das cancel ${job}`));
       throw thrown;
     });
 

@@ -85,6 +85,11 @@ describe('the digest of a bundle', () => {
     expect((await readTestFolder()).files.map(({ path }) => path)).not.toContain('.dasignore');
   });
 
+  it('is refused if its .dasignore cannot be read, because that file can exclude secrets', async () => {
+    await mkdir(join(folder, '.dasignore'));
+    await expect(readTestFolder()).rejects.toThrow('EISDIR');
+  });
+
   it('excludes files that match .dasignore, and generated files', async () => {
     await mkdir(join(folder, '__pycache__'));
     await writeFile(join(folder, '__pycache__', 'x.pyc'), '');

@@ -1,6 +1,7 @@
 import { readFile, readdir, realpath, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { limits } from '@das/contracts';
+import { ignoreMissing } from '@das/kernel';
 import ignore, { type Ignore } from 'ignore';
 import { InvalidBundleError, checkCount, quotePath } from '../core/manifest.js';
 import { isOutside } from '../file-name.js';
@@ -58,7 +59,7 @@ export interface FoundFile {
  * @throws InvalidBundleError; file system errors.
  */
 export async function listFolder(root: string, onIgnored?: (path: string) => void, below = ''): Promise<FoundFile[]> {
-  const text = await readFile(join(root, ignoreFile), 'utf8').catch(() => undefined);
+  const text = await readFile(join(root, ignoreFile), 'utf8').catch(ignoreMissing);
   const own = parseIgnoreFile(text);
   const [rules, from] = below !== '' && own.ignores(`${below}/`) ? [createInnerRules(), below.length + 1] : [own, 0];
   const real = [await realpath(root), await realpath(join(root, below))];

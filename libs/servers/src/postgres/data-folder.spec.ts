@@ -14,6 +14,13 @@ function createServerFolder(versions: Record<string, number>): string {
 const readVersions = (dir: string) =>
   Object.fromEntries(readdirSync(dir).map((name) => [name, Number(readFileSync(join(dir, name, 'PG_VERSION')))]));
 
+it('does not mistake unreadable data for a new server, whose start would replace the password', async () => {
+  const dir = createServerFolder({});
+  expect(await readDataVersion(dir)).toBeUndefined();
+  mkdirSync(join(dir, 'data/PG_VERSION'), { recursive: true });
+  await expect(readDataVersion(dir)).rejects.toThrow('EISDIR');
+});
+
 it('keeps the data before a conversion, but not the data before the previous one', async () => {
   const dir = createServerFolder({ 'data.old': 13, data: 14, 'converting/data': 15 });
   await switchToConverted(dir);

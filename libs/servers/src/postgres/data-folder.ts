@@ -2,6 +2,7 @@ import { constants, existsSync } from 'node:fs';
 import { open, readFile, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { flushFolder, flushTree, replaceFile } from '@das/durable';
+import { ignoreMissing } from '@das/kernel';
 
 /** Returns the folders of the server in `dir`. `converting` is the `dir` of a second server, which receives the data during a conversion. */
 export const listDataFolders = (dir: string) => ({
@@ -11,10 +12,10 @@ export const listDataFolders = (dir: string) => ({
   converted: join(dir, 'converting', 'data'),
 });
 
-/** Returns the major version that created the data of the server in `dir`, or undefined if it has no data. */
+/** Returns the major version that created the data of the server in `dir`, or undefined if it has no data. @throws if the data is unreadable. */
 export async function readDataVersion(dir: string): Promise<number | undefined> {
   const { data, converted } = listDataFolders(dir);
-  const text = await readFile(join(isSwitching(dir) ? converted : data, 'PG_VERSION'), 'utf8').catch(() => undefined);
+  const text = await readFile(join(isSwitching(dir) ? converted : data, 'PG_VERSION'), 'utf8').catch(ignoreMissing);
   return text === undefined ? undefined : Number(text);
 }
 

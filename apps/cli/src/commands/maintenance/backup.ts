@@ -11,7 +11,7 @@ import {
   resolveHomes,
   updateHomeRecord,
 } from '@das/home';
-import { formatBytes, formatShellWords, toIsoString } from '@das/kernel';
+import { formatBytes, formatShellWords, ignoreMissing, toIsoString } from '@das/kernel';
 import { createHomeDatabase, createToolFinder, readServerRecord } from '@das/servers';
 import {
   type Reach,
@@ -142,7 +142,8 @@ async function prepareDatabase(context: Context): Promise<void> {
 }
 
 async function readSecrets(home: string, { io }: Context): Promise<Map<string, Buffer>> {
-  const keyrings = (await readdir(join(home, 'gossip')).catch(() => [])).filter((name) => name.endsWith('.keyring'));
+  const gossipFiles = (await readdir(join(home, 'gossip')).catch(ignoreMissing)) ?? [];
+  const keyrings = gossipFiles.filter((name) => name.endsWith('.keyring'));
   const secrets = new Map<string, Buffer>();
   for (const name of ['token', 'authority.json', ...keyrings.map((keyring) => `gossip/${keyring}`)]) {
     const named = name === 'authority.json' && io.env['DAS_AUTHORITY'];

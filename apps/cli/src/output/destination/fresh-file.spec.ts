@@ -1,7 +1,7 @@
 import { type Stats, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { createFreshFile } from './fresh-file.js';
+import { createFreshFile, discard } from './fresh-file.js';
 
 it('a temporary file is deleted if it cannot get the mode of the existing file', async () => {
   const folder = createTestFolder();
@@ -16,4 +16,19 @@ it('a temporary file is deleted if it cannot get the mode of the existing file',
   }) as Stats;
   await expect(createFreshFile(join(folder, 'r'), before)).rejects.toThrow('no modes here');
   expect(readdirSync(folder)).toEqual([]);
+});
+
+// Not even root can set this ID.
+const refusedId = -2;
+
+it.each([
+  { lost: 'uid', mode: 0o664 },
+  { lost: 'gid', mode: 0o644 },
+])('a file that cannot keep its $lost gives no other group more rights', async ({ lost, mode }) => {
+  const folder = createTestFolder();
+  const before = Object.assign(statSync(folder), { mode: 0o664, [lost]: refusedId });
+  const fresh = await createFreshFile(join(folder, 'r'), before);
+  const after = statSync(fresh.path);
+  await discard(fresh);
+  expect(after.mode & 0o777).toBe(mode);
 });

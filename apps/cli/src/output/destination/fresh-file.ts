@@ -12,6 +12,9 @@ export interface FreshFile {
 
 const newFileMode = 0o666;
 const modeBits = 0o7777;
+const groupBits = 0o070;
+/** With this user ID, chown(2) changes only the group. */
+const sameOwner = -1;
 const irreplaceable: ReadonlySet<string | undefined> = new Set(['EACCES', 'EBUSY', 'EPERM', 'EROFS', 'EXDEV']);
 
 /**
@@ -52,8 +55,14 @@ async function create(folder: string, mode: number): Promise<FreshFile> {
   return { path, handle: await open(path, 'wx', mode) };
 }
 
-/** Copies the mode and, if permitted, the owner of the existing file. */
+/** Copies the mode and, if permitted, the owner and the group of the existing file. Another group gets only the rights of all users. */
 async function copyAttributes(handle: FileHandle, { uid, gid, mode }: Stats): Promise<void> {
-  await handle.chown(uid, gid).catch(() => undefined);
-  await handle.chmod(mode & modeBits);
+  // Only root can give a file away, but each member of a group can choose that group.
+  await handle
+    .chown(uid, gid)
+    .catch(() => handle.chown(sameOwner, gid))
+    .catch(() => undefined);
+  const hasSameGroup = (await handle.stat()).gid === gid;
+  const groupOnlyBits = groupBits & ~(mode << 3);
+  await handle.chmod(mode & modeBits & ~(hasSameGroup ? 0 : groupOnlyBits));
 }
