@@ -17,7 +17,7 @@ import { parseJobId, parseNodeId } from '../libs/kernel/dist/index.js';
 import { TypedServiceBus, connectNats } from '../libs/messaging/dist/index.js';
 import { MemoryEventLog } from '../libs/messaging/dist/testing/index.js';
 import { SystemClock, createId, startService } from '../libs/platform/dist/index.js';
-import { ServerReaper, startNatsServer, startPostgres } from '../libs/servers/dist/index.js';
+import { ServerReaper, startNatsServer, startPostgres } from '../libs/embedded-servers/dist/index.js';
 import { median } from './lib/cluster.mjs';
 import { describeMachine } from '../tools/describe-machine.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';

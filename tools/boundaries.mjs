@@ -16,10 +16,10 @@ const services = ['kernel', 'contracts', 'messaging', 'platform'];
 export const projects = {
   'libs/kernel': { das: [], npm: [], node: false },
   'libs/contracts': { das: ['kernel'], npm: ['zod'], node: false },
-  'libs/durable': { das: [], npm: [], node: true },
+  'libs/atomic-fs': { das: [], npm: [], node: true },
   'libs/messaging': { das: ['kernel', 'contracts'], npm: [...common, ...bus, 'mqtt', ...tracing], node: true },
   'libs/platform': {
-    das: ['kernel', 'contracts', 'messaging', 'durable'],
+    das: ['kernel', 'contracts', 'messaging', 'atomic-fs'],
     npm: [...common, ...tracing, 'pino'],
     node: true,
   },
@@ -28,7 +28,7 @@ export const projects = {
   'libs/api-client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
   // The package @das-node/client. Its entry point for browsers must not reach `home`.
   'libs/public-client': {
-    das: ['kernel', 'contracts', 'api-client', 'platform', 'home'],
+    das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home'],
     npm: ['@nestjs/common'],
     node: false,
   },
@@ -39,24 +39,24 @@ export const projects = {
     node: true,
   },
   'libs/objects': {
-    das: ['kernel', 'contracts', 'bundles', 'durable'],
+    das: ['kernel', 'contracts', 'bundles', 'atomic-fs'],
     npm: ['@aws-sdk/client-s3', 'p-limit'],
     node: true,
   },
   'libs/authority': {
-    das: ['kernel', 'contracts', 'platform', 'messaging', 'durable'],
+    das: ['kernel', 'contracts', 'platform', 'messaging', 'atomic-fs'],
     npm: ['zod', 'reflect-metadata', '@peculiar/x509', ...bus],
     node: true,
   },
   'libs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
-  'libs/store': { das: ['kernel', 'contracts', 'durable'], npm: ['pg', 'tar', 'zod'], node: true },
+  'libs/store-core': { das: ['kernel', 'contracts', 'atomic-fs'], npm: ['pg', 'tar', 'zod'], node: true },
   // This library can be published separately, so it imports no other library of this repository.
   'libs/memberlist': { das: [], npm: [], node: true },
-  'libs/election': { das: ['kernel', 'contracts', 'durable'], npm: [], node: true },
-  'libs/execution': { das: ['kernel', 'contracts', 'durable'], npm: ['zod'], node: true },
+  'libs/election': { das: ['kernel', 'contracts', 'atomic-fs'], npm: [], node: true },
+  'libs/executor-core': { das: ['kernel', 'contracts', 'atomic-fs'], npm: ['zod'], node: true },
   'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
-  'libs/workspace': {
-    das: ['kernel', 'contracts', 'platform', 'durable', 'bundles', 'sandbox'],
+  'libs/remote-execution': {
+    das: ['kernel', 'contracts', 'platform', 'atomic-fs', 'bundles', 'sandbox'],
     npm: ['zod', 'lru-cache'],
     node: true,
   },
@@ -66,39 +66,39 @@ export const projects = {
     node: true,
   },
   'libs/api': {
-    das: [...services, 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
+    das: [...services, 'store-client', 'scheduler', 'store-core', 'bundles', 'objects', 'input'],
     npm: [...common, '@fastify/busboy', 'express', 'tar'],
     node: true,
   },
-  'libs/home': { das: ['kernel', 'contracts', 'platform', 'authority'], npm: ['zod'], node: true },
+  'libs/cluster-home': { das: ['kernel', 'contracts', 'platform', 'authority'], npm: ['zod'], node: true },
   'libs/relay': { das: ['kernel', 'platform'], npm: [], node: true },
-  'libs/servers': {
-    das: ['kernel', 'contracts', 'platform', 'authority', 'durable', 'home'],
+  'libs/embedded-servers': {
+    das: ['kernel', 'contracts', 'platform', 'authority', 'atomic-fs', 'cluster-home'],
     npm: ['zod'],
     node: true,
   },
   'libs/replication': {
-    das: ['kernel', 'contracts', 'platform', 'authority', 'durable', 'home', 'servers'],
+    das: ['kernel', 'contracts', 'platform', 'authority', 'atomic-fs', 'cluster-home', 'embedded-servers'],
     npm: ['zod'],
     node: true,
   },
   'libs/supervisor': {
-    das: ['kernel', 'contracts', 'platform', 'authority', 'durable', 'home', 'relay', 'servers', 'replication'],
+    das: ['kernel', 'contracts', 'platform', 'authority', 'atomic-fs', 'cluster-home', 'relay', 'embedded-servers', 'replication'],
     npm: ['zod'],
     node: true,
   },
   'libs/slurm': { das: ['kernel', 'contracts', 'api-client', 'platform'], npm: ['zod'], node: true },
-  'libs/programs': {
-    das: ['kernel', 'platform', 'durable'],
+  'libs/binary-installer': {
+    das: ['kernel', 'platform', 'atomic-fs'],
     npm: ['undici', 'tar', 'yauzl', 'zstddec', 'xz-decompress'],
     node: true,
   },
   'libs/ssh': {
-    das: ['kernel', 'contracts', 'api-client', 'platform', 'home', 'relay', 'supervisor', 'programs', 'authority'],
+    das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home', 'relay', 'supervisor', 'binary-installer', 'authority'],
     npm: ['zod', 'p-limit', 'tar'],
     node: true,
   },
-  'libs/testing': { das: ['kernel', 'memberlist', 'servers', 'supervisor'], npm: ['pg'], node: true },
+  'libs/testing': { das: ['kernel', 'memberlist', 'embedded-servers', 'supervisor'], npm: ['pg'], node: true },
   'apps/membership': { das: [...services, 'memberlist', 'authority'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {
@@ -107,12 +107,12 @@ export const projects = {
     node: true,
   },
   'apps/executor': {
-    das: [...services, 'store-client', 'execution', 'workers', 'sandbox', 'workspace', 'bundles', 'objects', 'durable'],
+    das: [...services, 'store-client', 'executor-core', 'workers', 'sandbox', 'remote-execution', 'bundles', 'objects', 'atomic-fs'],
     npm: [...common, 'tar'],
     node: true,
   },
   'apps/results-store': {
-    das: [...services, 'store', 'objects', 'authority'],
+    das: [...services, 'store-core', 'objects', 'authority'],
     npm: [...common, ...database],
     node: true,
   },
@@ -121,35 +121,35 @@ export const projects = {
   'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`. `--dry-run` reads commands as `workers` does.
     das: [
-      'execution',
+      'executor-core',
       'workers',
       'objects',
       'kernel',
       'contracts',
       'api-client',
       'platform',
-      'home',
+      'cluster-home',
       'relay',
-      'servers',
+      'embedded-servers',
       'replication',
       'supervisor',
       'slurm',
       'ssh',
-      'programs',
+      'binary-installer',
       'sandbox',
-      'workspace',
+      'remote-execution',
       'bundles',
       'input',
-      'store',
+      'store-core',
       'authority',
-      'durable',
+      'atomic-fs',
     ],
     npm: ['commander', 'p-limit', 'p-map', 'tinyglobby', 'zod'],
     node: true,
   },
   // These projects only test and study the product. No project of the product may import them.
   'tools/simulator': {
-    das: ['kernel', 'contracts', 'scheduler', 'store', 'execution', 'election', 'memberlist'],
+    das: ['kernel', 'contracts', 'scheduler', 'store-core', 'executor-core', 'election', 'memberlist'],
     npm: [],
     node: true,
     testing: true,
@@ -169,7 +169,7 @@ export const page = {
 
 /** Additional imports that tests may use: test fixtures, and the libraries whose contract suites they run. */
 export const inTests = {
-  das: ['testing', 'kernel', 'contracts', 'messaging', 'platform', 'store', 'home', 'relay', 'servers', 'supervisor'],
+  das: ['testing', 'kernel', 'contracts', 'messaging', 'platform', 'store-core', 'cluster-home', 'relay', 'embedded-servers', 'supervisor'],
   npm: [
     ...common,
     ...bus,
@@ -236,9 +236,9 @@ export const folders = {
   },
   'libs/scheduler': { core: [] },
   'libs/slurm': { core: [] },
-  'libs/programs': { core: [] },
+  'libs/binary-installer': { core: [] },
   'libs/ssh': { core: [], host: ['core'], supervisor: ['core'] },
-  'libs/store': { core: [], ports: ['core'], database: [], maintenance: ['database'] },
+  'libs/store-core': { core: [], ports: ['core'], database: [], maintenance: ['database'] },
   'libs/memberlist': {
     core: [],
     ports: ['core'],
@@ -248,14 +248,14 @@ export const folders = {
     fuzz: ['core'],
   },
   'libs/election': { core: [], ports: ['core'], adapters: ['core', 'ports'] },
-  'libs/execution': { core: [] },
+  'libs/executor-core': { core: [] },
   'libs/sandbox': {
     core: [],
     launch: ['core'],
     'fork-server': ['core', 'launch'],
     modes: ['core', 'launch', 'fork-server'],
   },
-  'libs/workspace': {
+  'libs/remote-execution': {
     core: [],
     view: ['core'],
     stream: [],
@@ -287,9 +287,9 @@ export const folders = {
     submission: ['body', 'cluster', 'jobs', 'objects', 'operations', 'shared'],
     rendezvous: ['cluster', 'operations', 'shared', 'submission'],
   },
-  'libs/home': { processes: [], files: ['processes'], client: ['files', 'processes'] },
+  'libs/cluster-home': { processes: [], files: ['processes'], client: ['files', 'processes'] },
   'libs/relay': { core: [] },
-  'libs/servers': { core: [], processes: ['core'], nats: ['processes'], postgres: ['processes'] },
+  'libs/embedded-servers': { core: [], processes: ['core'], nats: ['processes'], postgres: ['processes'] },
   'libs/replication': { core: [] },
   'libs/supervisor': { joined: [], machines: ['joined'], setup: [] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },

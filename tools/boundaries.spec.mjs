@@ -65,9 +65,9 @@ const nameRule = 'eslint(no-restricted-imports)';
 const globalRule = 'eslint(no-restricted-globals)';
 const propertyRule = 'eslint(no-restricted-properties)';
 const statementRule = 'das(one-statement)';
-const core = 'libs/store/src/core/example.ts';
+const core = 'libs/store-core/src/core/example.ts';
 const kernel = 'libs/kernel/src/a.ts';
-const library = 'libs/store/src/a.ts';
+const library = 'libs/store-core/src/a.ts';
 const app = 'apps/executor/src/a.ts';
 const page = 'apps/dashboard/src/a.tsx';
 const exportFrom = (name) => `export { x } from '${name}';`;
@@ -81,13 +81,13 @@ const forbidden = [
   ['kernel imports a package', kernel, exportFrom('zod'), importRule],
   ['kernel imports a built-in', kernel, exportFrom('node:path'), 'built-ins'],
   ['contracts imports another package', 'libs/contracts/src/a.ts', exportFrom('rxjs'), importRule],
-  ['contracts imports a library above it', 'libs/contracts/src/a.ts', exportFrom('@das/store'), importRule],
-  ['a library imports a sibling', library, exportFrom('@das/execution'), importRule],
+  ['contracts imports a library above it', 'libs/contracts/src/a.ts', exportFrom('@das/store-core'), importRule],
+  ['a library imports a sibling', library, exportFrom('@das/executor-core'), importRule],
   ['a library imports an app', library, exportFrom('@das/app-executor'), importRule],
   ['a library reaches into a project by path', library, exportFrom('../../kernel/src/index.js'), importRule],
   ['an app imports an app', app, exportFrom('@das/app-election'), importRule],
   ['an app imports an app by path', app, exportFrom('../../election/dist/index.js'), importRule],
-  ['an app imports an unlisted library', 'apps/telemetry/src/a.ts', exportFrom('@das/execution'), importRule],
+  ['an app imports an unlisted library', 'apps/telemetry/src/a.ts', exportFrom('@das/executor-core'), importRule],
   ['an app imports an unlisted package', app, exportFrom('pg'), importRule],
   ['an app imports test fixtures', app, exportFrom('@das/testing'), importRule],
   ['an app imports the bus in memory', app, exportFrom('@das/messaging/testing'), 'fixtures'],
@@ -99,10 +99,10 @@ const forbidden = [
   ['a core imports platform', core, exportFrom('@das/platform'), importRule],
   ['a core imports a schema', core, "export { jobSpecSchema } from '@das/contracts';", nameRule],
   ['a core imports a value of a library', 'libs/workers/src/core/a.ts', exportFrom('@das/sandbox'), 'core-values'],
-  ['a folder imports a folder above it', 'libs/store/src/core/a.ts', exportFrom('../ports/y.js'), folderRule],
+  ['a folder imports a folder above it', 'libs/store-core/src/core/a.ts', exportFrom('../ports/y.js'), folderRule],
   [
     'a nested folder imports a folder above its own',
-    'libs/store/src/core/deep/a.ts',
+    'libs/store-core/src/core/deep/a.ts',
     exportFrom('../../database/y.js'),
     folderRule,
   ],
@@ -132,8 +132,8 @@ const forbidden = [
   ['timers by import', app, "export { setTimeout } from 'node:timers/promises';", nameRule],
   ['the environment', app, 'export const x = process.env;', propertyRule],
   ['the environment by import', app, "export { env } from 'node:process';", nameRule],
-  ['Math.random', 'libs/execution/src/a.ts', 'export const x = Math.random();', propertyRule],
-  ['globalThis.Date', 'libs/execution/src/a.ts', 'export const x = globalThis.Date;', propertyRule],
+  ['Math.random', 'libs/executor-core/src/a.ts', 'export const x = Math.random();', propertyRule],
+  ['globalThis.Date', 'libs/executor-core/src/a.ts', 'export const x = globalThis.Date;', propertyRule],
   ['the page imports a schema', page, "export { jobSpecSchema } from '@das/contracts';", nameRule],
   [
     'a hook in a condition',
@@ -164,27 +164,27 @@ const allowed = [
     "import { limits, jobTransitions } from '@das/contracts';\nexport const x = [limits, jobTransitions];",
   ],
   ['a core imports types of a library', 'libs/workers/src/core/a.ts', "export type { Exit } from '@das/sandbox';"],
-  ['a folder imports a folder below it', 'libs/store/src/ports/a.ts', exportFrom('../core/y.js')],
+  ['a folder imports a folder below it', 'libs/store-core/src/ports/a.ts', exportFrom('../core/y.js')],
   ['a core imports values of kernel', core, "export { move } from '@das/kernel';"],
   ['a digest', app, "export { createHash } from 'node:crypto';"],
   ['platform reads the time', 'libs/platform/src/a.ts', 'export const x = [Date.now(), process.env];'],
   ['the composition root loads the apps', compositionRoot, 'export const x = (m: string): unknown => import(m);'],
   [
     'a test uses fixtures and time',
-    'libs/store/src/core/a.spec.ts',
+    'libs/store-core/src/core/a.spec.ts',
     "import fc from 'fast-check';\nimport { x } from '@das/testing';\nexport const y = [fc, x, Date.now()];",
   ],
 ];
 
 // The files that the cases import by their paths.
-const targets = ['ports', 'database', 'core'].map((folder) => `libs/store/src/${folder}/y.ts`);
+const targets = ['ports', 'database', 'core'].map((folder) => `libs/store-core/src/${folder}/y.ts`);
 targets.push('libs/kernel/src/time.ts', 'apps/job-splitter/src/api/y.ts', 'apps/executor/src/testing/y.ts');
 for (const path of targets) plant(path, 'export const x = 1;');
 
 describe('cycles', () => {
   const importType = (name) => `export type { X } from '${name}';`;
-  plant('libs/durable/src/one.ts', importType('./two.js'));
-  const ofProduct = plant('libs/durable/src/two.ts', importType('./one.js'), 'libs/durable/src/one.ts');
+  plant('libs/atomic-fs/src/one.ts', importType('./two.js'));
+  const ofProduct = plant('libs/atomic-fs/src/two.ts', importType('./one.js'), 'libs/atomic-fs/src/one.ts');
   const ofTools = plant('tools/one.mjs', exportFrom('./two.mjs'));
   plant('tools/two.mjs', exportFrom('./one.mjs'));
   it('are forbidden between files, also for types and in tools', () =>

@@ -19,7 +19,7 @@ const documents = listFiles('*.md').filter((file) => !/^(?:CHANGELOG\.md|docs\/a
 const sources = listFiles('*.ts', '*.mts', '*.mjs', '*.py', '*.go', '*.yml');
 
 /**
- * Matches a path that starts at the root folder, such as `libs/store/src/core`. Texts with placeholders, such as `libs/<name>/src`, also
+ * Matches a path that starts at the root folder, such as `libs/store-core/src/core`. Texts with placeholders, such as `libs/<name>/src`, also
  * match, but the test ignores them.
  */
 const paths = /(?<![\w/.@-])(?:apps|bench|docs|e2e|examples|infra|libs|tools)\/[\w./<>*{}-]*\w/g;

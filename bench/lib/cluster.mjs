@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Agent } from 'undici';
 import { NodeClient } from '../../libs/api-client/dist/index.js';
 import { api } from '../../libs/contracts/dist/index.js';
-import { readHomeCa } from '../../libs/home/dist/index.js';
+import { readHomeCa } from '../../libs/cluster-home/dist/index.js';
 import { startClusterOnTestBus } from '../../libs/testing/dist/test-bus.js';
 
 /**

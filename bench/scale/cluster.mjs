@@ -9,7 +9,7 @@ import { parseNodeId } from '../../libs/kernel/dist/index.js';
 import { TypedServiceBus, connectNats } from '../../libs/messaging/dist/index.js';
 import { SystemClock, createId, readCredential, writeCredential } from '../../libs/platform/dist/index.js';
 import { startCluster } from '../../libs/supervisor/dist/index.js';
-import { getAuthorityFile, getKeyringFile } from '../../libs/home/dist/index.js';
+import { getAuthorityFile, getKeyringFile } from '../../libs/cluster-home/dist/index.js';
 import { createClient, rejectOnAbort, withFolder } from '../lib/cluster.mjs';
 import { measuredEnv } from '../lib/processes.mjs';
 

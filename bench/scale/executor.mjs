@@ -10,7 +10,7 @@ import {
   rollCall,
   stopAttempts,
 } from '../../libs/contracts/dist/index.js';
-import * as core from '../../libs/execution/dist/index.js';
+import * as core from '../../libs/executor-core/dist/index.js';
 import { listen } from '../../libs/messaging/dist/index.js';
 import { createId, sleep } from '../../libs/platform/dist/index.js';
 import { StoreClient } from '../../libs/store-client/dist/index.js';
@@ -121,7 +121,7 @@ export class SimulatedExecutor {
     this.bus.publish(executorHeartbeat, { ...description, ...own, ...this.#lister.list(attempts) });
   }
 
-  /** @param {import('@das/execution').ExecutorEvent} event */
+  /** @param {import('@das/executor-core').ExecutorEvent} event */
   #handle(event) {
     const { state, effects, verdict } = core.step(this.#state, event);
     this.#state = state;
@@ -135,7 +135,7 @@ export class SimulatedExecutor {
 
   /**
    * Like the real executor, it repeats a request until the store replies.
-   * @param {import('@das/execution').Attempt} attempt
+   * @param {import('@das/executor-core').Attempt} attempt
    */
   async #runAttempt({ key, assignment, slot }) {
     const stop = new AbortController();

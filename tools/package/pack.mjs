@@ -24,9 +24,9 @@ const files = [
   // `npm run docs` installs the packages of the site there.
   '!docs/node_modules',
   'apps/job-splitter/proto/*.proto',
-  'libs/{sandbox,workers,workspace}/python/**/*.py',
+  'libs/{sandbox,workers,remote-execution}/python/**/*.py',
   'libs/workers/nodejs/*.{mjs,cjs}',
-  'libs/programs/lock.json',
+  'libs/binary-installer/lock.json',
   'libs/ssh/scripts/*',
   'tools/unpack-servers.sh',
 ];

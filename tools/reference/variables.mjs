@@ -1,5 +1,5 @@
-// Generates docs/reference/variables.md from the lists of libs/workspace.
-import { notedVariables, sessionVariables } from '../../libs/workspace/dist/core/environment/session-variables.js';
+// Generates docs/reference/variables.md from the lists of libs/remote-execution.
+import { notedVariables, sessionVariables } from '../../libs/remote-execution/dist/core/environment/session-variables.js';
 import { joinBlocks } from './markdown.mjs';
 
 const formatNames = (names) => `\`${names.replaceAll(' ', '`, `')}\``;

@@ -21,7 +21,7 @@ const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(ch
 const otherPostgresVersion = '14';
 const otherPostgres = join(chooseFolder('postgres'), otherPostgresVersion);
 
-const pins = JSON.parse(readFileSync(join(root, 'libs/programs/lock.json'), 'utf8'))[process.arch] ?? {};
+const pins = JSON.parse(readFileSync(join(root, 'libs/binary-installer/lock.json'), 'utf8'))[process.arch] ?? {};
 /** The needs that `das` can download, each with its name in the lock file and a file that the system would have. */
 export const downloads = {
   nats: ['nats-server', '/usr/sbin/nats-server'],

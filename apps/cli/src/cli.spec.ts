@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { getJoinHome, identifyMachine, updateHomeRecord } from '@das/home';
+import { getJoinHome, identifyMachine, updateHomeRecord } from '@das/cluster-home';
 import { closeTestServers } from '@das/testing/http';
 import { StubCluster, newEndedEvent, progress, sse, view } from './testing/stub-cluster.js';
 

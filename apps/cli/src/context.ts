@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/api-client';
-import { type EndpointOptions, resolveEndpoint } from '@das/home';
+import { type EndpointOptions, resolveEndpoint } from '@das/cluster-home';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { Command } from 'commander';

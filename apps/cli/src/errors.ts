@@ -1,5 +1,5 @@
 import { NoClusterError, ProblemError } from '@das/api-client';
-import type { Home } from '@das/home';
+import type { Home } from '@das/cluster-home';
 import { DasError, formatShellWords, getErrorMessage } from '@das/kernel';
 import { type ErrorText, type FieldFlag, isLoopbackUrl, restoreTunnel, toCliError } from './core/cli-errors.js';
 import { UsageError } from './core/parse.js';

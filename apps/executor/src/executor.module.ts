@@ -1,4 +1,4 @@
-import { FolderSpool, attemptsMax } from '@das/execution';
+import { FolderSpool, attemptsMax } from '@das/executor-core';
 import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { DirectPages } from '@das/objects';

@@ -21,7 +21,7 @@ import {
   jobDefaults,
   nodeAttributes,
 } from '@das/contracts';
-import { blockedMs } from '@das/execution';
+import { blockedMs } from '@das/executor-core';
 import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
 import { type TypedServiceBus } from '@das/messaging';
 import { type RunningService } from '@das/platform';

@@ -15,7 +15,7 @@ import {
 } from '@das/contracts';
 import type { Inspection, ScriptText } from '@das/workers';
 import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
-import { countFreeSlots, heartbeatMs } from '@das/execution';
+import { countFreeSlots, heartbeatMs } from '@das/executor-core';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
 import { countCores } from '@das/platform/basics';

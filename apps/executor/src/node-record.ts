@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { replaceFileSync } from '@das/durable';
+import { replaceFileSync } from '@das/atomic-fs';
 import { tryOr } from '@das/kernel';
 import { createUuid } from '@das/platform';
 import { z } from 'zod';

@@ -31,7 +31,7 @@ import {
 import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, isInPod } from '@das/platform';
-import { ViewTemplate } from '@das/workspace/view';
+import { ViewTemplate } from '@das/remote-execution/view';
 import { type ExecutorConfig, getCodeCacheFolder } from './config.js';
 import type { FolderAccess } from './folders/folder-access.js';
 import { findPermittedVenv, withVenvFolders } from './folders/venv-access.js';

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import process from 'node:process';
 import { type ExecutorHeartbeat, type LocalReport, softwareVersion } from '@das/contracts';
 import { localReportChannel } from '@das/platform';
-import { type ExecutorState, decideRetirement } from '@das/execution';
+import { type ExecutorState, decideRetirement } from '@das/executor-core';
 import type { Clock } from '@das/kernel';
 import type { ExecutorConfig } from './config.js';
 

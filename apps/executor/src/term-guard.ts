@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { currentTerm } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
-import { termReadMs } from '@das/execution';
-import { replaceFileSync } from '@das/durable';
+import { termReadMs } from '@das/executor-core';
+import { replaceFileSync } from '@das/atomic-fs';
 
 /** Stores the highest known term. If a message has a lower term, asks the store for the current term. */
 export class TermGuard {

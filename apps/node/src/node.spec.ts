@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { readState } from '@das/home';
+import { readState } from '@das/cluster-home';
 import { type Cluster, startCluster } from '@das/supervisor';
 import { until } from '@das/testing';
 import { needs } from '@das/testing/run';

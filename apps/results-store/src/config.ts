@@ -2,7 +2,7 @@ import { parsePolicyList } from '@das/contracts';
 import { getErrorMessage, tryOr } from '@das/kernel';
 import { createSettings, integerSetting } from '@das/platform';
 import { z } from 'zod';
-import { databaseUrlForm, parseHosts } from '@das/store/database';
+import { databaseUrlForm, parseHosts } from '@das/store-core/database';
 
 const isDatabaseUrl = (url: string): boolean => {
   return tryOr(() => parseHosts(url).length > 0, false);

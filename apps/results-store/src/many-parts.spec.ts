@@ -1,4 +1,4 @@
-import { Scenario, createLines, decodeText } from '@das/store/testing/contract';
+import { Scenario, createLines, decodeText } from '@das/store-core/testing/contract';
 import { FakeClock, until } from '@das/testing';
 import pg from 'pg';
 import { storeDatabasePerTest, testStore } from './testing/test-store.js';

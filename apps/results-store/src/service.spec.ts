@@ -14,7 +14,7 @@ import {
   savePlan,
   defineHealth,
 } from '@das/contracts';
-import { Scenario, encodeText, createLines, createJobSpec, decodeText } from '@das/store/testing/contract';
+import { Scenario, encodeText, createLines, createJobSpec, decodeText } from '@das/store-core/testing/contract';
 import { type JobId, parseNodeId } from '@das/kernel';
 import { StoreEventLog, type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
 import { type RunningService, StartError, SystemClock, createId, startService } from '@das/platform';

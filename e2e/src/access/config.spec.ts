@@ -1,5 +1,5 @@
 // @tier release
-import { useDatabase } from '@das/store/maintenance';
+import { useDatabase } from '@das/store-core/maintenance';
 import { runDas, runDasWith } from '../support/command-line.js';
 import { clusterForTests, script } from '../support/harness.js';
 

@@ -7,7 +7,7 @@ import { type RequestListener, type Server, createServer as createPlainServer } 
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { identify, identifyMachine } from '@das/home';
+import { identify, identifyMachine } from '@das/cluster-home';
 import { computePin } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

@@ -5,7 +5,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import type { MembersView, NodeCredential, NodeView } from '@das/contracts';
-import { getJoinHome, readState } from '@das/home';
+import { getJoinHome, readState } from '@das/cluster-home';
 import { connectNats } from '@das/messaging';
 import { SystemClock } from '@das/platform/basics';
 import { Relay } from '@das/relay';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { type NodeCredential, busTlsName } from '@das/contracts';
-import { getJoinHome } from '@das/home';
+import { getJoinHome } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { connect, jwtAuthenticator } from '@nats-io/transport-node';
 import { Gate, allowGates, waitForHeldParts } from '../support/gate.js';

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from '
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { readHomeRecord } from '@das/home';
+import { readHomeRecord } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { readJobId } from '../support/command-line.js';
 import { Gate } from '../support/gate.js';

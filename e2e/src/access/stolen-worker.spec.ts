@@ -5,7 +5,7 @@ import { sha256 } from '@das/bundles';
 import { createNodeKeys, toNatsKey, toNodeCredential } from '@das/authority';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeCredential, NodeView, Operation } from '@das/contracts';
-import { getJoinHome, readState } from '@das/home';
+import { getJoinHome, readState } from '@das/cluster-home';
 import { parseNodeId } from '@das/kernel';
 import { NatsMessageBus, TypedServiceBus } from '@das/messaging';
 import { SystemClock, createId, hashToken } from '@das/platform';

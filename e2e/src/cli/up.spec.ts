@@ -1,7 +1,7 @@
 // @tier release
 import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readState } from '@das/home';
+import { readState } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../support/command-line.js';
 import { dasProgram, needsCluster, userHome } from '../support/harness.js';

@@ -1,7 +1,7 @@
 // @tier release
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { findSupervisor, getJoinHome, readHomeRecord, updateHomeRecord } from '@das/home';
+import { findSupervisor, getJoinHome, readHomeRecord, updateHomeRecord } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, readJobId, startProcess } from '../support/command-line.js';
 import { dasProgram, needsCluster, writeFiles } from '../support/harness.js';

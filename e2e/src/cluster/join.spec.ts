@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { readState } from '@das/home';
+import { readState } from '@das/cluster-home';
 import { needs } from '@das/testing/run';
 import { needsCluster, parseLines, until, writeFiles } from '../support/harness.js';
 import { listSteps, readPage } from '../pages/page.js';

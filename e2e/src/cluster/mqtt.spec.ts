@@ -1,7 +1,7 @@
 // @tier release
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { getJoinHome } from '@das/home';
+import { getJoinHome } from '@das/cluster-home';
 import { startMosquitto } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

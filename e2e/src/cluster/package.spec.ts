@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
-import { readState } from '@das/home';
+import { readState } from '@das/cluster-home';
 import { needs } from '@das/testing/run';
 import { strToU8, zipSync } from 'fflate';
 import { Gate } from '../support/gate.js';

@@ -5,7 +5,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, rm
 import { type AddressInfo, type Socket, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { getTokenFile, readState } from '@das/home';
+import { getTokenFile, readState } from '@das/cluster-home';
 import { needs, needsAbility } from '@das/testing/run';
 import { dasProgram, needsCluster, patientDetectors, script, until, waitForEnd, userHome } from '../support/harness.js';
 import { Rest } from '../support/rest.js';

@@ -1,7 +1,7 @@
 // The faults of the random run in the default mode. The supervisors start killed nodes and servers again.
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { getJoinHome, readState } from '@das/home';
+import { getJoinHome, readState } from '@das/cluster-home';
 import type { Rng } from '@das/kernel';
 import { until } from '../support/harness.js';
 import { listDescendants, readLines, readStatus, signalAll, suspend } from '../support/processes.js';

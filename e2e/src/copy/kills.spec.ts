@@ -1,7 +1,7 @@
 // @tier release
 // Kills in the middle of a transfer, and at the later steps of a return. small.spec.ts has the two main cases.
 import { api } from '@das/contracts';
-import { findSupervisor } from '@das/home';
+import { findSupervisor } from '@das/cluster-home';
 import { until } from '../support/harness.js';
 import { listDescendants, readLines, signalAll, suspend } from '../support/processes.js';
 import { saveHome } from '../workspace/differential.js';

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { getJoinHome, readState } from '@das/home';
+import { getJoinHome, readState } from '@das/cluster-home';
 import type { Ended } from '../support/command-line.js';
 import { until } from '../support/harness.js';
 import { listDescendants, readLines, signalAll, suspend } from '../support/processes.js';

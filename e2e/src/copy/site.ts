@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { PartView } from '@das/contracts';
-import { getJoinHome, readState } from '@das/home';
+import { getJoinHome, readState } from '@das/cluster-home';
 import { type Mosquitto, startMosquitto } from '@das/testing';
 import { explainFailures, needs } from '@das/testing/run';
 import type { Ended } from '../support/command-line.js';

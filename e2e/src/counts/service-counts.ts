@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type FileChange, type FileRequest, partIdSchema } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { FileService, type Proof, ProofFolder, readPlace } from '@das/workspace';
+import { FileService, type Proof, ProofFolder, readPlace } from '@das/remote-execution';
 import { type Count, exactly } from './gate.js';
 
 const node = 'lab-2';

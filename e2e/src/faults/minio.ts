@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ServerReaper, freePort } from '@das/servers';
+import { ServerReaper, freePort } from '@das/embedded-servers';
 import { until } from '../support/harness.js';
 
 const keys = { id: 'das-test', secret: 'das-test-secret' };

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { findProgram } from '@das/platform/basics';
-import { freePort } from '@das/servers';
+import { freePort } from '@das/embedded-servers';
 import { LineProcess, type Waiting } from './line-process.mjs';
 
 const run = promisify(execFile);

@@ -1,6 +1,6 @@
 import { chown, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findPostgres } from '@das/servers';
+import { findPostgres } from '@das/embedded-servers';
 import type { ControlPlane } from './control-plane.js';
 import { type ApiObject, listKind } from './objects.js';
 

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Member, NodeCredential } from '@das/contracts';
-import { getJoinHome } from '@das/home';
+import { getJoinHome } from '@das/cluster-home';
 import { type Site, root } from '../faults/network/site.js';
 import { until } from '../support/harness.js';
 import type { Command } from '../support/two-machines.js';

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { readHomeRecord } from '@das/home';
+import type { readHomeRecord } from '@das/cluster-home';
 import { needs } from '@das/testing/run';
 import { Site, root } from '../faults/network/site.js';
 import { needsCluster, patientDetectors, until } from '../support/harness.js';

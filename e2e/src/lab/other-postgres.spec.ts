@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { findPostgres } from '@das/servers';
+import { findPostgres } from '@das/embedded-servers';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startMirror } from '../bare/mirror.js';

@@ -2,7 +2,7 @@
 // Checks the record of each release, and a new record of this build. tools/release/record.mjs writes them.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { type Migration, migrations } from '@das/store/database';
+import { type Migration, migrations } from '@das/store-core/database';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../support/command-line.js';
 import { needsCluster, repository } from '../support/harness.js';

@@ -1,5 +1,5 @@
 // @tier release
-import { getJoinHome, readHomeRecord } from '@das/home';
+import { getJoinHome, readHomeRecord } from '@das/cluster-home';
 import { client, serversForTests, testMs } from '../faults/machines/servers.js';
 import { until } from '../support/harness.js';
 import { ageCredential, bootUntilReady, bootUntilRefused, typeDas } from './absence.js';

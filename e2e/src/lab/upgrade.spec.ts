@@ -4,7 +4,7 @@ import { lstatSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { JobView, NodeView } from '@das/contracts';
 import { SystemClock } from '@das/platform';
-import { useHomeDatabase } from '@das/servers';
+import { useHomeDatabase } from '@das/embedded-servers';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../support/command-line.js';
 import { Gate } from '../support/gate.js';

@@ -1,7 +1,7 @@
 // A site with two compute nodes, which an ordinary user runs with Debian's Slurm.
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '@das/servers';
+import { freePort } from '@das/embedded-servers';
 import { until, writeFiles } from '../support/harness.js';
 import type { Terminal } from '../pages/machine.js';
 

@@ -3,7 +3,7 @@ import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { JobView } from '@das/contracts';
-import { readHomeCa } from '@das/home';
+import { readHomeCa } from '@das/cluster-home';
 import type { Cluster } from '@das/supervisor';
 import { copyEmptyPostgres, startClusterOnTestBus } from '@das/testing';
 import { afterLastFile } from '@das/testing/run';

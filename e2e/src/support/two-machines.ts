@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { getJoinHome } from '@das/home';
+import { getJoinHome } from '@das/cluster-home';
 import { dasProgram, until, userHome } from './harness.js';
 import { Namespace } from './namespace.js';
 

@@ -1,6 +1,6 @@
 // @tier ci
 import { api } from '@das/contracts';
-import { freePort } from '@das/servers';
+import { freePort } from '@das/embedded-servers';
 import { needs } from '@das/testing/run';
 import { clusterForTests, script, until } from '../support/harness.js';
 import { type Jaeger, type JaegerTrace, startJaeger, sweep } from '../support/jaeger.mjs';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type NodeRole, listPermissions } from '@das/contracts';
 import { connectNats } from '@das/messaging';
-import { type NatsServer, startNatsServer } from '@das/servers';
+import { type NatsServer, startNatsServer } from '@das/embedded-servers';
 import { needs } from '@das/testing/run';
 import { type Authority, createAuthority } from './authority.js';
 import { issueBusIdentity, readStoredAccounts, renderNatsAccess } from './nats-server.js';

@@ -3,7 +3,7 @@
 import { mkdir, readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { natsKeySchema } from '@das/contracts';
-import { createFileSync } from '@das/durable';
+import { createFileSync } from '@das/atomic-fs';
 import { ignoreMissing } from '@das/kernel';
 import type { Authority } from './authority.js';
 import { isIntactAccount } from './nats-claims.js';

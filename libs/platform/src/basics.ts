@@ -22,7 +22,7 @@ export { type Gpu, findGpus } from './machine/gpus.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
 export { readSpareBytes } from './machine/spare-space.js';
 export { getTunnelSocket } from './http/tunnel-sockets.js';
-export { replaceFile } from '@das/durable';
+export { replaceFile } from '@das/atomic-fs';
 export { getCaMark, requestHttp, startHttpRequest, type Trust } from './http/request-http.js';
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';

@@ -1,6 +1,6 @@
 /** Finds a cluster. The command `das` does all that needs a home or a login. */
 import { NoClusterError } from '@das/api-client';
-import { type Credentials, addTrust, askDas, findGivenUrl, parseUrls, resolveToken } from '@das/home';
+import { type Credentials, addTrust, askDas, findGivenUrl, parseUrls, resolveToken } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
 import { splitPin } from '@das/platform/basics';
 

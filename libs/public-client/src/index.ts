@@ -1,6 +1,6 @@
 /** The package `@das-node/client` in Node.js. Read das.ts first. */
 import type { HttpInit, Reply } from '@das/api-client';
-import { LocalNodes, askDas } from '@das/home';
+import { LocalNodes, askDas } from '@das/cluster-home';
 import { readEnvironment, requestHttp } from '@das/platform/basics';
 import { Connection } from './connection.js';
 import { Das } from './das.js';

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { getTunnelSocket } from '@das/platform/basics';
-import { freePort } from '@das/servers';
+import { freePort } from '@das/embedded-servers';
 import { FakeClock, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { ClusterRelay } from './cluster-relay.js';

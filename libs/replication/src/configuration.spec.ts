@@ -1,5 +1,5 @@
 import type { ServerRecord } from '@das/contracts';
-import { createServerSettings, formatDatabaseUrl, listServerFiles } from '@das/servers';
+import { createServerSettings, formatDatabaseUrl, listServerFiles } from '@das/embedded-servers';
 import { listEtcdArguments, renderNatsRoutes, renderPatroni } from './configuration.js';
 
 const files = listServerFiles('/home');

@@ -9,7 +9,7 @@ import {
   nodeRole,
   serverPorts,
   superuser,
-} from '@das/servers';
+} from '@das/embedded-servers';
 import { commitSettings, keptWalBytes } from './core/server-plan.js';
 
 /** Without these settings, a standby can neither follow a database nor rewind it. */

@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { updateHomeRecord } from '@das/home';
+import { updateHomeRecord } from '@das/cluster-home';
 import { checkHomeHasDatabase, checkHomeHasNoData, listObjectFolders } from './found.js';
 
 let home: string;

@@ -3,7 +3,7 @@ import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { issueServerIdentity } from '@das/authority';
 import type { ServerRecord } from '@das/contracts';
-import { moveIntoPlace } from '@das/durable';
+import { moveIntoPlace } from '@das/atomic-fs';
 import { type Env, StartError, replaceFile } from '@das/platform/basics';
 import {
   type PostgresAccount,
@@ -14,7 +14,7 @@ import {
   isPortFree,
   listServerFiles,
   serverPorts,
-} from '@das/servers';
+} from '@das/embedded-servers';
 import { renderPatroni } from './configuration.js';
 import { type ServerPrograms, findServerPrograms } from './programs.js';
 

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { locateFile } from '@das/kernel/installation';
-import { createServerEnvironment } from '@das/servers';
+import { createServerEnvironment } from '@das/embedded-servers';
 
 /** The oldest versions that survive the loss of a machine. */
 const required = {

@@ -1,6 +1,6 @@
 import { type Clock, UsageError } from '@das/kernel';
 import { waitUntil } from '@das/platform/basics';
-import { listAddresses, listServerFiles, readServerRecord } from '@das/servers';
+import { listAddresses, listServerFiles, readServerRecord } from '@das/embedded-servers';
 import { ServerClient } from './server-client.js';
 
 /** Time for which a step is repeated (ms). A failover takes 25 s, and etcd refuses a removal for 5 s after a machine has connected. */

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import type { ServerMember, ServerRecord } from '@das/contracts';
 import { getErrorMessage, succeeds } from '@das/kernel';
 import { startHttpRequest } from '@das/platform/basics';
-import { type ServerFiles, listAddresses, listServerFiles, serverPorts } from '@das/servers';
+import { type ServerFiles, listAddresses, listServerFiles, serverPorts } from '@das/embedded-servers';
 import { z } from 'zod';
 import type { DatabaseMember, EtcdMember } from './core/server-plan.js';
 import { formatUrl } from './configuration.js';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServerRecord } from '@das/contracts';
-import { getAuthorityFile } from '@das/home';
+import { getAuthorityFile } from '@das/cluster-home';
 import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
 import { CredentialError, type Env, type StartError, replaceFile } from '@das/platform/basics';
 import {
@@ -10,7 +10,7 @@ import {
   listAddresses,
   listServerFiles,
   writeServerRecord,
-} from '@das/servers';
+} from '@das/embedded-servers';
 import { hasStandby, isLeftBehind, isSettled, planMemberStep, planStrictCommits } from './core/server-plan.js';
 import { isAlone, renderNatsRoutes } from './configuration.js';
 import { checkServerPorts, prepareServers } from './prepare.js';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { closeSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
-import { type ByServer, endProcess, getServerLog, hasExited, signalProcess } from '@das/home';
+import { type ByServer, endProcess, getServerLog, hasExited, signalProcess } from '@das/cluster-home';
 import type { Clock } from '@das/kernel';
 import { waitUntil } from '@das/platform/basics';
 import {
@@ -17,7 +17,7 @@ import {
   openLog,
   removeStaleLock,
   serverPorts,
-} from '@das/servers';
+} from '@das/embedded-servers';
 import { formatUrl, listEtcdArguments } from './configuration.js';
 import type { ServerPrograms } from './programs.js';
 

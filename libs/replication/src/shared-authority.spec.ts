@@ -4,9 +4,9 @@ import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createNatsKeys, listRevokedKeys, revokeNatsKeys } from '@das/authority';
-import { getAuthorityFile, secureHome } from '@das/home';
+import { getAuthorityFile, secureHome } from '@das/cluster-home';
 import { SystemClock } from '@das/platform/basics';
-import { prepareNatsAccess, startNatsServer } from '@das/servers';
+import { prepareNatsAccess, startNatsServer } from '@das/embedded-servers';
 import { needs } from '@das/testing/run';
 import { SharedAuthority } from './shared-authority.js';
 

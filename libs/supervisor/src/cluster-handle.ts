@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { CredentialError } from '@das/platform/basics';
 import type { Target } from '@das/relay';
-import type { Server } from '@das/servers';
+import type { Server } from '@das/embedded-servers';
 import type { NodeHandle } from './node-process.js';
 
 /** A cluster of nodes on this machine, including the servers that the cluster started. */

@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
-import { type JoinedCluster, getAuthorityFile } from '@das/home';
+import { type JoinedCluster, getAuthorityFile } from '@das/cluster-home';
 import { type Clock, toLocalHost } from '@das/kernel';
 import { type Gpu, countCores } from '@das/platform/basics';
 import { locateProgram } from '@das/kernel/installation';

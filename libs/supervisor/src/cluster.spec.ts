@@ -12,7 +12,7 @@ import {
   identifyMachine,
   lockHome,
   readState,
-} from '@das/home';
+} from '@das/cluster-home';
 import { parseNodeId } from '@das/kernel';
 import { SystemClock, countCores, waitUntil } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';

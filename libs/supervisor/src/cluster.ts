@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { type ByServer, type ClusterState, getTokenFile, saveRefusal, serverKinds, serverNames } from '@das/home';
+import { type ByServer, type ClusterState, getTokenFile, saveRefusal, serverKinds, serverNames } from '@das/cluster-home';
 import {
   type Gpu,
   CredentialError,
@@ -11,7 +11,7 @@ import {
   unlessAborted,
 } from '@das/platform/basics';
 import { type Servers, type Target, ClusterRelay, openServer } from '@das/relay';
-import { type WatchedServer, ServerReaper } from '@das/servers';
+import { type WatchedServer, ServerReaper } from '@das/embedded-servers';
 import { type Cluster, StartAbortedError } from './cluster-handle.js';
 import { type ClusterOptions, findLocalUrl, readMqttUrl } from './cluster-options.js';
 import { AddressFollower } from './follow-address.js';

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { type Cancel, type Clock, formatAddress, getErrorMessage, toLocalHost } from '@das/kernel';
-import { type Server, isPortFree } from '@das/servers';
+import { type Server, isPortFree } from '@das/embedded-servers';
 import { type ClusterOptions, hasLoopbackFallback, loopback } from './cluster-options.js';
 import { findBoundAddress, watchAddress } from './address-watch.js';
 import type { NodeProcess } from './node-process.js';

@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, readFileSync, readdirSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { SystemClock } from '@das/platform/basics';
-import { openLog } from '@das/servers';
+import { openLog } from '@das/embedded-servers';
 import { createTestFolder } from '@das/testing/folder';
 import { HomeWatch, type HomeWatchOptions } from './home-watch.js';
 

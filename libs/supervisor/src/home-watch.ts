@@ -1,8 +1,8 @@
 import { readdir, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { getServerLog, serverNames } from '@das/home';
+import { getServerLog, serverNames } from '@das/cluster-home';
 import { type Cancel, type Clock, formatBytes, getErrorMessage } from '@das/kernel';
-import { rotateLog } from '@das/servers';
+import { rotateLog } from '@das/embedded-servers';
 
 const checkIntervalMs = 10_000;
 

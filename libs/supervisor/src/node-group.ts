@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { getTokenFile, saveRefusal } from '@das/home';
+import { getTokenFile, saveRefusal } from '@das/cluster-home';
 import { getErrorMessage, parseNodeId } from '@das/kernel';
 import { type CredentialError, type Env, type Gpu, waitsWithoutLimit } from '@das/platform/basics';
 import { createNodeEnvironment, nodeProgram } from './cluster-options.js';

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { type LocalReport, localReportSchema } from '@das/contracts';
-import { endProcess } from '@das/home';
+import { endProcess } from '@das/cluster-home';
 import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
 import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
-import { type WatchOptions, openLog, planRestart, readLastLine } from '@das/servers';
+import { type WatchOptions, openLog, planRestart, readLastLine } from '@das/embedded-servers';
 import { z } from 'zod';
 import { ReadyProbe } from './ready-probe.js';
 

@@ -1,4 +1,4 @@
-import { ensureToken } from '@das/home';
+import { ensureToken } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { replaceHomeSecrets } from './replace-secrets.js';
 

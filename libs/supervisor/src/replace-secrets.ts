@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { flushFolder, moveIntoPlace, replaceFile } from '@das/durable';
-import { createToken, ensureToken, getAuthorityFile, getTokenFile, replaceAuthority } from '@das/home';
+import { flushFolder, moveIntoPlace, replaceFile } from '@das/atomic-fs';
+import { createToken, ensureToken, getAuthorityFile, getTokenFile, replaceAuthority } from '@das/cluster-home';
 import { type Env, createId } from '@das/platform/basics';
 
 /**

@@ -9,9 +9,9 @@ import {
   restoreState,
   serverNames,
   writeState,
-} from '@das/home';
+} from '@das/cluster-home';
 import { type Cancel, type Clock, redactUrls } from '@das/kernel';
-import type { WatchedServer } from '@das/servers';
+import type { WatchedServer } from '@das/embedded-servers';
 import { type ClusterOptions, findLocalUrl, isLoopbackCluster } from './cluster-options.js';
 import type { NodeProcess } from './node-process.js';
 

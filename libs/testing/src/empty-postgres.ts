@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { startPostgres } from '@das/servers';
+import { startPostgres } from '@das/embedded-servers';
 import { guard } from './guard.js';
 
 /**

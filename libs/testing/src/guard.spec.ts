@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { chmod, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { identify } from '@das/home';
+import { identify } from '@das/cluster-home';
 import { createTestFolder } from './folder.js';
 import { needs } from './run.js';
 

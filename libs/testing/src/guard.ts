@@ -1,4 +1,4 @@
-import { type ReapedServer, ServerReaper } from '@das/servers';
+import { type ReapedServer, ServerReaper } from '@das/embedded-servers';
 
 interface Guarded {
   /** Process ID of the server. It changes with a restart. */

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir, userInfo } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
-import { type Server, findStablePort } from '@das/servers';
+import { type Server, findStablePort } from '@das/embedded-servers';
 import { guard } from './guard.js';
 import { needs } from './run.js';
 

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type NatsServer, startNatsServer } from '@das/servers';
+import { type NatsServer, startNatsServer } from '@das/embedded-servers';
 import { guard } from './guard.js';
 import { needs } from './run.js';
 

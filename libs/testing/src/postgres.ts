@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type PostgresServer, startPostgres } from '@das/servers';
+import { type PostgresServer, startPostgres } from '@das/embedded-servers';
 import { Client } from 'pg';
 import { copyEmptyPostgres } from './empty-postgres.js';
 import { guard } from './guard.js';

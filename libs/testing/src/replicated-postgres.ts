@@ -1,7 +1,7 @@
 import { appendFile, chown, cp, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type PostgresServer, ServerReaper, startPostgres } from '@das/servers';
+import { type PostgresServer, ServerReaper, startPostgres } from '@das/embedded-servers';
 import { queryOnce } from './postgres.js';
 
 /** Settings for replication. With `synchronous`, a commit succeeds only when both servers have written it to disk. */

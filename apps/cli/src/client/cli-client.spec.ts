@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NoClusterError } from '@das/api-client';
 import { api } from '@das/contracts';
-import { identify, identifyMachine, resolveEndpoint } from '@das/home';
+import { identify, identifyMachine, resolveEndpoint } from '@das/cluster-home';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { closeTestServers, startTestServer as serve } from '@das/testing/http';

@@ -11,7 +11,7 @@ import {
   ProblemError,
 } from '@das/api-client';
 import type { HttpRequest } from '@das/contracts';
-import { type Endpoint, resolveEndpoint } from '@das/home';
+import { type Endpoint, resolveEndpoint } from '@das/cluster-home';
 import type { Clock } from '@das/kernel';
 import { type Trust, requestHttp, startHttpRequest } from '@das/platform/basics';
 import { isLoopbackUrl, restoreTunnel } from '../core/cli-errors.js';

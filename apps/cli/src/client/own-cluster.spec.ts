@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { getJoinHome, getStateFile, identifyMachine, updateHomeRecord } from '@das/home';
+import { getJoinHome, getStateFile, identifyMachine, updateHomeRecord } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { listOwnNodes } from './own-cluster.js';
 

@@ -11,9 +11,9 @@ import {
   resolveHomes,
   resolveOwnHome,
   resolveToken,
-} from '@das/home';
+} from '@das/cluster-home';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { readServerRecord } from '@das/servers';
+import { readServerRecord } from '@das/embedded-servers';
 import type { ProcessIo } from '../process-io.js';
 import { CliClient } from './cli-client.js';
 

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { api, toHttpRequest } from '@das/contracts';
-import { type Endpoint, getLoginFile, readLogin, writeLogin } from '@das/home';
+import { type Endpoint, getLoginFile, readLogin, writeLogin } from '@das/cluster-home';
 import type { Clock } from '@das/kernel';
 import { type Env, requestHttp } from '@das/platform/basics';
 import { CliClient } from './cli-client.js';

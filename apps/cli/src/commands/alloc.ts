@@ -1,5 +1,5 @@
 import { api } from '@das/contracts';
-import { findSupervisor, readHomeCa, readHomeRecord, resolveEndpoint, resolveHomes } from '@das/home';
+import { findSupervisor, readHomeCa, readHomeRecord, resolveEndpoint, resolveHomes } from '@das/cluster-home';
 import { formatShellWords, getErrorMessage } from '@das/kernel';
 import { createUuid, waitUntil } from '@das/platform/basics';
 import {

@@ -6,7 +6,7 @@ import {
   removeState,
   resolveHomes,
   signalProcess,
-} from '@das/home';
+} from '@das/cluster-home';
 import { waitUntil } from '@das/platform/basics';
 import type { Context } from '../context.js';
 import { listWaitingJobs } from '../modes/series/waiting-jobs.js';

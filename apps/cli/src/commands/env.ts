@@ -1,5 +1,5 @@
 import type { Hosts } from '@das/contracts';
-import { type Credentials, listRunningProcesses, readState, resolveHome, writePrivateFile } from '@das/home';
+import { type Credentials, listRunningProcesses, readState, resolveHome, writePrivateFile } from '@das/cluster-home';
 import { formatShellWords } from '@das/kernel';
 import { computePin } from '@das/platform/basics';
 import type { CliClient } from '../client/cli-client.js';

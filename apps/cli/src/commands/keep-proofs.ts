@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { abandonJob } from '@das/api-client';
 import { isJobEnded } from '@das/contracts';
-import { resolveEndpoint } from '@das/home';
+import { resolveEndpoint } from '@das/cluster-home';
 import { type Cancel, getErrorMessage, succeeds, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import {
@@ -16,7 +16,7 @@ import {
   readPlace,
   readSavedIncludes,
   toWorkspaceId,
-} from '@das/workspace';
+} from '@das/remote-execution';
 import { CliClient } from '../client/cli-client.js';
 import type { Context } from '../context.js';
 import { findJob } from '../modes/series/abandoned-jobs.js';

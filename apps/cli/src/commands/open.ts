@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { api } from '@das/contracts';
-import { writePrivateFile } from '@das/home';
+import { writePrivateFile } from '@das/cluster-home';
 import type { Context } from '../context.js';
 import { findOutsideUrl } from '../output/cluster/command-lines.js';
 

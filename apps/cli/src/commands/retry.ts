@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, detectLanguage, getMode, isJobEnded } from '@das/contracts';
-import { ProofFolder } from '@das/workspace';
+import { ProofFolder } from '@das/remote-execution';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient, withoutFlags } from '../context.js';
 import { UsageError, findGiven } from '../core/parse.js';

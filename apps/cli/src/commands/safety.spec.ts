@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createAuthority } from '@das/authority';
-import { findUsedLogin, getJoinHome, resolveEndpoint, updateHomeRecord, writeLogin } from '@das/home';
+import { findUsedLogin, getJoinHome, resolveEndpoint, updateHomeRecord, writeLogin } from '@das/cluster-home';
 import { computePin } from '@das/platform/basics';
 import { createContext } from '../context.js';
 import type { ProcessIo } from '../process-io.js';

@@ -1,8 +1,8 @@
 import { api } from '@das/contracts';
-import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/home';
+import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/cluster-home';
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
+import { type Proof, ProofFolder, toWorkspaceId } from '@das/remote-execution';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens } from '../client/own-cluster.js';
 import type { Context } from '../context.js';

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { dirname, posix, relative, resolve } from 'node:path';
-import { toTypedPath } from '@das/workspace';
+import { toTypedPath } from '@das/remote-execution';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { type FileOption, type FoundFiles, type TypedFile, findFiles } from './find-files.js';

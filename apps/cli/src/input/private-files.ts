@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { getUserFolder } from '@das/platform/basics';
-import { findCredentials, findLinkedFiles, isCredentialFile, listAncestors, toInodeKey } from '@das/workspace';
+import { findCredentials, findLinkedFiles, isCredentialFile, listAncestors, toInodeKey } from '@das/remote-execution';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 

@@ -14,7 +14,7 @@ import {
   readPlace,
   readProcessSettings,
   readSavedIncludes,
-} from '@das/workspace';
+} from '@das/remote-execution';
 import { glob } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
 import { resolveNodePath } from '../input/node-paths.js';

@@ -2,7 +2,7 @@ import { chmodSync, copyFileSync, mkdirSync, symlinkSync, writeFileSync } from '
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { until } from '@das/testing';
-import { type Proof, ProofFolder, toWorkspaceId } from '@das/workspace';
+import { type Proof, ProofFolder, toWorkspaceId } from '@das/remote-execution';
 import { StubCluster, view } from '../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();

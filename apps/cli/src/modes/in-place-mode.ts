@@ -8,10 +8,10 @@ import {
   listWantedHosts,
   workspaceKeyHeader,
 } from '@das/contracts';
-import { resolveHome } from '@das/home';
+import { resolveHome } from '@das/cluster-home';
 import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { type Proof, ItemPaths, ProofFolder, endProof, listPlaces, toWorkspaceId } from '@das/workspace';
+import { type Proof, ItemPaths, ProofFolder, endProof, listPlaces, toWorkspaceId } from '@das/remote-execution';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
 import { readAhead } from '../client/multipart.js';

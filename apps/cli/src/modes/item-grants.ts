@@ -5,7 +5,7 @@ import { type CommandSpec, type FileItem, limits } from '@das/contracts';
 import { type FormatOptions, type ReadOptions, InputSummary, formatGridItems, parseGrid, readItems } from '@das/input';
 import { tryOr } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
-import { type ItemPaths, toStamp } from '@das/workspace';
+import { type ItemPaths, toStamp } from '@das/remote-execution';
 import type { InputPart } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
 import type { TypedFile } from '../input/find-files.js';

@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { api, isJobEnded } from '@das/contracts';
 import { type Clock, succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type JobAccount, type ProofFolder, tidyProofs } from '@das/workspace';
+import { type JobAccount, type ProofFolder, tidyProofs } from '@das/remote-execution';
 import { findJob, stopAbandonedJobs, toEnding } from './series/abandoned-jobs.js';
 
 /** Time for which the proofs of other jobs may delay the end of a command (ms). */

@@ -1,7 +1,7 @@
 import { execSync } from 'node:child_process';
 import type { JobView } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { ProofFolder, readSavedIncludes } from '@das/workspace';
+import { ProofFolder, readSavedIncludes } from '@das/remote-execution';
 import type { Context } from '../context.js';
 import { createAccount, createHosts } from '../testing/accounts.js';
 import { StubCluster, view } from '../testing/stub-cluster.js';

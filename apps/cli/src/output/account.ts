@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, hasAccount, isJobEnded } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { ProofFolder, includeFile } from '@das/workspace';
+import { ProofFolder, includeFile } from '@das/remote-execution';
 import { CliClient } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';

@@ -15,7 +15,7 @@ import {
   NODE_ID,
 } from '@das/platform';
 import { LockClient, StoreClient } from '@das/store-client';
-import { Flusher, ProofFolder } from '@das/workspace';
+import { Flusher, ProofFolder } from '@das/remote-execution';
 import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
 import { type AskStore, DirectPages, FolderObjectStorage, ObjectClient, OutputStorage } from '@das/objects';

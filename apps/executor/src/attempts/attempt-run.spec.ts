@@ -5,7 +5,7 @@ import { parseJobId } from '@das/kernel';
 import { type EventLog } from '@das/messaging';
 import { MemoryEventLog } from '@das/messaging/testing';
 import { FakeClock, flushPromises, until } from '@das/testing';
-import type { Commit } from '@das/execution';
+import type { Commit } from '@das/executor-core';
 import { drainEventLoop } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';

@@ -1,5 +1,5 @@
 import { type Assignment, Fault, type JobSpec, graceMsDefault, getOpenInput, listRangeItems } from '@das/contracts';
-import type { Commit } from '@das/execution';
+import type { Commit } from '@das/executor-core';
 import { waitUnlessStopped } from '@das/store-client';
 import { NodeIncompatibleError, type PooledWorker } from '@das/workers';
 import { withSpan } from '@das/platform';

@@ -1,5 +1,5 @@
 import { recordedBytesMax } from '@das/contracts';
-import type { Commit } from '@das/execution';
+import type { Commit } from '@das/executor-core';
 import type { PartAttempt } from './parts/part-attempt.js';
 import type { RunRequest, Runner } from './runner.js';
 

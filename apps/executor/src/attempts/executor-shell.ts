@@ -17,7 +17,7 @@ import {
   mustRefuseByReport,
   step,
   toJobEndedEvent,
-} from '@das/execution';
+} from '@das/executor-core';
 import type { Cancel, JobId } from '@das/kernel';
 import { listen } from '@das/messaging';
 import type { ServiceContext } from '@das/platform';

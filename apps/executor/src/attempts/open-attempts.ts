@@ -11,7 +11,7 @@ import {
   toAttemptKey,
   toAttemptReport,
   toNodeAttempt,
-} from '@das/execution';
+} from '@das/executor-core';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, createAttemptTraceparent, withSpan } from '@das/platform';
 import type { Outbox } from '../output/outbox.js';

@@ -1,4 +1,4 @@
-import type { Commit } from '@das/execution';
+import type { Commit } from '@das/executor-core';
 import { StoppedError } from '@das/store-client';
 import type { PooledWorker } from '@das/workers';
 import type { JobEnvironment } from '../environments/environment.js';

@@ -1,6 +1,6 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Commit } from '@das/execution';
+import type { Commit } from '@das/executor-core';
 import { waitUnlessStopped } from '@das/store-client';
 import {
   type PooledWorker,

@@ -1,4 +1,4 @@
-import type { Commit } from '@das/execution';
+import type { Commit } from '@das/executor-core';
 import type { Clock } from '@das/kernel';
 import { withSpan } from '@das/platform';
 import type { RunResult, Work } from '@das/workers';

@@ -10,7 +10,7 @@ import {
   sha256,
 } from '@das/bundles';
 import { Fault } from '@das/contracts';
-import { flushTree } from '@das/durable';
+import { flushTree } from '@das/atomic-fs';
 import { type PipOptions, installPackages } from './pip.js';
 
 type LayerOptions = CacheOptions & PipOptions;

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AttemptRef } from '@das/contracts';
-import { createFileSync } from '@das/durable';
+import { createFileSync } from '@das/atomic-fs';
 import { type JobId, parseJobId } from '@das/kernel';
 
 /**

@@ -6,13 +6,13 @@ import {
   recordedBytesMax,
   spareReasons,
 } from '@das/contracts';
-import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/execution';
+import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/executor-core';
 import { formatBytes, succeeds } from '@das/kernel';
 import type { WritePage } from '@das/objects';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
-import { type SoftwareUser, type View, type ViewChange, noWrites } from '@das/workspace';
-import { ViewEndedError } from '@das/workspace/view';
+import { type SoftwareUser, type View, type ViewChange, noWrites } from '@das/remote-execution';
+import { ViewEndedError } from '@das/remote-execution/view';
 import type { CopyJob } from './copy-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
 import { listItemPaths } from './item-paths.js';

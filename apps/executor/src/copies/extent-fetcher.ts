@@ -2,7 +2,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { type CopyRefusal, type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { createId, freeMemory } from '@das/platform/basics';
-import { type Extent, type WantedExtent, measureExtent } from '@das/workspace';
+import { type Extent, type WantedExtent, measureExtent } from '@das/remote-execution';
 import { type ExtentCache, toOwnerPrefix, toScopePrefix } from './extent-cache.js';
 import { type FileLink, createInvalidError } from './file-link.js';
 

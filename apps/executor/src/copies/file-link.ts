@@ -4,7 +4,7 @@ import type { Cancel, Clock } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
-import { FrameSocket, type LinkMeter, heartbeatMs } from '@das/workspace';
+import { FrameSocket, type LinkMeter, heartbeatMs } from '@das/remote-execution';
 import { RefusedError } from '../output/output.js';
 import { OpenRequests } from './open-requests.js';
 import type { RendezvousDialer } from './dialer.js';

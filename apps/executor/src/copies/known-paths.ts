@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import type { PathFacts } from '@das/contracts';
-import type { KnownFile, Listing } from '@das/workspace';
+import type { KnownFile, Listing } from '@das/remote-execution';
 
 interface KnownFolder {
   readonly names: Map<string, PathFacts>;

@@ -1,6 +1,6 @@
 import { type FileReply, type FileRequest, type JobAttempt, fileReplySchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import { type Frame, FrameError, LinkMeter } from '@das/workspace';
+import { type Frame, FrameError, LinkMeter } from '@das/remote-execution';
 
 interface OpenRequest {
   readonly message: FileRequest & { readonly id: number; readonly attempt: JobAttempt | undefined };

@@ -8,7 +8,7 @@ import {
   fileMessagePaths,
   filePathCharsMax,
 } from '@das/contracts';
-import { type Extent, type Listing, type ViewSource, listAncestors, measureClockOffset } from '@das/workspace';
+import { type Extent, type Listing, type ViewSource, listAncestors, measureClockOffset } from '@das/remote-execution';
 import type { CopyJob, Software } from './copy-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
 import { DerivedPathPrefetcher } from './prefetch/derived-paths.js';

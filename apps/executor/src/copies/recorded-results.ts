@@ -1,4 +1,4 @@
-import { type RecordedPart, decodeResults } from '@das/execution';
+import { type RecordedPart, decodeResults } from '@das/executor-core';
 import type { ServiceLine } from './service-line.js';
 
 /** Fences the earlier attempts of a part, and fetches the results that one of them has recorded. @throws the failure of the line; Fault. */

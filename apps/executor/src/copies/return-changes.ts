@@ -1,8 +1,8 @@
 import { open } from 'node:fs/promises';
 import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { freeMemory } from '@das/platform/basics';
-import type { ViewChange } from '@das/workspace';
-import { createReplayFault } from '@das/execution';
+import type { ViewChange } from '@das/remote-execution';
+import { createReplayFault } from '@das/executor-core';
 import { toDescriptorPath } from '@das/kernel';
 import type { ServiceLine } from './service-line.js';
 

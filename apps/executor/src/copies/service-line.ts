@@ -10,7 +10,7 @@ import type {
 import type { Cancel } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
-import { explainRefusal } from '@das/workspace';
+import { explainRefusal } from '@das/remote-execution';
 import { RefusedError } from '../output/output.js';
 import type { CopyJob } from './copy-job.js';
 import { RequestRefusedError } from './fact-batcher.js';

@@ -1,5 +1,5 @@
 import type { CopyRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
-import type { Extent, Listing, SoftwareUser, ViewSource } from '@das/workspace';
+import type { Extent, Listing, SoftwareUser, ViewSource } from '@das/remote-execution';
 import type { WaitMeter } from './wait-meter.js';
 
 /** Passes the requests of a view to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */

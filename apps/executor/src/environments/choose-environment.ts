@@ -1,7 +1,7 @@
 import { type Assignment, type JobSpec, getMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeIncompatibleError } from '@das/workers';
-import { explainRefusal } from '@das/workspace';
+import { explainRefusal } from '@das/remote-execution';
 import type { Copies } from './copies.js';
 import type { Environments } from './environment.js';
 import { NotSharedError, createRefusal } from './proof-checker.js';

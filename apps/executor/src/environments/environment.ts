@@ -1,5 +1,5 @@
 import type { Assignment, JobSpec, ProcessLimits } from '@das/contracts';
-import type { RecordedPart } from '@das/execution';
+import type { RecordedPart } from '@das/executor-core';
 import type { LanguageBinding, Page, ScriptJob } from '@das/workers';
 import type { CopyPart } from '../copies/copy-part.js';
 import type { SecretMask } from '../script-variables.js';

@@ -2,7 +2,7 @@ import process from 'node:process';
 import type { Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { NodeIncompatibleError } from '@das/workers';
-import { type Proof, type ProofFolder, comparePlaces, readNodePlace } from '@das/workspace';
+import { type Proof, type ProofFolder, comparePlaces, readNodePlace } from '@das/remote-execution';
 
 /** A proof of this node's user, for a folder that this node sees too. */
 export interface CheckedProof {

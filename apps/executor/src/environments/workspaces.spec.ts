@@ -3,7 +3,7 @@ import { parseNodeId } from '@das/kernel';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { type Proof, ProofFolder, readNodePlace } from '@das/workspace';
+import { type Proof, ProofFolder, readNodePlace } from '@das/remote-execution';
 import { ProofChecker } from './proof-checker.js';
 import { Workspaces } from './workspaces.js';
 

@@ -1,5 +1,5 @@
 import { type Assignment, Fault, type JobSpec } from '@das/contracts';
-import { decodeResults } from '@das/execution';
+import { decodeResults } from '@das/executor-core';
 import { type Clock, succeeds } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
@@ -10,7 +10,7 @@ import {
   type ProofFolder,
   Returns,
   findForgery,
-} from '@das/workspace';
+} from '@das/remote-execution';
 import type { Environments, JobEnvironment } from './environment.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedProof, type ProofChecker, createRefusal } from './proof-checker.js';

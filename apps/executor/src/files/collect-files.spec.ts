@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { createTestFolder } from '@das/testing/folder';
 import { cutFromPack, sha256 } from '@das/bundles';
 import { type OutputFile, limits } from '@das/contracts';
-import type { FilledRow } from '@das/execution';
+import type { FilledRow } from '@das/executor-core';
 import { parseJobId } from '@das/kernel';
 import { collectFiles } from './collect-files.js';
 import type { FileStorage } from './file-writer.js';

@@ -7,7 +7,7 @@ import {
   limits,
   nameItem,
 } from '@das/contracts';
-import { type FilledRow, StepRows } from '@das/execution';
+import { type FilledRow, StepRows } from '@das/executor-core';
 import { type JobId, formatBytes } from '@das/kernel';
 import { type FileStorage, FileWriter } from './file-writer.js';
 import { type FoundFile, readFolder } from './read-folder.js';

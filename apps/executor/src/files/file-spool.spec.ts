@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder, listSyncs } from '@das/testing/folder';
-import { type AttemptKey, toAttemptKey, toSpoolName } from '@das/execution';
+import { type AttemptKey, toAttemptKey, toSpoolName } from '@das/executor-core';
 import { parseNodeId } from '@das/kernel';
 import { TypedServiceBus } from '@das/messaging';
 import { MemoryHub } from '@das/messaging/testing';

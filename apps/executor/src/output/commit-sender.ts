@@ -1,5 +1,5 @@
 import { type Assignment, type Operation, type OutputRow, commitPart, stageOutput } from '@das/contracts';
-import { type AttemptKey, type CommitResult, countFittingRows, createFatalCommit } from '@das/execution';
+import { type AttemptKey, type CommitResult, countFittingRows, createFatalCommit } from '@das/executor-core';
 import { withSpan } from '@das/platform';
 import type { StoreClient } from '@das/store-client';
 import { createRefusalFailure, isPermanent } from './store-faults.js';

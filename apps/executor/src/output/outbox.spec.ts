@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import type { StoreClient } from '@das/store-client';
 import { type Assignment, Fault } from '@das/contracts';
-import { type AttemptKey, type AttemptReport, FolderSpool, toAttemptKey } from '@das/execution';
+import { type AttemptKey, type AttemptReport, FolderSpool, toAttemptKey } from '@das/executor-core';
 import type { Logger } from '@das/platform';
 import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';

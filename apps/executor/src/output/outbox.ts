@@ -18,7 +18,7 @@ import {
   countSpooledFiles,
   toAttemptKey,
   toAttemptReport,
-} from '@das/execution';
+} from '@das/executor-core';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, withSpan } from '@das/platform';
 import { type SpooledFiles, sendCommit, sendUntilReply } from './commit-sender.js';
@@ -48,7 +48,7 @@ export interface SpoolListener {
 
 /**
  * Holds each finished attempt until the store replies to its commit. If the reply is late, the commit moves from memory to the spool on
- * disk, so that it survives a restart. The state machine in `libs/execution` decides when a file is written, sent and removed.
+ * disk, so that it survives a restart. The state machine in `libs/executor-core` decides when a file is written, sent and removed.
  */
 export class Outbox {
   #state: SpoolState;

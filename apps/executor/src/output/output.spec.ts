@@ -1,6 +1,6 @@
 import type { StoreClient } from '@das/store-client';
 import { Fault, stageOutput } from '@das/contracts';
-import { StepRows } from '@das/execution';
+import { StepRows } from '@das/executor-core';
 import { type PartId, parseJobId } from '@das/kernel';
 import type { TypedReply } from '@das/messaging';
 import { flushPromises } from '@das/testing';

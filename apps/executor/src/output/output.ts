@@ -1,6 +1,6 @@
 import type { StoreClient } from '@das/store-client';
 import { type AttemptRef, stageOutput } from '@das/contracts';
-import { type FilledRow, type Rows, countFittingRows, rowBytes, rowsPerMessageMax } from '@das/execution';
+import { type FilledRow, type Rows, countFittingRows, rowBytes, rowsPerMessageMax } from '@das/executor-core';
 import { DasError } from '@das/kernel';
 
 /** The store rejects the request, because the attempt or its job has ended. */

@@ -6,7 +6,7 @@ import {
   commitPart,
   outputRowSchema,
 } from '@das/contracts';
-import type { SpoolFile } from '@das/execution';
+import type { SpoolFile } from '@das/executor-core';
 import { tryOr } from '@das/kernel';
 import { z } from 'zod';
 

@@ -1,5 +1,5 @@
 import type { PendingOutput } from '@das/contracts';
-import { describePendingOutput } from '@das/execution';
+import { describePendingOutput } from '@das/executor-core';
 import type { Logger } from '@das/platform';
 import type { OutputBudget } from './output.js';
 import type { Outbox } from './outbox.js';

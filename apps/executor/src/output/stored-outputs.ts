@@ -1,5 +1,5 @@
 import type { Assignment } from '@das/contracts';
-import { type AttemptKey, type FolderSpool, toAttemptKey, toSpoolName } from '@das/execution';
+import { type AttemptKey, type FolderSpool, toAttemptKey, toSpoolName } from '@das/executor-core';
 import { getErrorMessage } from '@das/kernel';
 import type { Logger } from '@das/platform';
 import { type PendingCommit, encodePendingCommit, parsePendingCommitHeader } from './pending-commit.js';

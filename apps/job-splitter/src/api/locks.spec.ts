@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import { type Caller, Locks, LocksController, createHttpCall } from '@das/api';
 import { Fault, type LockView, type Problem, acquireLock, lockReleased, releaseLock, renewLock } from '@das/contracts';
 import { hashToken } from '@das/platform';
-import { MemoryResultStore } from '@das/store/testing';
+import { MemoryResultStore } from '@das/store-core/testing';
 import type { ServiceBus } from '@das/messaging';
 import { FakeClock, natsServer, flushPromises } from '@das/testing';
 import type { Response } from 'express';

@@ -4,7 +4,7 @@ import { type IncomingMessage, request } from 'node:http';
 import { json } from 'node:stream/consumers';
 import * as contracts from '@das/contracts';
 import { Fault, type Operation, limits } from '@das/contracts';
-import { MemoryResultStore } from '@das/store/testing';
+import { MemoryResultStore } from '@das/store-core/testing';
 import { FakeClock, natsServer } from '@das/testing';
 import { restToken, testApi } from '../testing/test-api.js';
 

@@ -2,7 +2,7 @@ import { Fault, jobChanged, jobsUploading, limits } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { TypedServiceBus } from '@das/messaging';
 import { SystemClock, createId } from '@das/platform';
-import type { MemoryJob } from '@das/store/testing';
+import type { MemoryJob } from '@das/store-core/testing';
 import { natsServer } from '@das/testing';
 import { asText, testApi } from '../testing/test-api.js';
 import { readInput } from '@das/api/testing/fake-store';

@@ -1,6 +1,6 @@
 import { type JobRecord, type OpenPart, type Operation, loadParts, formatPartId } from '@das/contracts';
 import { type LoadedJob } from '@das/scheduler';
-import { createJobSpec } from '@das/store/testing/contract';
+import { createJobSpec } from '@das/store-core/testing/contract';
 import type { ServiceBus } from '@das/messaging';
 import { JobLoader } from './job-loader.js';
 

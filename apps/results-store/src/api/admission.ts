@@ -26,7 +26,7 @@ import {
   readNatsOptions,
   type Logger,
 } from '@das/platform';
-import type { ResultStore } from '@das/store';
+import type { ResultStore } from '@das/store-core';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
 

@@ -1,5 +1,5 @@
 import { type JobRecord, eventsAdded, limits } from '@das/contracts';
-import type { ResultStore, StoreOperationName } from '@das/store';
+import type { ResultStore, StoreOperationName } from '@das/store-core';
 import { parseJobId } from '@das/kernel';
 import type { CallContext, ServiceBus } from '@das/messaging';
 import { hashToken } from '@das/platform/basics';

@@ -13,7 +13,7 @@ import {
 import { type Clock, type JobId, assertNever } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, hashToken } from '@das/platform';
-import { type Announcement, type ResultStore, listSplitAnnouncements } from '@das/store';
+import { type Announcement, type ResultStore, listSplitAnnouncements } from '@das/store-core';
 import { Inject, Injectable } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
 

@@ -1,7 +1,7 @@
 import { type ReplyOf, examineDatabase, examineReplication, parsePolicy } from '@das/contracts';
 import { HandlesRequest, type ServiceBus } from '@das/messaging';
 import { BUS } from '@das/platform';
-import { parseHosts } from '@das/store/database';
+import { parseHosts } from '@das/store-core/database';
 import { Controller, Inject } from '@nestjs/common';
 import { StoreSettings } from '../config.js';
 import { RESULT_STORE, type WithPolicies } from './tokens.js';

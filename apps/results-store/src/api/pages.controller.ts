@@ -3,7 +3,7 @@ import type { Clock, NodeId } from '@das/kernel';
 import { type CallContext, HandlesRequest } from '@das/messaging';
 import { type PageServer, servePages } from '@das/objects';
 import { CLOCK, CommonSettings, NODE_ID, createListenError, createRandomKey } from '@das/platform';
-import type { ResultStore } from '@das/store';
+import type { ResultStore } from '@das/store-core';
 import { type BeforeApplicationShutdown, Controller, Inject, type OnModuleInit } from '@nestjs/common';
 import { StoreSettings } from '../config.js';
 import { RESULT_STORE } from './tokens.js';

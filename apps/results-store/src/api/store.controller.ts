@@ -6,7 +6,7 @@ import {
   storeOperationNames,
   storeOperations,
   listAnnouncements,
-} from '@das/store';
+} from '@das/store-core';
 import { Controller, Inject, type Type } from '@nestjs/common';
 import { ChangeNotifier } from './change-notifier.js';
 import { RESULT_STORE } from './tokens.js';

@@ -4,7 +4,7 @@ import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeRole, Operation } from '@das/contracts';
 import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
 import type { CommonSettings, Logger } from '@das/platform';
-import { Scenario } from '@das/store/testing/contract';
+import { Scenario } from '@das/store-core/testing/contract';
 import { FakeClock } from '@das/testing';
 import pg from 'pg';
 import type { PostgresResultStore } from '../operations/postgres-result-store.js';

@@ -17,7 +17,7 @@ import { LRUCache } from 'lru-cache';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, CommonSettings, LOGGER, type Logger, writeAudit } from '@das/platform';
 import { readSpareBytes } from '@das/platform/basics';
-import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store';
+import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store-core';
 import { Inject, Injectable } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
 import { toWorkerRequest } from './worker-requests.js';

@@ -9,7 +9,7 @@ import {
   parseDatabaseName,
   parseHosts,
   unfinishedRestore,
-} from '@das/store/database';
+} from '@das/store-core/database';
 import pg, { type Pool, type PoolConfig } from 'pg';
 import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
 import type { StoreConfig } from '../config.js';

@@ -1,10 +1,10 @@
 import { Fault } from '@das/contracts';
-import { InvalidRequestError, toStoreFault } from '@das/store';
+import { InvalidRequestError, toStoreFault } from '@das/store-core';
 import { type Clock, getErrorMessage, succeeds } from '@das/kernel';
 import pLimit from 'p-limit';
 import process from 'node:process';
 import { sleep } from '@das/platform';
-import { DatabaseClient } from '@das/store/database';
+import { DatabaseClient } from '@das/store-core/database';
 import type { ClientBase, Pool, PoolClient, QueryResultRow } from 'pg';
 import {
   type DataSource,

@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import type { Logger } from '@das/platform';
 import pg, { type ClientBase, type Pool, type PoolConfig } from 'pg';
-import { type DatabaseHost, type Primary, choosePrimary } from '@das/store/database';
+import { type DatabaseHost, type Primary, choosePrimary } from '@das/store-core/database';
 
 /** Interval between two probes of a server (ms). All servers share one timer, so that an idle process wakes up less often. */
 const probeEveryMs = 500;

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type JobId, type PartId, parseNodeId } from '@das/kernel';
 import { SystemClock, loadConfig } from '@das/platform';
-import { Scenario, createJobSpec, encodeText, none } from '@das/store/testing/contract';
+import { Scenario, createJobSpec, encodeText, none } from '@das/store-core/testing/contract';
 import { ReplicatedPostgres, queryOnce, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { storeConfig } from '../config.js';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { now } from '@das/store/database';
+import { now } from '@das/store-core/database';
 import type { QueryConfig } from 'pg';
 import sql, { Sql, empty, raw } from 'sql-template-tag';
 import { type ObjectLiteral, Raw, type SelectQueryBuilder } from 'typeorm';

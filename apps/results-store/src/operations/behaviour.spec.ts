@@ -1,6 +1,6 @@
 // @tier ci
 import { formatFrameHeader, limits } from '@das/contracts';
-import { Scenario, createLines, none, createJobSpec } from '@das/store/testing/contract';
+import { Scenario, createLines, none, createJobSpec } from '@das/store-core/testing/contract';
 import type { PartId } from '@das/kernel';
 import { createHash } from 'node:crypto';
 import type { Database } from '../database/database.js';

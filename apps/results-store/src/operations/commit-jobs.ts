@@ -1,5 +1,5 @@
 import { type WeakSandbox, isWeak } from '@das/contracts';
-import { addNodeWork, completesJob, isWholeResult } from '@das/store';
+import { addNodeWork, completesJob, isWholeResult } from '@das/store-core';
 import type { WriteAtCommit, Query } from '../database/database.js';
 import type { CommitReply, CommitTask, CommitOutcome } from './commit-task.js';
 import { type FactsRow, recordSandbox, toWeakSandboxes } from '../tables/job-rows.js';

@@ -1,4 +1,4 @@
-import type { Committed } from '@das/store';
+import type { Committed } from '@das/store-core';
 import type { StoredBytes } from '../tables/compression.js';
 import type { FactsRow } from '../tables/job-rows.js';
 import type { StoreReply, StoreRequest } from './operation.js';

@@ -7,7 +7,7 @@ import {
   hasEndedJob,
   toOpenPart,
   sliceRows,
-} from '@das/store';
+} from '@das/store-core';
 import type { JobId, PartId } from '@das/kernel';
 import type { Database, WriteAtCommit, Query } from '../database/database.js';
 import { sql } from '../database/sql.js';

@@ -1,5 +1,5 @@
 // @tier ci
-import { Scenario, createLines } from '@das/store/testing/contract';
+import { Scenario, createLines } from '@das/store-core/testing/contract';
 import { Client } from 'pg';
 import { withRivalTransaction as commitBehind, hasBlockedQuery } from '../testing/concurrent-transaction.js';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';

@@ -8,7 +8,7 @@ import {
   getFirstState,
   startOnlyPart,
   toOpenPart,
-} from '@das/store';
+} from '@das/store-core';
 import type { JobId } from '@das/kernel';
 import type { Query } from '../database/database.js';
 import { nowMs, sql } from '../database/sql.js';

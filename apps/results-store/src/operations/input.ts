@@ -11,7 +11,7 @@ import {
   mayStartBlock,
   startOnlyPart,
   toOpenPart,
-} from '@das/store';
+} from '@das/store-core';
 import type { Query, WriteAtCommit } from '../database/database.js';
 import { nowMs, raw, sql } from '../database/sql.js';
 import { createOutputInsert } from '../tables/output-rows.js';

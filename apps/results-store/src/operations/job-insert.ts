@@ -1,5 +1,5 @@
 import { type BlockHead, type JobSpec, getOwner, limits } from '@das/contracts';
-import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store';
+import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store-core';
 import { type Sql, empty, inline, sql } from '../database/sql.js';
 import { encodePartKind } from '../tables/codes.js';
 import { toColumnText, toFolderDigest } from '../tables/job-rows.js';

@@ -1,5 +1,5 @@
 import { type Failure, type JobState, isJobEnded } from '@das/contracts';
-import type { PartTally } from '@das/store';
+import type { PartTally } from '@das/store-core';
 import { encodePartKind, encodeEndedState } from '../tables/codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
 import { inline, nowMs, sql } from '../database/sql.js';

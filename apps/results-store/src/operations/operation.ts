@@ -1,4 +1,4 @@
-import type { ResultStore } from '@das/store';
+import type { ResultStore } from '@das/store-core';
 import type { Database } from '../database/database.js';
 
 /** The request of the operation `K` of the store. */

@@ -1,5 +1,5 @@
 import { calculateStartGapMs, requireReadable, type JobSpec } from '@das/contracts';
-import { createLeaseFailure, decideChange, decideExpiry } from '@das/store';
+import { createLeaseFailure, decideChange, decideExpiry } from '@das/store-core';
 import { nowMs, sql } from '../database/sql.js';
 import { findRecord, lockJob, requireRow, type FactsRow } from '../tables/job-rows.js';
 import { createEventInsert } from '../tables/event-rows.js';

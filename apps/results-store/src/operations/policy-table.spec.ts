@@ -1,6 +1,6 @@
 // @tier ci
 import { hashToken } from '@das/platform';
-import { Scenario } from '@das/store/testing/contract';
+import { Scenario } from '@das/store-core/testing/contract';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import type { PostgresResultStore } from './postgres-result-store.js';
 

@@ -9,7 +9,7 @@ import {
   policyNames,
   type setPolicy,
 } from '@das/contracts';
-import { requireAdmin } from '@das/store';
+import { requireAdmin } from '@das/store-core';
 import type { Database, Query } from '../database/database.js';
 import { sql, toTable } from '../database/sql.js';
 import { readToken } from './tokens.js';

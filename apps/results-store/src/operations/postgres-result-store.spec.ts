@@ -1,4 +1,4 @@
-import { resultStoreContract } from '@das/store/testing/contract';
+import { resultStoreContract } from '@das/store-core/testing/contract';
 import { type TestDatabase, type TestPostgres, startTestPostgres } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { Client } from 'pg';

@@ -1,6 +1,6 @@
 // @tier ci
 import { limits } from '@das/contracts';
-import { Scenario, encodeText, createLines, createJobSpec } from '@das/store/testing/contract';
+import { Scenario, encodeText, createLines, createJobSpec } from '@das/store-core/testing/contract';
 import type { JobId, PartId } from '@das/kernel';
 import { createHash } from 'node:crypto';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';

@@ -1,6 +1,6 @@
 import { limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { pages } from '@das/store';
+import { pages } from '@das/store-core';
 import { Any, type EntityManager, type EntityTarget, type FindOptionsWhere, IsNull, type ObjectLiteral } from 'typeorm';
 import type { Database, Query } from '../database/database.js';
 import {

@@ -1,4 +1,4 @@
-import { type StoredPart, checkRows, mayCommit, pages, sliceRows, createStagedRowsFault } from '@das/store';
+import { type StoredPart, checkRows, mayCommit, pages, sliceRows, createStagedRowsFault } from '@das/store-core';
 import { type OutputRow, parsePartId, isJobEnded } from '@das/contracts';
 import { encodeOutputKind, encodePartKind } from '../tables/codes.js';
 import type { Database, Query, WriteAtCommit } from '../database/database.js';

@@ -7,7 +7,7 @@ import {
   createTokenTakenFault,
   requireAdmin,
   toTokenRecord,
-} from '@das/store';
+} from '@das/store-core';
 import type { Database, Query } from '../database/database.js';
 import type { TokenEntity } from '../database/access-entities.js';
 import { type Sql, inline, nowMs, sql } from '../database/sql.js';

@@ -1,5 +1,5 @@
 import type { LockHolder } from '@das/contracts';
-import { Scenario } from '@das/store/testing/contract';
+import { Scenario } from '@das/store-core/testing/contract';
 import { Client } from 'pg';
 import { withRivalTransaction } from '../testing/concurrent-transaction.js';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';

@@ -8,7 +8,7 @@ import {
   decideRenew,
   getHolder,
   isSameHolder,
-} from '@das/store';
+} from '@das/store-core';
 import { Any, type EntityManager, LessThan } from 'typeorm';
 import type { Database, Query } from '../database/database.js';
 import { FenceFloorEntity, UserLockEntity } from '../database/entities.js';

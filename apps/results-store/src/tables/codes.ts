@@ -1,5 +1,5 @@
 import type { OutputKind, PartKind } from '@das/contracts';
-import type { Division, StoredAttempt, StoredPart } from '@das/store';
+import type { Division, StoredAttempt, StoredPart } from '@das/store-core';
 import type { NodeId } from '@das/kernel';
 import { type Sql, raw } from '../database/sql.js';
 

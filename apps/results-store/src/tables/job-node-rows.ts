@@ -1,6 +1,6 @@
 import { type NodeFit, limits } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import type { JobNode, NodeWork } from '@das/store';
+import type { JobNode, NodeWork } from '@das/store-core';
 import type { Query } from '../database/database.js';
 import { type Sql, sql, toTable } from '../database/sql.js';
 

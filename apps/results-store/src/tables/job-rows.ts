@@ -13,7 +13,7 @@ import {
   weakSandboxSchema,
 } from '@das/contracts';
 import { compileIfHot } from '@das/messaging';
-import { type JobFacts, getAge, getOverdue } from '@das/store';
+import { type JobFacts, getAge, getOverdue } from '@das/store-core';
 import { type JobId, getErrorMessage } from '@das/kernel';
 import { encodePartKind, encodeEndedState } from './codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
@@ -28,7 +28,7 @@ export const toColumnText = (text: string): string => text.replaceAll('\0', '\uf
 export const toFolderDigest = (folder: string | undefined): string | null =>
   folder === undefined ? null : createHash('sha256').update(folder).digest('base64');
 
-/** The columns of a job that the decision functions in `libs/store` need. */
+/** The columns of a job that the decision functions in `libs/store-core` need. */
 export interface FactsRow extends JobFacts {
   readonly no: number;
   readonly id: JobId;

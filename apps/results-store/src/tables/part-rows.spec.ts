@@ -1,4 +1,4 @@
-import { type StoredPart, createPart } from '@das/store';
+import { type StoredPart, createPart } from '@das/store-core';
 import { parseNodeId } from '@das/kernel';
 import type { PartEntity } from '../database/entities.js';
 import { ranMsMax } from './codes.js';

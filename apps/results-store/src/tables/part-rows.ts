@@ -1,5 +1,5 @@
 import { type AttemptRef, type Failure, type Pin, parsePartId } from '@das/contracts';
-import { type StoredAttempt, type StoredPart, createPart } from '@das/store';
+import { type StoredAttempt, type StoredPart, createPart } from '@das/store-core';
 import type { NodeId, PartId } from '@das/kernel';
 import {
   parseAttempts,

@@ -1,5 +1,5 @@
 import type { JobState, SubmissionKey } from '@das/contracts';
-import { type KeyQuery, compareKey } from '@das/store';
+import { type KeyQuery, compareKey } from '@das/store-core';
 import type { JobId } from '@das/kernel';
 import type { Query } from '../database/database.js';
 import { nowMs, sql } from '../database/sql.js';

@@ -1,6 +1,6 @@
 // @tier ci
 import { type JobRecord, listJobs, loadJobs } from '@das/contracts';
-import { Scenario, createJobSpec } from '@das/store/testing/contract';
+import { Scenario, createJobSpec } from '@das/store-core/testing/contract';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import { hideIfTooNew } from './unreadable-job.js';
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Survival, api } from '@das/contracts';
-import { getTokenFile } from '@das/home';
+import { getTokenFile } from '@das/cluster-home';
 import { needs } from '@das/testing/run';
 import { allowGates } from '../../support/gate.js';
 import { dasProgram, needsCluster, until } from '../../support/harness.js';

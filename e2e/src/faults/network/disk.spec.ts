@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createFile, createFileSync, moveIntoPlace, replaceFile, replaceFileSync } from '@das/durable';
+import { createFile, createFileSync, moveIntoPlace, replaceFile, replaceFileSync } from '@das/atomic-fs';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { Disk } from './disk.js';

@@ -3,7 +3,7 @@ import { closeSync } from 'node:fs';
 import { mkdir, mkdtemp, chmod, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openLog } from '@das/servers';
+import { openLog } from '@das/embedded-servers';
 import { needs } from '@das/testing/run';
 import { allowGates } from '../../support/gate.js';
 import { needsCluster, repository, until } from '../../support/harness.js';

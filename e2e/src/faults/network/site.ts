@@ -4,7 +4,7 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Member, api } from '@das/contracts';
-import { getJoinHome, getTokenFile } from '@das/home';
+import { getJoinHome, getTokenFile } from '@das/cluster-home';
 import { dasProgram, until, userHome } from '../../support/harness.js';
 import { listDescendants } from '../../support/processes.js';
 import type { Rest } from '../../support/rest.js';

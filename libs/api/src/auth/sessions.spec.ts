@@ -1,8 +1,8 @@
 import { Fault, sessionLimits } from '@das/contracts';
 import type { ServiceBus } from '@das/messaging';
 import { type CommonSettings, CredentialFile, hashToken } from '@das/platform';
-import { storeOperationNames, storeOperations } from '@das/store';
-import { MemoryResultStore } from '@das/store/testing';
+import { storeOperationNames, storeOperations } from '@das/store-core';
+import { MemoryResultStore } from '@das/store-core/testing';
 import { FakeClock } from '@das/testing';
 import { Sessions } from './sessions.js';
 

@@ -20,7 +20,7 @@ import {
 import { formatDuration, type Clock, type JobId, type PartId } from '@das/kernel';
 import { Inject, Injectable } from '@nestjs/common';
 import { CLOCK } from '@das/platform';
-import { takeFittingJson } from '@das/store';
+import { takeFittingJson } from '@das/store-core';
 import { StoreClient, type JobWithCounts, createUnknownJobFault } from '@das/store-client';
 import { Heartbeats } from '../shared/heartbeats.js';
 import { ApiSettings, apiLimits } from '../shared/config.js';

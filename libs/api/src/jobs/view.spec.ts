@@ -1,5 +1,5 @@
 import { type JobRecord, jobViewSchema, getResultKind } from '@das/contracts';
-import { takeContiguousRows } from '@das/store';
+import { takeContiguousRows } from '@das/store-core';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { parseWait, waitMsMax } from './parse-wait.js';
 import { toFailure, toJobView } from './view.js';

@@ -9,7 +9,7 @@ import {
 } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import { findTraceId } from '@das/platform';
-import { toShownCounts } from '@das/store';
+import { toShownCounts } from '@das/store-core';
 
 /** Converts a job to its representation in the API. If `counts` is missing and the job succeeded, reports all its items as committed. */
 export function toJobView(record: JobRecord, counts: JobCounts | undefined): JobView {

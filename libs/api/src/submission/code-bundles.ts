@@ -14,7 +14,7 @@ import type { Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { createObjectNotFoundFault } from '@das/objects';
 import { CLOCK } from '@das/platform';
-import { createBundleNotFoundFault } from '@das/store';
+import { createBundleNotFoundFault } from '@das/store-core';
 import { ArchiveLimiter } from '../body/code-part.js';
 import { UserObjects } from '../objects/user-objects.js';
 import type { Caller } from '../shared/caller.js';

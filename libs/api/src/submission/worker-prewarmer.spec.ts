@@ -1,6 +1,6 @@
 import type { JobSpec } from '@das/contracts';
 import type { ServiceBus } from '@das/messaging';
-import { createJobSpec } from '@das/store/testing/contract';
+import { createJobSpec } from '@das/store-core/testing/contract';
 import { FakeClock } from '@das/testing';
 import { WorkerPrewarmer } from './worker-prewarmer.js';
 

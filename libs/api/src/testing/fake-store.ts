@@ -36,9 +36,9 @@ import {
   sealJob,
   summarizeJobs,
 } from '@das/contracts';
-import { createPart } from '@das/store';
-import { MemoryResultStore } from '@das/store/testing';
-import { type MemoryJob, createEmptyData } from '@das/store/testing';
+import { createPart } from '@das/store-core';
+import { MemoryResultStore } from '@das/store-core/testing';
+import { type MemoryJob, createEmptyData } from '@das/store-core/testing';
 import { type JobId, toEpochMs } from '@das/kernel';
 import type { TypedReply, ServiceBus } from '@das/messaging';
 import { FakeClock } from '@das/testing';

@@ -1,7 +1,7 @@
 import { getErrorMessage } from '@das/kernel';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { replaceFile } from '@das/durable';
+import { replaceFile } from '@das/atomic-fs';
 import type { Vote } from '../core/raft/types.js';
 import { type Slot, encodeSlot, mayFollow, readSlots } from '../core/raft/vote-slots.js';
 import type { VoteStore } from '../ports/vote-store.js';

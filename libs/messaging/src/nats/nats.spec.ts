@@ -1,4 +1,4 @@
-import { type NatsServer, startNatsServer } from '@das/servers';
+import { type NatsServer, startNatsServer } from '@das/embedded-servers';
 import { natsServer } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { floodContract } from '../testing/contract/flood.contract.js';

@@ -1,6 +1,6 @@
 import { Fault, appendEvents, eventsAdded, findNewestEvent, readEvents } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { MemoryResultStore } from '@das/store/testing';
+import { MemoryResultStore } from '@das/store-core/testing';
 import { FakeClock, flushPromises } from '@das/testing';
 import { MemoryHub } from '../testing/memory/hub.js';
 import { eventLogContract, follower } from '../testing/contract/event-log.contract.js';

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, type Server, type Socket, connect, createServer } from 'node:net';
 import { Fault, type Operation, type PageAddress, limits } from '@das/contracts';
-import { MemoryResultStore } from '@das/store/testing';
+import { MemoryResultStore } from '@das/store-core/testing';
 import { FakeClock } from '@das/testing';
 import { type AskStore, ObjectClient } from './object-client.js';
 import { DirectPages } from '../direct/direct-pages.js';

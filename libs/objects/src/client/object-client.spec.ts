@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Fault, type Operation, limits } from '@das/contracts';
-import { MemoryResultStore } from '@das/store/testing';
+import { MemoryResultStore } from '@das/store-core/testing';
 import { FakeClock } from '@das/testing';
 import { type AskStore, ObjectClient } from './object-client.js';
 

@@ -2,7 +2,7 @@ import { type Stats, constants } from 'node:fs';
 import { type FileHandle, chmod, open, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault, type ObjectDigest, limits, storageKeySchema } from '@das/contracts';
-import { flushFolder, flushTree } from '@das/durable';
+import { flushFolder, flushTree } from '@das/atomic-fs';
 import { deleteOldest, formatBytes, getErrorMessage, succeeds } from '@das/kernel';
 import { noteSealed } from '../memory/fresh-copies.js';
 import { releasePage, takePage } from '../memory/page-pool.js';

@@ -2,7 +2,7 @@ import { readFileSync, unwatchFile, watchFile } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
-import { replaceFile } from '@das/durable';
+import { replaceFile } from '@das/atomic-fs';
 import { type Cancel, type Clock, getErrorMessage, toIsoString } from '@das/kernel';
 import type { CommonConfig } from '../common-config.js';
 import { ConfigError } from '../config.js';

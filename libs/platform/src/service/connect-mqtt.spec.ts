@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { findStablePort } from '@das/servers';
+import { findStablePort } from '@das/embedded-servers';
 import { type Mosquitto, openTestTunnel, startMosquitto } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type NatsServer, findNatsServer, startNatsServer } from '@das/servers';
+import { type NatsServer, findNatsServer, startNatsServer } from '@das/embedded-servers';
 import { openTestTunnel } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http2';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type JoinReply, joinReplySchema, natsKeySchema } from '@das/contracts';
-import { type JoinedCluster, replaceKeyring } from '@das/home';
+import { type JoinedCluster, replaceKeyring } from '@das/cluster-home';
 import { tryOr } from '@das/kernel';
 import { replaceFile } from '@das/platform/basics';
 import { z } from 'zod';

@@ -3,7 +3,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { NodePermit } from '@das/contracts';
-import { createHome, lockHome, readState } from '@das/home';
+import { createHome, lockHome, readState } from '@das/cluster-home';
 import { type Clock, DasError, formatShellWords, getErrorMessage, withTimeout } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { type Env, countCores, unlessAborted } from '@das/platform/basics';

@@ -28,7 +28,7 @@ export interface Archive {
 
 /** The folders that a worker reads, apart from the bundle. The package and a clone both have them. */
 const foldersOfWorker = [
-  ...['sandbox', 'workers', 'workspace'].map((project) => `libs/${project}/python`),
+  ...['sandbox', 'workers', 'remote-execution'].map((project) => `libs/${project}/python`),
   'libs/workers/nodejs',
   'libs/ssh/scripts',
   'node_modules/acorn',
@@ -58,7 +58,7 @@ export class Uploads {
       const hash = createHash('sha256');
       const others = await Promise.all(foldersOfWorker.map((path) => listFiles(folder, path)));
       const bundle = this.#bundleList.split('\n').flatMap((name) => (name ? `dist/${name}` : []));
-      const paths = ['package.json', 'libs/programs/lock.json', ...bundle, ...others.flat()].sort();
+      const paths = ['package.json', 'libs/binary-installer/lock.json', ...bundle, ...others.flat()].sort();
       for (const path of paths) hash.update(`${path}\0`).update(await readFile(join(folder, path)));
       return { id: `das-${hash.digest('hex').slice(0, 16)}`, folder, paths };
     });
@@ -71,7 +71,7 @@ export class Uploads {
     const isShared = Object.entries(config.variables).some(([name, is]) => /^node_shared/.test(name) && is === true);
     if (runtime === 'node' && !isShared && basename(execPath) === 'node')
       yield { id: `node-${version}-${arch}`, folder: dirname(execPath), paths: ['node'], prefix: 'bin' };
-    const { providePortableProgram } = await import('@das/programs');
+    const { providePortableProgram } = await import('@das/binary-installer');
     yield this.#once(runtime, () =>
       providePortableProgram(runtime, { env, signal: this.signal, onProgress: onDownload }),
     );

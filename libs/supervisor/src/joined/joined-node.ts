@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
-import { type JoinedCluster, readHomeRecord, updateHomeRecord } from '@das/home';
+import { type JoinedCluster, readHomeRecord, updateHomeRecord } from '@das/cluster-home';
 import { type Cancel, getErrorMessage, tryOr } from '@das/kernel';
 import { CredentialError, replaceFile } from '@das/platform/basics';
 import type { ClusterOptions } from '../cluster-options.js';

@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { secureHome } from '@das/home';
+import { secureHome } from '@das/cluster-home';
 import { listProgramFolders } from '@das/platform/basics';
 import type { ServerMachine } from '@das/replication';
 import {
@@ -12,7 +12,7 @@ import {
   prepareNatsAccess,
   startNatsServer,
   watchServer,
-} from '@das/servers';
+} from '@das/embedded-servers';
 import { isLoopbackCluster, isMqttUrl, loopback, needsAuthority } from '../cluster-options.js';
 import type { JoinedNode } from '../joined/joined-node.js';
 import { Resource } from '../lifecycle.js';

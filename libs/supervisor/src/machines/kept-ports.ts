@@ -1,6 +1,6 @@
-import { type HomeRecord, updateHomeRecord } from '@das/home';
+import { type HomeRecord, updateHomeRecord } from '@das/cluster-home';
 import { StartError } from '@das/platform/basics';
-import { isPortFree } from '@das/servers';
+import { isPortFree } from '@das/embedded-servers';
 import type { ClusterOptions } from '../cluster-options.js';
 
 type Options = Pick<ClusterOptions, 'bind' | 'natsPort' | 'port' | 'nodes' | 'note'>;

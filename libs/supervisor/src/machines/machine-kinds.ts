@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
-import type { JoinedCluster } from '@das/home';
+import type { JoinedCluster } from '@das/cluster-home';
 import { unlessAborted, waitsWithoutLimit } from '@das/platform/basics';
-import { type WatchedServer, createPostgresSearch, openSocketFolder, startPostgres, watchServer } from '@das/servers';
+import { type WatchedServer, createPostgresSearch, openSocketFolder, startPostgres, watchServer } from '@das/embedded-servers';
 import type { ClusterOptions } from '../cluster-options.js';
 import { JoinedNode } from '../joined/joined-node.js';
 import { type Component, BackgroundStart, Resource } from '../lifecycle.js';

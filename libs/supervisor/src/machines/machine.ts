@@ -1,6 +1,6 @@
-import type { ByServer, HomeRecord } from '@das/home';
+import type { ByServer, HomeRecord } from '@das/cluster-home';
 import type { CredentialError, Env } from '@das/platform/basics';
-import type { WatchOptions, WatchedServer } from '@das/servers';
+import type { WatchOptions, WatchedServer } from '@das/embedded-servers';
 import type { ClusterOptions } from '../cluster-options.js';
 import type { AddressFollower } from '../follow-address.js';
 import type { JoinedNode } from '../joined/joined-node.js';

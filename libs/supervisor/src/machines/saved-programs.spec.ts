@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SystemClock } from '@das/platform/basics';
-import { useHomeDatabase } from '@das/servers';
+import { useHomeDatabase } from '@das/embedded-servers';
 import { createTestFolder } from '@das/testing/folder';
 import { startCluster } from '../cluster.js';
 

@@ -1,8 +1,8 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Authority } from '@das/authority';
-import { checkHome, ensureAuthority, ensureToken, getAuthorityFile, getTokenFile } from '@das/home';
-import { nodeRole } from '@das/servers';
+import { checkHome, ensureAuthority, ensureToken, getAuthorityFile, getTokenFile } from '@das/cluster-home';
+import { nodeRole } from '@das/embedded-servers';
 import { ensurePassword, toName, updateFile, writeDatabaseFiles } from './files.js';
 import { writeNatsFiles } from './nats-files.js';
 

@@ -3,7 +3,7 @@ import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ignoreMissing } from '@das/kernel';
 import { createId, replaceFile } from '@das/platform/basics';
-import { nodeRole } from '@das/servers';
+import { nodeRole } from '@das/embedded-servers';
 
 /** Returns the text of a file, or undefined if it does not exist. Throws other errors, so that an unreadable secret is never replaced. */
 export const readIfPresent = (file: string): Promise<string | undefined> => readFile(file, 'utf8').catch(ignoreMissing);

@@ -4,9 +4,9 @@ import { mkdir, readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { Authority } from '@das/authority';
 import { listPermissions } from '@das/contracts';
-import { ensureAuthority } from '@das/home';
+import { ensureAuthority } from '@das/cluster-home';
 import { type Env, StartError, computePin, replaceFile } from '@das/platform/basics';
-import { requiredNatsSettings } from '@das/servers';
+import { requiredNatsSettings } from '@das/embedded-servers';
 import { readIfPresent, toName, updateFile } from './files.js';
 
 const text = JSON.stringify;

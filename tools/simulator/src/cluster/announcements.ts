@@ -1,5 +1,5 @@
 import { toJobChangedEvent, toJobEndedEvent } from '@das/scheduler';
-import { type Announcement, listSplitAnnouncements } from '@das/store';
+import { type Announcement, listSplitAnnouncements } from '@das/store-core';
 import { store } from './bus.js';
 import type { Environment } from './environment.js';
 import type { NodeServices } from './node-services.js';

@@ -1,5 +1,5 @@
 import { Fault, type JobState, fitsAnySlot, getMode, getResultKind, isJobEnded, stopGraceMs } from '@das/contracts';
-import { type ReadPosition, takeContiguousRows } from '@das/store';
+import { type ReadPosition, takeContiguousRows } from '@das/store-core';
 import type { NodeId } from '@das/kernel';
 import { toFirstAssignment } from '@das/scheduler';
 import type { Environment } from './environment.js';

@@ -1,4 +1,4 @@
-import { listAnnouncements } from '@das/store';
+import { listAnnouncements } from '@das/store-core';
 import { announce } from './announcements.js';
 import { Environment } from './environment.js';
 import { InvariantViolation } from './invariant-checker.js';

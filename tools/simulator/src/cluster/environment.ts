@@ -1,6 +1,6 @@
 import type { Assignment, AttemptFinished, ExecutorHeartbeat, BodyOf, coordinator } from '@das/contracts';
 import { type ElectionEvent, type ElectionStrategy, strategies, toCoordinatorMessage } from '@das/election';
-import { step as executorStep } from '@das/execution';
+import { step as executorStep } from '@das/executor-core';
 import {
   type SchedulerEffect,
   type SchedulerEvent,

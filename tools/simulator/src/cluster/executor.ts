@@ -26,7 +26,7 @@ import {
   termReadMs,
   toJobEndedEvent,
   toNodeAttempt,
-} from '@das/execution';
+} from '@das/executor-core';
 import { assertNever } from '@das/kernel';
 import type { Environment } from './environment.js';
 import { AttemptRun } from './attempts/attempt-run.js';

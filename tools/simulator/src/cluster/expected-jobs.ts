@@ -1,6 +1,6 @@
 import { type JobState, isJobEnded } from '@das/contracts';
-import { type StoredPart, isPartOpen } from '@das/store';
-import type { MemoryJob } from '@das/store/testing';
+import { type StoredPart, isPartOpen } from '@das/store-core';
+import type { MemoryJob } from '@das/store-core/testing';
 import { hopelessFailures } from '@das/scheduler';
 import type { Act } from './operations.js';
 

@@ -1,7 +1,7 @@
 import { getMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { isPartOpen } from '@das/store';
-import type { MemoryData } from '@das/store/testing';
+import { isPartOpen } from '@das/store-core';
+import type { MemoryData } from '@das/store-core/testing';
 import { ExpectedJobs } from './expected-jobs.js';
 import type { Act, StoreRequest } from './operations.js';
 

@@ -1,7 +1,7 @@
 import type * as contracts from '@das/contracts';
 import type { Fault, ReplyOf, RequestOf } from '@das/contracts';
-import type { WithRaw } from '@das/store';
-import * as memory from '@das/store/testing';
+import type { WithRaw } from '@das/store-core';
+import * as memory from '@das/store-core/testing';
 
 export interface StoreReply<Reply> {
   readonly reply: Reply;

@@ -1,8 +1,8 @@
 import * as contracts from '@das/contracts';
 import { Fault } from '@das/contracts';
 import { type Clock, type DurationMs, toEpochMs, getErrorMessage } from '@das/kernel';
-import { toStoreFault } from '@das/store';
-import * as memory from '@das/store/testing';
+import { toStoreFault } from '@das/store-core';
+import * as memory from '@das/store-core/testing';
 import { type CallOptions, type Bus, store as place } from './bus.js';
 import type { Process } from './machine.js';
 import type { Mutation } from './mutation.js';

@@ -1,6 +1,6 @@
 import { type Assignment, type JobSpec, countNeededSlots, spareReasons, toAttemptKey } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
-import type { MemoryData } from '@das/store/testing';
+import type { MemoryData } from '@das/store-core/testing';
 import type { VirtualTime } from '@das/memberlist';
 import { nodeCapacity } from '../workload.js';
 import type { Machine, Process } from './machine.js';

@@ -1,5 +1,5 @@
 import { type Assignment, formatPartId } from '@das/contracts';
-import { type ExecutorEvent, createExecutor, step, toAttemptKey } from '@das/execution';
+import { type ExecutorEvent, createExecutor, step, toAttemptKey } from '@das/executor-core';
 import { type DirectedScenario, createSpec, expectThat } from './directed.js';
 
 function assign(from: number, to: number): Assignment {

@@ -1,6 +1,6 @@
 import type { LeaderRef, JobSpec } from '@das/contracts';
 import { type DurationMs, type PartId, toEpochMs, parseNodeId } from '@das/kernel';
-import { createEmptyData } from '@das/store/testing';
+import { createEmptyData } from '@das/store-core/testing';
 import { type DirectedScenario, expectThat, createSpec } from './directed.js';
 import { encodeText } from '../script.js';
 import {

@@ -1,5 +1,5 @@
 import type { Assignment, JobRecord, JobSpec } from '@das/contracts';
-import { createExecutor, step as executorStep } from '@das/execution';
+import { createExecutor, step as executorStep } from '@das/executor-core';
 import {
   type SchedulerEffect,
   type SchedulerEvent,

@@ -1,4 +1,4 @@
-import type { ExecutorEvent, ExecutorState } from '@das/execution';
+import type { ExecutorEvent, ExecutorState } from '@das/executor-core';
 import * as directed from './directed.js';
 import { commitRepliesAreLost } from './directed-default-mode.js';
 import { keptAttemptHasEnded } from './directed-recall.js';

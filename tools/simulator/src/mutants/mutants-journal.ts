@@ -1,4 +1,4 @@
-import type { Findings, Recovery } from '@das/execution';
+import type { Findings, Recovery } from '@das/executor-core';
 import type { Mutation } from '../cluster/mutation.js';
 import {
   copyDiesBeforeCommit,

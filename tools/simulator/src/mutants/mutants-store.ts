@@ -1,5 +1,5 @@
-import { type JobFacts, type StoredPart, createPart, isPartOpen } from '@das/store';
-import type { MemoryJob, MemoryContext } from '@das/store/testing';
+import { type JobFacts, type StoredPart, createPart, isPartOpen } from '@das/store-core';
+import type { MemoryJob, MemoryContext } from '@das/store-core/testing';
 import * as directed from './directed-store.js';
 import type { Mutant } from './mutant.js';
 import type { StoreRequest, Operations } from '../cluster/operations.js';

@@ -1,5 +1,5 @@
 import { isJobEnded } from '@das/contracts';
-import type { MemoryJob } from '@das/store/testing';
+import type { MemoryJob } from '@das/store-core/testing';
 import type { Client } from '../cluster/client.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { SimNode } from '../cluster/sim-node.js';

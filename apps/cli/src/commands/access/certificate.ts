@@ -11,8 +11,8 @@ import {
 } from '@das/authority';
 import type { ClusterClient } from '@das/api-client';
 import { type TokenRecord, api } from '@das/contracts';
-import { createFile } from '@das/durable';
-import { getAuthorityFile, resolveHomes } from '@das/home';
+import { createFile } from '@das/atomic-fs';
+import { getAuthorityFile, resolveHomes } from '@das/cluster-home';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

@@ -10,7 +10,7 @@ import {
   resolveEndpoint,
   storeTrust,
   writeLogin,
-} from '@das/home';
+} from '@das/cluster-home';
 import { computePin } from '@das/platform/basics';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';

@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path';
-import { createHome, getAuthorityFile, resolveHomes } from '@das/home';
+import { createHome, getAuthorityFile, resolveHomes } from '@das/cluster-home';
 import { setUpDeployment, setUpKubernetes, setUpOwnNats } from '@das/supervisor';
 import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError, createValueError } from '../../core/parse.js';

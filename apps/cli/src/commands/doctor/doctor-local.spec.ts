@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ClusterState } from '@das/home';
+import type { ClusterState } from '@das/cluster-home';
 import { checkOpenFiles, checkProxy, findLeftovers } from './doctor-local.js';
 
 it.each([

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Finding } from '@das/contracts';
-import { type ClusterState, getStateFile, isHomeLocked } from '@das/home';
+import { type ClusterState, getStateFile, isHomeLocked } from '@das/cluster-home';
 import { formatBytes, formatShellWords } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import type { Env } from '@das/platform/basics';
-import { hasStaleLock } from '@das/servers';
+import { hasStaleLock } from '@das/embedded-servers';
 import { checkDiskSpace, diskNeededBytes, freeDiskBytes } from '@das/supervisor';
 import { findExisting } from '../../output/destination/output-folder.js';
 

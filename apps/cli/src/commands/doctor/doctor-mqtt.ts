@@ -1,5 +1,5 @@
 import type { Finding } from '@das/contracts';
-import { readHomeRecord, resolveOwnHome, resolveToken } from '@das/home';
+import { readHomeRecord, resolveOwnHome, resolveToken } from '@das/cluster-home';
 import type { Context } from '../../context.js';
 import { formatErrorAsText } from '../../errors.js';
 import { readCredential } from '../join/enrol.js';

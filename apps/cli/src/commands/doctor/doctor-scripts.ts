@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { type CgroupLimit, type Finding, type NodeView, shortenList } from '@das/contracts';
-import { getStateFile, resolveHome } from '@das/home';
+import { getStateFile, resolveHome } from '@das/cluster-home';
 import { findProgram, listProgramFolders } from '@das/platform/basics';
 import type { Context } from '../../context.js';
 import { findCopyWarning, findSocketWarning } from '../../output/cluster/copy-warning.js';

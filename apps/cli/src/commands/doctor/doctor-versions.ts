@@ -1,6 +1,6 @@
 import type { Finding } from '@das/contracts';
 import { type Clock, toIsoString } from '@das/kernel';
-import { readNatsInfo } from '@das/servers';
+import { readNatsInfo } from '@das/embedded-servers';
 import { isLoopback } from '../../output/cluster/command-lines.js';
 
 /** The last day with security fixes for each line, from https://github.com/nodejs/Release. Later lines count as supported. */

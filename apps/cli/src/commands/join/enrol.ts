@@ -8,7 +8,7 @@ import {
   nodeCredentialSchema,
   temporaryLabel,
 } from '@das/contracts';
-import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/home';
+import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
 import { CredentialError, computePin, createId, replaceFile } from '@das/platform/basics';
 import { toReachableUrls } from '@das/supervisor';

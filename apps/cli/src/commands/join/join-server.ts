@@ -1,7 +1,7 @@
 import { api, startFields } from '@das/contracts';
-import { type Homes, createHome, readHomeCa } from '@das/home';
+import { type Homes, createHome, readHomeCa } from '@das/cluster-home';
 import { computePin } from '@das/platform/basics';
-import { readServerRecord } from '@das/servers';
+import { readServerRecord } from '@das/embedded-servers';
 import { findLocalAddress } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';

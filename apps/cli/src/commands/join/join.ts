@@ -6,9 +6,9 @@ import {
   readState,
   resolveHomes,
   signalProcess,
-} from '@das/home';
+} from '@das/cluster-home';
 import { readSecretSetting } from '@das/platform/basics';
-import { readServerRecord } from '@das/servers';
+import { readServerRecord } from '@das/embedded-servers';
 import { JoinedNode, startCluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { findCopyWarning } from '../../output/cluster/copy-warning.js';

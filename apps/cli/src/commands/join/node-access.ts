@@ -1,5 +1,5 @@
 import { type InputOf, api } from '@das/contracts';
-import { readHomeRecord, resolveEndpoint, resolveHomes } from '@das/home';
+import { readHomeRecord, resolveEndpoint, resolveHomes } from '@das/cluster-home';
 import { toIsoString } from '@das/kernel';
 import { findSupervisedHome, hasHosts } from '../../client/cli-client.js';
 import type { Context, GlobalOptions } from '../../context.js';

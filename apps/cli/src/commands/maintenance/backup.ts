@@ -10,9 +10,9 @@ import {
   readHomeRecord,
   resolveHomes,
   updateHomeRecord,
-} from '@das/home';
+} from '@das/cluster-home';
 import { formatBytes, formatShellWords, ignoreMissing, toIsoString } from '@das/kernel';
-import { createHomeDatabase, createToolFinder, readServerRecord } from '@das/servers';
+import { createHomeDatabase, createToolFinder, readServerRecord } from '@das/embedded-servers';
 import {
   type Reach,
   checkBackup,
@@ -23,7 +23,7 @@ import {
   restoreBackup,
   useDatabase,
   writeBackup,
-} from '@das/store/maintenance';
+} from '@das/store-core/maintenance';
 import type { Context, GlobalOptions } from '../../context.js';
 import { formatCount } from '../../core/format.js';
 import { UsageError } from '../../core/parse.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { checkHome, resolveHomes } from '@das/home';
+import { checkHome, resolveHomes } from '@das/cluster-home';
 import { readSecretSetting } from '@das/platform/basics';
-import { hasPostgresData, useHomeDatabase } from '@das/servers';
+import { hasPostgresData, useHomeDatabase } from '@das/embedded-servers';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { api } from '@das/contracts';
-import { type ClusterState, findSupervisor, isAlive, readState, resolveHome, signalProcess } from '@das/home';
+import { type ClusterState, findSupervisor, isAlive, readState, resolveHome, signalProcess } from '@das/cluster-home';
 import { waitUntil } from '@das/platform/basics';
-import { readLastLine } from '@das/servers';
+import { readLastLine } from '@das/embedded-servers';
 import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

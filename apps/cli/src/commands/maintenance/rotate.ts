@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { formatList } from '@das/contracts';
-import { findSupervisor, getTokenFile, readHomeRecord } from '@das/home';
+import { findSupervisor, getTokenFile, readHomeRecord } from '@das/cluster-home';
 import { SecretBox, deriveVariablesKey } from '@das/platform/basics';
-import { readServerRecord } from '@das/servers';
+import { readServerRecord } from '@das/embedded-servers';
 import {
   type Reseal,
   checkClusterIsStopped,
   listAccess,
   replaceStoredSecrets,
   useDatabase,
-} from '@das/store/maintenance';
+} from '@das/store-core/maintenance';
 import { replaceHomeSecrets } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { formatCount } from '../../core/format.js';

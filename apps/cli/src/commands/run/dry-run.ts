@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { NoClusterError } from '@das/api-client';
 import { type NodeView, type Placement, api, formatList, mayRunOn } from '@das/contracts';
-import { findGivenUrl } from '@das/home';
+import { findGivenUrl } from '@das/cluster-home';
 import { formatBytes } from '@das/kernel';
 import { quoteWord } from '@das/workers/command';
 import { type Context, createContext } from '../../context.js';

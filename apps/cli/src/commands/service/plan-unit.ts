@@ -1,6 +1,6 @@
 import { hostname, userInfo } from 'node:os';
 import { delimiter, isAbsolute, resolve } from 'node:path';
-import { type Homes, type SavedStart, findSupervisor, readHomeRecord } from '@das/home';
+import { type Homes, type SavedStart, findSupervisor, readHomeRecord } from '@das/cluster-home';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { selectSettings } from '../../core/saved-start.js';

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { getJoinHome, updateHomeRecord } from '@das/home';
+import { getJoinHome, updateHomeRecord } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { StubCluster } from '../../testing/stub-cluster.js';

@@ -10,9 +10,9 @@ import {
   resolveHomes,
   serverKinds,
   serverNames,
-} from '@das/home';
+} from '@das/cluster-home';
 import { formatAddress } from '@das/kernel';
-import { AnnouncedServers, readServerRecord } from '@das/servers';
+import { AnnouncedServers, readServerRecord } from '@das/embedded-servers';
 import { checkDiskSpace } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import type { LocalNode, MachineFacts, Probe } from '../../core/status/facts.js';

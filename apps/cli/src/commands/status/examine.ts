@@ -1,4 +1,4 @@
-import { readHomeCa, readHomeRecord } from '@das/home';
+import { readHomeCa, readHomeRecord } from '@das/cluster-home';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { diagnoseCluster, diagnoseMachine } from '../../core/status/diagnose.js';

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { identify, identifyMachine } from '@das/home';
+import { identify, identifyMachine } from '@das/cluster-home';
 import { closeTestServers } from '@das/testing/http';
 import { StubCluster } from '../../testing/stub-cluster.js';
 

@@ -1,5 +1,5 @@
 import { formatList, limits } from '@das/contracts';
-import { type ClusterState, isAlive, readState, resolveOwnHome } from '@das/home';
+import { type ClusterState, isAlive, readState, resolveOwnHome } from '@das/cluster-home';
 import { hasHosts } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { formatCount, toTerminalText } from '../../core/format.js';

@@ -1,4 +1,4 @@
-import { type Homes, findSupervisor, getTokenFile, readHomeCa, readHomeRecord, resolveToken } from '@das/home';
+import { type Homes, findSupervisor, getTokenFile, readHomeCa, readHomeRecord, resolveToken } from '@das/cluster-home';
 import { computePin } from '@das/platform/basics';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';

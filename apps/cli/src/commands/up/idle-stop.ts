@@ -3,7 +3,7 @@ import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { api } from '@das/contracts';
-import { readHomeCa } from '@das/home';
+import { readHomeCa } from '@das/cluster-home';
 import { type Cancel, type Clock, tryOr } from '@das/kernel';
 import type { Cluster } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';

@@ -8,10 +8,10 @@ import {
   readHomeRecord,
   readState,
   resolveHomes,
-} from '@das/home';
+} from '@das/cluster-home';
 import type { Cancel } from '@das/kernel';
 import { waitUntil } from '@das/platform/basics';
-import { readServerRecord } from '@das/servers';
+import { readServerRecord } from '@das/embedded-servers';
 import type { Context } from '../../context.js';
 import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';

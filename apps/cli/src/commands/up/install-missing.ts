@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { formatBytes, formatShellWords } from '@das/kernel';
 import { StartError, getInstallFolder, installCommand } from '@das/platform/basics';
-import { type Pin, findPin, installPrograms, listArchives, sumBytes } from '@das/programs';
+import { type Pin, findPin, installPrograms, listArchives, sumBytes } from '@das/binary-installer';
 import type { Context } from '../../context.js';
 import { drawBar } from '../../core/progress.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { askUser } from '../confirm-loss.js';
 
-/** Returns names of libs/programs/lock.json as a list for a sentence. */
+/** Returns names of libs/binary-installer/lock.json as a list for a sentence. */
 export const formatPrograms = (names: readonly string[]): string =>
   new Intl.ListFormat('en-GB').format(
     names.map((name) => name.replace('postgres-', 'Postgres ').replace('python', 'Python')),

@@ -1,4 +1,4 @@
-import type { Homes } from '@das/home';
+import type { Homes } from '@das/cluster-home';
 import { succeeds } from '@das/kernel';
 import {
   type Env,
@@ -14,7 +14,7 @@ import {
   createToolFinder,
   findHomePostgres,
   planPostgresConversion,
-} from '@das/servers';
+} from '@das/embedded-servers';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { hasSlots } from '../../output/cluster/start-warnings.js';
@@ -65,7 +65,7 @@ export async function prepareMachine(context: Context, command: Command, home?: 
 const postgresVersion = 17;
 
 /**
- * Returns the programs that the command would use, and that are not installed, with their names in libs/programs/lock.json. A setting that
+ * Returns the programs that the command would use, and that are not installed, with their names in libs/binary-installer/lock.json. A setting that
  * replaces a program is checked by its reader.
  */
 export async function listMissingPrograms(env: Env, command: Command, home?: string): Promise<string[]> {
@@ -108,7 +108,7 @@ export async function adaptToPostgres(context: Context, home: string): Promise<v
   if (readSecretSetting(io.env, 'DAS_DATABASE_URL') !== undefined) return;
   const conversion = await planPostgresConversion(home, io.env);
   if (conversion === undefined) return;
-  const { copyDatabase } = await import('@das/store/maintenance');
+  const { copyDatabase } = await import('@das/store-core/maintenance');
   const abort = new AbortController();
   const stopListening = io.onInterrupt(() => abort.abort());
   const copy = (fromUrl: string, toUrl: string, file: string) =>

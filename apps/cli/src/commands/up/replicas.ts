@@ -1,5 +1,5 @@
 import { type ServerRecord, limits, serverAddressSchema } from '@das/contracts';
-import { resolveToken } from '@das/home';
+import { resolveToken } from '@das/cluster-home';
 import { formatShellWords, toLocalHost } from '@das/kernel';
 import type { Context } from '../../context.js';
 import { formatCount } from '../../core/format.js';
@@ -62,7 +62,7 @@ export async function convertHome(context: Context<StartOptions>, home: string):
   const { options, io, clock } = context;
   const address = checkServerOptions(context, options.bind);
   const copyObjects = async (url: string, folder: string): Promise<void> => {
-    const { copyObjectsIntoDatabase, useDatabase } = await import('@das/store/maintenance');
+    const { copyObjectsIntoDatabase, useDatabase } = await import('@das/store-core/maintenance');
     const copied = await useDatabase(url, (db) => copyObjectsIntoDatabase(db, folder));
     context.note(`copied ${formatCount(copied, 'object')} from ${folder} into Postgres, which stores them from now on`);
   };

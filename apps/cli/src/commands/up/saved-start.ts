@@ -1,5 +1,5 @@
 import { savedOptionsSchema } from '@das/contracts';
-import { type Homes, type SavedStart, readHomeRecord, resolveOwnHome, updateHomeRecord } from '@das/home';
+import { type Homes, type SavedStart, readHomeRecord, resolveOwnHome, updateHomeRecord } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
 import type { Context } from '../../context.js';
 import {

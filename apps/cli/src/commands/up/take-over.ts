@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { findSupervisor, readHomeRecord, readState } from '@das/home';
+import { findSupervisor, readHomeRecord, readState } from '@das/cluster-home';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { selectSettings } from '../../core/saved-start.js';

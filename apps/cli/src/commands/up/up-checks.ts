@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { checkHomeIsFree } from '@das/home';
+import { checkHomeIsFree } from '@das/cluster-home';
 import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import type { ServerRecord } from '@das/contracts';
-import { checkHomeIsFree, removeState, resolveHomes } from '@das/home';
+import { checkHomeIsFree, removeState, resolveHomes } from '@das/cluster-home';
 import { getErrorMessage, withTimeout } from '@das/kernel';
 import { readSecretSetting } from '@das/platform/basics';
-import { readServerRecord } from '@das/servers';
+import { readServerRecord } from '@das/embedded-servers';
 import { type Cluster, type ClusterOptions, StartAbortedError, startCluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger } from '../../core/parse.js';

@@ -1,7 +1,7 @@
 /* The notes about the items that machines have not run: one for each cause in the account of a job. */
 import { type Account, type JobView, appendHint } from '@das/contracts';
 import { markSender } from '@das/kernel';
-import type { Include } from '@das/workspace';
+import type { Include } from '@das/remote-execution';
 import { formatCount } from '../format.js';
 import { formatMachines, isNamed } from './share-lines.js';
 

@@ -4,7 +4,7 @@ import { isAbsolute, posix, resolve } from 'node:path';
 import { type FoundFile, encodeExactly, findPathProblem } from '@das/bundles';
 import { peek } from '@das/input';
 import { formatBytes, formatShellWords, tryOr } from '@das/kernel';
-import { credentialPlaces, listAncestors } from '@das/workspace';
+import { credentialPlaces, listAncestors } from '@das/remote-execution';
 import { keptBytesMax } from '../../client/multipart.js';
 import { formatCount } from '../../core/format.js';
 import type { ModePlan } from '../../plan/mode.js';

@@ -1,7 +1,7 @@
 /* A job in place runs only while the person wants it. Without its client, it is cancelled, or paused if it is detached (ADR 121). */
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
-import { ClientWatch, type Ending, type Proof, type ProofFolder, endProof, toWorkspaceId } from '@das/workspace';
+import { ClientWatch, type Ending, type Proof, type ProofFolder, endProof, toWorkspaceId } from '@das/remote-execution';
 import { hasCode } from '../../errors.js';
 import { readUnflushed } from './unflushed.js';
 

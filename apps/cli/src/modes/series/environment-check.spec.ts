@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { toWorkspaceId } from '@das/workspace';
+import { toWorkspaceId } from '@das/remote-execution';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();

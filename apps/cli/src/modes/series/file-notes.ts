@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import { type ClusterClient, readWithFailover } from '@das/api-client';
 import { type JobView, type SeriesJob, api, inDoubtFailure, splitPages } from '@das/contracts';
 import { parseTime } from '@das/kernel';
-import { type NamedFile, NamedFiles, type Proof, type ProofFolder, readInputStamp } from '@das/workspace';
+import { type NamedFile, NamedFiles, type Proof, type ProofFolder, readInputStamp } from '@das/remote-execution';
 import { formatCount } from '../../core/format.js';
 import { findJob, hasKeptItems } from './abandoned-jobs.js';
 import { formatRerunLine } from './rerun-line.js';

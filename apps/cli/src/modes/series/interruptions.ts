@@ -1,7 +1,7 @@
 /* Decides what an ended job has left besides its stored results (ADR 131). */
 import { type Ranges, includesItem, mergeRanges, subtractRanges, toItemRanges } from '@das/contracts';
-import { type EndRecord, type Findings, findLeftovers } from '@das/execution';
-import { type Intent, findInDoubt, findUnflushed } from '@das/workspace';
+import { type EndRecord, type Findings, findLeftovers } from '@das/executor-core';
+import { type Intent, findInDoubt, findUnflushed } from '@das/remote-execution';
 
 export interface JobRemains {
   readonly findings: Findings;

@@ -1,6 +1,6 @@
 /* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 121). */
 import { type Series, type SeriesJob, isOutdated, jobIdSchema } from '@das/contracts';
-import { type Proof, type SeriesPlace, selectMemory, selectRivals, toWorkspaceId } from '@das/workspace';
+import { type Proof, type SeriesPlace, selectMemory, selectRivals, toWorkspaceId } from '@das/remote-execution';
 import pMap from 'p-map';
 import { formatCount, formatNumber } from '../../core/format.js';
 import type { JoblogStart } from '../../output/items/log-stamp.js';

@@ -1,4 +1,4 @@
-import { ProofFolder, findLateReplay } from '@das/workspace';
+import { ProofFolder, findLateReplay } from '@das/remote-execution';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

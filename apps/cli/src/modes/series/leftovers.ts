@@ -13,8 +13,8 @@ import {
   mergeRanges,
   seriesEntriesMax,
 } from '@das/contracts';
-import { type EndRecord, readRecordedItems, takeOverJournals } from '@das/execution';
-import { type JobNote, type ProofFolder, findChangedInputs, readInputStamp, readPlace } from '@das/workspace';
+import { type EndRecord, readRecordedItems, takeOverJournals } from '@das/executor-core';
+import { type JobNote, type ProofFolder, findChangedInputs, readInputStamp, readPlace } from '@das/remote-execution';
 import { uploadObject } from '../../client/upload-object.js';
 import { type OwnJobs, findJob } from './abandoned-jobs.js';
 import { findInterruptions } from './interruptions.js';

@@ -1,6 +1,6 @@
 /* What a series remembers of its job log (ADR 121). */
 import { succeeds } from '@das/kernel';
-import { type JobNote, type LogStamp, type ProofFolder, type SeriesPlace, isOwnLog } from '@das/workspace';
+import { type JobNote, type LogStamp, type ProofFolder, type SeriesPlace, isOwnLog } from '@das/remote-execution';
 import { type LogChanges, untimedRun } from '../../core/gnu-options/logged-runs.js';
 import { type JoblogStart, readLogStamp } from '../../output/items/log-stamp.js';
 import { upload } from './leftovers.js';

@@ -9,7 +9,7 @@ import {
   endProof,
   listPlaces,
   toWorkspaceId,
-} from '@das/workspace';
+} from '@das/remote-execution';
 import pMap from 'p-map';
 import { type OwnJobs, findJob, readOpenProofs, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
 

@@ -8,7 +8,7 @@ import {
   describeSeries,
   describeText,
   toWorkspaceId,
-} from '@das/workspace';
+} from '@das/remote-execution';
 import type { FoundMember, SeriesMembers } from './members.js';
 
 /** A job that the cluster has accepted. */

@@ -1,5 +1,5 @@
 import { formatShellWords } from '@das/kernel';
-import { type Proof, listNamedVariables } from '@das/workspace';
+import { type Proof, listNamedVariables } from '@das/remote-execution';
 
 type Job = Pick<Proof, 'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'series' | 'grants' | 'variables'>;
 

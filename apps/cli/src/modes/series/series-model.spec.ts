@@ -1,8 +1,8 @@
 /* Plays random sequences of what people do against the pure rules of a series, and compares them with a plain set of finished items. */
 import { type JobState, type Variables, includesItem, listRangeItems } from '@das/contracts';
-import { type JournalRecord, formatJournal, parseJournal } from '@das/execution';
-import { type EarlierFacts, SeriesMatch, decideSearch, isRival } from '@das/store';
-import { type Intent, type Member, compareEnvironments, selectMemory, selectRivals } from '@das/workspace';
+import { type JournalRecord, formatJournal, parseJournal } from '@das/executor-core';
+import { type EarlierFacts, SeriesMatch, decideSearch, isRival } from '@das/store-core';
+import { type Intent, type Member, compareEnvironments, selectMemory, selectRivals } from '@das/remote-execution';
 import fc from 'fast-check';
 import { findInterruptions } from './interruptions.js';
 

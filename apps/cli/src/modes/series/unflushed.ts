@@ -1,7 +1,7 @@
 /* A result counts after a reboot only if the files of its item have reached the disk (ADR 131). */
 import type { ClusterClient } from '@das/api-client';
 import type { Ranges } from '@das/contracts';
-import { Flusher, type ProofFolder, findUnflushed, readPlace } from '@das/workspace';
+import { Flusher, type ProofFolder, findUnflushed, readPlace } from '@das/remote-execution';
 
 /** Time after which the person learns the reason of a wait (ms). */
 const explainAfterMs = 10_000;

@@ -1,6 +1,6 @@
 import { isJobEnded } from '@das/contracts';
 import { succeeds } from '@das/kernel';
-import { ClientWatch, ProofFolder } from '@das/workspace';
+import { ClientWatch, ProofFolder } from '@das/remote-execution';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { findJob, readOpenProofs, stopAbandonedJobs } from './abandoned-jobs.js';

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { until } from '@das/testing';
-import { ProofFolder, toWorkspaceId } from '@das/workspace';
+import { ProofFolder, toWorkspaceId } from '@das/remote-execution';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 import { takeServiceLock } from './served-job.js';
 

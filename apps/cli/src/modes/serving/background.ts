@@ -5,7 +5,7 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, describeUnflushed, isJobEnded } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
-import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/workspace';
+import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/remote-execution';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { createDetachedStdio } from '../../detached-stdio.js';

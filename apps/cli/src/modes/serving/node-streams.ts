@@ -12,7 +12,7 @@ import {
   offerSession,
   shortenPath,
   toRefusedReply,
-} from '@das/workspace';
+} from '@das/remote-execution';
 import { formatMachines } from '../../core/status/share-lines.js';
 import { type ServedJob, isFinalError, retryMs } from './served-job.js';
 

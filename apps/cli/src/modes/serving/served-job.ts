@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createServer } from 'node:net';
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import type { Cancel } from '@das/kernel';
-import type { Proof, ProofFolder } from '@das/workspace';
+import type { Proof, ProofFolder } from '@das/remote-execution';
 
 /** Pause after a request has failed on all nodes (ms). */
 export const retryMs = 1_000;

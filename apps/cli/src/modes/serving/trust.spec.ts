@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import type { FilePoll } from '@das/contracts';
-import { toWorkspaceId } from '@das/workspace';
+import { toWorkspaceId } from '@das/remote-execution';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();

@@ -30,7 +30,7 @@ async function findObstacle(env: Env, clock: Clock) {
 async function loadView(env: Env, clock: Clock) {
   const [{ findPython }, { hidesSockets, probeView }] = await Promise.all([
     import('@das/sandbox'),
-    import('@das/workspace/view'),
+    import('@das/remote-execution/view'),
   ]);
   const chosen = env['DAS_PYTHON'] || undefined;
   return {

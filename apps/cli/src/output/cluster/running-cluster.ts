@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { api, limits } from '@das/contracts';
-import { resolveEndpoint } from '@das/home';
+import { resolveEndpoint } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
-import { isPortFree, readServerRecord } from '@das/servers';
+import { isPortFree, readServerRecord } from '@das/embedded-servers';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import { trustLines } from './access-lines.js';

@@ -1,7 +1,7 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type NodeView, api } from '@das/contracts';
-import { readHomeCa, resolveToken } from '@das/home';
+import { readHomeCa, resolveToken } from '@das/cluster-home';
 import { type Env, waitUntil } from '@das/platform/basics';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';

@@ -3,7 +3,7 @@ import { type FileHandle, access, constants, open, readlink, realpath, rename, r
 import { dirname, resolve } from 'node:path';
 import { finished, pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { flushFolder } from '@das/durable';
+import { flushFolder } from '@das/atomic-fs';
 import { ignoreMissing } from '@das/kernel';
 import { parseOutputName } from '../../core/parse.js';
 import { type ProcessIo, OutputError, toOutputError } from '../../process-io.js';

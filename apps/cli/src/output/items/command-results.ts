@@ -9,7 +9,7 @@ import {
   parseCommandOutcome,
   splitPages,
 } from '@das/contracts';
-import { resolveOwnHome } from '@das/home';
+import { resolveOwnHome } from '@das/cluster-home';
 import { readWholeLines } from '../../client/read-whole-lines.js';
 import type { Context } from '../../context.js';
 import { parseOutputName } from '../../core/parse.js';

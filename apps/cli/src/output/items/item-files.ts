@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { encodeExactly } from '@das/bundles';
 import { type CommandOutcome, countOutputBytes, outputStreams, readOutputBytes } from '@das/contracts';
-import { flushFolder } from '@das/durable';
+import { flushFolder } from '@das/atomic-fs';
 import { ignoreMissing, succeeds } from '@das/kernel';
 import {
   type JoblogEntry,

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Assignment } from '@das/contracts';
-import { type JournalRecord, formatJournal } from '@das/execution';
+import { type JournalRecord, formatJournal } from '@das/executor-core';
 import { parseNodeId } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
-import { JournalFolder } from '@das/workspace';
+import { JournalFolder } from '@das/remote-execution';
 import { RefusedError } from '../../output/output.js';
 import { AttemptJournal, type JournalContext } from './attempt-journal.js';
 

@@ -7,11 +7,11 @@ import {
   parseJournal,
   planRecovery,
   takeOverJournals,
-} from '@das/execution';
+} from '@das/executor-core';
 import type { NodeId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 import type { WorkerJournal } from '@das/workers';
-import type { JournalFolder } from '@das/workspace';
+import type { JournalFolder } from '@das/remote-execution';
 import { createRefusal } from '../../environments/proof-checker.js';
 import type { JournalPlace } from '../../environments/workspaces.js';
 import { RefusedError } from '../../output/output.js';
@@ -29,7 +29,7 @@ interface Opened {
   readonly isShared: boolean;
 }
 
-/** The journal of one attempt of a command in place. libs/execution/src/core/journal/recovery.ts explains the order of its steps. */
+/** The journal of one attempt of a command in place. libs/executor-core/src/core/journal/recovery.ts explains the order of its steps. */
 export class AttemptJournal {
   readonly name: string;
   readonly #commits: Pick<CommitRequest, 'done' | 'failures'>[] = [];

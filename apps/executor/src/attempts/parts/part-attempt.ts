@@ -1,5 +1,5 @@
 import type { Assignment, JobSpec } from '@das/contracts';
-import { type AttemptPhase, type Commit, type CommitResult, type FilledRow, PhaseTimer } from '@das/execution';
+import { type AttemptPhase, type Commit, type CommitResult, type FilledRow, PhaseTimer } from '@das/executor-core';
 import { createAttemptTraceparent, findTraceId } from '@das/platform';
 import type { PooledWorker } from '@das/workers';
 import { sendUntilReply } from '../../output/commit-sender.js';

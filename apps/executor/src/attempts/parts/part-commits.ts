@@ -33,7 +33,7 @@ import {
   toRecallOutcome,
   toStoppedOutcome,
   createFatalCommit,
-} from '@das/execution';
+} from '@das/executor-core';
 import { assertNever } from '@das/kernel';
 import type { OutputFilesError } from '../../files/collect-files.js';
 import { createCommandFailure, createLostFailure } from '../../commands/command-failures.js';

@@ -1,7 +1,7 @@
 import { type Assignment, type JobSpec, nameItem } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
 import type { EffectiveLimits, PooledWorker } from '@das/workers';
-import type { Commit } from '@das/execution';
+import type { Commit } from '@das/executor-core';
 import { type DiscardReason, OutputFilesError, formatDiscarded } from '../../files/collect-files.js';
 import type { PartRun } from './part-run.js';
 import type { AttemptContext } from '../attempt-context.js';

@@ -1,5 +1,5 @@
 import { type Assignment, findTimeSlice } from '@das/contracts';
-import { type Commit, type CommitResult, blockedMs, findKeptAttempt } from '@das/execution';
+import { type Commit, type CommitResult, blockedMs, findKeptAttempt } from '@das/executor-core';
 import type { Cancel, Clock } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import type { PooledWorker, RunResult, RuntimeWorker, Work, WorkSink } from '@das/workers';

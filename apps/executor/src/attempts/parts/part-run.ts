@@ -23,7 +23,7 @@ import {
   createScriptFailure,
   createTimeoutFailure,
 } from '@das/workers';
-import { type Commit, MapRows, PairRows, type RecordedPart, StepRows, toSharedCrashOutcome } from '@das/execution';
+import { type Commit, MapRows, PairRows, type RecordedPart, StepRows, toSharedCrashOutcome } from '@das/executor-core';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
 import { suggestOwnMachine } from '../../copies/own-machine-hint.js';
 import { CopyRefusedError } from '../../copies/service-line.js';

@@ -1,5 +1,5 @@
 import { type PathFacts, fileExtentBytes, fileMessageBytes } from '@das/contracts';
-import { type WantedExtent, listExtents } from '@das/workspace';
+import { type WantedExtent, listExtents } from '@das/remote-execution';
 import type { CopyJob } from '../copy-job.js';
 import type { EarlyAnswers } from './early-answers.js';
 import type { Access, Prefetcher, Questions, Read } from './prefetcher.js';

@@ -1,5 +1,5 @@
 import type { FileRequest, PathFacts } from '@das/contracts';
-import type { Listing, WantedExtent } from '@das/workspace';
+import type { Listing, WantedExtent } from '@das/remote-execution';
 import type { FileLink } from '../file-link.js';
 import type { SoftwareIndex } from '../software-index.js';
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Scenario, encodeText } from '@das/store/testing/contract';
+import { Scenario, encodeText } from '@das/store-core/testing/contract';
 import { Client } from 'pg';
 import { storeDatabasePerTest, testStore } from '../../testing/test-store.js';
 import type { PostgresResultStore } from '../postgres-result-store.js';

@@ -1,7 +1,7 @@
 import { Fault, type StoredObject, limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { type ObjectStorage, holdPage } from '@das/objects';
-import { checkPage } from '@das/store';
+import { checkPage } from '@das/store-core';
 import { Any, type EntityManager } from 'typeorm';
 import { type Database, type Query, waitForStandbySql } from '../../database/database.js';
 import { GoneObjectEntity, type JobEntity, ObjectEntity } from '../../database/entities.js';

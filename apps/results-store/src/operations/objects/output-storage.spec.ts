@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import { Fault, type Operation, limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { type AskStore, FolderObjectStorage, ObjectClient, OutputStorage, type WritePage } from '@das/objects';
-import { Scenario } from '@das/store/testing/contract';
+import { Scenario } from '@das/store-core/testing/contract';
 import { createTestFolder } from '@das/testing/folder';
 import { storeDatabasePerTest, testStore } from '../../testing/test-store.js';
 import type { PostgresResultStore } from '../postgres-result-store.js';

@@ -1,6 +1,6 @@
 import { type AttemptRef, nodeIdSchema } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { type ClaimVerdict, type StoredClaim, mayCommit } from '@das/store';
+import { type ClaimVerdict, type StoredClaim, mayCommit } from '@das/store-core';
 import type { Database } from '../../database/database.js';
 import type { OpenPartEntity } from '../../database/entities.js';
 import { type Sql, inline, sql } from '../../database/sql.js';

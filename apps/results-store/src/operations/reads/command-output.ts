@@ -1,5 +1,5 @@
 import { type CommandRun, limits } from '@das/contracts';
-import { toCommandRun } from '@das/store';
+import { toCommandRun } from '@das/store-core';
 import type { JobEntity } from '../../database/entities.js';
 import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
 import { encodeOutputKind } from '../../tables/codes.js';

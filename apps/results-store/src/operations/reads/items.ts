@@ -1,5 +1,5 @@
 import { limits } from '@das/contracts';
-import { type ItemBlock, pages, takeItemsPage } from '@das/store';
+import { type ItemBlock, pages, takeItemsPage } from '@das/store-core';
 import { MoreThan } from 'typeorm';
 import type { Database } from '../../database/database.js';
 import { BlockEntity } from '../../database/entities.js';

@@ -1,6 +1,6 @@
 import { type StoredRow, formatJobCursor, parseJobCursor, rowLimits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { toShownCounts } from '@das/store';
+import { toShownCounts } from '@das/store-core';
 import type { ObjectLiteral, SelectQueryBuilder } from 'typeorm';
 import type { Database } from '../../database/database.js';
 import { JobEntity } from '../../database/entities.js';

@@ -1,6 +1,6 @@
 import type { AttemptRef } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import { findLiveNode } from '@das/store';
+import { findLiveNode } from '@das/store-core';
 import type { Database } from '../../database/database.js';
 import { findFacts } from '../../tables/job-rows.js';
 import { findOpenParts, toPartKey } from '../../tables/part-rows.js';

@@ -1,5 +1,5 @@
 import { isOutputOfItems, limits } from '@das/contracts';
-import { type RowPosition, type StoredOutputRow, takeOutputPage } from '@das/store';
+import { type RowPosition, type StoredOutputRow, takeOutputPage } from '@das/store-core';
 import { encodeOutputKind, outputKinds, decodeCode } from '../../tables/codes.js';
 import { waitForStandbySql } from '../../database/database.js';
 import type { JobEntity } from '../../database/entities.js';

@@ -1,4 +1,4 @@
-import { Scenario, createJobSpec } from '@das/store/testing/contract';
+import { Scenario, createJobSpec } from '@das/store-core/testing/contract';
 import type { JobId } from '@das/kernel';
 import { storeDatabasePerTest, testStore } from '../../testing/test-store.js';
 import type { PostgresResultStore } from '../postgres-result-store.js';

@@ -10,7 +10,7 @@ import {
   findInside,
   listSlotAttempts,
   planLanes,
-} from '@das/store';
+} from '@das/store-core';
 import type { Query } from '../../database/database.js';
 import type { OpenPartEntity, PartEntity } from '../../database/entities.js';
 import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
@@ -198,7 +198,7 @@ const sumWhere = (value: Sql, condition: Sql): Sql =>
   sql`coalesce(sum(${value}) filter (where ${condition}), 0)::float8`;
 
 /**
- * Adds up the attempts by slot and by period (bin) of the timeline. The bins have the same numbers as in `findBin` of `@das/store`.
+ * Adds up the attempts by slot and by period (bin) of the timeline. The bins have the same numbers as in `findBin` of `@das/store-core`.
  * Parts that match `isSpecial` are not in the sums. Each of them has its own row without a node. A single row with an array of these parts
  * would be slower, because Postgres would then sort all parts.
  */

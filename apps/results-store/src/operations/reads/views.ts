@@ -17,7 +17,7 @@ import {
   toPartView,
   listFits,
   createAccount,
-} from '@das/store';
+} from '@das/store-core';
 import type { PartId } from '@das/kernel';
 import { type EntityManager, type EntityTarget, Not } from 'typeorm';
 import { encodePartKind, encodeEndedState } from '../../tables/codes.js';

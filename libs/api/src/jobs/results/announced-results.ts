@@ -1,4 +1,4 @@
-import { type ReadPosition, takeContiguousRows } from '@das/store';
+import { type ReadPosition, takeContiguousRows } from '@das/store-core';
 import { apiLimits } from '../../shared/config.js';
 import type { StoredResults } from '../job-end-signals.js';
 import type { RowsPage } from './results.js';

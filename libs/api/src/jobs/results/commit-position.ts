@@ -1,5 +1,5 @@
 import { Fault, type ReplyOf, type readOutput } from '@das/contracts';
-import type { RowPosition } from '@das/store';
+import type { RowPosition } from '@das/store-core';
 import { type LinePosition, labelLines } from '../item-lines.js';
 import type { StoredResults } from '../job-end-signals.js';
 

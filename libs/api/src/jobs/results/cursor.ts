@@ -1,5 +1,5 @@
 import { Fault } from '@das/contracts';
-import type { ReadPosition } from '@das/store';
+import type { ReadPosition } from '@das/store-core';
 
 /**
  * Parses a cursor that consists of `count` numbers, separated by dots.

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type JobRecord, type JobState, getResultKind, isJobEnded } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
-import { type ReadPosition, takeContiguousRows } from '@das/store';
+import { type ReadPosition, takeContiguousRows } from '@das/store-core';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
 import { type JobEndSignal, JobSignals } from '../job-end-signals.js';

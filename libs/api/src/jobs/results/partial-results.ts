@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { Fault, type JobRecord, hasOutput, readOutput, splitPages } from '@das/contracts';
-import type { RowPosition } from '@das/store';
+import type { RowPosition } from '@das/store-core';
 import { StoreClient } from '@das/store-client';
 import { type BytesPage, readPages } from '../../shared/read-pages.js';
 import { type LinePosition, labelLines } from '../item-lines.js';

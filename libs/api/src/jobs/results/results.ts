@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { Fault, type JobRecord, type ReplyOf, readOutput, getResultKind, isJobEnded } from '@das/contracts';
-import { type RowPosition } from '@das/store';
+import { type RowPosition } from '@das/store-core';
 import type { TypedReply } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
 import { type BytesPage, readPages } from '../../shared/read-pages.js';

@@ -1,7 +1,7 @@
 import { type Operation, type OutputStream, formatFrameHeader } from '@das/contracts';
 import { type JobId, parseNodeId } from '@das/kernel';
-import { MemoryResultStore } from '@das/store/testing';
-import { Scenario } from '@das/store/testing/contract';
+import { MemoryResultStore } from '@das/store-core/testing';
+import { Scenario } from '@das/store-core/testing/contract';
 import { FakeClock } from '@das/testing';
 import type { StoreClient } from '@das/store-client';
 import { CommandOutput, type OutputQuery } from './command-output.js';

@@ -1,6 +1,6 @@
 import { type JobEvent, type LogLine, type LogLines, limits } from '@das/contracts';
 import type { LoggedEvent } from '@das/messaging';
-import { takeFittingJson } from '@das/store';
+import { takeFittingJson } from '@das/store-core';
 
 interface Range {
   /** Position of the last event that the client has, or undefined for the newest lines. */

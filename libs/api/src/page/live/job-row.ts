@@ -1,6 +1,6 @@
 import { type JobRow, type StoredRow, type Waiting, rowLimits, nameItem } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
-import { toJobGroup } from '@das/store';
+import { toJobGroup } from '@das/store-core';
 
 /** The smallest estimate that the page shows (ms). */
 const estimateMsMin = 5_000;

@@ -23,7 +23,7 @@ import type { Clock, JobId } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
-import { toShownCounts } from '@das/store';
+import { toShownCounts } from '@das/store-core';
 import { Cluster, type LeaderView } from '../../cluster/cluster.js';
 import { JobEndWatch } from '../job-end-watch.js';
 import { Heartbeats, type KnownHeartbeat } from '../../shared/heartbeats.js';

@@ -1,6 +1,6 @@
 import { type Report, type ReportNote, type RunningItem, formatRunningItem, timelineLimits } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
-import type { StoredTimeline } from '@das/store';
+import type { StoredTimeline } from '@das/store-core';
 
 /** A timeline, with the oldest running item of its job. */
 export type ReportTimeline = StoredTimeline & { readonly oldest?: RunningItem | undefined };

@@ -1,6 +1,6 @@
 import type { Report, RunningItem } from '@das/contracts';
 import { type JobId, parseNodeId } from '@das/kernel';
-import { type SlotAttempt, createTimeline } from '@das/store';
+import { type SlotAttempt, createTimeline } from '@das/store-core';
 import { createReport } from './report.js';
 import { addRunning } from './running-spans.js';
 

@@ -1,6 +1,6 @@
 import { type Report, type SlotUse, shareKinds, limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { type StoredTimeline, createEmptyUse } from '@das/store';
+import { type StoredTimeline, createEmptyUse } from '@das/store-core';
 import { type ReportTimeline, findNotes } from './report-notes.js';
 
 const kinds = Object.keys(shareKinds) as Report['shares'][number]['kind'][];

@@ -1,6 +1,6 @@
 import { formatPartId, limits, readTimeline, type NodeAttempt, type ReplyOf, type RequestOf } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { createBinnedTimeline, createTimeline, divideTime, planLanes, type SlotAttempt } from '@das/store';
+import { createBinnedTimeline, createTimeline, divideTime, planLanes, type SlotAttempt } from '@das/store-core';
 import { type RecentAttempts, addRunning, findSpansEvent } from './running-spans.js';
 import { Timelines } from './timelines.js';
 

@@ -1,6 +1,6 @@
 import { type Spans, type SpansEvent, parsePartId, timelineLimits, updateAwayPeriods } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import { createEmptyUse, type StoredTimeline } from '@das/store';
+import { createEmptyUse, type StoredTimeline } from '@das/store-core';
 import type { RunningAttempts } from '../../shared/heartbeats.js';
 
 const listLoads = ({ loads, nodes }: RunningAttempts): NonNullable<RunningAttempts['loads']> =>

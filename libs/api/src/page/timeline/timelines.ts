@@ -11,7 +11,7 @@ import { type Clock, type JobId, type NodeId, deleteOldest } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
-import type { StoredTimeline } from '@das/store';
+import type { StoredTimeline } from '@das/store-core';
 import { StoreClient } from '@das/store-client';
 import { Heartbeats, type RunningAttempts } from '../../shared/heartbeats.js';
 import { listRunningItems } from '../../jobs/running-items.js';

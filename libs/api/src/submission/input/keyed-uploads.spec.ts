@@ -1,5 +1,5 @@
 import { type JobRecord, Fault, type Submission, jobsUploading, limits, submissionSchema } from '@das/contracts';
-import { createJobSpec } from '@das/store/testing/contract';
+import { createJobSpec } from '@das/store-core/testing/contract';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
 import { TypedServiceBus } from '@das/messaging';
 import { MemoryHub } from '@das/messaging/testing';

@@ -1,10 +1,10 @@
 import { type ErrorCode, Fault, type JobRecord, type JobState, limits } from '@das/contracts';
-import { createJobSpec } from '@das/store/testing/contract';
+import { createJobSpec } from '@das/store-core/testing/contract';
 import { parseNodeId } from '@das/kernel';
 import { TypedServiceBus } from '@das/messaging';
 import { MemoryHub } from '@das/messaging/testing';
 import type { Logger } from '@das/platform';
-import type { MemoryJob } from '@das/store/testing';
+import type { MemoryJob } from '@das/store-core/testing';
 import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';

@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { createRandomKey } from '@das/platform/basics';
-import { SeriesMatch } from '@das/store';
+import { SeriesMatch } from '@das/store-core';
 import { StoreClient } from '@das/store-client';
 import { type StoredItems, readItemPages } from '../../jobs/item-texts.js';
 import type { ItemResult } from '../../jobs/results/partial-results.js';

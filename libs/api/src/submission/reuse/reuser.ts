@@ -1,7 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { type JobRecord, type JobSpec, getOwner, listJobs } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import type { SeriesMatch } from '@das/store';
+import type { SeriesMatch } from '@das/store-core';
 import { StoreClient } from '@das/store-client';
 import { JobFiles } from '../../jobs/results/job-files.js';
 import { type ItemResult, PartialResults } from '../../jobs/results/partial-results.js';

@@ -3,7 +3,7 @@ import { type JobRecord, type JobSpec, type Series, getOpenInput } from '@das/co
 import type { Clock } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG } from '@das/platform';
-import { hasBegun, hasLeftovers } from '@das/store';
+import { hasBegun, hasLeftovers } from '@das/store-core';
 import { StoreClient } from '@das/store-client';
 import { PartialResults } from '../../jobs/results/partial-results.js';
 import { UserObjects } from '../../objects/user-objects.js';

@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
-import { type ItemMatch, NumberMatch, type SeriesMatch } from '@das/store';
+import { type ItemMatch, NumberMatch, type SeriesMatch } from '@das/store-core';
 import type { StoredItems } from '../../jobs/item-texts.js';
 import { type EarlierResults, checkSize } from '../reuse/earlier-results.js';
 import { createSeriesKeys } from '../reuse/item-keys.js';

@@ -13,7 +13,7 @@ import {
 } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
-import { type EarlierFacts, type ItemMatch, SeriesMatch, decideSearch, isRival } from '@das/store';
+import { type EarlierFacts, type ItemMatch, SeriesMatch, decideSearch, isRival } from '@das/store-core';
 import type { StoreClient } from '@das/store-client';
 import type { StoredItems } from '../../jobs/item-texts.js';
 import { type ItemResult, type PartialResults, parseResultLine } from '../../jobs/results/partial-results.js';

@@ -16,7 +16,7 @@ import {
   findKeptAttempt,
   toAttemptKey,
   toAttemptReport,
-} from '@das/execution';
+} from '@das/executor-core';
 import type { Environment } from '../environment.js';
 import type { StoreRequest, OperationName, Outcome, Reply, StoreReply } from '../operations.js';
 import { type JobPlan, isOnce } from '../../workload.js';

@@ -1,5 +1,5 @@
 import { type ItemFailure, findTimeSlice } from '@das/contracts';
-import { MapRows, divideRest, planRecovery, toAttemptKey, toCrashOutcome, toPartOutcome } from '@das/execution';
+import { MapRows, divideRest, planRecovery, toAttemptKey, toCrashOutcome, toPartOutcome } from '@das/executor-core';
 import { createFailure, encodeText, formatItem, mapLine } from '../../script.js';
 import { submitterNode } from '../../workload.js';
 import { type JournalFile, readJournal } from '../site/journal-folder.js';

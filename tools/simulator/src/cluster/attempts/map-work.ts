@@ -7,7 +7,7 @@ import {
   divideRest,
   toPartOutcome,
   toRecallOutcome,
-} from '@das/execution';
+} from '@das/executor-core';
 import type { Output } from '../site/part-records.js';
 import type { AttemptRun, Work } from './attempt-run.js';
 import { runsOnCopy } from './copy.js';

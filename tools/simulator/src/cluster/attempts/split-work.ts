@@ -1,5 +1,5 @@
 import type { BlockHead } from '@das/contracts';
-import { toPartOutcome } from '@das/execution';
+import { toPartOutcome } from '@das/executor-core';
 import { type AttemptRun, type Work, noOutput } from './attempt-run.js';
 import { createBlocks } from '../../script.js';
 

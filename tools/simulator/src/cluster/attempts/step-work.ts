@@ -1,5 +1,5 @@
 import type { OutputKind } from '@das/contracts';
-import { StepRows, toPartOutcome } from '@das/execution';
+import { StepRows, toPartOutcome } from '@das/executor-core';
 import type { AttemptRun, Work } from './attempt-run.js';
 import { computeOutput } from './map-work.js';
 import {

@@ -7,7 +7,7 @@ import {
   formatJournal,
   listRemainingRecords,
   parseJournal,
-} from '@das/execution';
+} from '@das/executor-core';
 import type { Rng } from '@das/kernel';
 
 /** The journal of one attempt, and its fence. */

@@ -1,5 +1,5 @@
 import type { Assignment, CommitRequest } from '@das/contracts';
-import type { PartOutcome } from '@das/execution';
+import type { PartOutcome } from '@das/executor-core';
 
 /** Output rows with their bytes, in the format of the real executor. */
 export interface Output {

@@ -1,7 +1,7 @@
 import type { Assignment, AttemptRef } from '@das/contracts';
-import { findLeftovers } from '@das/execution';
+import { findLeftovers } from '@das/executor-core';
 import type { JobId, NodeId, Rng } from '@das/kernel';
-import { findLiveNode } from '@das/store';
+import { findLiveNode } from '@das/store-core';
 import { type JobPlan, submitterNode } from '../../workload.js';
 import { type Bus, store } from '../bus.js';
 import type { InvariantChecker } from '../invariant-checker.js';

@@ -2,7 +2,7 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Assignment, type AttemptFinished, type Failure, savePlan } from '@das/contracts';
 import { type Clock, type NodeId, parseNodeId } from '@das/kernel';
-import * as store from '@das/store/testing';
+import * as store from '@das/store-core/testing';
 import { checkState, createHeartbeat, createJobRecord } from '../../../testing/assigner.scenario.js';
 import type { SchedulerEffect, SchedulerEvent, SchedulerState } from '../../scheduler-types.js';
 import { createScheduler, stepScheduler } from '../../scheduler.js';

@@ -1,7 +1,7 @@
 """The proofs of jobs in place. A proof is a private file that shows the nodes of this user who wants the job.
 
 Only `das` knows the format. One process of `das keep-proofs` writes the proofs of this program, and serves the files
-of its jobs to other machines. It cancels them when this program ends. libs/workspace/src/proofs/schema.ts defines the
+of its jobs to other machines. It cancels them when this program ends. libs/remote-execution/src/proofs/schema.ts defines the
 requests.
 """
 

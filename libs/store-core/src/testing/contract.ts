@@ -1,0 +1,3 @@
+/** The tests that every implementation of the store must pass. Other packages import them from `@das/store-core/testing/contract`. */
+export { resultStoreContract, type StoreHarness } from './contract/result-store.contract.js';
+export { Scenario, encodeText, createLines, mapRow, none, createJobSpec, decodeText } from './contract/scenario.js';
