@@ -36,7 +36,7 @@ export type RetryOptions = RetryEnd & {
 
 /**
  * Returns whether the cause of an error can disappear by itself: the database or the bus is unavailable, or no reply arrived. Other
- * retryable faults depend on another client, for example if a submission key is in use. Only the caller can decide how long to wait for
+ * retryable faults depend on another client, for example if an idempotency key is in use. Only the caller can decide how long to wait for
  * them.
  */
 export const isTransient = (error: unknown): error is Fault =>

@@ -59,7 +59,7 @@ export {
 } from './core/locks.js';
 export { takeItemsPage, takeOutputPage, type ItemBlock, type StoredOutputRow } from './core/pages.js';
 export { toCommandRun } from './core/command-run.js';
-export { compareKey, type KeyQuery } from './core/submission-key.js';
+export { compareKey, type KeyQuery } from './core/idempotency-key.js';
 export { toJobGroup } from './core/job-groups.js';
 export { decideSave, listOmitted, type SaveDecision } from './core/save-plan.js';
 export {

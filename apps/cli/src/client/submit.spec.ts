@@ -79,7 +79,7 @@ describe('a submission', () => {
         message: `${url} did not respond to the submission (${reason})`,
         details: { hint: 'the job may be running; check with `das jobs`' },
       });
-      // After a lost connection, the client sends the submission again with the same submission key. After a timeout it does not, because
+      // After a lost connection, the client sends the submission again with the same idempotency key. After a timeout it does not, because
       // there is no other node.
       expect(sent).toBe(overMs === undefined ? 3 : 1);
     },

@@ -34,10 +34,10 @@ class Unanswered extends Error {
 }
 
 /**
- * Submits a job under a new submission key, so that a retry does not create a second job. Repeats the submission after a lost connection,
+ * Submits a job under a new idempotency key, so that a retry does not create a second job. Repeats the submission after a lost connection,
  * and while the cluster is unavailable. After a timeout, repeats it only if there is another node. Piped input is sent again only if it was
  * read completely and is small enough to be kept.
- * @param id the submission key. It is also the multipart boundary, so it must be random and must not occur in the submission.
+ * @param id the idempotency key. It is also the multipart boundary, so it must be random and must not occur in the submission.
  * @throws ProblemError; NoClusterError. If the complete submission was sent, the hint of this error says that the job may be running.
  */
 export async function submitJob(

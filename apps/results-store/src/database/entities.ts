@@ -264,9 +264,9 @@ class EventEntity {
   @Column('text') event!: string;
 }
 
-/** A submission key, which identifies a repeated submission. `digest` is null until the input of the job is complete. */
+/** An idempotency key, which identifies a repeated submission. `digest` is null until the input of the job is complete. */
 @Entity('submission_keys')
-export class SubmissionKeyEntity {
+export class IdempotencyKeyEntity {
   @PrimaryColumn('text') owner!: string;
   @PrimaryColumn('text') key!: string;
   @Column('text') job!: string;
@@ -302,5 +302,5 @@ export const entities = [
   FenceFloorEntity,
   SessionEntity,
   TokenEntity,
-  SubmissionKeyEntity,
+  IdempotencyKeyEntity,
 ];

@@ -17,7 +17,7 @@ import { findStored } from './objects/objects.js';
 import { findRecord } from '../tables/job-rows.js';
 import type { StoreOperation, StoreReply, StoreRequest } from './operation.js';
 import { insertRetry } from './retries.js';
-import { type SubmissionKeyRow, lockKey, compareStoredKey } from '../tables/submission-keys.js';
+import { type IdempotencyKeyRow, lockKey, compareStoredKey } from '../tables/idempotency-keys.js';
 
 export const createJob: StoreOperation<'createJob'> = async (db, request, raw) => {
   const { spec, codeText, block, key } = request;
@@ -44,7 +44,7 @@ export const createJob: StoreOperation<'createJob'> = async (db, request, raw) =
     const late = await insert(query);
     return late ? toCreatedReply(request, first, late) : { job: await requireRecord(query, spec.job), existed: true };
   });
-  // Do not update the job within the transaction above, because that could cause a deadlock. The transaction locks the submission key
+  // Do not update the job within the transaction above, because that could cause a deadlock. The transaction locks the idempotency key
   // first, but the deletion of an upload locks the job first.
   if (reply.existed && reply.key === undefined) await touchUpload(db.query, spec.job);
   return reply;
@@ -82,7 +82,7 @@ function toCreatedReply(request: StoreRequest<'createJob'>, first: First, { crea
 
 async function toKeyReply(
   query: Query,
-  { job: id, digest }: SubmissionKeyRow,
+  { job: id, digest }: IdempotencyKeyRow,
   verdict: Exclude<ReturnType<typeof compareStoredKey>, 'free'>,
 ): StoreReply<'createJob'> {
   const reply = { job: await requireRecord(query, id), existed: true };

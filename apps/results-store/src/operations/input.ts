@@ -30,7 +30,7 @@ import { createEventInsert } from '../tables/event-rows.js';
 import type { StoreOperation, StoreReply, StoreRequest } from './operation.js';
 import { currentTerm } from './job-insert.js';
 import { createPartKey, openJson, openPartOfAttempt, createOpenInsert } from '../tables/part-rows.js';
-import { sealKey } from '../tables/submission-keys.js';
+import { sealKey } from '../tables/idempotency-keys.js';
 
 const headColumns = sql`no, from_item as "from", to_item as "to", digest`;
 

@@ -17,7 +17,7 @@ export const currentTerm = sql`(select term from leadership_term where id = 1)`;
 const chunkBytes = inline(limits.pageBytesMax);
 
 /**
- * Returns one statement that stores the submission key, job, code, first block and event. This is the fastest way to start a job. The
+ * Returns one statement that stores the idempotency key, job, code, first block and event. This is the fastest way to start a job. The
  * statement returns no row if the job exists, or if another job has the key. Concurrent statements with the same key wait for each other.
  * The event needs no lock, because no other writer knows the job yet.
  */

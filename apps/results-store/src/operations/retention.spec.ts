@@ -220,7 +220,7 @@ describe('the retention of the store', () => {
       expect(await sql(`select count(*)::int as n from ${table}`)).toEqual([{ n: 0 }]);
   });
 
-  it('keeps a submission key for a day, or until its job is deleted', async () => {
+  it('keeps an idempotency key for a day, or until its job is deleted', async () => {
     const keys = async () =>
       (await sql<{ key: string }>('select key from submission_keys order by key')).map((r) => r.key);
     const submit = (name: string, digest = createHash('sha256').update(name).digest('hex')) => {

@@ -8,7 +8,7 @@ import {
   DeletedJobEntity,
   JobEntity,
   JobObjectEntity,
-  SubmissionKeyEntity,
+  IdempotencyKeyEntity,
   jobTables,
 } from '../database/entities.js';
 import { isOlderThan, nowMs, raw, sql } from '../database/sql.js';
@@ -40,7 +40,7 @@ const refersTo = (no: string): string =>
   `retry.input_of is not null and (retry.input_of = ${no} or ${no} = any(retry.results_of))`;
 
 /**
- * Deletes ended jobs older than `keptMs`, abandoned uploads, scripts that no job refers to, and expired submission keys. Returns the IDs of
+ * Deletes ended jobs older than `keptMs`, abandoned uploads, scripts that no job refers to, and expired idempotency keys. Returns the IDs of
  * the deleted jobs.
  * Each transaction deletes a limited number of rows. If `stop` is aborted, the function returns after the current transaction. The next
  * call continues.
@@ -69,7 +69,7 @@ export async function deleteExpired(db: Database, keptMs: number, stop?: AbortSi
   }
   await repeat(batchMax, () => db.useEntities(deleteScripts));
   const old = { created_at: isOlderThan(limits.keyKeptMs) };
-  await repeat(rowsPerStatementMax, () => db.useEntities((all) => deleteSome(all, SubmissionKeyEntity, old)));
+  await repeat(rowsPerStatementMax, () => db.useEntities((all) => deleteSome(all, IdempotencyKeyEntity, old)));
   return deleted;
 }
 
@@ -134,7 +134,7 @@ async function hideJobs(entities: EntityManager, jobs: readonly JobKey[]): Promi
     DeletedJobEntity,
     jobs.map(({ no }) => ({ no })),
   );
-  await entities.delete(SubmissionKeyEntity, { job: Any(jobs.map(({ id }) => id)) });
+  await entities.delete(IdempotencyKeyEntity, { job: Any(jobs.map(({ id }) => id)) });
 }
 
 /** Matches a `job` that its owner may want to inspect after its end. */
@@ -205,14 +205,14 @@ export const abandonJob: StoreOperation<'abandonJob'> = async (db, { job }) => {
   return {};
 };
 
-/** Deletes the upload that matches `where`, and frees its submission key. Returns whether there was such an upload. */
+/** Deletes the upload that matches `where`, and frees its idempotency key. Returns whether there was such an upload. */
 function dropUpload(db: Database, where: FindOptionsWhere<JobEntity>): Promise<boolean> {
   return db.changeEntities(async (entities) => {
     const job = await entities.findOne(JobEntity, { where, lock: { mode: 'pessimistic_write' } });
     if (job === null) return false;
     for (const table of jobTables) await entities.delete(table, { job_no: job.no });
     await entities.delete(JobEntity, { no: job.no });
-    await entities.delete(SubmissionKeyEntity, { job: job.id });
+    await entities.delete(IdempotencyKeyEntity, { job: job.id });
     return true;
   });
 }

@@ -21,7 +21,7 @@ import { toFirstAssignment } from '@das/scheduler';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../shared/config.js';
 import { RunningUploads } from './input/running-uploads.js';
-import { type KeyedBody, createKeyInUseFault, createKeyReusedFault } from './submission-key.js';
+import { type KeyedBody, createKeyInUseFault, createKeyReusedFault } from './idempotency-key.js';
 
 /** A job about to be created. */
 export interface NewJob {
@@ -49,7 +49,7 @@ const takeoversMax = 2;
 const slotsTimeoutMs = 250;
 
 /**
- * Creates jobs in the store. Only the store decides which job owns a submission key, so concurrent submissions on several nodes are safe.
+ * Creates jobs in the store. Only the store decides which job owns an idempotency key, so concurrent submissions on several nodes are safe.
  * After a temporary fault, the request is repeated. Reading the job is not enough: a job that can be read may still be missing
  * on the standby of the database, and a failover would then lose it.
  */
@@ -67,7 +67,7 @@ export class JobCreator {
   ) {}
 
   /**
-   * Creates a job in one transaction, or returns the earlier job that has the same submission key. `input.items` is undefined if `split`
+   * Creates a job in one transaction, or returns the earlier job that has the same idempotency key. `input.items` is undefined if `split`
    * will produce the items. `lines` contains the items of `input.block`.
    * @throws Fault IDEMPOTENCY_KEY_REUSED or IDEMPOTENCY_KEY_IN_USE, without creating a job; the store's faults.
    */
@@ -88,7 +88,7 @@ export class JobCreator {
     );
   }
 
-  /** Stores the job. If its submission key belongs to an unfinished upload whose node has stopped, abandons that upload to free the key. */
+  /** Stores the job. If its idempotency key belongs to an unfinished upload whose node has stopped, abandons that upload to free the key. */
   async #claim(job: NewJob, more: Omit<Create, 'spec' | 'codeText'>, lines?: Uint8Array): Promise<Created> {
     const { spec, codeText } = job;
     const all = [...(job.objects ?? []), ...(more.objects ?? [])];

@@ -19,7 +19,7 @@ import { getCaller } from '../shared/caller.js';
 import { Metrics } from '../shared/metrics.js';
 import { prefersText, sendLines } from '../shared/streaming.js';
 import { CodeBundles } from './code-bundles.js';
-import { parseKey } from './submission-key.js';
+import { parseKey } from './idempotency-key.js';
 import { jsonBodyBytesMax } from './submission.js';
 import { Retrier } from './retrier.js';
 import { type SubmitOptions, Submitter } from './submitter.js';
@@ -96,7 +96,7 @@ export class SubmitController {
 
   /**
    * Reports whether this node is still receiving the input of a job. Another node asks this when it receives a submission with the
-   * submission key of that job.
+   * idempotency key of that job.
    */
   @HandlesRequest(jobsUploading)
   checkUpload({ job }: RequestOf<typeof jobsUploading>) {

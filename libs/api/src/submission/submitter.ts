@@ -39,7 +39,7 @@ import { JobVariables, describeLateVariables } from './job-variables.js';
 import { type EarlierJob, checkEarlierJob, toRetry } from './retry-rules.js';
 import { listTypeNotes } from './type-notes.js';
 import { completeParams } from './params.js';
-import { KeyedBody, parseKey } from './submission-key.js';
+import { KeyedBody, parseKey } from './idempotency-key.js';
 import type { CheckedSubmission } from './checked-submission.js';
 import { type JobPlan, getDefaultBuckets, parseSubmission, planJob } from './submission.js';
 import { listFields, peekItems, resolveFields, selectFieldUses } from './input/fields.js';

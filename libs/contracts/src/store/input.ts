@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { count, digestSchema, jobIdSchema, nodeIdSchema } from '../values/ids.js';
 import { jobRecordSchema, jobSpecSchema, jobStateSchema, openPartSchema } from '../job.js';
-import { limits, submissionKeyPattern } from '../values/limits.js';
+import { limits, idempotencyKeyPattern } from '../values/limits.js';
 import { defineOperation } from '../operation.js';
 import { attemptRefSchema, generation } from './attempt.js';
 
@@ -20,18 +20,18 @@ export type BlockHead = z.infer<typeof blockHeadSchema>;
  * A client's name for a submission (`Idempotency-Key`), so that a retry does not create a second job. It is stored for `limits.keyKeptMs`,
  * or until the job is deleted.
  */
-export const submissionKeySchema = z.object({
+export const storedKeySchema = z.object({
   owner: z
     .string()
     .regex(/^[\x21-\x7e]+$/)
     .max(limits.keyOwnerChars)
     .describe('owner of the key; two owners may use the same key'),
-  key: z.string().regex(submissionKeyPattern).describe('key that the client chose'),
+  key: z.string().regex(idempotencyKeyPattern).describe('key that the client chose'),
   digest: digestSchema
     .optional()
     .describe('digest of spec, code and all items; omitted while items are still being uploaded'),
 });
-export type SubmissionKey = z.infer<typeof submissionKeySchema>;
+export type IdempotencyKey = z.infer<typeof storedKeySchema>;
 
 /**
  * Objects are kept until all jobs that refer to them are deleted. The caller must call `findObjects` before it creates the job. Otherwise
@@ -44,7 +44,7 @@ const objectsSchema = z
   .describe('objects to which the items refer, or the job itself');
 
 /**
- * Whether a new submission is the same as the stored submission with the same submission key.
+ * Whether a new submission is the same as the stored submission with the same idempotency key.
  * - `uploading`: the input of the stored job is not complete yet.
  * - `same`, `different`: the contents are equal or not.
  * - `unknown`: the new submission is not completely uploaded yet. After the upload, the caller must compare the digest of the content with
@@ -61,7 +61,7 @@ const isOpen = z.boolean().optional().describe('the request comes from the clien
 /**
  * Creates a job and stores its code, in one transaction. If the input is small, the request contains it as raw bytes, and the store saves
  * these bytes as the job's only block.
- * If a job with this ID already exists, returns that job. If the submission key belongs to another job, creates nothing and returns that
+ * If a job with this ID already exists, returns that job. If the idempotency key belongs to another job, creates nothing and returns that
  * other job. `key` then states whether the two submissions are the same.
  */
 export const createJob = defineOperation(
@@ -76,7 +76,7 @@ export const createJob = defineOperation(
     items: count('number of items').optional(),
     block: blockHeadSchema.optional().describe('position of the block in the raw payload'),
     awaitsSeal: z.boolean().optional().describe('the job starts only when it is sealed, even if its items are known'),
-    key: submissionKeySchema.optional(),
+    key: storedKeySchema.optional(),
     objects: objectsSchema,
     startOn: nodeIdSchema
       .optional()
@@ -142,7 +142,7 @@ export const sealJob = defineOperation(
     job: jobIdSchema,
     generation,
     items: count('number of items'),
-    digest: digestSchema.optional().describe('for the submission key: digest of spec, code and all items'),
+    digest: digestSchema.optional().describe('for the idempotency key: digest of spec, code and all items'),
     isOpen,
   }),
   z.object({ outcome: z.enum(['sealed', 'different', 'closed', 'jobEnded']), job: jobRecordSchema.optional() }),
@@ -162,7 +162,7 @@ export const expireJob = defineOperation(
   z.object({ outcome: z.enum(['cancelled', 'sealed', 'same']) }),
 );
 
-/** Deletes a job whose upload failed, and releases its submission key. Has no effect if the job has left the state `submitted`. */
+/** Deletes a job whose upload failed, and releases its idempotency key. Has no effect if the job has left the state `submitted`. */
 export const abandonJob = defineOperation(
   'store.abandon-job',
   z.object({ job: jobIdSchema, reason: z.string().max(1000) }),

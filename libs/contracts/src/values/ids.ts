@@ -1,6 +1,6 @@
 import type { JobId, NodeId, PartId } from '@das/kernel';
 import { z } from 'zod';
-import { limits, submissionKeyPattern } from './limits.js';
+import { limits, idempotencyKeyPattern } from './limits.js';
 
 const token = /^[A-Za-z0-9_-]{1,64}$/;
 
@@ -53,7 +53,7 @@ export const digestSchema = z
 /** Same as the REST header `Idempotency-Key`. */
 export const idempotencyKeySchema = z
   .string()
-  .regex(submissionKeyPattern, 'expected 1 to 255 visible ASCII characters')
+  .regex(idempotencyKeyPattern, 'expected 1 to 255 visible ASCII characters')
   .optional()
   .describe(
     'a repeated submission with the same key returns the same job, for a day or until the job is deleted; same as the REST header Idempotency-Key',

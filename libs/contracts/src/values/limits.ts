@@ -85,7 +85,7 @@ export const limits = {
   /** Time after its last renewal at which a term expires (ms). */
   termLeaseMs: 3_000,
   /**
-   * Time for which a submission key (the client's name for a submission) is stored (ms). Clients do not retry a submission for longer than
+   * Time for which an idempotency key (the client's name for a submission) is stored (ms). Clients do not retry a submission for longer than
    * that.
    */
   keyKeptMs: 24 * 3600 * 1000,
@@ -122,5 +122,5 @@ export const limits = {
   sampleMax: 1_000,
 } as const;
 
-/** A submission key consists of 1 to 255 visible ASCII characters. */
-export const submissionKeyPattern = /^[\x21-\x7e]{1,255}$/;
+/** An idempotency key consists of 1 to 255 visible ASCII characters. */
+export const idempotencyKeyPattern = /^[\x21-\x7e]{1,255}$/;

@@ -14,7 +14,7 @@ import { JobCreator, type NewJob } from '../job-creator.js';
 import { RunningUploads } from './running-uploads.js';
 import { Uploads } from './uploads.js';
 import type { CheckedSubmission } from '../checked-submission.js';
-import { KeyedBody } from '../submission-key.js';
+import { KeyedBody } from '../idempotency-key.js';
 
 const codeText = 'def map(item): return item\n';
 const block = (no: number, text = `${no}\n`): Block => ({

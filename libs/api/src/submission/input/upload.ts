@@ -7,13 +7,13 @@ import { apiLimits } from '../../shared/config.js';
 import type { Block } from './block-builder.js';
 import type { JobCreator, NewJob } from '../job-creator.js';
 import { sha256Hex } from '../scripts.js';
-import { createKeyReusedFault } from '../submission-key.js';
+import { createKeyReusedFault } from '../idempotency-key.js';
 
 /** Time for which a running upload waits for an unavailable store (ms). */
 const uploadTimeoutMs = apiLimits.storeAwayMaxMs;
 
 /**
- * An earlier job with the same submission key. The upload is accepted if its complete body is the same as the body of that job. Otherwise
+ * An earlier job with the same idempotency key. The upload is accepted if its complete body is the same as the body of that job. Otherwise
  * it is rejected.
  */
 interface Earlier {

@@ -12,7 +12,7 @@ const submit = (s: Scenario, spec: JobSpec, digest?: string, key = 'k', owner = 
   store.createJob({ spec, codeText, key: { owner, key, digest } }, none);
 
 export function keyRules(given: NewScenario): void {
-  describe('submission keys', () => {
+  describe('idempotency keys', () => {
     let s: Scenario;
     beforeEach(async () => {
       s = await given();

@@ -102,7 +102,7 @@ export interface MemoryData {
   readonly blobs: Map<string, Uint8Array>;
   /** Copies of objects by storage key. */
   readonly objects: Map<string, MemoryObject>;
-  /** Submission keys by owner and key. */
+  /** Idempotency keys by owner and key. */
   readonly keys: Map<string, MemoryKey>;
   /** The position of an event is its index plus 1. */
   events: { readonly event: JobEvent; readonly key: string | undefined }[];

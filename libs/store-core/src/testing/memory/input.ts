@@ -14,7 +14,7 @@ import { type StoredPart, createPart, isPartOpen, toOpenPart } from '../../core/
 import { createBundleNotFoundFault, checkBlock, checkDigest, checkSpec } from '../../ports/request-checks.js';
 import { findCopies } from './objects.js';
 import { pages, formatRestartNote } from '../../ports/reply-pages.js';
-import { releaseKey, findJobByKey, sealKey, claimKey, compareStoredKey } from './submission-keys.js';
+import { releaseKey, findJobByKey, sealKey, claimKey, compareStoredKey } from './idempotency-keys.js';
 import {
   type MemoryOperation,
   type MemoryJob,

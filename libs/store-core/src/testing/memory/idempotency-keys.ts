@@ -1,6 +1,6 @@
 import type { ReplyOf, RequestOf, createJob, sealJob } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { compareKey } from '../../core/submission-key.js';
+import { compareKey } from '../../core/idempotency-key.js';
 import type { MemoryJob, MemoryContext } from './data.js';
 
 type Create = RequestOf<typeof createJob>;
@@ -30,7 +30,7 @@ export function claimKey({ data, clock }: MemoryContext, { spec, key }: Create):
   if (key) data.keys.set(toRowKey(key), { job: spec.job, digest: key.digest, createdAt: clock.now() });
 }
 
-/** Stores the digest of the complete body with the submission key of the job. */
+/** Stores the digest of the complete body with the idempotency key of the job. */
 export function sealKey({ data }: MemoryContext, { job, digest }: RequestOf<typeof sealJob>): void {
   for (const held of data.keys.values()) if (held.job === job) held.digest = digest;
 }

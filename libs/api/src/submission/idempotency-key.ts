@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Fault, type SubmissionKey, clusterToken, submissionKeyPattern } from '@das/contracts';
+import { Fault, type IdempotencyKey, clusterToken, idempotencyKeyPattern } from '@das/contracts';
 import type { CheckedSubmission } from './checked-submission.js';
 
 /**
@@ -8,7 +8,7 @@ import type { CheckedSubmission } from './checked-submission.js';
  */
 export function parseKey(text: string): string {
   const key = /^"(.*)"$/.exec(text)?.[1] ?? text;
-  if (submissionKeyPattern.test(key)) return key;
+  if (idempotencyKeyPattern.test(key)) return key;
   throw new Fault('REQUEST_INVALID', 'the Idempotency-Key is not valid', {
     field: 'Idempotency-Key',
     expected: '1 to 255 visible ASCII characters',
@@ -20,7 +20,7 @@ export function parseKey(text: string): string {
 const recipe = 'das-submission-1';
 
 /**
- * A submission key and the digest of the submitted body. The digest covers the values that describe the job. It does not cover values that
+ * An idempotency key and the digest of the submitted body. The digest covers the values that describe the job. It does not cover values that
  * change with a retry: multipart boundaries, job IDs, traces and the node that receives the submission.
  */
 export class KeyedBody {
@@ -48,18 +48,18 @@ export class KeyedBody {
     this.#hash.update(bytes);
   }
 
-  /** Returns the submission key without a digest, because items are still arriving. */
-  getPartialKey(): SubmissionKey {
+  /** Returns the idempotency key without a digest, because items are still arriving. */
+  getPartialKey(): IdempotencyKey {
     return { owner: this.owner, key: this.key };
   }
 
-  /** Returns the submission key with the digest of the complete body. */
-  getKey(): SubmissionKey & { digest: string } {
+  /** Returns the idempotency key with the digest of the complete body. */
+  getKey(): IdempotencyKey & { digest: string } {
     return { owner: this.owner, key: this.key, digest: this.#hash.copy().digest('hex') };
   }
 }
 
-/** The fault if the submission key belongs to a job with another body. */
+/** The fault if the idempotency key belongs to a job with another body. */
 export const createKeyReusedFault = (job: string): Fault =>
   new Fault(
     'IDEMPOTENCY_KEY_REUSED',
@@ -70,7 +70,7 @@ export const createKeyReusedFault = (job: string): Fault =>
     },
   );
 
-/** The fault if the submission key belongs to a job whose input is still being uploaded. */
+/** The fault if the idempotency key belongs to a job whose input is still being uploaded. */
 export const createKeyInUseFault = (job: string, node: string): Fault =>
   new Fault(
     'IDEMPOTENCY_KEY_IN_USE',

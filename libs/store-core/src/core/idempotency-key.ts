@@ -1,7 +1,7 @@
 import { type JobState, type ReplyOf, type createJob, limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 
-/** A stored submission key and its job. `state` is undefined if the job was deleted. */
+/** A stored idempotency key and its job. `state` is undefined if the job was deleted. */
 export interface StoredKey {
   readonly job: JobId;
   readonly state: JobState | undefined;
@@ -20,7 +20,7 @@ export interface KeyQuery {
 type Verdict = NonNullable<ReplyOf<typeof createJob>['key']>['verdict'];
 
 /**
- * Decides whether a new job gets its submission key.
+ * Decides whether a new job gets its idempotency key.
  * - `free`: no other job has the key, so the new job gets it.
  * - `own`: the new job already has the key, because the request to create this job was repeated after a lost reply.
  * - All other values: another job has the key. The value says whether both submissions have the same body.

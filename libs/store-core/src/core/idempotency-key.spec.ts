@@ -1,12 +1,12 @@
 import { limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { type StoredKey, compareKey } from './submission-key.js';
+import { type StoredKey, compareKey } from './idempotency-key.js';
 
 const first = 'first' as JobId;
 const second = 'second' as JobId;
 const held: StoredKey = { job: first, state: 'running', digest: 'body', createdAt: 1_000 };
 
-describe('a submission key', () => {
+describe('an idempotency key', () => {
   it.each([
     ['is free if no job has it', undefined, { job: second, digest: 'body' }, 0, 'free'],
     ['is free if its job was deleted', { ...held, state: undefined }, { job: second, digest: 'body' }, 0, 'free'],

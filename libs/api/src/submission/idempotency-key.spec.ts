@@ -1,4 +1,4 @@
-import { KeyedBody, parseKey } from './submission-key.js';
+import { KeyedBody, parseKey } from './idempotency-key.js';
 import { parseSubmission } from './submission.js';
 
 const text = 'def map(item): return item\n';

@@ -1,10 +1,10 @@
-import type { JobState, SubmissionKey } from '@das/contracts';
+import type { JobState, IdempotencyKey } from '@das/contracts';
 import { type KeyQuery, compareKey } from '@das/store-core';
 import type { JobId } from '@das/kernel';
 import type { Query } from '../database/database.js';
 import { nowMs, sql } from '../database/sql.js';
 
-export interface SubmissionKeyRow {
+export interface IdempotencyKeyRow {
   readonly job: JobId;
   readonly state: JobState | null;
   readonly digest: string | null;
@@ -13,16 +13,16 @@ export interface SubmissionKeyRow {
   readonly now: number;
 }
 
-/** Reads and locks a submission key, so that neither the key nor its job can be deleted until the transaction ends. */
-export async function lockKey(query: Query, { owner, key }: SubmissionKey): Promise<SubmissionKeyRow | undefined> {
-  const [row] = await query<SubmissionKeyRow>(
+/** Reads and locks an idempotency key, so that neither the key nor its job can be deleted until the transaction ends. */
+export async function lockKey(query: Query, { owner, key }: IdempotencyKey): Promise<IdempotencyKeyRow | undefined> {
+  const [row] = await query<IdempotencyKeyRow>(
     sql`select job, digest, created_at, (select state from jobs where id = k.job) as state, ${nowMs} as now
      from submission_keys k where owner = ${owner} and key = ${key} for update of k`,
   );
   return row;
 }
 
-export function compareStoredKey(held: SubmissionKeyRow | undefined, ask: KeyQuery): ReturnType<typeof compareKey> {
+export function compareStoredKey(held: IdempotencyKeyRow | undefined, ask: KeyQuery): ReturnType<typeof compareKey> {
   const known = held && {
     job: held.job,
     createdAt: held.created_at,
