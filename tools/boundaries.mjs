@@ -83,7 +83,17 @@ export const projects = {
     node: true,
   },
   'libs/supervisor': {
-    das: ['kernel', 'contracts', 'platform', 'authority', 'atomic-fs', 'cluster-home', 'relay', 'embedded-servers', 'replication'],
+    das: [
+      'kernel',
+      'contracts',
+      'platform',
+      'authority',
+      'atomic-fs',
+      'cluster-home',
+      'relay',
+      'embedded-servers',
+      'replication',
+    ],
     npm: ['zod'],
     node: true,
   },
@@ -94,7 +104,17 @@ export const projects = {
     node: true,
   },
   'libs/ssh': {
-    das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home', 'relay', 'supervisor', 'binary-installer', 'authority'],
+    das: [
+      'kernel',
+      'contracts',
+      'api-client',
+      'platform',
+      'cluster-home',
+      'relay',
+      'supervisor',
+      'binary-installer',
+      'authority',
+    ],
     npm: ['zod', 'p-limit', 'tar'],
     node: true,
   },
@@ -107,7 +127,17 @@ export const projects = {
     node: true,
   },
   'apps/executor': {
-    das: [...services, 'store-client', 'executor-core', 'workers', 'sandbox', 'remote-execution', 'bundles', 'objects', 'atomic-fs'],
+    das: [
+      ...services,
+      'store-client',
+      'executor-core',
+      'workers',
+      'sandbox',
+      'remote-execution',
+      'bundles',
+      'objects',
+      'atomic-fs',
+    ],
     npm: [...common, 'tar'],
     node: true,
   },
@@ -169,7 +199,18 @@ export const page = {
 
 /** Additional imports that tests may use: test fixtures, and the libraries whose contract suites they run. */
 export const inTests = {
-  das: ['testing', 'kernel', 'contracts', 'messaging', 'platform', 'store-core', 'cluster-home', 'relay', 'embedded-servers', 'supervisor'],
+  das: [
+    'testing',
+    'kernel',
+    'contracts',
+    'messaging',
+    'platform',
+    'store-core',
+    'cluster-home',
+    'relay',
+    'embedded-servers',
+    'supervisor',
+  ],
   npm: [
     ...common,
     ...bus,

@@ -1,5 +1,8 @@
 // Generates docs/reference/variables.md from the lists of libs/remote-execution.
-import { notedVariables, sessionVariables } from '../../libs/remote-execution/dist/core/environment/session-variables.js';
+import {
+  notedVariables,
+  sessionVariables,
+} from '../../libs/remote-execution/dist/core/environment/session-variables.js';
 import { joinBlocks } from './markdown.mjs';
 
 const formatNames = (names) => `\`${names.replaceAll(' ', '`, `')}\``;

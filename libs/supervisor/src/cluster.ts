@@ -1,6 +1,13 @@
 import { resolve } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { type ByServer, type ClusterState, getTokenFile, saveRefusal, serverKinds, serverNames } from '@das/cluster-home';
+import {
+  type ByServer,
+  type ClusterState,
+  getTokenFile,
+  saveRefusal,
+  serverKinds,
+  serverNames,
+} from '@das/cluster-home';
 import {
   type Gpu,
   CredentialError,

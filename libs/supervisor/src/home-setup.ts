@@ -2,7 +2,14 @@ import { execFile } from 'node:child_process';
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type HomeRecord, type StoredToken, ensureKeyrings, ensureToken, readHomeRecord, saveRefusal } from '@das/cluster-home';
+import {
+  type HomeRecord,
+  type StoredToken,
+  ensureKeyrings,
+  ensureToken,
+  readHomeRecord,
+  saveRefusal,
+} from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
 import { removeSocketFolder } from '@das/embedded-servers';
 import type { ClusterOptions } from './cluster-options.js';

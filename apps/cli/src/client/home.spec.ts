@@ -3,7 +3,14 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { HomeAccessError, getJoinHome, identify, identifyMachine, resolveEndpoint, resolveHome } from '@das/cluster-home';
+import {
+  HomeAccessError,
+  getJoinHome,
+  identify,
+  identifyMachine,
+  resolveEndpoint,
+  resolveHome,
+} from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { StubCluster } from '../testing/stub-cluster.js';
 

@@ -7,7 +7,14 @@ import type { Command, LaunchContext } from '@das/sandbox';
 import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { PooledWorker } from '@das/workers';
-import { FileService, type Proof, ProofFolder, type ViewChange, type ViewSource, readPlace } from '@das/remote-execution';
+import {
+  FileService,
+  type Proof,
+  ProofFolder,
+  type ViewChange,
+  type ViewSource,
+  readPlace,
+} from '@das/remote-execution';
 import { FakeDialer } from '../testing/streams.js';
 import { ExtentCache } from './extent-cache.js';
 import { CopyJob } from './copy-job.js';

@@ -1,7 +1,13 @@
 import { type Assignment, type JobSpec, type CopySettings } from '@das/contracts';
 import type { Clock, JobId } from '@das/kernel';
 import { lowerProcessLimit } from '@das/remote-execution';
-import { SoftwareViews, ViewLauncher, type ViewTemplate, addViewVariables, probeView } from '@das/remote-execution/view';
+import {
+  SoftwareViews,
+  ViewLauncher,
+  type ViewTemplate,
+  addViewVariables,
+  probeView,
+} from '@das/remote-execution/view';
 import type { ExtentCache } from '../copies/extent-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
 import { CopyPart, type LaunchInView } from '../copies/copy-part.js';

@@ -2,7 +2,13 @@ import type { JobSpec, ProcessLimits, Variables } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { type NodeLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
-import { type Proof, combineVariables, fitProcessLimits, listLowerLimits, readProcessSettings } from '@das/remote-execution';
+import {
+  type Proof,
+  combineVariables,
+  fitProcessLimits,
+  listLowerLimits,
+  readProcessSettings,
+} from '@das/remote-execution';
 import { SecretMask, noMask } from '../script-variables.js';
 import type { JobEnvironment } from './environment.js';
 

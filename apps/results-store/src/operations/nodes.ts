@@ -1,5 +1,12 @@
 import { type NodeRow, type RegisteredNode, takePage } from '@das/contracts';
-import { checkRegistration, checkRemoval, decideAdmission, isTemporary, requireAdmin, toInvitation } from '@das/store-core';
+import {
+  checkRegistration,
+  checkRemoval,
+  decideAdmission,
+  isTemporary,
+  requireAdmin,
+  toInvitation,
+} from '@das/store-core';
 import { type EntityManager, IsNull, Not } from 'typeorm';
 import { NodeEntity } from '../database/entities.js';
 import { inline, nowMs, sql } from '../database/sql.js';

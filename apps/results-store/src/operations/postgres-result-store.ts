@@ -1,6 +1,12 @@
 import { Fault } from '@das/contracts';
 import type { ObjectStorage } from '@das/objects';
-import { type ClaimChecker, type ClaimVerdict, type ResultStore, type StoredClaim, StoreAdapter } from '@das/store-core';
+import {
+  type ClaimChecker,
+  type ClaimVerdict,
+  type ResultStore,
+  type StoredClaim,
+  StoreAdapter,
+} from '@das/store-core';
 import type { JobId } from '@das/kernel';
 import { sleep } from '@das/platform';
 import type { Database } from '../database/database.js';

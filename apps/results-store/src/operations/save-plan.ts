@@ -1,4 +1,11 @@
-import { type SaveDecision, type StoredPart, decideAdvance, decideCancel, decideSave, listOmitted } from '@das/store-core';
+import {
+  type SaveDecision,
+  type StoredPart,
+  decideAdvance,
+  decideCancel,
+  decideSave,
+  listOmitted,
+} from '@das/store-core';
 import { createCancelFailure } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { encodePartKind } from '../tables/codes.js';

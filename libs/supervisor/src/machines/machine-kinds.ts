@@ -3,7 +3,13 @@ import { join } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
 import type { JoinedCluster } from '@das/cluster-home';
 import { unlessAborted, waitsWithoutLimit } from '@das/platform/basics';
-import { type WatchedServer, createPostgresSearch, openSocketFolder, startPostgres, watchServer } from '@das/embedded-servers';
+import {
+  type WatchedServer,
+  createPostgresSearch,
+  openSocketFolder,
+  startPostgres,
+  watchServer,
+} from '@das/embedded-servers';
 import type { ClusterOptions } from '../cluster-options.js';
 import { JoinedNode } from '../joined/joined-node.js';
 import { type Component, BackgroundStart, Resource } from '../lifecycle.js';
