@@ -269,7 +269,7 @@ export const getDrained = defineNodeOperation(
  */
 export const rollCall = defineAnnouncement('execution.roll-call', z.object({ term: z.int().min(1) }), { to: 'worker' });
 
-/** A sandbox job will soon need workers of this kind. Each executor starts them now. The message says nothing else about the job. */
+/** A sandbox job will soon need workers of this kind. Each executor starts them now. The message contains no other data of the job. */
 export const workersExpected = defineAnnouncement(
   'execution.workers-expected',
   z.object({ language: languageSchema, network: z.boolean() }),

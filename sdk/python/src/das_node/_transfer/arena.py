@@ -1,7 +1,7 @@
 """An arena is one file in shared memory with many records: the results of a session, or arguments (ADR 133).
 
 The client owns it. Writers only append, which needs no lock, and the client punches a hole for each record that it frees.
-A record fills whole pages, and begins with its label. So only its writer can tell others a valid reference.
+A record fills whole pages, and begins with its label. So only its writer knows a valid reference.
 
     reference = offset "-" label
     label     = size "-" token
@@ -44,11 +44,11 @@ class Arena:
         return self.close.alive and self._pid == os.getpid()
 
     def read(self, reference: str) -> bytearray:
-        """Returns a copy of a record. Raises `LookupError` if there is none."""
+        """Returns a copy of a record. Raises `LookupError` if it does not exist."""
         return read_record(self._file, reference)
 
     def free(self, reference: str) -> None:
-        """Gives the memory of a record back. Raises `LookupError` if there is none. A finalizer may call it."""
+        """Gives the memory of a record back. Raises `LookupError` if it does not exist. A finalizer may call it."""
         if self.is_open:
             offset, size = _locate(self._file, reference)
             # The label goes first, so that a reader notices the loss.
@@ -85,12 +85,12 @@ def append_record(arena: str, data: bytes | memoryview) -> str | None:
 
 
 def read_record(file: int, reference: str) -> bytearray:
-    """Returns a copy of a record of an open arena. Raises `LookupError` if there is none."""
+    """Returns a copy of a record of an open arena. Raises `LookupError` if it does not exist."""
     offset, size = _locate(file, reference)
     data = bytearray(size)
     if os.preadv(file, [data], offset + HEADER_BYTES) != size:
         raise LookupError('the record in shared memory is incomplete')
-    # The owner may have freed the record meanwhile.
+    # The owner may have freed the record in the meantime.
     _locate(file, reference)
     return data
 

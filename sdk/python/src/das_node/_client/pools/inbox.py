@@ -36,7 +36,7 @@ class Inbox:
         """Frees the results of lost and duplicate attempts, unless the session has calls in flight."""
         if self._arena and not calls:
             end = self._arena.find_end()
-            # Another thread may have sent a call meanwhile. The result of any later call lies behind `end`.
+            # Another thread may have sent a call in the meantime. The result of any later call lies behind `end`.
             if not calls:
                 self._arena.free_before(end)
 
