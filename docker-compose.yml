@@ -44,7 +44,7 @@ x-control: &control
   environment:
     <<: *environment
     DAS_TLS_NAMES: nodes
-    # The containers have neither the files nor the programs of a user, so no job could run in place.
+    # The containers have neither the files nor the programs of a user, so no workspace job could run.
     DAS_INITIAL_CONFIG: sandbox=on ${DAS_INITIAL_CONFIG:-}
     DAS_JAEGER_URL:
     DAS_MQTT_URL:

@@ -91,7 +91,7 @@ async function measureLong(site, job, cases) {
   };
 }
 
-/** Returns the CPU time of the submitter's machine for each MB that a copy reads. The difference of two sizes removes the fixed costs. */
+/** Returns the CPU time of the submitter's machine for each MB that a remote worker reads. The difference of two sizes removes the fixed costs. */
 async function measureCost(site) {
   const job = { ...ordinaryJobs.gzip, command: 'cksum {}' };
   const runs = [];

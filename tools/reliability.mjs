@@ -1,4 +1,4 @@
-// Causes random faults while jobs run in the default mode: in place and on a copy. It needs root for its two machines.
+// Causes random faults while jobs run in the default mode: locally and remotely. It needs root for its two machines.
 // `node tools/reliability.mjs [--faults 200] [--seed N]`. The same seed gives the same faults.
 // `node tools/reliability.mjs --outage SECONDS` instead cuts the link and pauses the submitter, each for this time.
 // With `--series`, a person on one machine interrupts jobs, and types the next command.

@@ -1,4 +1,4 @@
-// Runs ordinary programs on a copy, compares each with a serial loop, and prints the table of docs/internals/programs.md.
+// Runs ordinary programs remotely, compares each with a serial loop, and prints the table of docs/internals/programs.md.
 // `node tools/survey.mjs [TITLE]`. It needs root for its two machines, and installs the programs.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from './test/needs.mjs';
 
-const folder = 'e2e/src/copy/survey';
-const places = { copy: 'on the copy', hint: 'on the copy after one hint', home: 'in place' };
+const folder = 'e2e/src/remote/survey';
+const places = { remote: 'remotely', hint: 'remotely after one hint', home: 'locally' };
 
 const runTool = (name, words, env = {}) =>
   spawnSync(process.execPath, [join(root, 'tools/test', name), ...words], {

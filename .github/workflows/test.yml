@@ -74,6 +74,6 @@ jobs:
           ./das run --sandbox echo ::: ready
           ./das doctor | tee doctor.txt
           ./das down
-          grep -E 'copies: (this machine can run|a hostile job)' doctor.txt
+          grep -E 'remote execution: (this machine can run|a hostile job)' doctor.txt
           grep 'sandbox: bwrap' doctor.txt
           if unshare --map-root-user --mount true; then exit 1; fi

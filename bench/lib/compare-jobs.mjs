@@ -29,10 +29,10 @@ const listInputs = ({ laptop }) =>
 export async function runDas(site, { command }, expected, ...flags) {
   const run = await measure(site, () => site.laptop.das('run', ...flags, command, ':::', ...listInputs(site)));
   if (run.outputs !== expected.outputs) throw new Error(`the outputs of ${command} differ from the outputs of xargs`);
-  const { account } = JSON.parse(await site.laptop.das('job', 'last', '--json'));
-  const { items = 0, fetchedBytes = 0 } = account.machines.find(({ isSubmitter }) => !isSubmitter) ?? {};
+  const { nodeStatistics } = JSON.parse(await site.laptop.das('job', 'last', '--json'));
+  const { items = 0, fetchedBytes = 0 } = nodeStatistics.machines.find(({ isSubmitter }) => !isSubmitter) ?? {};
   console.log(
-    `  ${run.seconds.toFixed(1)} s; cores busy for ${run.cores.join(' and ')} s; the copy: ${items} items, ${Math.round(fetchedBytes / 1e6)} MB`,
+    `  ${run.seconds.toFixed(1)} s; cores busy for ${run.cores.join(' and ')} s; remote: ${items} items, ${Math.round(fetchedBytes / 1e6)} MB`,
   );
   return { ...run, fetchedBytes };
 }

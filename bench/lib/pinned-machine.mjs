@@ -1,4 +1,4 @@
-// A machine of one core, made of a home and a CPU affinity. A node with another home finds no proof of a job, so it runs copies.
+// A machine of one core, made of a home and a CPU affinity. A node with another home finds no workspace manifest of a job, so it runs remote parts.
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from './processes.mjs';

@@ -45,11 +45,11 @@ const environment = {
 
 /** Matches the values that the code in `src/core` may import from `contracts`. The code gets all other values as arguments. */
 const coreValues =
-  '^(?:limits|timelineLimits|accountLimits|hasAccount|backlogMsMin|file(?:Extent|Message)(?:Bytes|Paths)|filePathCharsMax|\\w+AwayPeriods|\\w+Transitions|formatPartId|nameItem|describePart|parsePartId|stopGraceMs|endlessGraceMs|createCancelFailure|isFinalStep|isJobEnded|settingNames|isOutdated|isPermitted|isWithheld|getHostSlots|listWantedHosts|isAvailable|mayOverlap|countNeededSlots|fitsAnySlot|getMode|describeInterrupted|describeUncertain|inDoubtFailure|includesItem|(?:merge|subtract|toItem)Ranges|getOpenInput|getOwner|isLargeEnough|explainNoneFits|appendHint|formatList|shortenList|temporaryLabel|explainPause|lacksNodes|calculateStartGapMs|namesNodes|nodeLimitNames|spareReasons|toLabelledNode|waitingJobsMax|knowsOptions|listNewOptions|toAttemptKey|AttemptLister)$';
+  '^(?:limits|timelineLimits|nodeStatisticsLimits|hasNodeStatistics|backlogMsMin|file(?:Extent|Message)(?:Bytes|Paths)|filePathCharsMax|\\w+AwayPeriods|\\w+Transitions|formatPartId|nameItem|describePart|parsePartId|stopGraceMs|endlessGraceMs|createCancelFailure|isFinalStep|isJobEnded|settingNames|isOutdated|isPermitted|isWithheld|getHostSlots|listWantedHosts|isAvailable|mayOverlap|countNeededSlots|fitsAnySlot|getMode|describeInterrupted|describeUncertain|inDoubtFailure|includesItem|(?:merge|subtract|toItem)Ranges|getOpenInput|getOwner|isLargeEnough|explainNoneFits|appendHint|formatList|shortenList|temporaryLabel|explainPause|lacksNodes|calculateStartGapMs|namesNodes|nodeLimitNames|spareReasons|toLabelledNode|waitingJobsMax|knowsOptions|listNewOptions|toAttemptKey|AttemptLister)$';
 
 /** Matches the values that the web page may import from `contracts` and `client`. Their files must not create schemas. */
 const pageValues =
-  '^(formatBytes|formatDuration|formatShellWords|tryOr|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|getMode|hasAccount|describeInterrupted|describeUncertain|NodeClient|ProblemError)$';
+  '^(formatBytes|formatDuration|formatShellWords|tryOr|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|toCommandOutcome|getMode|hasNodeStatistics|describeInterrupted|describeUncertain|NodeClient|ProblemError)$';
 
 /** Returns the rule that permits only types and the values `names` from the packages that match `regex`. */
 const limitValues = (regex, names, message) => [

@@ -1,13 +1,13 @@
 // Generates docs/reference/paths.md from the lists of libs/remote-execution.
-import { credentialPlaces } from '../../libs/remote-execution/dist/core/copies/credentials.js';
+import { credentialPlaces } from '../../libs/remote-execution/dist/core/remote/credentials.js';
 import {
   cachePlaces,
   downloadPlaces,
   logPlaces,
   settingPlaces,
   softwarePlaces,
-} from '../../libs/remote-execution/dist/core/copies/home-places.js';
-import { tempCaches } from '../../libs/remote-execution/dist/view/temp-files.js';
+} from '../../libs/remote-execution/dist/core/remote/home-places.js';
+import { tempCaches } from '../../libs/remote-execution/dist/mount/temp-files.js';
 import { joinBlocks } from './markdown.mjs';
 
 const sections = [

@@ -125,7 +125,7 @@ export type ExecutorConfig = Readonly<z.output<typeof executorConfig>>;
 /** Injectable {@link executorConfig}. */
 export class ExecutorSettings extends createSettings(executorConfig) {}
 
-/** Sizes above which a node deletes the least recently used entries. `files` applies separately to input files and to the files of copies. */
+/** Sizes above which a node deletes the least recently used entries. `files` applies separately to input files and to the files of remote parts. */
 export const cacheBytesMax = { code: 1024 * mib, files: 8 * 1024 * mib } as const;
 
 /** Returns where pip finds wheels. */
@@ -138,8 +138,8 @@ export const getPipSources = ({ DAS_PIP_SOURCE: source }: ExecutorConfig) =>
 export const getCodeCacheFolder = ({ DAS_CODE_CACHE, DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_CODE_CACHE ?? `${DAS_HOME}/code`, node);
 
-/** Returns the directory for the extents that copies have fetched. No sandbox shows it. */
-export const getCopyCacheFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
+/** Returns the directory for the extents that remote parts have fetched. No sandbox shows it. */
+export const getRemoteCacheFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_HOME, 'copies', node);
 
 /** Returns the directory for the private directories of workers. */

@@ -178,22 +178,24 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     { folder, venv, python, workspace, submittedFrom }: Readonly<Partial<Record<ParserField, string | undefined>>>,
   ): Promise<ReplyOf<typeof inspectScript>> {
     if (workspace !== undefined)
-      return this.#parseInPlace(script, workspace, folder).catch((error: unknown) =>
+      return this.#parseInWorkspace(script, workspace, folder).catch((error: unknown) =>
         createInspectionFault(error, undefined),
       );
     const [usedVenv, version] = script.language === 'python' ? [venv, python] : [];
     const { pools, workspaces } = this.resources.context;
-    // A sandbox protects nothing from a submitter whose job runs in place, so this node need not start one.
+    // A sandbox protects nothing from a submitter whose job runs locally, so this node need not start one.
     const isOwn =
       script.language !== 'javascript' && submittedFrom !== undefined && (await workspaces.isOwn(submittedFrom));
-    const inspected = isOwn ? pools.inPlace.inspect(script, folder) : pools.inspect(script, folder, usedVenv, version);
+    const inspected = isOwn
+      ? pools.workspacePool.inspect(script, folder)
+      : pools.inspect(script, folder, usedVenv, version);
     return inspected.catch((error: unknown) => createInspectionFault(error, usedVenv));
   }
 
-  async #parseInPlace(script: ScriptText, workspace: string, bundle: string | undefined): Promise<Inspection> {
+  async #parseInWorkspace(script: ScriptText, workspace: string, bundle: string | undefined): Promise<Inspection> {
     const { workspaces, pools } = this.resources.context;
     const { interpreter, codeFolder = bundle } = await workspaces.findParser(workspace);
-    return pools.inPlace.inspectWith(interpreter, { ...script, codeFolder });
+    return pools.workspacePool.inspectWith(interpreter, { ...script, codeFolder });
   }
 
   /** Starts fresh workers for a job that has no parts yet, unless this node takes no work. */

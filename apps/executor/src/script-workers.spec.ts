@@ -23,7 +23,7 @@ it('the folder for bundles exists before the first worker starts, because Landlo
   expect((await stat(getCodeCacheFolder(config, node))).isDirectory()).toBe(true);
 });
 
-it('a lazy node keeps no worker and no fork server before the first job, and forks the workers of a command in place', async () => {
+it('a lazy node keeps no worker and no fork server before the first job, and forks the workers of a local command', async () => {
   const { pools } = await openWorkers();
   expect(await readdir(getScratchFolder(config, node))).toEqual([]);
   const worker = await pools.acquire({ job: 'a', generation: 1, language: 'command', isOwnEnvironment: true });

@@ -13,8 +13,8 @@ import {
   getProbeUid,
 } from '@das/sandbox';
 import {
-  InPlacePool,
-  InPlaceRuntimes,
+  WorkspacePool,
+  WorkspaceRuntimes,
   NodeIncompatibleError,
   NodeRuntime,
   PythonRuntime,
@@ -31,7 +31,7 @@ import {
 import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, isInPod } from '@das/platform';
-import { ViewTemplate } from '@das/remote-execution/view';
+import { MountTemplate } from '@das/remote-execution/mount';
 import { type ExecutorConfig, getCodeCacheFolder } from './config.js';
 import type { FolderAccess } from './folders/folder-access.js';
 import { findPermittedVenv, withVenvFolders } from './folders/venv-access.js';
@@ -42,7 +42,7 @@ type WorkersContext = Pick<ServiceContext, 'node' | 'clock' | 'env' | 'createId'
 
 /** Runs the scripts of this node: a pool of workers for each runtime, in the strongest sandbox that works here. */
 export class ScriptWorkers {
-  readonly viewTemplate: ViewTemplate;
+  readonly mountTemplate: MountTemplate;
 
   private constructor(
     readonly pools: WorkerPools,
@@ -54,10 +54,10 @@ export class ScriptWorkers {
     readonly tools: ToolSandbox,
     /** Why scripts do not run in the strongest sandbox. Undefined if they do, or if the node needs none. */
     readonly sandboxWarning: string | undefined,
-    /** Forks the workers of commands in place. */
+    /** Forks the workers of local commands. */
     private readonly forkServer: ForkServerLauncher,
   ) {
-    this.viewTemplate = new ViewTemplate(python.path, tools.scratch.root);
+    this.mountTemplate = new MountTemplate(python.path, tools.scratch.root);
   }
 
   /**
@@ -101,11 +101,15 @@ export class ScriptWorkers {
         root: folder,
         clock,
       });
-      const inPlace = { ...start, slots, launcher: process.platform === 'linux' ? forkServer : new DirectLauncher() };
+      const withoutSandbox = {
+        ...start,
+        slots,
+        launcher: process.platform === 'linux' ? forkServer : new DirectLauncher(),
+      };
       const pools = new WorkerPools(
         families,
         createVenvFinder(sandbox, folders, config),
-        new InPlacePool(inPlace, new InPlaceRuntimes(python)),
+        new WorkspacePool(withoutSandbox, new WorkspaceRuntimes(python)),
         gpus.all.length,
       );
       if (config.DAS_SANDBOX_START === 'eager' && config.DAS_SLOTS > 0) pool.warmSandboxes();
@@ -124,7 +128,7 @@ export class ScriptWorkers {
   /** Resolves when all workers and their child processes have exited. */
   async close(): Promise<void> {
     await this.pools.close();
-    await Promise.all([this.sandbox.close(), this.forkServer.close(), this.viewTemplate.stop()]);
+    await Promise.all([this.sandbox.close(), this.forkServer.close(), this.mountTemplate.stop()]);
     await this.tools.reaper.close();
   }
 }

@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readState } from '@das/cluster-home';
-import type { Proof } from '@das/remote-execution';
+import type { WorkspaceManifest } from '@das/remote-execution';
 import type { Ended } from '../support/command-line.js';
 import { until } from '../support/harness.js';
 import { type Terminal, machineForTests } from '../pages/machine.js';
@@ -14,7 +14,7 @@ export const hold = 'touch held; until [ -e go ]; do sleep 0.05; done';
 /** Returns shell text that expands to `secret`. So no argument list contains the secret, unless `das` puts it there. */
 export const spell = (secret: string): string => `$(printf %s ${secret.slice(0, 4)} ${secret.slice(4)})`;
 
-/** An ordinary user who runs jobs in place. Each test gets a new folder. The constructor adds the hooks for the machine. */
+/** An ordinary user who runs workspace jobs. Each test gets a new folder. The constructor adds the hooks for the machine. */
 export class Submitter {
   #terminal!: Terminal;
 
@@ -31,7 +31,7 @@ export class Submitter {
   get home(): string {
     return dirname(this.folder);
   }
-  get proofs(): string {
+  get manifests(): string {
     return join(this.home, '.local/state/das/workspaces');
   }
 
@@ -47,13 +47,13 @@ export class Submitter {
   readonly waitForFile = (name: string): Promise<boolean> =>
     until(`${name} exists`, async () => readdirSync(this.folder).includes(name));
 
-  /** Waits until the client has added the ID of the job to its proof. The job must not end before that. */
-  readonly readProof = (job: string): Promise<Proof> =>
-    until(`${job} has a proof`, async () => {
-      const text = readdirSync(this.proofs)
-        .map((name) => tryRead(join(this.proofs, name)))
+  /** Waits until the client has added the ID of the job to its manifest. The job must not end before that. */
+  readonly readManifest = (job: string): Promise<WorkspaceManifest> =>
+    until(`${job} has a manifest`, async () => {
+      const text = readdirSync(this.manifests)
+        .map((name) => tryRead(join(this.manifests, name)))
         .find((one) => one.includes(job));
-      return text === undefined ? undefined : (JSON.parse(text) as Proof);
+      return text === undefined ? undefined : (JSON.parse(text) as WorkspaceManifest);
     });
 
   /** Returns what a thief of the admin token has. The cluster must have no TLS. */

@@ -27,7 +27,7 @@ async function trace(line: string, env = {}) {
 
 const toRefusal = (words: string) => ({ code: 2, ran: '', stderr: expect.stringContaining(words) });
 
-describe('--resume in place', () => {
+describe('--resume of a workspace job', () => {
   it('runs the failed and the new items, counts equal ones, and prints the whole output', async () => {
     await trace(`touch b.bad; ${run} ::: a b c`);
     expect(await trace(`rm b.bad; ${resume} ::: d c b a a`)).toMatchObject({

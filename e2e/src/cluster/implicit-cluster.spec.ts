@@ -45,7 +45,7 @@ describe('commands without a running cluster', () => {
     expect(await findSupervisor(home)).toBeDefined();
   });
 
-  it('start no sandbox for jobs in place', async () => {
+  it('start no sandbox for workspace jobs', async () => {
     const supervisor = await findSupervisor(home);
     expect(countRole(supervisor!.pid, 'sandbox')).toBe(0);
   });
@@ -60,7 +60,7 @@ describe('commands without a running cluster', () => {
     });
   });
 
-  it('start it again after `das env`, also on another port, and run items in place', async () => {
+  it('start it again after `das env`, also on another port, and run items locally', async () => {
     const script = `das() { "$NODE" "$DAS" "$@"; }
       eval "$(das env)"
       echo "Authorization: Bearer $DAS_TOKEN" | curl -sSH @- "$DAS_URL/v1/jobs/last/results"

@@ -1,19 +1,19 @@
 // @tier release
-// The default mode under faults: a submitter with two nodes in place, and a second machine that runs a copy.
+// The default mode under faults: a submitter with two local nodes, and a second machine with a remote node.
 import { setTimeout as pause } from 'node:timers/promises';
 import type { PartView } from '@das/contracts';
 import { type Rng, createRng } from '@das/kernel';
 import { explainFailures, testSeed } from '@das/testing/run';
-import { faults } from '../copy/faults.js';
-import { cutLink, listProcesses } from '../copy/link.js';
-import { MovingJob } from '../copy/moving-job.js';
-import { holdInPlace } from '../copy/places.js';
-import { CopySite } from '../copy/site.js';
+import { faults } from '../remote/faults.js';
+import { cutLink, listProcesses } from '../remote/link.js';
+import { MovingJob } from '../remote/moving-job.js';
+import { holdLocally } from '../remote/places.js';
+import { RemoteSite } from '../remote/site.js';
 import { until, waitForEnd } from '../support/harness.js';
 import { findProcesses, signalAll, suspend } from '../support/processes.js';
 
 const slots = { 'node-1': 2, 'node-2': 2, 'lab-2': 4 };
-const site = new CopySite(slots['lab-2'], { nodes: 2, slots: slots['node-1'], detectors: {} });
+const site = new RemoteSite(slots['lab-2'], { nodes: 2, slots: slots['node-1'], detectors: {} });
 
 /** `tools/reliability.mjs` asks for more faults. */
 const faultCount = Number(process.env['FAULTS'] ?? 4);
@@ -78,7 +78,7 @@ describe('a cut link', () => {
   const countAttempts = async (state: string): Promise<number> =>
     (await site.listAttempts()).filter((attempt) => attempt.state === state).length;
 
-  it('repeats no item of a copy, whether it ends during the outage or afterwards', async () => {
+  it('repeats no remote item, whether it ends during the outage or afterwards', async () => {
     const line = `das run --node lab-2 --set items-per-part=1 'sleep ${seconds}; echo x >> o{}' ::: 1 2 3 4`;
     const ended = site.terminal.shell(line);
     await until('all items run', async () => listSleeping().length === 4);
@@ -105,17 +105,17 @@ describe('a paused submitter', () => {
   const isSettled = ({ state, attempts }: PartView): boolean =>
     state === 'committed' || attempts.some(({ node }) => node !== 'lab-2');
 
-  it('leaves the copy all items that have not begun in place', async () => {
-    const { prelude, release } = holdInPlace(site);
+  it('leaves the remote node all items that have not begun locally', async () => {
+    const { prelude, release } = holdLocally(site);
     const line = `das run --set items-per-part=1 'eval "$HOLD"; sleep 1; echo {}' ::: {1..${items}}`;
     const ended = site.terminal.shell(`${prelude}; ${line}`);
-    await until('the copy works', site.hasCommitted);
+    await until('the remote node works', site.hasCommitted);
     {
       using _pause = suspend(listProcesses(site.machines.first));
       // The term of the leader expires in this time.
       await pause(Math.max(outageSeconds, 10) * 1_000);
     }
-    await until('only the items in place are open', async () => {
+    await until('only the local items are open', async () => {
       const parts = await site.rest.parts('last');
       return parts.length === items && parts.every(isSettled);
     }).finally(release);

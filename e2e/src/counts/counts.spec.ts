@@ -56,8 +56,8 @@ it('a part costs the recorded calls', async () => {
 });
 
 it.each([
-  ['the files of one part on a copy', 1],
-  ['the files of 64 parts on a copy at once', 64],
+  ['the files of one remote part', 1],
+  ['the files of 64 remote parts at once', 64],
 ])('%s cost the recorded calls', async (scenario, size) => {
   const { id } = await running
     .node(1)

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type FileChange, type FileRequest, partIdSchema } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { FileService, type Proof, ProofFolder, readPlace } from '@das/remote-execution';
+import { FileService, type WorkspaceManifest, ManifestFolder, readPlace } from '@das/remote-execution';
 import { type Count, exactly } from './gate.js';
 
 const node = 'lab-2';
@@ -13,7 +13,7 @@ const content = Buffer.from('x');
 
 async function openService(home: string, folder: string, onQuestion: () => void): Promise<FileService> {
   fs.mkdirSync(folder);
-  const proof: Proof = {
+  const manifest: WorkspaceManifest = {
     key: 'k',
     cluster: '',
     folder,
@@ -25,11 +25,11 @@ async function openService(home: string, folder: string, onQuestion: () => void)
     umask: 0o022,
     limits: {},
   };
-  const proofs = new ProofFolder({ HOME: home });
+  const manifests = new ManifestFolder({ HOME: home });
   const clock = new FakeClock();
-  (await proofs.create(proof, clock))();
+  (await manifests.create(manifest, clock))();
   const findNodes = async (attempts: unknown[]) => (onQuestion(), attempts.map(() => node));
-  return FileService.open(proof, { proofs, clock, findNodes, tokens: [], note: () => undefined });
+  return FileService.open(manifest, { manifests, clock, findNodes, tokens: [], note: () => undefined });
 }
 
 async function runPart(service: FileService, folder: string, item: number): Promise<void> {

@@ -22,7 +22,7 @@ function readPeaks(): Array<{ readonly pid: number; readonly bytes: number; read
     });
 }
 
-/** Returns the counters of all nodes for ended attempts and for reads of whole jobs, apart from the first read and from second attempts. */
+/** Returns the counters of all nodes for ended attempts and for reads of whole jobs, apart from the first read and from speculative attempts. */
 async function readLeaderCounters(): Promise<string[]> {
   const texts = await Promise.all([1, 2].map((node) => running.node(node).text(api.getMetrics, {})));
   expect(texts[0]).toContain('# TYPE das_leader_job_reads_total counter');

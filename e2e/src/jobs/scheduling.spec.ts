@@ -1,5 +1,5 @@
 // @tier ci
-// What the cluster does for a job without any option: the sizes of parts, second attempts, warm workers, and the report.
+// What the cluster does for a job without any option: the sizes of parts, speculative attempts, warm workers, and the report.
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { runDas } from '../support/command-line.js';
@@ -19,7 +19,7 @@ it('parts begin with one item, and grow when the items prove to be quick', async
   expect(Math.max(...sizes)).toBeGreaterThan(30);
 });
 
-it('a slow item gets a second attempt in the sandbox, but not in place', async () => {
+it('a straggler gets a speculative attempt in the sandbox, but not in a workspace job', async () => {
   using gate = new Gate();
   const rest = running.node(1);
   const last = 11;
@@ -32,14 +32,14 @@ it('a slow item gets a second attempt in the sandbox, but not in place', async (
   const countLive = async (id: string): Promise<number> =>
     (await rest.parts(id)).flatMap(({ attempts }) => attempts).filter(({ state }) => state === 'live').length;
 
-  // The item in place is older, so it would get its second attempt first.
-  const inPlace = await submit('--no-sandbox');
+  // The item of the workspace job is older, so it would get its speculative attempt first.
+  const workspaceJob = await submit('--no-sandbox');
   const sandboxed = await submit(`--sandbox --read ${gate.folder}`);
   await until('the item in the sandbox runs twice', async () => (await countLive(sandboxed)) === 2);
-  expect(await countLive(inPlace)).toBe(1);
+  expect(await countLive(workspaceJob)).toBe(1);
 
   gate.open();
-  for (const id of [inPlace, sandboxed]) {
+  for (const id of [workspaceJob, sandboxed]) {
     await running.waitForEnd(id);
     expect(await rest.results(id)).toBe(lines(last + 1, (item) => item * 2));
   }

@@ -48,12 +48,12 @@ describe('the API server', () => {
     expect(await readOutput(check('--set database.existingSecret=mine'))).not.toContain('das-db');
   });
 
-  it('accepts workers that run copies, and only these get /dev/fuse, /proc and the seccomp profile', async () => {
-    const copies = `helm template ${chart} --set worker.copies.device=example.com/fuse`;
+  it('accepts workers for remote execution, and only these get /dev/fuse, /proc and the seccomp profile', async () => {
+    const remote = `helm template ${chart} --set worker.remoteExecution.device=example.com/fuse`;
     const rights = /example.com\/fuse|procMount: Unmasked|hostUsers: false|das-seccomp.json/g;
-    const worker = await plane.ask(`${copies} -s templates/worker.yaml | kubectl apply --dry-run=server -o yaml -f -`);
+    const worker = await plane.ask(`${remote} -s templates/worker.yaml | kubectl apply --dry-run=server -o yaml -f -`);
     expect(new Set(worker.match(rights)).size).toBe(4);
-    expect((await plane.ask(copies)).match(rights)).toHaveLength(4);
+    expect((await plane.ask(remote)).match(rights)).toHaveLength(4);
   });
 
   it.each([

@@ -8,7 +8,7 @@ describe('das_node on the newest Python', () => {
   const { runPytest } = pythonClusterForTests(pythons.newest, { slots: 3 });
   it('is the newest version that the package declares', async () =>
     expect(await readVersion(pythons.newest)).toBe(pyproject.match(/(?<=Python :: )3\.\d+/g)?.at(-1)));
-  it('passes its tests', () => runPytest(['tests', '--ignore=tests/test_in_place.py']));
+  it('passes its tests', () => runPytest(['tests', '--ignore=tests/test_workspace.py']));
   it('works with the newest joblib', () => runPytest([`${__dirname}/test_joblib.py`]));
   it('passes the tests that need no cluster', () => runUnitTests(pythons.newest));
 });

@@ -26,7 +26,7 @@ def observe(run, where, action):
         warnings.simplefilter(action)
         # The garbage collector can find the leftovers of other tests at any time.
         warnings.simplefilter('ignore', ResourceWarning)
-        # A busy machine makes an item slow, and the cluster then reports its second attempt.
+        # A busy machine makes an item slow, and the cluster then reports its speculative attempt.
         warnings.filterwarnings('ignore', '.*so it also starts on')
         result = run(where)
     return result, sorted((str(one.message), one.category.__name__, one.filename, one.lineno) for one in caught)

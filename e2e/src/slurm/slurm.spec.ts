@@ -13,7 +13,7 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
     expect(await run('das nodes --json')).toMatch(/"sandbox": ?"none"/);
     const printed = await run('cat ~/started; python3 ~/restricted.py das doctor; true');
     expect(printed).toMatch(/ok +python:/);
-    expect(printed).not.toMatch(/sandbox|bubblewrap|landlock|copies:|limits:/i);
+    expect(printed).not.toMatch(/sandbox|bubblewrap|landlock|remote execution:|limits:/i);
     await run('python3 -m venv --without-pip shared/venv');
     expect(await run('das run --sandbox gated.py --range 0:1 --set venv=shared/venv --detach 2>&1; true')).toContain(
       'no sandbox',
@@ -56,7 +56,7 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
     expect(await run(`das alloc remove ${id}; cat $HOME/.local/state/das/*/log/slurm-*`)).toMatch(/no work for 10 s/);
   });
 
-  it('lets a job in place wait for a node, which shares the home and so runs it', async () => {
+  it('lets a workspace job wait for a node, which shares the home and so runs it', async () => {
     const id = await addAllocator('--max 1');
     const line = `WORD=kept das run --range 0:1 --command 'echo $WORD {} $DAS_NODE > written'`;
     expect(await run(`${line} > /dev/null; cat written`)).toMatch(/^kept 0 slurm-/);

@@ -13,7 +13,7 @@ interface Run {
   isReleased: boolean;
 }
 
-/** Sees each start of an item from outside, also on a copy whose changes are discarded. */
+/** Sees each start of an item from outside, also in a remote attempt whose changes are discarded. */
 export class HeldItems {
   readonly runs: Run[] = [];
 

@@ -34,7 +34,7 @@ describe('two hosts with one home', () => {
     const upgrade = `das down; mkdir -p new/libs new/node_modules/@swc; cd /home/.clone
       cp -r --parents package.json libs/binary-installer/lock.json $(sed s,^,dist/, dist/files) dist/files libs/*/python libs/workers/nodejs libs/ssh/scripts ~/new
       cp -r --parents node_modules/acorn node_modules/@swc/wasm-typescript ~/new
-      echo '# newer' >>~/new/libs/remote-execution/python/view.py`;
+      echo '# newer' >>~/new/libs/remote-execution/python/mount.py`;
     await laptop.run(`${upgrade}; cd ~/work; node ~/new/dist/das.js node add 1/m2 1/m3`);
     expect(await listBuilds()).toEqual(expect.arrayContaining([old, expect.not.stringContaining(old!)]));
     expect(await laptop.run('cd work; das run -S 0/:,1/m2 cat ::: name', 'amy')).toBe('amy');

@@ -140,7 +140,7 @@ export async function callDas(
     piped: input !== undefined,
     streamed: input !== undefined,
     terminal: false,
-    // A detached job in place needs a background process as its client.
+    // A detached workspace job needs a background process as its client.
     program: dasProgram,
     out: async (data) => write('stdout', data),
     write: async (stream, bytes) => write(stream, bytes),

@@ -34,9 +34,9 @@ export interface TestClusterOptions {
 /** With `DAS_E2E_PROCESSES=split`, the clusters of all tests have one process for each service. */
 const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
 
-/** The home of the user, in which clients leave their proofs for the nodes. */
+/** The home of the user, in which clients leave their workspace manifests for the nodes. */
 export const userHome = { HOME: mkdtempSync(join(process.env['DAS_TEST_CACHE'] ?? tmpdir(), 'home-')) };
-// The file service of a detached job waits for its cluster through any outage, and stops only when its proof is deleted.
+// The file service of a detached job waits for its cluster through any outage, and stops only when its manifest is deleted.
 afterLastFile(() => rm(userHome.HOME, { recursive: true, force: true, maxRetries: 5 }));
 
 /** A node counts as lost only after a minute of silence. Otherwise a busy machine would cause faults that the test does not expect. */
@@ -109,7 +109,7 @@ async function createScriptFolder(): Promise<string> {
 export class TestCluster implements AsyncDisposable {
   readonly cluster!: Cluster;
   readonly home: string = '';
-  /** The `HOME` of the nodes. A client needs the same one, so that they run its jobs in place. */
+  /** The `HOME` of the nodes. A client needs the same one, so that they run its jobs locally. */
   readonly userFolder: string | undefined;
   /** A folder in which the test and all scripts may read and write. It exists only with the option `hasScriptFolder`. */
   readonly scriptFolder: string = '';

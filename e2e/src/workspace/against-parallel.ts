@@ -1,7 +1,7 @@
 // Runs a line with the real GNU parallel and with `das run`, each on a fresh copy of the same folder.
 import { needs } from '@das/testing/run';
 import { type Terminal, machineForTests } from '../pages/machine.js';
-import { runOnFreshCopy, saveHome } from './differential.js';
+import { runOnFreshRemoteNode, saveHome } from './differential.js';
 
 const files = {
   'project/a.txt': '1\n3\n2\n',
@@ -26,7 +26,7 @@ export function prepareComparison(moreFiles: Readonly<Record<string, string>> = 
   );
 
   async function run(line: string) {
-    const { code, ...rest } = await runOnFreshCopy(terminal, {}, line);
+    const { code, ...rest } = await runOnFreshRemoteNode(terminal, {}, line);
     return { hasSucceeded: code === 0, ...rest };
   }
 

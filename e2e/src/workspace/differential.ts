@@ -8,12 +8,12 @@ import { readTree } from './tree.js';
 export type Place = () => Terminal;
 
 /** The output, the exit code and all files of the home after a run. */
-export type Outcome = Awaited<ReturnType<typeof runOnFreshCopy>>;
+export type Outcome = Awaited<ReturnType<typeof runOnFreshRemoteNode>>;
 
 /** Sends the items of a task to certain nodes. It calls `run` once, with shell lines that precede the command of the task. */
 export type Distribution = (run: (prelude: string) => Promise<Outcome>) => Promise<Outcome>;
 
-/** The paths in the home that belong to the cluster, to the proofs and to the terminals. They survive from run to run. */
+/** The paths in the home that belong to the cluster, to the manifests and to the terminals. They survive from run to run. */
 const keptPaths = ['.local/state/das', 'work-*'];
 /** Programs write these caches by themselves, and their content depends on the time and on the order of the items. */
 const caches = /(?:^|\/)__pycache__$|^\.cache\/fontconfig$/;
@@ -45,7 +45,7 @@ export function saveHome(terminal: Terminal, { files = {}, setup = '' }: Partial
 }
 
 /** Runs a line on a fresh copy of the home. The path is always the same, because compilers write it into their output. */
-export async function runOnFreshCopy(terminal: Terminal, { profile = '' }: Partial<Task>, line: string) {
+export async function runOnFreshRemoteNode(terminal: Terminal, { profile = '' }: Partial<Task>, line: string) {
   await prepare(terminal, [emptyHome, `tar -x -p -f ${terminal.folder}/home.tar`]);
   const { code, stdout } = await terminal.shell(`(set +a; cd ~/project\n${profile}\n${line}\n)`);
   return { code, stdout, tree: readTree(dirname(terminal.folder), ignored) };
@@ -60,8 +60,10 @@ export function compareWithShell(
   it.each(tasks.map((task) => [task.title, task] as const))('%s', async (_, task) => {
     const terminal = place();
     await saveHome(terminal, task);
-    const serial = await runOnFreshCopy(terminal, task, task.serial);
+    const serial = await runOnFreshRemoteNode(terminal, task, task.serial);
     expect(serial).toMatchObject({ code: task.code ?? 0, stdout: expect.stringMatching(task.prints) });
-    expect(await distribute((prelude) => runOnFreshCopy(terminal, task, `${prelude}\n${task.das}`))).toEqual(serial);
+    expect(await distribute((prelude) => runOnFreshRemoteNode(terminal, task, `${prelude}\n${task.das}`))).toEqual(
+      serial,
+    );
   });
 }

@@ -6,7 +6,7 @@ import { scriptTasks } from './tasks/scripts.js';
 
 const openTerminal = machineForTests('das up --nodes 1 --detach');
 
-describe('a script in place equals the serial loop', () => {
+describe('a script in a workspace job equals the serial loop', () => {
   needs('python-build', 'python-newest', 'venv');
   compareWithShell(openTerminal, scriptTasks);
 });

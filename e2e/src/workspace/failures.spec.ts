@@ -5,11 +5,11 @@ import { createTestFolder } from '@das/testing/folder';
 import { readJobId, runDasWith, startProgram } from '../support/command-line.js';
 import { clusterForTests, dasProgram, until } from '../support/harness.js';
 
-describe('the failures of a job in place', () => {
+describe('the failures of a workspace job', () => {
   const home = createTestFolder();
   const otherHome = createTestFolder();
   const toEnv = (HOME: string) => ({ HOME, XDG_STATE_HOME: join(HOME, '.local/state') });
-  // node-2 does not see the proofs, and a node under Landlock runs no copy.
+  // node-2 does not see the manifests, and a node under Landlock runs no remote parts.
   const running = clusterForTests({
     nodes: 2,
 

@@ -20,7 +20,7 @@ const running = clusterForTests({
 });
 
 /**
- * Runs a command in place, and calls `causeFault` while an item of `victim` waits for a gate. Then checks
+ * Runs a command as a workspace job, and calls `causeFault` while an item of `victim` waits for a gate. Then checks
  * the result and the files, and that a waiting item has started again.
  */
 async function runWithFault(rest: Rest, victim: string, causeFault: () => unknown): Promise<void> {
@@ -86,7 +86,7 @@ while [ $(({} % 5)) = 2 -a -e $gate ]; do sleep 0.05; done; echo $(({} * 2))`;
   expect(new Set(named.map((item) => Math.floor(item / 5))).size).toBe(named.length);
 });
 
-describe('a job in place has each result once, and in order', () => {
+describe('a workspace job has each result once, and in order', () => {
   it('if the node of the leader is killed', async () => {
     const { leader, others } = await findRoles(running.node(1));
     await runWithFault(running.node(parseNodeNumber(others[0])), leader, () =>

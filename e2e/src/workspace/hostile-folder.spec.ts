@@ -1,6 +1,6 @@
 // @tier ci
 import { type Terminal, machineForTests } from '../pages/machine.js';
-import { runOnFreshCopy, saveHome } from './differential.js';
+import { runOnFreshRemoteNode, saveHome } from './differential.js';
 
 const inPython = "open(__import__('os').environ['HOME'] + '/attacked', 'a').write(__file__)\n";
 const inShell = '#!/bin/sh\necho "$0" >> ~/attacked\n';
@@ -46,6 +46,6 @@ it.each([
   ['echo a | das run --sandbox ../own/program.py', "['a']\n"],
   ['echo a | das run ../own/functions.py', '1\n'],
 ])('%s runs nothing from the current folder', async (line, stdout) => {
-  const { tree, ...ended } = await runOnFreshCopy(terminal, {}, line);
+  const { tree, ...ended } = await runOnFreshRemoteNode(terminal, {}, line);
   expect({ ...ended, trace: tree['attacked'] }).toEqual({ code: 0, stdout, trace: undefined });
 });

@@ -41,7 +41,7 @@ const listNamed = (notes: string): number[] =>
   [...notes.matchAll(/item \d+ was interrupted and runs again: (\d+)$/gm)].map(([, number]) => Number(number));
 const count = (to: number): string => Array.from({ length: to }, (_, at) => `${at + 1}\n`).join('');
 
-describe('a command in place', () => {
+describe('a command in a workspace job', () => {
   const openTerminal = machineForTests('das up --nodes 1 --detach');
 
   it('repeats only the interrupted items, and names them', async () => {

@@ -4,7 +4,7 @@
 import { needs } from '@das/testing/run';
 import fc from 'fast-check';
 import { type Terminal, machineForTests } from '../pages/machine.js';
-import { runOnFreshCopy, saveHome } from './differential.js';
+import { runOnFreshRemoteNode, saveHome } from './differential.js';
 
 needs('parallel');
 
@@ -25,12 +25,12 @@ beforeAll(() => saveHome((terminal = openTerminal()), { setup }));
 
 async function run(line: string, program: string) {
   const own = line.replace('RUN', program);
-  const { stdout, tree } = await runOnFreshCopy(terminal, {}, `{ ${own}; } > out 2> errors; echo $(($? == 0))`);
+  const { stdout, tree } = await runOnFreshRemoteNode(terminal, {}, `{ ${own}; } > out 2> errors; echo $(($? == 0))`);
   return { hasSucceeded: stdout, out: tree['project/out'] };
 }
 const runParallel = (line: string) =>
   run(`export PARALLEL_HOME=${terminal.folder}; ${line}`, 'parallel --will-cite -k');
-const inProject = async (line: string) => (await runOnFreshCopy(terminal, {}, line)).stdout;
+const inProject = async (line: string) => (await runOnFreshRemoteNode(terminal, {}, line)).stdout;
 
 describe('das run prints the bytes of GNU parallel', () => {
   it.each(lines)('%s', async (line) => {

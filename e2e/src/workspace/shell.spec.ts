@@ -13,7 +13,7 @@ needs('locales', 'make');
 
 const openTerminal = machineForTests('das up --nodes 1 --detach');
 
-describe('a job in place equals the shell', () => compareWithShell(openTerminal, [...smallTasks, ...shellTasks]));
+describe('a workspace job equals the shell', () => compareWithShell(openTerminal, [...smallTasks, ...shellTasks]));
 
 describe('das exec as the shell of make', () => compareWithShell(openTerminal, makeTasks));
 

@@ -9,7 +9,7 @@ import { JobsModule } from './jobs/jobs.module.js';
 import { LocksModule } from './locks/locks.module.js';
 import { ObjectsModule } from './objects/objects.module.js';
 import { listSelectors } from './operations/request-parts.js';
-import { PageModule } from './page/page.module.js';
+import { DashboardModule } from './dashboard/dashboard.module.js';
 import { ProblemFilter } from './problem.filter.js';
 import { MetricsMiddleware } from './shared/metrics.js';
 import { SharedModule } from './shared/shared.module.js';
@@ -18,7 +18,7 @@ import { SubmissionModule } from './submission/submission.module.js';
 // The first route that matches wins. PageModule must come first, because `/v1/jobs/summary` and `/v1/jobs?view=row` also match routes of
 // JobsModule.
 const features = [
-  PageModule,
+  DashboardModule,
   JobsModule,
   ObjectsModule,
   ClusterModule,

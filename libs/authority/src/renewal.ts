@@ -15,7 +15,7 @@ import { type Terms, issueNodeCredential, toNodeCredential } from './node-creden
 /** A request is valid for this time before and after it was signed (ms). Clocks may differ by half of it. */
 const requestMs = 600_000;
 
-const formatProof = ({ node, at, replyKey, certificateRequest = '' }: Omit<RenewalRequest, 'signature'>): string =>
+const formatSignedText = ({ node, at, replyKey, certificateRequest = '' }: Omit<RenewalRequest, 'signature'>): string =>
   `das renew ${node} ${at} ${replyKey} ${certificateRequest}`;
 
 /** One try of a node to renew its credential. */
@@ -39,7 +39,7 @@ export function createRenewal(current: NodeCredential, at: number, certificateRe
       throw new Error('the new credential is for another cluster or node');
     return toNodeCredential(issued, { natsSeed, tlsKey: tls?.key });
   };
-  const signature = signText(natsSeed, formatProof(signed));
+  const signature = signText(natsSeed, formatSignedText(signed));
   return { request: { ...signed, signature, certificate: tls?.certificate }, open };
 }
 
@@ -51,7 +51,7 @@ export async function renewNodeCredential(
   terms: Terms,
 ): Promise<SealedCredential> {
   const { node, at, signature, certificate, certificateRequest } = request;
-  if (known === undefined || !verifyText(known.natsKey, formatProof(request), signature))
+  if (known === undefined || !verifyText(known.natsKey, formatSignedText(request), signature))
     throw new Fault('UNAUTHORIZED', `${node} was removed from the cluster, or has another key than when it joined`, {
       hint: 'run `das node invite` in the cluster, and then the printed `das join` on this machine',
     });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { commandOptionsSchema, commandSchema } from './command.js';
-import { accountSchema } from './values/account.js';
+import { nodeStatisticsSchema } from './values/node-statistics.js';
 import { runningItemSchema } from './running-item.js';
 import { bundlePathSchema, digestSchema, jobIdSchema, nodeIdSchema } from './values/ids.js';
 import {
@@ -193,7 +193,7 @@ export const jobViewSchema = z.object({
   failure: failureSchema.optional(),
   limits: resourceLimitsSchema.optional().describe('resource limits that the user set'),
   sandboxes: weakSandboxesSchema,
-  account: accountSchema
+  nodeStatistics: nodeStatisticsSchema
     .optional()
     .describe('for a job with a workspace or with `hosts`: what each machine has done; omitted in lists'),
 });

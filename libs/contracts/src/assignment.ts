@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { partKindSchema } from './job.js';
 import { attemptRefSchema } from './store/attempt.js';
-import { copyUseSchema, exitCodeSchema } from './values/copies/stored-fit.js';
+import { remoteUseSchema, exitCodeSchema } from './values/remote/stored-fit.js';
 import { count } from './values/ids.js';
 import { limits } from './values/limits.js';
 
@@ -29,9 +29,9 @@ const assigned = attemptRefSchema.extend({
     .boolean()
     .optional()
     .describe('no other part is open and no step follows, so the commit of this part may complete the job'),
-  copy: copyUseSchema
+  copy: remoteUseSchema
     .optional()
-    .describe('the node may run the part on a copy; after `trial`, it returns the part if an item fails'),
+    .describe('the node may run the part remotely; after `trial`, it returns the part if an item fails'),
   confirmedCodes: z
     .array(exitCodeSchema)
     .max(255)
@@ -55,7 +55,7 @@ const timeSliceSchema = z.object({
 });
 export type TimeSlice = z.infer<typeof timeSliceSchema>;
 
-/** An attempt that the leader assigns to a node: of a step, or of the items [from, to) as the only or as a second attempt. */
+/** An attempt that the leader assigns to a node: of a step, or of the items [from, to) as the only or as a speculative attempt. */
 export const assignmentSchema = z.discriminatedUnion('kind', [
   assigned.extend({ kind: partKindSchema.exclude(['map']) }),
   z.discriminatedUnion('second', [
@@ -65,7 +65,7 @@ export const assignmentSchema = z.discriminatedUnion('kind', [
         .optional()
         .describe('limits the duration of the part; the commit returns the remaining items to the leader'),
     }),
-    // A second attempt must reach the slow item, so it has no time slice.
+    // A speculative attempt must reach the straggler, so it has no time slice.
     assignedItems.extend({
       second: z
         .literal(true)
@@ -75,7 +75,7 @@ export const assignmentSchema = z.discriminatedUnion('kind', [
 ]);
 export type Assignment = z.infer<typeof assignmentSchema>;
 
-export const isSecondAttempt = (assignment: Assignment): boolean =>
+export const isSpeculative = (assignment: Assignment): boolean =>
   assignment.kind === 'map' && assignment.second === true;
 
 export const findTimeSlice = (assignment: Assignment): TimeSlice | undefined =>

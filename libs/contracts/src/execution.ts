@@ -15,9 +15,9 @@ import {
 } from './job.js';
 import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
-import { refusalTopicSchema } from './values/account.js';
-import { copyProgressSchema } from './values/copies/copy-progress.js';
-import { exitCodeSchema } from './values/copies/stored-fit.js';
+import { refusalTopicSchema } from './values/node-statistics.js';
+import { remoteProgressSchema } from './values/remote/remote-progress.js';
+import { exitCodeSchema } from './values/remote/stored-fit.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
@@ -69,7 +69,7 @@ export const stopAttempts = defineNodeOperation(
     isTakeBack: z
       .boolean()
       .optional()
-      .describe('the node stops only attempts on a copy that have had no effect, and reports their end'),
+      .describe('the node stops only remote attempts that have had no effect, and reports their end'),
   }),
   z.object({ outcome: z.enum(['stopped', 'staleTerm']), highestTerm: z.int() }),
   { to: 'worker' },
@@ -107,7 +107,7 @@ export const inspectScript = defineNodeOperation(
     workspace: digestSchema.optional().describe('the interpreter of this workspace parses the script'),
     submittedFrom: digestSchema
       .optional()
-      .describe('workspace of the job; a node with its workspace file needs no sandbox'),
+      .describe('workspace of the job; a node with its workspace manifest needs no sandbox'),
     entry: bundlePathSchema.optional().describe('entry of the bundle (default: detected)'),
   }),
   z.object({
@@ -138,8 +138,8 @@ const committedAttemptSchema = z.object({
   fatal: failureSchema.optional(),
   sealed: z.object({ items: z.int() }).optional(),
   ended: z.boolean().optional().describe('the job succeeded with this commit'),
-  isOnCopy: z.boolean().optional().describe('the attempt ran on a copy'),
-  onCopy: copyProgressSchema.optional(),
+  isOnCopy: z.boolean().optional().describe('the attempt ran remotely'),
+  onCopy: remoteProgressSchema.optional(),
   quietExit,
 });
 /** The store has a commit of the attempt. */
@@ -234,7 +234,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   itemMs: z.number().optional().describe('time since the start of the current item or import (ms)'),
   importing: z.boolean().optional().describe('the worker still runs the top-level code of the script'),
   usesLocks: z.boolean().optional().describe('the script has requested a lock'),
-  onCopy: copyProgressSchema.optional(),
+  onCopy: remoteProgressSchema.optional(),
   slots: occupied.slots,
   slot: count('number of the slot; omitted for a queued attempt').optional(),
   jobSlot: occupied.jobSlot,

@@ -2,7 +2,7 @@ import { type TransitionTable, isTerminal } from '@das/kernel';
 import { z } from 'zod';
 import { commandSchema } from './command.js';
 import { storedOptionsSchema } from './job-options.js';
-import { copyUseSchema, pinSchema } from './values/copies/stored-fit.js';
+import { remoteUseSchema, pinSchema } from './values/remote/stored-fit.js';
 import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
@@ -160,7 +160,10 @@ export const jobSpecSchema = z.object({
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
   options: storedOptionsSchema,
   workspace: workspaceSchema.optional(),
-  retriesOnlyCrashes: z.boolean().optional().describe('set for a command in place whose submission has no `retries`'),
+  retriesOnlyCrashes: z
+    .boolean()
+    .optional()
+    .describe('set for a workspace job with a command, if its submission has no `retries`'),
   mayExceedSlots: z.boolean().optional().describe('`concurrency` can give a node more workers than it has slots'),
   paused: z.boolean().optional().describe('no further part starts; this is no option, so that no retry inherits it'),
   cancelling: z
@@ -246,9 +249,9 @@ export const openPartSchema = z.object({
   avoid: nodeIdSchema.optional().describe('node of the last failure; other nodes are preferred'),
   needsMemory: z.boolean().optional().describe('the item was stopped for memory, so its retry occupies more slots'),
   returns: count('number of times that a node returned the part unfinished').optional(),
-  hadSecond: z.boolean().optional().describe('the part has had a second attempt, so it gets no further one'),
+  hadSecond: z.boolean().optional().describe('the part has had a speculative attempt, so it gets no further one'),
   pin: pinSchema.optional(),
-  copy: copyUseSchema.optional().describe('set if the last attempt was assigned to a copy'),
+  copy: remoteUseSchema.optional().describe('set if the last attempt was assigned to a remote node'),
   lostOn: nodeIdSchema
     .optional()
     .describe('the last attempt has ended with the loss of this node, and may still commit'),

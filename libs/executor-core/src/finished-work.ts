@@ -1,4 +1,4 @@
-/* Reads what attempts have finished without a commit. A node in place writes a journal, and a copy leaves a record (ADR 129). */
+/* Reads what attempts have finished without a commit. A local node writes a journal, and a remote node leaves a record (ADR 129). */
 import type { Range } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { splitRecordedRows } from './core/journal/recorded-part.js';
@@ -14,7 +14,7 @@ interface JournalFiles {
   fenceAndRead(name: string): Promise<string | undefined>;
 }
 
-/** The record of a part of a copy. */
+/** The record of a remote part. */
 interface RecordFile extends Range {
   readonly part: string;
   readonly record: {
@@ -42,7 +42,7 @@ export async function takeOverJournals(
   return { journals, boot, isLost };
 }
 
-/** Returns the results that copies have recorded as JSON, and the parts of which only some changes were made. @throws file system errors. */
+/** Returns the results that remote nodes have recorded as JSON, and the parts of which only some changes were made. @throws file system errors. */
 export async function readRecordedItems(files: readonly RecordFile[]) {
   const results: Array<{ item: number; json: string }> = [];
   const uncertain: Range[] = [];

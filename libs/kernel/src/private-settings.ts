@@ -1,5 +1,5 @@
 /*
- * Decides which settings in /etc a sandbox or a copy lacks although every user of the machine may read them. Programs of the distribution
+ * Decides which settings in /etc a sandbox or a remote worker lacks although every user of the machine may read them. Programs of the distribution
  * need their settings, so a list of permitted names would always be incomplete.
  */
 

@@ -71,7 +71,7 @@ export const commonConfig = z.object({
     'Folder with the Unix sockets `bus` and `api`, which lead to the broker and to the API. TLS still verifies the host in the URL of the broker. The supervisor of a node behind a relay sets it. Default: direct connections.',
   ).meta({ isSaved: false }),
   DAS_JOINED_URLS: textSetting(
-    'Addresses at which this node reaches the API, separated by commas. The files of a copy travel through them if the node cannot reach the address that an API node announces. `das join` sets it.',
+    'Addresses at which this node reaches the API, separated by commas. The files of remote workers travel through them if the node cannot reach the address that an API node announces. `das join` sets it.',
   ).meta({ isSaved: false }),
   DAS_TOKEN_FILE: textSetting(
     'File with the cluster token for the message bus and REST (mode 0600). Unlike DAS_TOKEN, it does not appear in process lists.',

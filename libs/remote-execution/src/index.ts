@@ -1,8 +1,8 @@
 export { listAncestors, shortenPath } from './core/path-names.js';
 export { toStamp, toTypedPath } from './core/paths.js';
-export { measureClockOffset } from './core/copies/clock-offset.js';
-export { PathPatterns } from './core/copies/path-patterns.js';
-export { LinkMeter } from './core/copies/link-meter.js';
+export { measureClockOffset } from './core/remote/clock-offset.js';
+export { PathPatterns } from './core/remote/path-patterns.js';
+export { LinkMeter } from './core/remote/link-meter.js';
 export {
   type KnownFile,
   type WantedExtent,
@@ -10,25 +10,25 @@ export {
   listNextExtents,
   measureExtent,
   selectNeighbours,
-} from './core/copies/batches.js';
-export { hasOwnZone } from './core/copies/zones.js';
+} from './core/remote/batches.js';
+export { hasOwnZone } from './core/remote/zones.js';
 export { comparePlaces, isSameMachine } from './core/places.js';
 export {
   type Ending,
-  type JobAccount,
+  type NodeStatisticsPrinter,
   type JobNote,
   type LogStamp,
-  type Proof,
+  type WorkspaceManifest,
   type SeriesPlace,
-  type ProvenCode,
+  type ManifestCode,
   findForgery,
-} from './core/proof.js';
+} from './core/manifest.js';
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
-export { credentialPlaces } from './core/copies/credentials.js';
-export { type Include, explainRefusal, includeFile } from './core/copies/refusals.js';
+export { credentialPlaces } from './core/remote/credentials.js';
+export { type Include, explainRefusal, includeFile } from './core/remote/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
-export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';
+export { ManifestFolder, createWorkspaceKey, toWorkspaceId } from './manifests/manifest-folder.js';
 export {
   type Member,
   describeSeries,
@@ -46,24 +46,24 @@ export {
   type Extent,
   type Listing,
   type SoftwareUser,
-  type View,
-  type ViewChange,
-  type ViewSource,
+  type Mount,
+  type MountChange,
+  type MountSource,
   noWrites,
-} from './view/ports.js';
+} from './mount/ports.js';
 export { type InputFile, type Intent, findChangedInputs, findInDoubt, findUnflushed } from './core/intents.js';
 export { type NamedFile, NamedFiles, readInputStamp } from './machine/named-files.js';
-export { IntentFolder } from './proofs/intent-folder.js';
+export { IntentFolder } from './manifests/intent-folder.js';
 export { Flusher } from './service/flusher.js';
-export { JournalFolder } from './proofs/journal-folder.js';
-export { type ProofRequest, proofRequestSchema } from './proofs/schema.js';
-export { ItemPaths } from './proofs/item-paths.js';
+export { JournalFolder } from './manifests/journal-folder.js';
+export { type ManifestRequest, manifestRequestSchema } from './manifests/schema.js';
+export { ItemPaths } from './manifests/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
 export { readSavedIncludes } from './machine/saved-includes.js';
 export { findLinkedFiles, toInodeKey } from './service/job-rules.js';
-export { Returns, endProof } from './service/returns.js';
+export { Returns, endManifest } from './service/returns.js';
 export { findLateReplay } from './service/find-late-replay.js';
-export { tidyProofs } from './service/tidy-proofs.js';
+export { tidyManifests } from './service/tidy-manifests.js';
 export { FileService } from './service/file-service.js';
 export { toRefusedReply } from './service/refusal.js';
 export { StreamServer } from './stream/stream-server.js';
@@ -71,4 +71,4 @@ export { FrameSocket, heartbeatMs } from './stream/frame-socket.js';
 export { type Frame, FrameError } from './stream/frames.js';
 export { acceptSession, offerSession } from './stream/session.js';
 export { StreamKey } from './stream/stream-key.js';
-export { markAnnounced } from './proofs/announcements.js';
+export { markAnnounced } from './manifests/announcements.js';

@@ -1,4 +1,4 @@
-"""Marks the processes of a worker in place, which has neither a user ID nor a PID namespace of its own. A daemon leaves
+"""Marks the processes of a local worker, which has neither a user ID nor a PID namespace of its own. A daemon leaves
 the session of the worker, and `env -i` removes the mark from its environment. But each process inherits its resource
 limits. Linux has not enforced the limit of file locks since 2.4.25, so that limit can hold a mark."""
 

@@ -115,7 +115,7 @@ class Reaper:
             self._cgroups.limit(request['limit'], request['limits'])
             self._watch_memory(request['limit'], request['limits'])
             if 'perProcess' in request:
-                self._prepare_in_place(request['limit'], request['perProcess'])
+                self._prepare_workspace_job(request['limit'], request['perProcess'])
             send({'limited': request['limit']})
         elif 'limitHits' in request:
             send({'limitHits': request['limitHits'], **self._count_limit_hits(request['limitHits'])})
@@ -135,7 +135,7 @@ class Reaper:
         if worker['uid'] is not None:
             self._user_ids.adopt(worker['uid'])
 
-    def _prepare_in_place(self, pid: int, limits: JsonObject) -> None:
+    def _prepare_workspace_job(self, pid: int, limits: JsonObject) -> None:
         limit_process(pid, limits)
         if pid in self._watched:
             set_mark(pid, self._watched[pid]['mark'])

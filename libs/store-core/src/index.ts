@@ -11,7 +11,7 @@ export {
 } from './ports/result-store.js';
 export { decideCommit, isSameCommit, type RepeatedCommit, type Committed } from './core/commit.js';
 export { type JobNode, type NodeWork, addNodeWork, listFits } from './ports/job-nodes.js';
-export { createAccount } from './ports/account.js';
+export { createNodeStatistics } from './ports/node-statistics.js';
 export { checkRows } from './core/commit-check.js';
 export {
   createPart,

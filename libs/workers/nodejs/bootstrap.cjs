@@ -44,7 +44,7 @@ async function main() {
   }
   // The title replaces this text in `ps`.
   process.title = process.argv[1] ?? process.title;
-  // An interpreter in place starts in the folder of the submitter, because relative search paths depend on it.
+  // A local interpreter starts in the folder of the submitter, because relative search paths depend on it.
   if (process.env.DAS_WORKER_FOLDER !== undefined) process.chdir(process.env.DAS_WORKER_FOLDER);
   const head = JSON.parse(take(take(5).readUInt32LE(0)).toString());
   const modules = new Map();

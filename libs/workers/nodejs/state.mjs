@@ -19,7 +19,7 @@ const two32 = 2 ** 32;
 export class State {
   path = resolve(file);
   fd = openSync(file, 'r+');
-  /** Set in place. A shutdown also ends the programs that the functions call, so no later result may count. */
+  /** Set in a local worker. A shutdown also ends the programs that the functions call, so no later result may count. */
   exitsInShutdown = false;
   /** The folder for files that the script writes, if the job returns them. */
   output;

@@ -19,7 +19,7 @@ def take(size: int) -> bytes:
     return taken
 
 
-# An interpreter in place starts in the folder of the submitter, because relative search paths depend on it.
+# A local interpreter starts in the folder of the submitter, because relative search paths depend on it.
 if 'DAS_WORKER_FOLDER' in os.environ:
     os.chdir(os.environ['DAS_WORKER_FOLDER'])
 head = json.loads(take(int.from_bytes(take(5)[:4], 'little')))

@@ -88,7 +88,7 @@ def test_thousands_of_unread_results_hold_no_descriptor_and_no_shared_memory(poo
     results = pool.map(make_array, range(2_000), [9_000] * 2_000)
     wait_until(lambda: results.done == 2_000)
     assert len(os.listdir('/proc/self/fd')) < before + 20
-    # A second attempt can end after the last call.
+    # A speculative attempt can end after the last call.
     wait_until(lambda: pool.submit(abs, 1).result(TIMEOUT) and os.stat(to_path(inbox)).st_blocks == 0)
     assert [array[0] for array in results] == list(range(2_000))
 

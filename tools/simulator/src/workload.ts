@@ -18,7 +18,7 @@ export interface JobPlan {
   readonly crashes: InjectedFailures;
   /** In its first `unstableTries` tries, `split` returns other items and then crashes. The job must then restart with a new generation. */
   readonly unstableTries: number;
-  /** The job is a command in place whose items must not repeat. */
+  /** The job is a workspace command whose items must not repeat. */
   readonly hasEffects?: boolean;
   /** The output is staged before its commit. */
   readonly staged: boolean;
@@ -131,7 +131,7 @@ export const nodeCapacity = { slots: 2, gpus: 1, workerMemoryBytes: 2 ** 31 } as
 const needs = [{ cpus: 2 }, { gpus: 1 }, { limits: { memoryBytes: 2 ** 30 + 1 } }] as const;
 const needsPeriod = 12;
 
-/** Draws the options that a job of any shape can have: a placement, a deadline, and options for second attempts. */
+/** Draws the options that a job of any shape can have: a placement, a deadline, and options for speculative attempts. */
 function drawExtras(rng: Rng, contact: NodeId): Shape['options'] {
   return {
     ...(rng() < 0.15 && { placement: { name: [...new Set([contact, 'n2'])] } }),
@@ -157,7 +157,7 @@ const toBasicSpec = (name: string, contact: NodeId) =>
     contact,
   }) as const;
 
-/** The node on the machine of the person who submits all jobs in place. */
+/** The node on the machine of the person who submits all workspace jobs. */
 export const submitterNode = parseNodeId('n1');
 const workspace = { id: codeDigest, ownNodes: [submitterNode], mayCopy: true };
 
@@ -172,7 +172,7 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
   return { ...plan, spec: { ...plan.spec, workspace, options: { ...options, ...(placement && { placement }) } } };
 }
 
-/** Creates a command in place. Its items are short or long, some fail once, and its user may cancel and retry it. */
+/** Creates a workspace command. Its items are short or long, some fail once, and its user may cancel and retry it. */
 function drawCommand(rng: Rng, name: string, contact: NodeId, submitAtMs: number): JobPlan {
   const isLong = rng() < 0.4;
   const items = drawBetween(rng, 1, isLong ? 24 : 160);
@@ -184,7 +184,7 @@ function drawCommand(rng: Rng, name: string, contact: NodeId, submitAtMs: number
   };
 }
 
-/** Creates a command in place whose items all take the same time, and must not repeat. */
+/** Creates a workspace command whose items all take the same time, and must not repeat. */
 export function createCommand(name: string, contact: NodeId, atMs: number, items: number, msPerItem: number): JobPlan {
   const { spec, ...plan } = createPlainJob(contact, atMs, items, msPerItem);
   const command = { ...onceSpec, once: false, perItem: true };
@@ -247,7 +247,7 @@ function toOpenJob(plan: JobPlan, variant: number): JobPlan {
   return { ...plan, spec: { ...plan.spec, input: { kind: 'blocks', open } }, blockItems, sealedBy };
 }
 
-/** Gives half of the jobs a slow item. It is often slow enough for a second attempt, and it then sometimes fails in its first try. */
+/** Gives half of the jobs a slow item. It is often slow enough for a speculative attempt, and it then sometimes fails in its first try. */
 function withSlowItem(rng: Rng, plan: JobPlan): JobPlan {
   if (rng() < 0.5) return plan;
   const item = Math.floor(rng() * plan.items);

@@ -18,7 +18,7 @@ import type { ProcessIo } from '../process-io.js';
 import { CliClient } from './cli-client.js';
 
 /**
- * Returns the nodes of the user's homes on this machine that belong to the cluster of `endpoint`, also if they are down. A job in place
+ * Returns the nodes of the user's homes on this machine that belong to the cluster of `endpoint`, also if they are down. A workspace job
  * waits for them. Reads only small files, and sends no request.
  */
 export async function listOwnNodes(

@@ -17,7 +17,7 @@ import { type VariableOptions, readVariables } from '../input/variables.js';
 import { chooseMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
 import { checkLateChanges } from '../modes/series/late-changes.js';
-import { printCauses } from '../output/account.js';
+import { printCauses } from '../output/node-statistics.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
 import { type ModePlan, planMode } from '../plan/mode.js';
@@ -197,7 +197,7 @@ function reportEnd(context: Context, job: JobView): number {
   const { droppedBytes } = job.command ?? {};
   if (droppedBytes !== undefined)
     context.note(`${droppedBytes} bytes of output were dropped; raise --limit step-output`);
-  // A copy can be refused after its command has exited with 0. The files of the command have not arrived then.
+  // A remote attempt can be refused after its command has exited with 0. The files of the command have not arrived then.
   const isLost = job.failure?.code === 'COMMAND_LOST' || job.failure?.code === 'WORKSPACE_UNAVAILABLE';
   const code = isLost ? exitCodes.notRun : getExitCode(job);
   // If the failure has no hint, the command itself failed. Its output normally contains the reason, so nothing more is printed. If the

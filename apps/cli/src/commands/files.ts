@@ -29,8 +29,8 @@ export async function fetchFiles(context: Context<GlobalOptions & Downloads>, id
 async function printTable(context: Context, job: JobView, files: AsyncIterable<OutputFile>): Promise<void> {
   const found: OutputFile[] = [];
   for await (const file of files) found.push(file);
-  if (getMode(job) === 'inPlace')
-    return context.note(`job ${job.id} ran in place, so its files are where its items have written them`);
+  if (getMode(job) === 'workspace')
+    return context.note(`job ${job.id} is a workspace job, so its files are where its items have written them`);
   const advice = job.outputFiles === true ? '' : '; submit it with --output-dir to keep them';
   if (found.length === 0) return context.note(`job ${job.id} has no files${advice}`);
   const rows = found.map((file) => [formatOrigin(file), file.path, file.bytes]);

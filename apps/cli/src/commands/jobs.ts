@@ -1,7 +1,7 @@
 import { type ClusterClient, followJob, readPastEvents, splitLines } from '@das/api-client';
 import { type JobChanges, type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
-import { ProofFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/remote-execution';
 import { withJobHint } from '../client/cli-client.js';
 import { readWholeLines } from '../client/read-whole-lines.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -12,7 +12,7 @@ import { UsageError, parseInteger } from '../core/parse.js';
 import { countOtherSlots } from '../core/status/job-lines.js';
 import { listInterrupted } from '../modes/series/leftovers.js';
 import { continueOpenJob } from '../modes/serving/background.js';
-import { isSubmittedHere, listAllCauses } from '../output/account.js';
+import { isSubmittedHere, listAllCauses } from '../output/node-statistics.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine, readRepeatNotes } from '../output/event.js';
 import { formatJob, hasItems, shortenDigest } from '../output/job.js';
@@ -108,12 +108,12 @@ export async function printJob(
   await context.printEither({ text: printText, json: () => context.print(value, '') });
 }
 
-/** Returns the interrupted items, and the other folders that each copy has read. Only the submitter's machine knows them. */
+/** Returns the interrupted items, and the other folders that each remote node has read. Only the submitter's machine knows them. */
 async function readLocalFacts(job: JobView, { env }: Context['io']) {
   if (job.workspace === undefined) return {};
-  const proofs = new ProofFolder(env);
-  const foldersRead = proofs.getGrants(job.workspace).listReads();
-  const interrupted = await listInterrupted(proofs, job);
+  const manifests = new ManifestFolder(env);
+  const foldersRead = manifests.getGrants(job.workspace).listReads();
+  const interrupted = await listInterrupted(manifests, job);
   return {
     ...(Object.keys(foldersRead).length > 0 && { foldersRead }),
     ...(interrupted.length > 0 && { interrupted }),

@@ -1,13 +1,13 @@
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
-import { ProofFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/remote-execution';
 import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { UsageError, parseOutputName } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { listInterrupted } from '../modes/series/leftovers.js';
-import { printCauses } from '../output/account.js';
+import { printCauses } from '../output/node-statistics.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { readRepeatNotes } from '../output/event.js';
 import { CommandResults, printsBytes } from '../output/items/command-results.js';
@@ -34,7 +34,7 @@ export async function deliverResults(context: Context, id: string, plan: OutputP
   await checkOutputFolder(plan, context.io);
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
-  const [interrupted] = await Promise.all([listInterrupted(new ProofFolder(context.io.env), job), client.learn()]);
+  const [interrupted] = await Promise.all([listInterrupted(new ManifestFolder(context.io.env), job), client.learn()]);
   // The watch of a running job shows these notes itself.
   const repeats = isJobEnded(job.state) ? await readRepeatNotes(client, job) : [];
   for (const note of [...repeats, ...interrupted, ...listRowNotes(job, plan)]) context.note(note);

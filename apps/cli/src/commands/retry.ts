@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, detectLanguage, getMode, isJobEnded } from '@das/contracts';
-import { ProofFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/remote-execution';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient, withoutFlags } from '../context.js';
 import { UsageError, findGiven } from '../core/parse.js';
@@ -41,16 +41,16 @@ export async function retry(given: Context<JobFlags & { readonly all?: boolean }
   const context = withOneClient(withoutFlags(given));
   const client = await context.createClient();
   const found = await withWaitNotes({ client }, client.call(api.getJob, { job: id }));
-  const job = await awaitAbandonedJob({ client, proofs: new ProofFolder(context.io.env) }, found);
-  const continues = getMode(job) === 'inPlace' && !isJobEnded(job.state) && !hasChanges(plan);
+  const job = await awaitAbandonedJob({ client, manifests: new ManifestFolder(context.io.env) }, found);
+  const continues = getMode(job) === 'workspace' && !isJobEnded(job.state) && !hasChanges(plan);
   await (continues ? awaitJob : submitRetry)(context, client, job, plan);
 }
 
 async function submitRetry(context: Context, client: ClusterClient, job: JobView, plan: RetryPlan): Promise<void> {
   const old = await readSubmission(client, job);
   const mode = await recallMode(context, plan.mode, client, job);
-  const { isInPlace } = mode;
-  const code = await recallProgram(context.io.cwd, plan.program, old, isInPlace);
+  const { isWorkspaceJob } = mode;
+  const code = await recallProgram(context.io.cwd, plan.program, old, isWorkspaceJob);
   const downloads = await recallOutputs(context, plan.output, old.origin);
   const output = { ...plan.output, ...downloads, gnu: await recallGnuOptions(context, old.origin) };
   const program = await resolveNewCode(context, mode, code, old);
@@ -58,10 +58,10 @@ async function submitRetry(context: Context, client: ClusterClient, job: JobView
   await checkOutput(output.output, context.io);
   await checkOutputFolder(output, context.io);
   const kept = listKeptSources(old, program);
-  const stored = isInPlace ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
+  const stored = isWorkspaceJob ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
   for (const note of await describeChanges(stored)) context.note(note);
   const gnuOutput = await openGnuOutput(context, output, true);
-  const fields = gnuOutput && prepareRetry(gnuOutput, old, program, isInPlace);
+  const fields = gnuOutput && prepareRetry(gnuOutput, old, program, isWorkspaceJob);
   const { named } = plan.machines;
   const spec = {
     ...withCommandFields(plan.spec, fields),
@@ -103,7 +103,7 @@ async function awaitJob(context: Context, client: ClusterClient, job: JobView, p
   await jobRun.complete(Promise.resolve({ job: { ...view, notes: undefined } }));
 }
 
-/** Returns whether a job in place has a copy of such a file. It reads all other files as they are now. */
+/** Returns whether a workspace job has a copy of such a file. It reads all other files as they are now. */
 const isFrozen = (role: Origin['sources'][number]['role'], job: JobView, old: Submission): boolean =>
   ({ script: old.command === undefined, input: job.inputFiles !== true, include: false })[role];
 
@@ -112,12 +112,12 @@ async function recallProgram(
   cwd: string,
   given: ProgramPlan,
   old: Submission,
-  isInPlace: boolean,
+  isWorkspaceJob: boolean,
 ): Promise<ProgramPlan> {
-  const plan = isInPlace
+  const plan = isWorkspaceJob
     ? given
     : { ...given, ...(await recallIncludes(cwd, given, old)), ...recallCommand(cwd, given, old) };
-  const include = isInPlace ? undefined : plan.include;
+  const include = isWorkspaceJob ? undefined : plan.include;
   const field = findGiven({ '--include': include, '--entry': plan.entry, '--set language': plan.language });
   if (field === undefined || (plan.script ?? plan.command) !== undefined) return plan;
   throw new UsageError(`${field} describes new code, but the retry uses the code of the old job`, {

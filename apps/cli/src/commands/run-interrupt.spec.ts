@@ -81,7 +81,7 @@ describe('an interrupt of das run', () => {
     ['INT TERM TERM', [soon, plain]],
     ['INT INT TERM', [soon, now]],
     ['TERM INT', [plain, now]],
-  ])('of a job in place answers %s with the cancellations %j, and still waits', (signals, expected) => {
+  ])('of a workspace job answers %s with the cancellations %j, and still waits', (signals, expected) => {
     const { messages, requests, interrupt } = setUp();
     interrupt.onAccepted('j-1');
     for (const signal of signals.split(' '))

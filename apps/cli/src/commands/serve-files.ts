@@ -2,14 +2,14 @@ import { api } from '@das/contracts';
 import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/cluster-home';
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type Proof, ProofFolder, toWorkspaceId } from '@das/remote-execution';
+import { type WorkspaceManifest, ManifestFolder, toWorkspaceId } from '@das/remote-execution';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
-import { findOwnProof } from '../modes/serving/background.js';
+import { findOwnManifest } from '../modes/serving/background.js';
 import { serveJob } from '../modes/serving/serve-job.js';
 import { tidyEveryMs, tidyJobs } from '../modes/tidy.js';
-import { createAdviser, pollAccount } from '../output/account.js';
+import { createAdviser, pollNodeStatistics } from '../output/node-statistics.js';
 
 /** Interval at which the service checks that it is still wanted (ms). */
 const checkMs = 500;
@@ -18,31 +18,32 @@ const outageMsMax = 24 * 3_600_000;
 
 /**
  * `das serve-files JOB WORKSPACE`: serves the files of a job, and is the client of a detached one. Prints a line when it has taken over.
- * Ends with the job, whose variables it erases, with its proof, with the nodes of its home, and after a long outage.
+ * Ends with the job, whose variables it erases, with its manifest, with the nodes of its home, and after a long outage.
  */
 export async function serveFiles(context: Context, job: string, [, workspace = '']: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
-  const proofs = new ProofFolder(io.env);
+  const manifests = new ManifestFolder(io.env);
   const stop = new AbortController();
-  const proof = await findOwnProof(proofs, job, workspace);
-  if (proof === undefined) return io.out(`job ${job} has ended, or was not submitted from this machine and account\n`);
+  const manifest = await findOwnManifest(manifests, job, workspace);
+  if (manifest === undefined)
+    return io.out(`job ${job} has ended, or was not submitted from this machine and account\n`);
   const endpoint = await resolveEndpoint(options, io);
   const isHomeRunning = await watchHome(endpoint.home && resolveHome(options, io));
   // This process has no terminal, so its client has no notes.
   const client = new CliClient(endpoint, clock);
   const isWanted = async (): Promise<boolean> =>
     clock.monotonic() - client.respondedAtMs < outageMsMax &&
-    (await proofs.readProof(workspace)) !== undefined &&
+    (await manifests.readManifest(workspace)) !== undefined &&
     isHomeRunning();
   const check = async () => (await isWanted().catch(() => false)) || stop.abort();
   const cancels = [io.onInterrupt(() => stop.abort()), clock.callEvery(checkMs, () => void check())];
   try {
-    if (proof.isDetached === true) cancels.push(await proofs.getClientSigns(workspace).hold(clock));
+    if (manifest.isDetached === true) cancels.push(await manifests.getClientSigns(workspace).hold(clock));
     await succeeds(io.out('ready\n'));
-    await succeeds(serveProof(context, client, { ...proof, job }, stop.signal));
-    // The service stops before the job if the token lacks the scopes for a copy.
+    await succeeds(serveManifest(context, client, { ...manifest, job }, stop.signal));
+    // The service stops before the job if the token lacks the scopes for remote execution.
     for (; !stop.signal.aborted; await sleep(clock, tidyEveryMs, stop.signal)) {
-      await succeeds(tidyJobs(client, proofs, proof));
+      await succeeds(tidyJobs(client, manifests, manifest));
       await check();
     }
   } finally {
@@ -51,18 +52,24 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
 }
 
 /** Serves the files of a job until it ends, or until the signal. @throws the errors of {@link serveJob}. */
-export async function serveProof(
+export async function serveManifest(
   context: Context,
   client: CliClient,
-  proof: Proof & { readonly job: string },
+  manifest: WorkspaceManifest & { readonly job: string },
   signal: AbortSignal,
 ): Promise<void> {
   await succeeds(client.learn(signal));
-  const served = { client, job: proof.job, proof, proofs: new ProofFolder(context.io.env), note: context.note };
+  const served = {
+    client,
+    job: manifest.job,
+    manifest,
+    manifests: new ManifestFolder(context.io.env),
+    note: context.note,
+  };
   const listTokens = () => listKnownTokens(context, client);
   const getHome = () => resolveHome(context.options, context.io);
   await serveJob(
-    { ...served, listTokens, getHome, isTrusted: await isTrusted(context, client, proof.cluster) },
+    { ...served, listTokens, getHome, isTrusted: await isTrusted(context, client, manifest.cluster) },
     signal,
   );
 }
@@ -76,11 +83,16 @@ const lastAdviceMs = 2_000;
 export async function adviseProgram(
   context: Context,
   client: CliClient,
-  { job, key }: Proof & { readonly job: string },
+  { job, key }: WorkspaceManifest & { readonly job: string },
   signal: AbortSignal,
 ): Promise<void> {
   const advise = createAdviser({ ...context, warn: context.note });
-  await pollAccount(client, { id: job, workspace: toWorkspaceId(key) }, { everyMs: adviseEveryMs, signal }, advise);
+  await pollNodeStatistics(
+    client,
+    { id: job, workspace: toWorkspaceId(key) },
+    { everyMs: adviseEveryMs, signal },
+    advise,
+  );
   await succeeds(client.call(api.getJob, { job }, { signal: AbortSignal.timeout(lastAdviceMs) }).then(advise));
 }
 

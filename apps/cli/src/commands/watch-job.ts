@@ -6,7 +6,7 @@ import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { listShares } from '../core/status/share-lines.js';
 import type { ProgressView } from '../form.js';
-import { createAdviser, earlyNotesMs, isSubmittedHere, pollAccount } from '../output/account.js';
+import { createAdviser, earlyNotesMs, isSubmittedHere, pollNodeStatistics } from '../output/node-statistics.js';
 import type { CommandResults } from '../output/items/command-results.js';
 import type { Opening } from '../output/opening.js';
 import { StallWatch } from '../output/stall-watch.js';
@@ -37,7 +37,7 @@ async function learnNodes(client: ClusterClient, signal: AbortSignal): Promise<v
 const sharesMs = 1_000;
 
 /** Keeps the shares in the bar up to date, and prints the advice for a long job. */
-function followAccount(
+function followNodeStatistics(
   context: Context,
   client: ClusterClient,
   job: JobView,
@@ -48,7 +48,7 @@ function followAccount(
   const advise = createAdviser(context);
   let adviceDueMs = clock.monotonic() + earlyNotesMs;
   let isHere: boolean | undefined;
-  void pollAccount(client, job, { everyMs: showShares ? sharesMs : earlyNotesMs, signal }, async (view) => {
+  void pollNodeStatistics(client, job, { everyMs: showShares ? sharesMs : earlyNotesMs, signal }, async (view) => {
     if (showShares === undefined) return advise(view);
     if (clock.monotonic() >= adviceDueMs) {
       adviceDueMs = clock.monotonic() + earlyNotesMs;
@@ -93,7 +93,7 @@ export async function watchJob(
   };
   const note = (message: string): void => show({ event: 'note', job: job.id, at: clock.now(), message });
   const over = new AbortController();
-  followAccount(context, client, job, view, AbortSignal.any([signal, over.signal]));
+  followNodeStatistics(context, client, job, view, AbortSignal.any([signal, over.signal]));
   const follow = async (): Promise<JobView> => {
     await learnNodes(client, AbortSignal.any([signal, over.signal]));
     return followJob(client, job.id, onEvent, signal, {

@@ -14,7 +14,7 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     )
     .option(
       '--trust',
-      'let the machines of the cluster run your jobs on a copy of your files, with your variables; without a URL, applies to the cluster that commands use',
+      'let the machines of the cluster run your jobs with your files and variables; without a URL, applies to the cluster that commands use',
     )
     .action(bound(async () => (await loadLogin()).logIn));
   program

@@ -22,7 +22,7 @@ describe('das run --help', () => {
   });
 
   it.each([
-    'retries=<n> number of retries of a failed item, 0 to 100 (default: 2; a command in place is retried only after a crash)',
+    'retries=<n> number of retries of a failed item, 0 to 100 (default: 2; outside a sandbox, a command is retried only after a crash)',
     'if it has not ended, 1s to 30d (default: none)',
     'Names for --limit: cpu-time=<time> CPU time limit for one item or step, rounded to seconds, 1s to 1d (default: none)',
   ])('states the range and the default: %s', async (text) =>
@@ -47,7 +47,7 @@ it.each([
   ['--limit cpu-time=soon', 'field: --limit cpu-time'],
   ['--limit memory=1G', 'use --memory'],
   ['--set strict-json=off', '--set strict-json\n'],
-  ['--set second-attempts=maybe', 'on or off'],
+  ['--set speculative-attempts=maybe', 'on or off'],
   ['--header maybe', 'on or off'],
 ])('das run refuses %s', async (words, text) => {
   const { code, err } = await stub.das(['run', 'job.py', '--range', '0:1', ...words.split(' ')]);

@@ -62,12 +62,14 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('../commands/jobs.js')).cancel));
   program
     .command('serve-files <id> <workspace>', { hidden: true })
-    .description('answer the nodes that run a job on a copy; das starts this command')
+    .description('serve the files of a job to its remote workers; das starts this command')
     .action(bound(async () => (await import('../commands/serve-files.js')).serveFiles));
   program
-    .command('keep-proofs', { hidden: true })
-    .description('write the workspace files of a program, and serve its files; the Python client starts this command')
-    .action(bound(async () => (await import('../commands/keep-proofs.js')).keepProofs));
+    .command('keep-manifests', { hidden: true })
+    .description(
+      'write the workspace manifests of a program, and serve its files; the Python client starts this command',
+    )
+    .action(bound(async () => (await import('../commands/keep-manifests.js')).keepManifests));
   addJobGroup(program, bound);
 }
 

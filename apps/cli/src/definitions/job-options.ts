@@ -28,7 +28,7 @@ const nodeFlags: Flags = {
     '--sandbox': 'give the items only what you send (default: your folder, programs and variables)',
   },
   code: {
-    '--no-sandbox': 'run in place, even if the cluster prefers a sandbox',
+    '--no-sandbox': 'run with your files and programs, even if the cluster prefers a sandbox',
   },
   scheduling: { '--node <names>': 'nodes that may run the job: names or IDs, separated by commas (default: all)' },
 };

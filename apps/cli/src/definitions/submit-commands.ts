@@ -37,7 +37,7 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     .description(
       'Run a command for each item, as GNU parallel does: {} stands for the item, which is otherwise appended. Options come before the command. ' +
         'Or run a script, a folder or an archive that defines map(item) or main(params). ' +
-        'Items run in place: in your folder, with your programs and variables. With --sandbox, they have only what you send.',
+        'Items run in your folder, with your programs and variables. With --sandbox, they have only what you send.',
     )
     .addHelpText('after', exitCodesHelp)
     .action(bound(async () => (await import('../commands/run/run.js')).run));

@@ -21,7 +21,7 @@ export interface Program {
   readonly isExecutable?: boolean | undefined;
   /** The path of a program as the person has typed it. */
   readonly shown?: string | undefined;
-  /** In place: the real folder to which the name of the script or program is relative. */
+  /** For a workspace job: the real folder to which the name of the script or program is relative. */
   readonly folder?: string | undefined;
 }
 

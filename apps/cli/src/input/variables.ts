@@ -30,7 +30,7 @@ export async function readVariables(
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-/** As in GNU parallel, commas separate names. `_` and exported functions are omitted, because a command in place has them anyway. */
+/** As in GNU parallel, commas separate names. `_` and exported functions are omitted, because a workspace job has them anyway. */
 function listNames(word: string, { env, callerVariables }: Pick<ProcessIo, 'env' | 'callerVariables'>): string[] {
   if (/^@|=/.test(word)) return [word];
   const isFunction = (variable: string): boolean =>

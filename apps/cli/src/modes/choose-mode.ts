@@ -2,15 +2,15 @@ import { resolve } from 'node:path';
 import process from 'node:process';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, getMode } from '@das/contracts';
-import { type JobAccount, ProofFolder } from '@das/remote-execution';
+import { type NodeStatisticsPrinter, ManifestFolder } from '@das/remote-execution';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { isArchive, isFolder } from '../input/code.js';
 import type { ModePlan } from '../plan/mode.js';
 import type { ProgramPlan } from '../plan/program.js';
-import type { ProofSource } from './create-proof.js';
-import { InPlaceMode } from './in-place-mode.js';
+import type { ManifestSource } from './create-manifest.js';
+import { WorkspaceMode } from './workspace-mode.js';
 import { resolveLocalProgram } from './local-program.js';
 import type { JobMode } from './mode.js';
 import { SandboxMode } from './sandbox-mode.js';
@@ -47,7 +47,7 @@ export async function chooseMode(context: Context, plan: ModePlan, script?: stri
   const sandbox = new SandboxMode(context, plan);
   if (needsSandbox(plan, script)) return sandbox;
   const defaults = await readDefaults(await context.createClient());
-  return (plan.sandbox ?? defaults.sandbox) ? sandbox : createInPlaceMode(context, plan, defaults);
+  return (plan.sandbox ?? defaults.sandbox) ? sandbox : createWorkspaceMode(context, plan, defaults);
 }
 
 /** Returns the mode of a retry, which is that of the old job. @throws UsageError if this user cannot retry the job here. */
@@ -60,29 +60,32 @@ export async function recallMode(
   const { io } = context;
   const isSandbox = getMode(job) === 'sandbox';
   if ((plan.sandbox ?? isSandbox) !== isSandbox || (!isSandbox && needsSandbox(plan)))
-    throw new UsageError(`job ${job.id} ran ${isSandbox ? 'in a sandbox' : 'in place'}, and so must its retry`, {
-      field: isSandbox ? '--no-sandbox' : '--sandbox',
-      hint: 'to change this, submit a new job with das run',
-    });
+    throw new UsageError(
+      `job ${job.id} ran ${isSandbox ? 'in a sandbox' : 'without a sandbox'}, and so must its retry`,
+      {
+        field: isSandbox ? '--no-sandbox' : '--sandbox',
+        hint: 'to change this, submit a new job with das run',
+      },
+    );
   if (job.workspace === undefined) return new SandboxMode(context, plan);
-  const earlier = await new ProofFolder(io.env).readNote(job.workspace);
+  const earlier = await new ManifestFolder(io.env).readNote(job.workspace);
   if (earlier === undefined || (earlier.job ?? job.id) !== job.id)
-    throw new UsageError(`job ${job.id} ran in place, but it was not submitted from this account and home`, {
+    throw new UsageError(`job ${job.id} is a workspace job, but it was not submitted from this account and home`, {
       hint: `run das retry ${job.id} where the job was submitted, or submit a new job with das run`,
     });
   if (earlier.folder !== io.cwd) context.note(`the retry runs in ${earlier.folder}, as the old job did`);
-  return createInPlaceMode(context, plan, await readDefaults(client), { ...earlier, id: job.workspace });
+  return createWorkspaceMode(context, plan, await readDefaults(client), { ...earlier, id: job.workspace });
 }
 
 const readDefaults = (client: ClusterClient) => withWaitNotes({ client }, client.call(api.getJobDefaults, {}));
 
-const createInPlaceMode = (
+const createWorkspaceMode = (
   { io, options, note }: Context,
   plan: ModePlan,
-  { cluster, database, user }: JobAccount,
-  earlier?: ProofSource['earlier'],
+  { cluster, database, user }: NodeStatisticsPrinter,
+  earlier?: ManifestSource['earlier'],
 ): JobMode =>
-  new InPlaceMode(
+  new WorkspaceMode(
     {
       io,
       cluster,

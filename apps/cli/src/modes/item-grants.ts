@@ -12,7 +12,7 @@ import type { TypedFile } from '../input/find-files.js';
 import type { FileList } from '../input/list-files.js';
 import type { Draft } from './mode.js';
 
-/** Items beyond this much input grant nothing (bytes), so that a large input is not parsed twice. Their parts run in place. */
+/** Items beyond this much input grant nothing (bytes), so that a large input is not parsed twice. Their parts run locally. */
 const inputBytesMax = 128 * 1024 * 1024;
 /** Later items of a range or a grid grant nothing, because there can be billions of them. */
 const generatedMax = 100_000;
@@ -89,7 +89,7 @@ async function grantInput(
 /** Number of items in one write to the connection. Other tasks may run between two writes. */
 const linesPerChunk = 256;
 
-/** Yields one JSON line for each file of a job in place. No file is opened. @throws UsageError if a file has disappeared. */
+/** Yields one JSON line for each file of a workspace job. No file is opened. @throws UsageError if a file has disappeared. */
 export async function* readPathItems({ files, option }: FileList): AsyncGenerator<Uint8Array, void> {
   for (let at = 0; at < files.length; at += linesPerChunk) {
     const items = files.slice(at, at + linesPerChunk).map((file) => toItem(file, option));

@@ -17,7 +17,7 @@ import {
 import type { ProgramPlan } from '../plan/program.js';
 import type { ProcessIo } from '../process-io.js';
 
-/** Returns the script, program or command of a job in place. Only the file that the user has named is read. @throws UsageError. */
+/** Returns the script, program or command of a workspace job. Only the file that the user has named is read. @throws UsageError. */
 export async function resolveLocalProgram(
   words: readonly string[],
   plan: ProgramPlan,

@@ -21,10 +21,10 @@ export interface Draft extends Pick<SubmissionParts, 'retryOf' | 'input' | 'clos
 
 export type OldCommand = Pick<CommandSpec, 'run' | 'words'>;
 
-/** The two ways to submit a job: in place, or to a sandbox. All methods throw UsageError, and the errors of requests. */
+/** The two ways to submit a job: as a workspace job, or as a sandbox job. All methods throw UsageError, and the errors of requests. */
 export interface JobMode {
-  /** A job in place ends with its client, and belongs to a series (ADR 121). */
-  readonly isInPlace: boolean;
+  /** A workspace job ends with its client, and belongs to a series (ADR 121). */
+  readonly isWorkspaceJob: boolean;
   /** Reads the script, program or command. */
   resolveProgram(words: readonly string[], plan: ProgramPlan): Promise<Program>;
   /** Adds to a program what its items need in this mode. */

@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobOptions, type JobView, Fault, api, checkPermittedLimits, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { ProofFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/remote-execution';
 import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
@@ -24,7 +24,7 @@ import { tidyOpenJobs } from './tidy.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
 export class SandboxMode implements JobMode {
-  readonly isInPlace = false;
+  readonly isWorkspaceJob = false;
   readonly headers = {};
   #housework: Promise<unknown> = Promise.resolve();
 
@@ -64,7 +64,7 @@ export class SandboxMode implements JobMode {
     const all = { ...parts, spec: { ...spec, ...program?.spec, ...sent?.spec }, code: sent?.code, input };
     const job = await submitJob(client, all, `das-${createId()}`, submission);
     // The job runs already, so an error must not end the command. The next command continues this work.
-    this.#housework = Promise.allSettled([tidyOpenJobs(client, new ProofFolder(io.env))]);
+    this.#housework = Promise.allSettled([tidyOpenJobs(client, new ManifestFolder(io.env))]);
     if (job.reused !== undefined)
       note(`resumed ${job.reused.items} of ${formatCount(job.items.total, 'item')} from job ${job.reused.of}`);
     return job;

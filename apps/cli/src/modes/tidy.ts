@@ -2,10 +2,10 @@ import type { ClusterClient } from '@das/api-client';
 import { api, isJobEnded } from '@das/contracts';
 import { type Clock, succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type JobAccount, type ProofFolder, tidyProofs } from '@das/remote-execution';
+import { type NodeStatisticsPrinter, type ManifestFolder, tidyManifests } from '@das/remote-execution';
 import { findJob, stopAbandonedJobs, toEnding } from './series/abandoned-jobs.js';
 
-/** Time for which the proofs of other jobs may delay the end of a command (ms). */
+/** Time for which the manifests of other jobs may delay the end of a command (ms). */
 const tidyMs = 2_000;
 /** Interval at which a process in the background looks for such jobs (ms). */
 export const tidyEveryMs = 5_000;
@@ -16,8 +16,8 @@ export const tidyEveryMs = 5_000;
  */
 export async function tidyJobs(
   client: ClusterClient,
-  proofs: ProofFolder,
-  { cluster, database, user }: JobAccount,
+  manifests: ManifestFolder,
+  { cluster, database, user }: NodeStatisticsPrinter,
   except?: string,
 ): Promise<void> {
   const signal = AbortSignal.timeout(tidyMs);
@@ -26,14 +26,14 @@ export async function tidyJobs(
     if (view === undefined) return 'deleted';
     return isJobEnded(view.state) ? toEnding(view, client.clock.now()) : 'open';
   };
-  await stopAbandonedJobs({ client, proofs, signal });
-  await tidyProofs(proofs, { cluster, database, user, findState }, client.clock.now(), except);
+  await stopAbandonedJobs({ client, manifests, signal });
+  await tidyManifests(manifests, { cluster, database, user, findState }, client.clock.now(), except);
 }
 
-/** Like {@link tidyJobs}, for a caller without a proof of its own. It sends no request unless a proof has variables. */
-export async function tidyOpenJobs(client: ClusterClient, proofs: ProofFolder): Promise<void> {
-  if ((await proofs.list('open')).length === 0) return;
-  await tidyJobs(client, proofs, await client.call(api.getJobDefaults, {}, { signal: AbortSignal.timeout(tidyMs) }));
+/** Like {@link tidyJobs}, for a caller without a manifest of its own. It sends no request unless a manifest has variables. */
+export async function tidyOpenJobs(client: ClusterClient, manifests: ManifestFolder): Promise<void> {
+  if ((await manifests.list('open')).length === 0) return;
+  await tidyJobs(client, manifests, await client.call(api.getJobDefaults, {}, { signal: AbortSignal.timeout(tidyMs) }));
 }
 
 /**
@@ -42,12 +42,12 @@ export async function tidyOpenJobs(client: ClusterClient, proofs: ProofFolder): 
  */
 export async function keepJobsTidy(
   { clock, connect }: { readonly clock: Clock; readonly connect: () => Promise<ClusterClient> },
-  proofs: ProofFolder,
+  manifests: ManifestFolder,
   stop: AbortSignal,
 ): Promise<void> {
   while (!stop.aborted) {
     await sleep(clock, tidyEveryMs, stop);
-    if ((await proofs.list('open')).length > 0)
-      await succeeds(connect().then((client) => tidyOpenJobs(client, proofs)));
+    if ((await manifests.list('open')).length > 0)
+      await succeeds(connect().then((client) => tidyOpenJobs(client, manifests)));
   }
 }

@@ -52,7 +52,7 @@ const inputChars = 40;
 export function formatRunningItems({ items, more, silent }: RunningList): string {
   const rows = items.map(({ item, step, part, input = '', node, ms, memoryBytes }, at) => [
     // The list begins with the oldest item, so an earlier row with the same item is its first attempt.
-    `${item === undefined ? step : item + 1}${items.findIndex((one) => one.part === part && one.item === item) < at ? ' (second attempt)' : ''}`,
+    `${item === undefined ? step : item + 1}${items.findIndex((one) => one.part === part && one.item === item) < at ? ' (speculative attempt)' : ''}`,
     input.length > inputChars ? `${input.slice(0, inputChars - 3)}...` : input,
     node,
     formatDuration(ms),

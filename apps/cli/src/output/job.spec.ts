@@ -1,5 +1,5 @@
 import type { JobView } from '@das/contracts';
-import { createAccount } from '../testing/accounts.js';
+import { createNodeStatistics } from '../testing/node-statistics.js';
 import { view } from '../testing/stub-cluster.js';
 import { formatJob, formatNextSteps, formatOutcome } from './job.js';
 
@@ -27,14 +27,18 @@ describe('das job', () => {
   });
 
   it('names the machines, and counts kept items for none of them', () => {
-    const account = createAccount({ 'node-1': 1, m2: 12 });
-    const text = formatJob({ ...job, account, keptItems: 6, items: { ...job.items, committed: 19 } }, undefined, true);
+    const nodeStatistics = createNodeStatistics({ 'node-1': 1, m2: 12 });
+    const text = formatJob(
+      { ...job, nodeStatistics, keptItems: 6, items: { ...job.items, committed: 19 } },
+      undefined,
+      true,
+    );
     expect(text).toMatch(/19 done \(6 kept\)[^]*machines {4}this machine: 1 item\n {12}m2: 12 items\n/);
   });
 
   it('uses the same names for a failure', () => {
     const failure = { code: 'COMMAND_FAILED', message: 'no', item: 0, node: 'node-1' };
-    const failed = view('failed', { failure, account: createAccount({ 'node-1': 0, m2: 1 }) }) as JobView;
+    const failed = view('failed', { failure, nodeStatistics: createNodeStatistics({ 'node-1': 0, m2: 1 }) }) as JobView;
     expect(formatOutcome(failed, true).join()).toMatch(/1 item succeeded \(this machine 0, m2 1\).*on this machine/);
   });
 
@@ -98,7 +102,7 @@ describe('the hint about the sandbox', () => {
     expect(listHints({ failure: { ...failure, hint: 'rename it' } })).toEqual(['  hint: rename it']));
 
   it.each<[string, Partial<JobView>]>([
-    ['a job in place', { workspace: 'a'.repeat(64) }],
+    ['a workspace job', { workspace: 'a'.repeat(64) }],
     ['a failure of the cluster', { failure: { ...failure, code: 'NODE_NONE_FITS' } }],
   ])('is omitted for %s', (_, job) => expect(listHints(job)).toEqual([]));
 });

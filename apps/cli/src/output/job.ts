@@ -119,7 +119,7 @@ interface JobExtras {
   readonly repeats?: readonly string[];
   readonly causeNotes?: readonly string[];
   readonly interrupted?: readonly string[];
-  /** The places outside the software that each copy has read. */
+  /** The places outside the software that each remote node has read. */
   readonly foldersRead?: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -152,7 +152,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission, isH
     ['code', job.code && formatCode(job.code)],
     ['process', job.command && formatCommandRun(job.command)],
     ['runs', job.workspace && 'in the environment of its submitter'],
-    ['machines', toRows(job.account && listMachineLines(job.account, isHere))],
+    ['machines', toRows(job.nodeStatistics && listMachineLines(job.nodeStatistics, isHere))],
     ['why', toRows(job.causeNotes)],
     ['has read', toRows(Object.entries(job.foldersRead ?? {}).map(formatFoldersRead))],
     ['venv', job.venv],
@@ -237,7 +237,7 @@ const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COM
 /** Returns what a sandbox job lacks, if its code has failed. */
 function formatSandboxHint(job: JobView): string[] {
   const { failure } = job;
-  if (failure === undefined || getMode(job) === 'inPlace') return [];
+  if (failure === undefined || getMode(job) === 'workspace') return [];
   // If several items have failed, the hint of the cluster begins with their number, and may name no remedy.
   const hasRemedy = failure.hint !== undefined && job.items.failed <= 1;
   return hasRemedy || !codes.has(failure.code) ? [] : [`  hint: ${hint}`];

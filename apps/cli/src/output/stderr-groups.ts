@@ -27,7 +27,7 @@ interface Group {
 export class StderrGroups {
   readonly #full = new AbortController();
   readonly #groups = new Map<string, Group>();
-  /** The texts that were shown. Retries and second attempts usually repeat them. */
+  /** The texts that were shown. Retries and speculative attempts usually repeat them. */
   readonly #shown = new Map<string, Group>();
   #count = 0;
 

@@ -41,7 +41,7 @@ type Route = (request: IncomingMessage, response: ServerResponse) => void;
 /** A folder with `job.py`, and a fake node with one job that succeeds. */
 export class StubCluster {
   readonly cwd = createTestFolder();
-  /** The proofs in the real home would cause further requests. */
+  /** The manifests in the real home would cause further requests. */
   readonly #userFolder = createTestFolder();
   url = '';
   /** The paths of all requests. */

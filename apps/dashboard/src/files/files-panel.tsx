@@ -24,11 +24,11 @@ export function FilesPanel({ job }: { readonly job: JobView }) {
   const { query } = useRoute();
   const search = useSettled(query.get('search') ?? '', typingMs);
   const item = useSettled(query.get('item') ?? '', typingMs);
-  if (getMode(job) === 'inPlace')
+  if (getMode(job) === 'workspace')
     return (
       <Panel title="Files">
         <p className={ui.message}>
-          This job runs in place, so no file is collected. The files are where the items wrote them.
+          This is a workspace job, so no file is collected. The files are where the items wrote them.
         </p>
       </Panel>
     );

@@ -1,7 +1,7 @@
 import type { JobRow, JobView, Report, Submission } from '@das/contracts';
 import { formatDuration, formatShellWords } from '@das/kernel';
 import { endSentence, formatAge } from '../format.js';
-import { describeCause } from './describe-account.js';
+import { describeCause } from './describe-node-statistics.js';
 
 /** Maximum number of sentences below the name of a job. The report panel shows the notes that do not fit. */
 const sentencesMax = 2;
@@ -16,7 +16,9 @@ export function describeJob(
   // After an error, a note on speed would read as its cause. The report panel still shows it.
   const hasError = job.failure !== undefined;
   // The report sees only idle slots, and would blame long items for a machine that has refused them.
-  const refusal = job.account?.causes.find(({ kind }) => kind === 'clash' || kind === 'access' || kind === 'refused');
+  const refusal = job.nodeStatistics?.causes.find(
+    ({ kind }) => kind === 'clash' || kind === 'access' || kind === 'refused',
+  );
   const ofSpeed = refusal ? [describeCause(refusal, job.id)] : (report?.notes ?? []).map(({ text }) => text);
   const notes = hasError ? [] : ofSpeed;
   // No other part of the page shows the notes about the submission, so they are never left out.

@@ -1,4 +1,4 @@
-import { type JobRow, type JobView, getMode, hasAccount } from '@das/contracts';
+import { type JobRow, type JobView, getMode, hasNodeStatistics } from '@das/contracts';
 import { type ReactNode, useEffect, useRef } from 'react';
 import { RequestError, useSupport } from '../api.js';
 import { FilesPanel } from '../files/files-panel.js';
@@ -90,8 +90,8 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
           <span className={ui.quiet}>
             submitted {formatAge(now - row.createdAt)} ago to {job.contact}
             {job.owner !== undefined && job.owner !== 'admin' && ` by ${job.owner}`}
-            {getMode(job) === 'inPlace' && (
-              <span title="The items use the folder and the programs of the submitter, in place or on a copy.">
+            {getMode(job) === 'workspace' && (
+              <span title="The items use the folder and the programs of the submitter, on each machine.">
                 , runs in the environment of its submitter
               </span>
             )}
@@ -135,7 +135,7 @@ function Overview({ job, row }: { readonly job: JobView; readonly row: JobRow })
     <div className={styles.overview}>
       {hasTimeline && <TimelinePanel job={job} row={row} chart={chart} />}
       {hasRunning && !hasEnded(job) && <RunningPanel job={job.id} />}
-      {hasAccount({ ...job, options: job }) && <MachinesPanel job={job} />}
+      {hasNodeStatistics({ ...job, options: job }) && <MachinesPanel job={job} />}
       <div className={styles.pair}>
         {hasReport && <ReportPanel job={job} onPeriod={showPeriod} />}
         {hasFailures ? <FailuresPanel job={job} /> : <Results job={job} isShort />}

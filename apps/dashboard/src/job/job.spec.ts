@@ -1,7 +1,7 @@
-import type { Account, JobRow, JobView, LogLine, PartView, Report } from '@das/contracts';
+import type { NodeStatistics, JobRow, JobView, LogLine, PartView, Report } from '@das/contracts';
 import { type Filters, matchesLine, matchesPartView } from './filters.js';
 import { describeJob, formatCommand } from './describe-job.js';
-import { describeCause, listMachineRows } from './describe-account.js';
+import { describeCause, listMachineRows } from './describe-node-statistics.js';
 import { toFailureCells, toTable } from './result-table.js';
 import { describeSpeedUp, roundParts, toShareRows } from './shares.js';
 
@@ -36,17 +36,17 @@ describe('the shares of time in a report', () => {
   });
 });
 
-describe('the account of a job', () => {
-  const account = {
+describe('the node statistics of a job', () => {
+  const nodeStatistics = {
     machines: [
       { name: 'node-1', isSubmitter: true, items: 1_200 },
       { name: 'm2', items: 6, fetchedBytes: 285 * 2 ** 20 },
     ],
     causes: [{ kind: 'access', machines: ['m2'], message: 'an item reads ~/a' }],
-  } as Account;
+  } as NodeStatistics;
 
   it('has a row for each machine, and one for the kept items', () =>
-    expect(listMachineRows(account, 3)).toEqual([
+    expect(listMachineRows(nodeStatistics, 3)).toEqual([
       ["the submitter's machine (node-1)", '1,200', ''],
       ['m2', '6', '285 MiB'],
       ['kept from earlier jobs', '3', ''],
@@ -54,11 +54,15 @@ describe('the account of a job', () => {
 
   it('replaces the notes on speed below the name of the job', () => {
     const report = { notes: [{ text: 'Put long items first.' }] } as Report;
-    expect(describeJob({ account } as JobView, {} as JobRow, report, 0)).toEqual([expect.stringMatching(/^m2 /)]);
+    expect(describeJob({ nodeStatistics } as JobView, {} as JobRow, report, 0)).toEqual([
+      expect.stringMatching(/^m2 /),
+    ]);
   });
 
   it('says where the flags for a private path are', () =>
-    expect(describeCause(account.causes[0]!, 'j-1')).toMatch(/^m2 .* because an item reads ~\/a\. .*das job j-1 /));
+    expect(describeCause(nodeStatistics.causes[0]!, 'j-1')).toMatch(
+      /^m2 .* because an item reads ~\/a\. .*das job j-1 /,
+    ));
 });
 
 describe('the sentences about a job', () => {

@@ -12,7 +12,7 @@ type Items = 'all' | 'failed';
 
 /**
  * Buttons that run an ended job again: with all items, or only with the items that have no result. The link `Clone and edit` opens the page
- * Submit with the code of the job. Only its submitter can run a job in place again, so the page shows the command instead.
+ * Submit with the code of the job. Only its submitter can run a workspace job again, so the page shows the command instead.
  */
 export function RetryButtons({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
   const isSupported = useSupport('POST /v1/jobs/{id}/retry');
@@ -31,7 +31,7 @@ export function RetryButtons({ job, row }: { readonly job: JobView; readonly row
   const isIncomplete = row.failed > 0 || (job.state !== 'succeeded' && job.items.committed < job.items.total);
   // A job whose input is incomplete cannot be repeated.
   const canRepeat = isSupported && hasEnded(job) && job.items.final;
-  const isInPlace = getMode(job) === 'inPlace';
+  const isWorkspaceJob = getMode(job) === 'workspace';
   const buttons = [
     ...(isIncomplete
       ? [{ items: 'failed', name: job.state === 'cancelled' ? 'Continue' : 'Retry failed' } as const]
@@ -40,9 +40,9 @@ export function RetryButtons({ job, row }: { readonly job: JobView; readonly row
   ];
   return (
     <>
-      {canRepeat && isInPlace && <CommandLine text={`das retry ${job.id}${isIncomplete ? '' : ' --all'}`} />}
+      {canRepeat && isWorkspaceJob && <CommandLine text={`das retry ${job.id}${isIncomplete ? '' : ' --all'}`} />}
       {canRepeat &&
-        !isInPlace &&
+        !isWorkspaceJob &&
         buttons.map(({ items, name }) => (
           <Button key={items} disabled={isPending || isLost} onClick={() => mutate(items)}>
             {name}
@@ -50,7 +50,7 @@ export function RetryButtons({ job, row }: { readonly job: JobView; readonly row
         ))}
       {canCopy && (
         <a className={ui.button} href={`#/submit?from=${job.id}`}>
-          {isInPlace ? 'Clone as a sandbox job' : 'Clone and edit'}
+          {isWorkspaceJob ? 'Clone as a sandbox job' : 'Clone and edit'}
         </a>
       )}
       {error !== null && (

@@ -16,9 +16,9 @@ describe('the draft of a job', () => {
     expect(toInputKind(draft({ input: 'job', source }), functions('split', 'map'))).toBe('job');
   });
 
-  it('does not take the items of a job in place', () => {
+  it('does not take the items of a workspace job', () => {
     const clone = (input?: Submission['input']) =>
-      createDraft({ params: {}, input }, fields, { ...source, isInPlace: true });
+      createDraft({ params: {}, input }, fields, { ...source, isWorkspaceJob: true });
     expect(clone()).toMatchObject({ input: 'lines' });
     expect(clone({ range: [0, 5] })).toMatchObject({ input: 'numbers', to: '5' });
   });

@@ -47,7 +47,7 @@ export interface Draft {
   readonly params: Readonly<Record<string, unknown>>;
   /** The earlier job from which this draft was created. */
   readonly source?:
-    | { readonly id: string; readonly name: string; readonly failed: number; readonly isInPlace?: boolean }
+    | { readonly id: string; readonly name: string; readonly failed: number; readonly isWorkspaceJob?: boolean }
     | undefined;
   /** The submission of that job, without the options that the form shows. */
   readonly original?: Original | undefined;
@@ -156,9 +156,9 @@ export function createDraft(
   const isDefault = (path: string, given: string) =>
     fields.some((one) => one.path === path && one.fallback.split(';')[0] === given);
   const range = input !== undefined && 'range' in input ? input.range : undefined;
-  // A sandbox job cannot use the items of a job in place.
-  const hasFailed = source.failed > 0 && source.isInPlace !== true;
-  const oldItems = source.isInPlace === true ? 'lines' : 'job';
+  // A sandbox job cannot use the items of a workspace job.
+  const hasFailed = source.failed > 0 && source.isWorkspaceJob !== true;
+  const oldItems = source.isWorkspaceJob === true ? 'lines' : 'job';
   return {
     ...defaults,
     kind,

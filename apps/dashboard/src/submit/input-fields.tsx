@@ -33,7 +33,7 @@ export function InputFields(props: InputProps) {
         <p>main(params) runs once, without items.</p>
       ) : (
         <div className={`${ui.segments} ${styles.choices}`}>
-          {source !== undefined && source.isInPlace !== true && (
+          {source !== undefined && source.isWorkspaceJob !== true && (
             <Button aria-pressed={input === 'job'} onClick={() => change({ input: 'job' })}>
               Old job
             </Button>

@@ -103,10 +103,10 @@ function SubmitForm({ draft, fields, change }: FormProps) {
         isBusy={submission.isPending || started.isPending}
         onTry={() => start(started)}
       />
-      {draft.source?.isInPlace === true && (
+      {draft.source?.isWorkspaceJob === true && (
         <p role="note" className={`${ui.panel} ${ui.message}`}>
-          The old job ran in place. This copy is a sandbox job, without the files, programs, variables and stored items
-          of the old job.
+          The old job was a workspace job. The new one is a sandbox job, without the files, programs, variables and
+          stored items of the old job.
         </p>
       )}
       <Problem error={submission.error ?? started.error} />

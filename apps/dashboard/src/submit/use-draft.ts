@@ -49,7 +49,7 @@ export function useDraft(from: string | null) {
         id: job.id,
         name: job.name,
         failed: isOpen ? 0 : job.items.failed,
-        isInPlace: getMode(job) === 'inPlace',
+        isWorkspaceJob: getMode(job) === 'workspace',
       };
       const copy = createDraft(submission, await queries.ensureQueryData(fieldsQuery), source);
       // The items of another job can be used only after that job has ended. If it is still running and its script does not need these

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type LockClient, describeHolder } from '@das/store-client';
-import { type Assignment, Fault, type LockHolder, isSecondAttempt } from '@das/contracts';
+import { type Assignment, Fault, type LockHolder, isSpeculative } from '@das/contracts';
 import type { ScriptLockReply, ScriptLockRequest } from '@das/workers';
 import { type NodeId, assertNever } from '@das/kernel';
 
@@ -32,11 +32,11 @@ export class AttemptLocks {
   ) {
     const { job, generation, part, attempt } = assignment;
     this.#holder = { kind: 'attempt', job, generation, part, attempt, node };
-    this.#isSecond = isSecondAttempt(assignment);
+    this.#isSecond = isSpeculative(assignment);
   }
 
   /**
-   * Returns the result of `run`. Rejects as soon as a second attempt requests a lock, because a lock shows that the item has effects that
+   * Returns the result of `run`. Rejects as soon as a speculative attempt requests a lock, because a lock shows that the item has effects that
    * must not happen twice. The caller must then stop the worker.
    */
   guard<T>(run: Promise<T>): Promise<T> {
@@ -60,7 +60,7 @@ export class AttemptLocks {
 
   /** Replies only after the worker was stopped, so that the script cannot continue without its lock. */
   async #refuse(): Promise<ScriptLockReply> {
-    const reason = 'a second attempt is cancelled if it requests a lock';
+    const reason = 'a speculative attempt is cancelled if it requests a lock';
     this.#cancel?.(new Error(reason));
     if (!this.stopSignal.aborted) await once(this.stopSignal, 'abort');
     return { refusal: 'over', reason };

@@ -15,18 +15,24 @@ import {
   NODE_ID,
 } from '@das/platform';
 import { LockClient, StoreClient } from '@das/store-client';
-import { Flusher, ProofFolder } from '@das/remote-execution';
+import { Flusher, ManifestFolder } from '@das/remote-execution';
 import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
 import { type AskStore, DirectPages, FolderObjectStorage, ObjectClient, OutputStorage } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
-import { ExecutorSettings, cacheBytesMax, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
-import { ExtentCache } from '../copies/extent-cache.js';
-import { FileLink } from '../copies/file-link.js';
-import { ApiRoutes, RendezvousDialer } from '../copies/dialer.js';
-import { Copies } from '../environments/copies.js';
+import {
+  ExecutorSettings,
+  cacheBytesMax,
+  getCommandFolder,
+  getRemoteCacheFolder,
+  getScratchFolder,
+} from '../config.js';
+import { ExtentCache } from '../remote/extent-cache.js';
+import { FileLink } from '../remote/file-link.js';
+import { ApiRoutes, RendezvousDialer } from '../remote/dialer.js';
+import { RemoteEnvironments } from '../environments/remote-environments.js';
 import { chooseEnvironments } from '../environments/choose-environment.js';
-import { ProofChecker } from '../environments/proof-checker.js';
+import { ManifestChecker } from '../environments/manifest-checker.js';
 import { Sandboxes } from '../environments/sandboxes.js';
 import { Workspaces } from '../environments/workspaces.js';
 import { InputFiles, connectForInput } from '../files/input-files.js';
@@ -143,33 +149,37 @@ export class AttemptResources {
   }
 
   #createEnvironments(
-    { folders, viewTemplate, sandbox, sandboxWarning }: ScriptWorkers,
+    { folders, mountTemplate, sandbox, sandboxWarning }: ScriptWorkers,
     variables: ScriptVariables,
     limits: AttemptContext['limits'],
     cluster: string | undefined,
-  ): Pick<AttemptContext, 'environments' | 'workspaces' | 'copies'> {
+  ): Pick<AttemptContext, 'environments' | 'workspaces' | 'remoteEnvironments'> {
     const { node, clock, env, settings, logs, common } = this;
     const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_FOLDER);
     const own = { node, limits, note: logs.note.bind(logs) };
     const warn = (job: JobId) => logs.note(job, 'proc', `on ${node}, ${sandboxWarning}`);
     const sandboxes = new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
-    const proofs = new ProofFolder(env);
+    const manifests = new ManifestFolder(env);
     const workspaces = new Workspaces({
       ...own,
       env,
       clock,
-      proofs,
-      checker: new ProofChecker(proofs, cluster, clock),
+      manifests,
+      checker: new ManifestChecker(manifests, cluster, clock),
     });
-    const copies = new Copies({
+    const remoteEnvironments = new RemoteEnvironments({
       ...own,
       clock,
       folders,
-      template: viewTemplate,
+      template: mountTemplate,
       createLink: (spec) => new FileLink(new RendezvousDialer(this.bus, routes, spec), clock),
-      openCache: () => ExtentCache.open(getCopyCacheFolder(settings, node), cacheBytesMax.files, clock),
+      openCache: () => ExtentCache.open(getRemoteCacheFolder(settings, node), cacheBytesMax.files, clock),
     });
-    return { environments: chooseEnvironments({ node, sandboxes, workspaces, copies }), workspaces, copies };
+    return {
+      environments: chooseEnvironments({ node, sandboxes, workspaces, remoteEnvironments }),
+      workspaces,
+      remoteEnvironments,
+    };
   }
 
   #connectStorage(): Pick<AttemptContext, 'objects' | 'outputStorage' | 'writePage'> {
@@ -205,7 +215,7 @@ export class AttemptResources {
   async close(): Promise<void> {
     this.#stopped.abort();
     this.#cancelTimer();
-    const closing = this.#context?.copies.close();
+    const closing = this.#context?.remoteEnvironments.close();
     await this.logs.flush();
     await Promise.all([this.#workers?.close(), closing]);
     await this.#context?.code.jobBundles.close();

@@ -404,13 +404,13 @@ describe('an attempt that ends with an error', () => {
 });
 
 describe('a take-back', () => {
-  /** Starts an attempt on a copy, and asks for it. The worker exits when the test calls `exit`. */
+  /** Starts a remote attempt, and asks for it. The worker exits when the test calls `exit`. */
   async function askBack(copy: object, options: object = {}, use: Assignment['copy'] = 'trial') {
     let exit = quiet;
     const worker = silent(quiet);
     worker.cancel = () => new Promise((resolve) => (exit = resolve));
     const part = { mustStay: false, discard: jest.fn(), begin: quiet, requestHint: quiet, ...copy };
-    const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, copy: part }) };
+    const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, remotePart: part }) };
     const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
     const publish = jest.fn();
     const context = { node, log: quietLog, bus: { publish, subscribe: async () => quiet } };
@@ -449,21 +449,24 @@ describe('a take-back', () => {
   });
 });
 
-it('lets a copy fetch the inputs of a queued part, and start it while one part returns its files', async () => {
+it('lets a remote node fetch the inputs of a queued part, and start it while one part returns its files', async () => {
   const prefetch = jest.fn();
   const complete = async (_commit: Commit, _worker: PooledWorker, _rows: unknown, onDetached?: () => void) => {
     await flushPromises();
     onDetached?.();
     await new Promise(quiet);
   };
-  const copy = { complete, begin: quiet, watchItems: (pages: unknown) => pages };
-  const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, copy }) };
+  const remotePart = { complete, begin: quiet, watchItems: (pages: unknown) => pages };
+  const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, remotePart }) };
   const worker = printing();
   worker.runtime.run = async (_work, sink) => (
     await sink.addResults(1, Buffer.from('1\n')),
     { kind: 'ended', items: 1 }
   );
-  const tools = toolsWith(new FakeClock(), worker, { environments, copies: { prefetch } } as unknown as AttemptContext);
+  const tools = toolsWith(new FakeClock(), worker, {
+    environments,
+    remoteEnvironments: { prefetch },
+  } as unknown as AttemptContext);
   const context = { node, log: quietLog, bus: { publish: quiet, subscribe: async () => quiet } };
   const shell = new ExecutorShell(
     context as never,

@@ -6,7 +6,7 @@ import { withSpan } from '@das/platform';
 import type { FinishedAttempt } from '../output/pending-commit.js';
 import type { WorkingAttempt } from '../running-items.js';
 import type { AttemptContext } from './attempt-context.js';
-import type { CopyAttempt } from './parts/copy-attempt.js';
+import type { RemoteAttempt } from './parts/remote-attempt.js';
 import { type Slot, throwIfStopped } from './runner.js';
 import type { DivisionListener } from './parts/part-recall.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
@@ -34,8 +34,8 @@ export class AttemptRun {
     return this.#stack.recall.current;
   }
 
-  get #copy(): JobEnvironment['copy'] {
-    return this.#stack.copyAttempt.environment.copy;
+  get #remotePart(): JobEnvironment['remotePart'] {
+    return this.#stack.remoteAttempt.environment.remotePart;
   }
 
   get assignment(): Assignment {
@@ -44,12 +44,12 @@ export class AttemptRun {
 
   /** Fetches the code and the first items, and writes the journal and the intent, in advance. */
   prepare(): void {
-    const { journal, intent, items, copyAttempt } = this.#stack;
+    const { journal, intent, items, remoteAttempt } = this.#stack;
     journal?.open().catch(() => undefined);
     this.context.code.ensure(this.spec).catch(() => undefined);
     items.prepare();
     intent?.write().catch(() => undefined);
-    copyAttempt.prepare(items.pages?.first);
+    remoteAttempt.prepare(items.pages?.first);
   }
 
   /**
@@ -67,13 +67,13 @@ export class AttemptRun {
     this.#attempt.slot = slot;
     this.#attempt.enter('fetch');
     try {
-      // Without a node in place, a part that misses the changes of the part before it could not fall back.
+      // Without a local node, a part that misses the changes of the part before it could not fall back.
       const running = this.#runSteps(afterDivision, this.assignment.copy === 'trial' ? held : undefined);
-      const commit = await this.#attempt.locks.guard(running).finally(() => this.#stack.copyAttempt.end());
+      const commit = await this.#attempt.locks.guard(running).finally(() => this.#stack.remoteAttempt.end());
       return this.#attempt.addTiming(commit);
     } catch (thrown) {
       const error = this.#explain(thrown);
-      await this.#copy?.requestHint();
+      await this.#remotePart?.requestHint();
       const commit = this.#stop.signal.aborted ? undefined : this.#attempt.part.toErrorCommit(error);
       if (commit !== undefined) return this.#attempt.addTiming(commit);
       throw error;
@@ -85,18 +85,18 @@ export class AttemptRun {
   /** Opens the environment and the input, and runs the stack in a worker. Needs no worker if an earlier attempt has left the results. */
   async #runSteps(onDivided: DivisionListener, slot: Slot | undefined): Promise<Commit> {
     const { context, spec, assignment } = this;
-    const { copyAttempt, items, journal } = this.#stack;
+    const { remoteAttempt, items, journal } = this.#stack;
     const { signal } = this.#stop;
     checkJobLimits(spec, context);
-    const environment = await copyAttempt.start();
-    const intent = environment.copy === undefined ? this.#stack.intent : undefined;
+    const environment = await remoteAttempt.start();
+    const intent = environment.remotePart === undefined ? this.#stack.intent : undefined;
     if (isWidened(spec, assignment, context)) context.pools.stopIdle();
     const [recovered] = await withSpan('items-read', {}, () =>
       Promise.all([
-        copyAttempt.measure(Promise.resolve(environment.recover?.())),
+        remoteAttempt.measure(Promise.resolve(environment.recover?.())),
         waitUnlessStopped(signal, context.code.ensure(spec)),
         items.pages?.waitForFirst(),
-        environment.copy === undefined && journal?.open(),
+        environment.remotePart === undefined && journal?.open(),
         intent?.write(),
       ]),
     );
@@ -145,9 +145,9 @@ export class AttemptRun {
     });
   }
 
-  /** Returns the first cause of an error. A command that runs once and has started cannot move, so a refusal of its copy fails it. */
+  /** Returns the first cause of an error. A command that runs once and has started cannot move, so a refusal by its remote node fails it. */
   #explain(thrown: unknown): unknown {
-    const failure = this.#copy?.failure;
+    const failure = this.#remotePart?.failure;
     if (!(failure instanceof NodeIncompatibleError) || this.preventStart().unstarted !== false)
       return failure ?? thrown;
     return new Fault('WORKSPACE_UNAVAILABLE', failure.message, { hint: failure.hint });
@@ -163,7 +163,7 @@ export class AttemptRun {
 
   /** Must be called when the store has replied to the commit. Deletes the records that no later attempt needs. */
   close(isCommitted: boolean): Promise<void> | undefined {
-    this.#copy?.close(isCommitted);
+    this.#remotePart?.close(isCommitted);
     void this.#stack.intent?.close(isCommitted);
     return this.#stack.journal?.close(isCommitted);
   }
@@ -173,12 +173,12 @@ export class AttemptRun {
     return {
       ...this.#progress.read(this.assignment, this.#stack.releasing.worker, this.context.clock.monotonic()),
       ...(this.#attempt.locks.isUsed && { usesLocks: true }),
-      ...this.describeCopy(),
+      ...this.describeRemoteProgress(),
     };
   }
 
-  describeCopy(): ReturnType<CopyAttempt['describe']> {
-    return this.#stack.copyAttempt.describe();
+  describeRemoteProgress(): ReturnType<RemoteAttempt['describe']> {
+    return this.#stack.remoteAttempt.describe();
   }
 
   /** Returns undefined while the attempt has no worker. */
@@ -205,9 +205,9 @@ export class AttemptRun {
     await command.abandon();
   }
 
-  /** Discards an attempt on a copy, and resolves when its worker has exited. Returns undefined if the attempt must stay. */
+  /** Discards a remote attempt, and resolves when its worker has exited. Returns undefined if the attempt must stay. */
   takeBack(): Promise<void> | undefined {
-    return this.#stack.copyAttempt.discard() ? this.stop() : undefined;
+    return this.#stack.remoteAttempt.discard() ? this.stop() : undefined;
   }
 
   /**

@@ -5,13 +5,13 @@ import { type EffectiveLimits, combineLimits } from '@das/workers';
 import { CommandRun } from '../commands/command-run.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
 import type { AttemptContext } from './attempt-context.js';
-import { CopyRunner, type ReturningCommit } from './copy-runner.js';
+import { RemoteRunner, type ReturningCommit } from './remote-runner.js';
 import { EarlyFinish } from './early-finish.js';
 import { competesForMemory } from './job-limits.js';
 import { LoggingRunner } from './logging-runner.js';
 import { AttemptIntent, needsIntent } from './parts/attempt-intent.js';
 import { type AttemptJournal, createJournal } from './parts/attempt-journal.js';
-import { CopyAttempt } from './parts/copy-attempt.js';
+import { RemoteAttempt } from './parts/remote-attempt.js';
 import { PartAttempt, type RunContext } from './parts/part-attempt.js';
 import { PartInput } from './parts/part-input.js';
 import { PartRecall } from './parts/part-recall.js';
@@ -30,12 +30,12 @@ export class AttemptStack {
   readonly #bounds: EffectiveLimits;
   readonly items: PartInput;
   readonly recall: PartRecall;
-  readonly copyAttempt: CopyAttempt;
+  readonly remoteAttempt: RemoteAttempt;
   readonly stopper: WorkerStopper;
   readonly early: EarlyFinish;
   /** Set if the attempt is a command that runs once. */
   readonly command: CommandRun | undefined;
-  /** Set if the attempt runs the items of a command with a workspace. It stays unopened on a copy. */
+  /** Set if the attempt runs the items of a command with a workspace. It stays unopened on a remote node. */
   readonly journal: AttemptJournal | undefined;
   /** Like the journal, but also for functions. */
   readonly intent: AttemptIntent | undefined;
@@ -52,7 +52,7 @@ export class AttemptStack {
   ) {
     const { limits = {}, timeoutMs, halt } = spec.options;
     const runsOnce = spec.command?.once === true && assignment.kind === 'main';
-    const isWaiting = (): boolean => this.copyAttempt.environment.copy?.isWaiting === true;
+    const isWaiting = (): boolean => this.remoteAttempt.environment.remotePart?.isWaiting === true;
     const hasOtherEffects = (): boolean =>
       this.recall.current.locks.isUsed || this.logging.outputs?.hasLiveOutput === true;
     signal.addEventListener('abort', () => this.#inputReads.abort());
@@ -60,7 +60,7 @@ export class AttemptStack {
     this.command = runsOnce ? new CommandRun(context, assignment, limits.stepOutputBytes) : undefined;
     this.journal = createJournal(context, spec, assignment, signal);
     this.stopper = new WorkerStopper(context.clock, timeoutMs, this.#bounds.wallMs, isWaiting);
-    this.copyAttempt = new CopyAttempt(context, spec, assignment, signal, hasOtherEffects);
+    this.remoteAttempt = new RemoteAttempt(context, spec, assignment, signal, hasOtherEffects);
     this.early = new EarlyFinish(context.clock, halt?.startsWith('soon'));
     this.items = new PartInput(context, spec.input, assignment, this.#inputReads.signal);
     if (needsIntent(spec, assignment))
@@ -70,10 +70,10 @@ export class AttemptStack {
       context.clock,
       signal,
     );
-    // The runners, from the outermost: logging, releasing, copy, tracing, script, work.
-    // The order matters. The log stays open until the worker is released, because a command can print until it has ended. A copy begins
+    // The runners, from the outermost: logging, releasing, remote execution, tracing, script, work.
+    // The order matters. The log stays open until the worker is released, because a command can print until it has ended. Remote execution begins
     // before the import, and returns its changes while the attempt still has the worker.
-    const copying = new CopyRunner(addTracing(this.#createScriptRunner()), this.recall.current);
+    const copying = new RemoteRunner(addTracing(this.#createScriptRunner()), this.recall.current);
     const release = { pools: context.pools, items: assignment, early: this.early, command: this.command };
     this.releasing = new ReleasingRunner(copying, { ...release, inputReads: this.#inputReads });
     this.logging = this.#addLogs(this.releasing);
@@ -109,7 +109,7 @@ export class AttemptStack {
   }
 
   #createRunContext(): RunContext {
-    const { context, spec, assignment, items, stopper, copyAttempt } = this;
+    const { context, spec, assignment, items, stopper, remoteAttempt } = this;
     const inputSignal = this.#inputReads.signal;
     return {
       node: context.node,
@@ -127,11 +127,11 @@ export class AttemptStack {
       command: this.command,
       journal: this.journal,
       getOutputs: () => this.logging.outputs!,
-      hideSecrets: (failure) => copyAttempt.environment.mask.hideInFailure(failure),
+      hideSecrets: (failure) => remoteAttempt.environment.mask.hideInFailure(failure),
       items,
       findItemText: (item) => (spec.command === undefined || items.hasFiles ? undefined : items.findText(item)),
       stopper,
-      readFetchedBytes: () => copyAttempt.environment.copy?.fetchedBytes,
+      readFetchedBytes: () => remoteAttempt.environment.remotePart?.fetchedBytes,
     };
   }
 

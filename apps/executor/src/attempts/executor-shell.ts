@@ -32,7 +32,7 @@ export class ExecutorShell {
   readonly attempts: OpenAttempts;
   /** The subscriptions to the ends of the jobs that have attempts or workers on this node. */
   readonly #jobs = new Map<JobId, Cancel>();
-  /** The jobs of `#jobs` that this node runs on a copy. */
+  /** The jobs of `#jobs` that this node runs remotely. */
   readonly #copied = new Set<JobId>();
 
   /** `kept`: the attempts whose output was already in the spool when the service started. */
@@ -74,7 +74,7 @@ export class ExecutorShell {
     return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.#state.highestTerm };
   }
 
-  /** Returns whether a part of the job can start here without the leader. Only the leader decides what may run on a copy. */
+  /** Returns whether a part of the job can start here without the leader. Only the leader decides what may run remotely. */
   isWarmFor(job: JobId): boolean {
     return this.attemptContext.pools.hasIdle(job) && !this.#copied.has(job);
   }
@@ -83,7 +83,11 @@ export class ExecutorShell {
   forgetIdleJobs(): void {
     const active = new Set([...this.#state.attempts.values()].map(({ assignment }) => assignment.job));
     for (const [job, cancel] of this.#jobs) {
-      if (active.has(job) || this.attemptContext.pools.hasIdle(job) || this.attemptContext.copies.keepIdle(job))
+      if (
+        active.has(job) ||
+        this.attemptContext.pools.hasIdle(job) ||
+        this.attemptContext.remoteEnvironments.keepIdle(job)
+      )
         continue;
       this.#jobs.delete(job);
       this.#copied.delete(job);
@@ -103,7 +107,7 @@ export class ExecutorShell {
   #endJob(ended: BodyOf<typeof jobEnded>): void {
     this.#handle(toJobEndedEvent(ended));
     this.attemptContext.pools.endJob(ended.job, ended.belowGeneration, ended.state === 'cancelled');
-    this.attemptContext.copies.forget(ended.job);
+    this.attemptContext.remoteEnvironments.forget(ended.job);
     this.attemptContext.flusher.flushSoon();
     void this.attemptContext.code.jobBundles.forget(ended.job);
   }

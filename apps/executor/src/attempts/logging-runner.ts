@@ -53,7 +53,7 @@ export class LoggingRunner<Result> implements Runner<Result> {
     const { worker, environment } = request;
     const logs = new AttemptLogs(this.context, environment.mask);
     worker.onPrint = (stream, text) => {
-      if (stream === 'stderr') doubtCopy(environment);
+      if (stream === 'stderr') doubtRemotePart(environment);
       logs.hear(stream, text);
     };
     const outputs = (this.#outputs = openOutputs(this.context, environment, logs));
@@ -67,8 +67,9 @@ export class LoggingRunner<Result> implements Runner<Result> {
 }
 
 /** The kernel does not report that a process has reached a limit of `ulimit`, but a program usually prints it. */
-function doubtCopy({ copy, lowerLimits = [] }: JobEnvironment): void {
-  if (lowerLimits.length > 0) copy?.doubt(`writes to standard error, and may have reached ${lowerLimits.join(' or ')}`);
+function doubtRemotePart({ remotePart, lowerLimits = [] }: JobEnvironment): void {
+  if (lowerLimits.length > 0)
+    remotePart?.doubt(`writes to standard error, and may have reached ${lowerLimits.join(' or ')}`);
 }
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */
@@ -139,7 +140,7 @@ class AttemptLogs {
 /** Connects the output of a command's items to the storage, the log and the events of its job. */
 function openOutputs(context: OutputContext, environment: JobEnvironment, logs: AttemptLogs): ItemOutputs {
   const { job, jobSlot: slot } = context.assignment;
-  const { node, clock, command, outputStorage, writePage = environment.copy?.writePage } = context;
+  const { node, clock, command, outputStorage, writePage = environment.remotePart?.writePage } = context;
   const run = command?.live === true ? context.createId() : undefined;
   const send = (pieces: OutputPiece[]): Promise<void> =>
     context.logs.append({ event: 'output', job, at: clock.now(), node, run: run ?? '', slot, pieces });
@@ -153,7 +154,7 @@ function openOutputs(context: OutputContext, environment: JobEnvironment, logs: 
     live: run === undefined ? undefined : new LiveOutput(clock, send),
     // A command that returns JSON has only a value as its result.
     log: (text) => {
-      doubtCopy(environment);
+      doubtRemotePart(environment);
       logs.hearItem(text, command?.results === 'text');
     },
   });

@@ -106,9 +106,9 @@ export class OpenAttempts {
       return this.end(key, assignment, 'returned', { outcome: error.outcome });
     }
     const { job, part, attempt } = assignment;
-    // Every job with a workspace begins in this way on a node that can copy.
-    const isCopyNeeded = toIncompatibility(error).incompatible?.code === 'COPY_NEEDED';
-    const level = isCopyNeeded || error instanceof NothingFinishedError ? 'debug' : 'warn';
+    // Every job with a workspace begins in this way on a node that supports remote execution.
+    const isRemoteNeeded = toIncompatibility(error).incompatible?.code === 'COPY_NEEDED';
+    const level = isRemoteNeeded || error instanceof NothingFinishedError ? 'debug' : 'warn';
     this.context.log[level](
       { job, part, attempt, err: error },
       `the attempt was returned to the leader: ${getErrorMessage(error)}`,
@@ -135,7 +135,7 @@ export class OpenAttempts {
   end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
     const run = this.#remove(key);
     void (kind === 'returned' ? run?.stop() : run?.close(report.outcome === 'committed'));
-    const details = report.outcome === 'abandoned' ? run?.preventStart() : run?.describeCopy();
+    const details = report.outcome === 'abandoned' ? run?.preventStart() : run?.describeRemoteProgress();
     this.#reporter.tell(key, assignment, { ...report, ...details });
     this.machine.handle({ kind, key });
   }

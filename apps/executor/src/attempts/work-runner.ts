@@ -19,7 +19,7 @@ interface WorkContext {
   readonly items: Pick<PartInput, 'files'>;
   readonly journal: Pick<AttemptJournal, 'markReported'> | undefined;
   readonly intent: Pick<AttemptIntent, 'markWorker'> | undefined;
-  /** Whether other parts of the job can run on copies, which read no journal. */
+  /** Whether other parts of the job can run on remote nodes, which read no journal. */
   readonly mayCopy: boolean;
   readonly command: Pick<CommandRun, 'start'> | undefined;
 }
@@ -54,7 +54,8 @@ export class WorkRunner implements Runner {
     const stop = { reason: stopper.reason, isStopped: early.isRequested, isCut: items.files?.isCut === true };
     const commit = await attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });
     const isInterrupted = end.kind === 'gone' || (end.kind === 'ended' && end.isSpent === true);
-    const pinsRest = isInterrupted && journal !== undefined && this.context.mayCopy && environment.copy === undefined;
+    const pinsRest =
+      isInterrupted && journal !== undefined && this.context.mayCopy && environment.remotePart === undefined;
     const pinned = pinsRest ? { ...commit, request: { ...commit.request, pinsRest } } : commit;
     return attempt.addFiles(pinned, worker, end.kind === 'ended' ? end.left : undefined);
   }

@@ -19,7 +19,7 @@ export class WorkerStopper {
     /** Maximum time without progress. Undefined: no limit. */
     private readonly timeoutMs: number | undefined,
     private readonly wallMs: number | undefined,
-    /** Returns whether the worker waits for a file of a copy. */
+    /** Returns whether a remote worker waits for a file of the submitter. */
     private readonly isWaiting: () => boolean,
   ) {}
 

@@ -2,7 +2,7 @@ import type { Assignment, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { chooseEnvironments } from './choose-environment.js';
 import type { JobEnvironment } from './environment.js';
-import { NotSharedError } from './proof-checker.js';
+import { NotSharedError } from './manifest-checker.js';
 
 interface Case {
   readonly workspace?: object;
@@ -17,8 +17,8 @@ function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' 
   const { open } = chooseEnvironments({
     node: parseNodeId('lab'),
     sandboxes: { open: createOpen('sandbox') },
-    workspaces: { open: isShared ? createOpen('in place') : () => Promise.reject(new NotSharedError('no proof')) },
-    copies: { open: createOpen('copy'), findObstacle: async () => obstacle },
+    workspaces: { open: isShared ? createOpen('local') : () => Promise.reject(new NotSharedError('no manifest')) },
+    remoteEnvironments: { open: createOpen('remote'), findObstacle: async () => obstacle },
   });
   const assignment = { kind: 'map', from: 0, to: 1, ...part } as Assignment;
   return open({ workspace } as JobSpec, assignment, new AbortController().signal).catch(
@@ -30,11 +30,11 @@ const workspace = { mayCopy: true };
 
 it.each<[Case, string | RegExp]>([
   [{}, /^sandbox$/],
-  [{ workspace, isShared: true }, /^in place$/],
-  [{ workspace }, /^copy$/],
-  [{ workspace: { ...workspace, ownNodes: ['lab'] } }, /^no proof$/],
-  [{ workspace, part: {} }, /^no proof$/],
-  [{ workspace: { isUntrusted: true } }, 'no proof, and you have not run das login --trust'],
+  [{ workspace, isShared: true }, /^local$/],
+  [{ workspace }, /^remote$/],
+  [{ workspace: { ...workspace, ownNodes: ['lab'] } }, /^no manifest$/],
+  [{ workspace, part: {} }, /^no manifest$/],
+  [{ workspace: { isUntrusted: true } }, 'no manifest, and you have not run das login --trust'],
   [{ workspace: {} }, 'lacks the scopes'],
-  [{ workspace, obstacle: 'it has no /dev/fuse' }, 'no proof, and it has no /dev/fuse'],
+  [{ workspace, obstacle: 'it has no /dev/fuse' }, 'no manifest, and it has no /dev/fuse'],
 ])('chooses for %j: %s', async (given, expected) => expect(await choose(given)).toMatch(expected));

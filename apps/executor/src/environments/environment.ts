@@ -1,10 +1,10 @@
 import type { Assignment, JobSpec, ProcessLimits } from '@das/contracts';
 import type { RecordedPart } from '@das/executor-core';
 import type { LanguageBinding, Page, ScriptJob } from '@das/workers';
-import type { CopyPart } from '../copies/copy-part.js';
+import type { RemotePart } from '../remote/remote-part.js';
 import type { SecretMask } from '../script-variables.js';
 
-/** All that differs between a sandbox, a job in place and a copy on one node. */
+/** All that differs between sandboxed, local and remote execution on one node. */
 export interface JobEnvironment {
   /** Selects the pool, and with it the launcher. */
   readonly binding: Omit<LanguageBinding, 'job' | 'generation' | 'language'>;
@@ -16,9 +16,9 @@ export interface JobEnvironment {
   readonly lowerLimits?: readonly string[];
   /** Hides the values of `--env` in logs and failures. */
   readonly mask: SecretMask;
-  /** The steps that only a part on a copy has. */
-  readonly copy?: CopyPart;
-  /** Fences the earlier attempts of the part. Returns their results if a copy has already made the changes of its items. */
+  /** The steps that only a remote part has. */
+  readonly remotePart?: RemotePart;
+  /** Fences the earlier attempts of the part. Returns their results if a remote attempt has already made the changes of its items. */
   readonly recover?: (() => Promise<RecordedPart | undefined>) | undefined;
 }
 

@@ -3,7 +3,7 @@ import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { type NodeLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
 import {
-  type Proof,
+  type WorkspaceManifest,
   combineVariables,
   fitProcessLimits,
   listLowerLimits,
@@ -19,9 +19,9 @@ export interface OwnContext {
   readonly note: (job: JobSpec['job'], topic: string, message: string) => Promise<void> | undefined;
 }
 
-/** The environment of a submitter, from the proof or from the file service. */
+/** The environment of a submitter, from the workspace manifest or from the file service. */
 export interface OwnSettings extends Pick<
-  Proof,
+  WorkspaceManifest,
   'folder' | 'codeFolder' | 'interpreter' | 'modulePath' | 'umask' | 'limits' | 'variables'
 > {
   /** The names of the variables whose values are masked in logs. */

@@ -3,8 +3,8 @@ import { parseNodeId } from '@das/kernel';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { type Proof, ProofFolder, readNodePlace } from '@das/remote-execution';
-import { ProofChecker } from './proof-checker.js';
+import { type WorkspaceManifest, ManifestFolder, readNodePlace } from '@das/remote-execution';
+import { ManifestChecker } from './manifest-checker.js';
 import { Workspaces } from './workspaces.js';
 
 const assignment = { attempt: 1 } as Assignment;
@@ -18,10 +18,10 @@ const spec = {
   workspace: { id: 'w' },
 } as unknown as JobSpec;
 
-/** Returns a node that has the proof of `spec`. `ofNode` changes the place in which the node finds itself. */
-async function createNode(changes: Partial<Proof> = {}, ofNode = {}) {
+/** Returns a node that has the manifest of `spec`. `ofNode` changes the place in which the node finds itself. */
+async function createNode(changes: Partial<WorkspaceManifest> = {}, ofNode = {}) {
   const place = await readNodePlace('/');
-  const stored = new Map<string, Proof>().set('w', {
+  const stored = new Map<string, WorkspaceManifest>().set('w', {
     ...{ key: 'k', cluster: 'c', folder: '/', place, params: {}, umask: 0o27, limits: {}, interpreter: '/bin/py' },
     code: { language: 'python', filename: 'a.py', digest: 'd' },
     variables: { PATH: '/home/ann/bin', TOKEN: 'open sesame', TMPDIR: '/a' },
@@ -31,20 +31,20 @@ async function createNode(changes: Partial<Proof> = {}, ofNode = {}) {
   const clock = new FakeClock();
   const notes: string[] = [];
   const readPlace = async () => ({ ...place, isContainer: false, ...ofNode });
-  const proofs = new ProofFolder({ HOME: createTestFolder() });
+  const manifests = new ManifestFolder({ HOME: createTestFolder() });
   const workspaces = new Workspaces({
     node: parseNodeId('lab-2'),
     env: { TMPDIR: '/b', DAS_TOKEN: 'of the node' },
     limits: { ...testNodeLimits, fileBytes: testNodeLimits.total.diskBytes },
-    checker: new ProofChecker({ readProof: async (id) => stored.get(id) }, 'c', clock, readPlace),
-    proofs,
+    checker: new ManifestChecker({ readManifest: async (id) => stored.get(id) }, 'c', clock, readPlace),
+    manifests,
     clock,
     note: (_job, _topic, message) => void notes.push(message),
   });
-  return { workspaces, stored, proofs, clock, notes };
+  return { workspaces, stored, manifests, clock, notes };
 }
 
-it('starts the interpreter of the submitter with the variables of the proof, and hides those of --env', async () => {
+it('starts the interpreter of the submitter with the variables of the manifest, and hides those of --env', async () => {
   const { workspaces, notes } = await createNode();
   const { binding, script, mask, processLimits } = await workspaces.open(spec, assignment);
   const variables = { PATH: '/home/ann/bin', TMPDIR: '/a', PYTHONHASHSEED: '0', OMP_NUM_THREADS: '1' };
@@ -54,7 +54,7 @@ it('starts the interpreter of the submitter with the variables of the proof, and
   expect(mask.hideInFailure({ code: 'X', message: 'open sesame' }).message).not.toContain('sesame');
 });
 
-it('owns only a workspace whose proof it has for its cluster', async () => {
+it('owns only a workspace whose manifest it has for its cluster', async () => {
   const { workspaces } = await createNode();
   const other = await createNode({ cluster: 'other' });
   const answers = await Promise.all([workspaces.isOwn('w'), workspaces.isOwn('x'), other.workspaces.isOwn('w')]);
@@ -81,20 +81,20 @@ it('says that another host uses its own programs', async () => {
   expect(notes).toEqual(['lab-2 shares your files, but uses its own system programs and /tmp']);
 });
 
-it.each<[string, Partial<Proof>, object, object]>([
+it.each<[string, Partial<WorkspaceManifest>, object, object]>([
   ['does not share your account', {}, { workspace: { id: 'x' } }, {}],
   ['differs from your submission in its code', {}, { code: 'e' }, {}],
   ['another cluster', { cluster: 'other' }, {}, {}],
   ['as in a container', {}, {}, { root: { device: '0', inode: '0' } }],
-])('refuses a job with the reason "%s"', async (reason, ofProof, ofJob, ofNode) => {
-  const { workspaces } = await createNode(ofProof, ofNode);
+])('refuses a job with the reason "%s"', async (reason, ofManifest, ofJob, ofNode) => {
+  const { workspaces } = await createNode(ofManifest, ofNode);
   await expect(workspaces.open({ ...spec, ...ofJob }, assignment)).rejects.toMatchObject({
     failure: 'WORKSPACE_UNAVAILABLE',
     message: expect.stringContaining(reason),
   });
 });
 
-it('stops trusting a proof soon after it was erased', async () => {
+it('stops trusting a manifest soon after it was erased', async () => {
   const { workspaces, stored, clock } = await createNode();
   await workspaces.open(spec, assignment);
   stored.clear();
@@ -103,8 +103,8 @@ it('stops trusting a proof soon after it was erased', async () => {
 });
 
 it('starts no part after the client of the job has ended', async () => {
-  const { workspaces, stored, proofs, clock } = await createNode();
-  const release = await proofs.create(stored.get('w')!, clock);
+  const { workspaces, stored, manifests, clock } = await createNode();
+  const release = await manifests.create(stored.get('w')!, clock);
   await workspaces.open(spec, assignment).finally(release);
   clock.advance(100);
   await expect(workspaces.open(spec, assignment)).rejects.toMatchObject({ failure: 'CLIENT_ABSENT' });

@@ -7,19 +7,19 @@ import {
   ClientWatch,
   type IntentFolder,
   type JournalFolder,
-  type ProofFolder,
+  type ManifestFolder,
   Returns,
   findForgery,
 } from '@das/remote-execution';
 import type { Environments, JobEnvironment } from './environment.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
-import { type CheckedProof, type ProofChecker, createRefusal } from './proof-checker.js';
+import { type CheckedManifest, type ManifestChecker, createRefusal } from './manifest-checker.js';
 
 export interface WorkspacesContext extends OwnContext {
   readonly env: Env;
   readonly clock: Clock;
-  readonly checker: Pick<ProofChecker, 'check'>;
-  readonly proofs: ProofFolder;
+  readonly checker: Pick<ManifestChecker, 'check'>;
+  readonly manifests: ManifestFolder;
 }
 
 /** Where the journals of a job are, as this node sees it. */
@@ -28,17 +28,17 @@ export interface JournalPlace {
   readonly boot: string;
 }
 
-export interface JobPlace extends JournalPlace, CheckedProof {
+export interface JobPlace extends JournalPlace, CheckedManifest {
   readonly intents: IntentFolder;
 }
 
-/** Runs jobs in place: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
+/** Runs workspace jobs locally: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
 export class Workspaces implements Environments {
   readonly #clients: ClientWatch;
-  readonly #places = new WeakMap<CheckedProof, JobPlace>();
+  readonly #places = new WeakMap<CheckedManifest, JobPlace>();
 
   constructor(private readonly context: WorkspacesContext) {
-    this.#clients = new ClientWatch(context.proofs, context.clock);
+    this.#clients = new ClientWatch(context.manifests, context.clock);
   }
 
   async open(spec: JobSpec, assignment: Assignment): Promise<JobEnvironment> {
@@ -51,35 +51,36 @@ export class Workspaces implements Environments {
     return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined }, recover };
   }
 
-  /** The first attempt of a part reads no file, unless it can have begun as a copy. */
-  async #recover({ workspace }: JobSpec, assignment: Assignment, { proof }: CheckedProof) {
-    const returns = new Returns(proof, this.context.proofs);
-    const mayFollowCopy = workspace?.mayCopy === true && (assignment.attempt > 1 || assignment.copy !== undefined);
-    const returned = mayFollowCopy ? await returns.takeOver(assignment) : undefined;
+  /** The first attempt of a part reads no file, unless it can have begun remotely. */
+  async #recover({ workspace }: JobSpec, assignment: Assignment, { manifest }: CheckedManifest) {
+    const returns = new Returns(manifest, this.context.manifests);
+    const mayFollowRemoteAttempt =
+      workspace?.mayCopy === true && (assignment.attempt > 1 || assignment.copy !== undefined);
+    const returned = mayFollowRemoteAttempt ? await returns.takeOver(assignment) : undefined;
     return returned && decodeResults(returned.results, returned.failure);
   }
 
-  /** @throws NodeIncompatibleError if this node does not run the job in place. */
+  /** @throws NodeIncompatibleError if this node does not run the job locally. */
   async findJournals(spec: JobSpec): Promise<JobPlace> {
-    const { proofs } = this.context;
+    const { manifests } = this.context;
     const checked = await this.#check(spec);
     const id = spec.workspace?.id ?? '';
     const place = this.#places.get(checked) ?? {
       ...checked,
-      folder: proofs.getJournals(id),
-      intents: proofs.getIntents(id),
+      folder: manifests.getJournals(id),
+      intents: manifests.getIntents(id),
     };
     this.#places.set(checked, place);
     return place;
   }
 
-  async #check(spec: JobSpec): Promise<CheckedProof> {
+  async #check(spec: JobSpec): Promise<CheckedManifest> {
     const checked = await this.context.checker.check(spec.workspace?.id ?? '');
-    const forgery = findForgery(checked.proof, spec);
+    const forgery = findForgery(checked.manifest, spec);
     if (forgery !== undefined)
       throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
     // A job runs only while its client wants it (ADR 121). The leader retries until the job is cancelled or paused.
-    if ((await this.#clients.observe(checked.proof)) === 'present') return checked;
+    if ((await this.#clients.observe(checked.manifest)) === 'present') return checked;
     throw new NodeIncompatibleError('CLIENT_ABSENT', 'it has no contact to the client of the job', '');
   }
 
@@ -96,9 +97,9 @@ export class Workspaces implements Environments {
     return { interpreter: { path, folder, variables: createVariables(settings) }, codeFolder };
   }
 
-  #toSettings({ proof, shares }: CheckedProof): OwnSettings {
+  #toSettings({ manifest, shares }: CheckedManifest): OwnSettings {
     const otherHost = shares === 'files' ? this.context.env : undefined;
-    return { ...proof, secrets: proof.grants.variables, otherHost };
+    return { ...manifest, secrets: manifest.grants.variables, otherHost };
   }
 }
 

@@ -147,7 +147,7 @@ class CommitCounterEntity {
   @Column('int') last_no!: number;
 }
 
-/** The sum of a node's commits for a job with an account. `fit` has its state and its causes as JSON. */
+/** The sum of a node's commits for a job with node statistics. `fit` has its state and its causes as JSON. */
 @Entity('job_nodes')
 class JobNodeEntity {
   @PrimaryColumn('int') job_no!: number;

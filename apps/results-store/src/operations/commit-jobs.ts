@@ -43,7 +43,7 @@ export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly
     recordSandbox(writeAtCommit, job, layer);
 }
 
-/** Adds the commits of jobs with an account to the sums of their nodes. */
+/** Adds the commits of jobs with node statistics to the sums of their nodes. */
 export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
   const sums = new Map<string, JobNodeWork>();
   for (const { job, task } of accepted) {

@@ -63,10 +63,10 @@ export const admitNode: StoreOperation<'admitNode'> = (db, { name, natsKey, hash
     return { role };
   });
 
-export const removeNode: StoreOperation<'removeNode'> = (db, { name, proof }) =>
+export const removeNode: StoreOperation<'removeNode'> = (db, { name, tokenHash }) =>
   db.changeEntities(async (entities, query) => {
     await lockNodes(entities);
-    const { token, now } = await readToken(query, proof);
+    const { token, now } = await readToken(query, tokenHash);
     requireAdmin(token);
     // Postgres sorts the row without a removal first.
     const newest = await entities.findOne(NodeEntity, { where: { name }, order: { removed_at: 'DESC' } });

@@ -5,16 +5,16 @@ import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import type { PostgresResultStore } from './postgres-result-store.js';
 
 const postgres = storeDatabasePerTest();
-const proof = hashToken('admin');
+const tokenHash = hashToken('admin');
 const dayMs = 86_400_000;
-const change = { proof, name: 'job-retention', value: '1d', mayDelete: false } as const;
+const change = { tokenHash, name: 'job-retention', value: '1d', mayDelete: false } as const;
 
 describe('the stored policies', () => {
   let store: PostgresResultStore;
   const readRetention = async () => (await store.policies.read())['job-retention'];
   beforeEach(async () => {
     store = await testStore(postgres.url);
-    await store.setClusterToken(proof);
+    await store.setClusterToken(tokenHash);
   });
   afterEach(() => store.close());
 
@@ -28,7 +28,7 @@ describe('the stored policies', () => {
 
   it('change only for an admin, and only to valid values', async () => {
     const before = await store.policies.read();
-    await expect(store.policies.set({ ...change, proof: hashToken('x') })).rejects.toMatchObject({
+    await expect(store.policies.set({ ...change, tokenHash: hashToken('x') })).rejects.toMatchObject({
       code: 'UNAUTHORIZED',
     });
     await expect(store.policies.set({ ...change, name: 'election', value: 'raft' })).rejects.toThrow('election-voters');

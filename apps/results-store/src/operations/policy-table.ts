@@ -51,9 +51,9 @@ export class PolicyTable {
   }
 
   /** @throws Fault UNAUTHORIZED; REQUEST_INVALID; DELETION_UNCONFIRMED with the number of jobs. Nothing is changed then. */
-  set({ proof, name, value, mayDelete }: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
+  set({ tokenHash, name, value, mayDelete }: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
     return this.db.runTransaction(async (query) => {
-      requireAdmin((await readToken(query, proof)).token);
+      requireAdmin((await readToken(query, tokenHash)).token);
       // Two changes can be valid alone, and contradict each other.
       await query(sql`lock table policies in exclusive mode`);
       const stored = await this.read(query);

@@ -16,16 +16,16 @@ async function readSession(query: Query, hash: string) {
 export const findSession: StoreOperation<'findSession'> = (db, { hash }) => readSession(db.query, hash);
 
 /** Also deletes the expired rows. The table has only the sign-ins of 12 hours, so it needs no index for that. */
-export const startSession: StoreOperation<'startSession'> = (db, { hash, proof, validMs }) =>
+export const startSession: StoreOperation<'startSession'> = (db, { hash, tokenHash, validMs }) =>
   db.runTransaction(async (query) => {
     await query(
       sql`delete from sessions where ends_at <= ${nowMs} or hash in (
-        select hash from sessions where token_hash = ${toStored(proof)} and hash <> ${toStored(hash)}
+        select hash from sessions where token_hash = ${toStored(tokenHash)} and hash <> ${toStored(hash)}
         order by ends_at desc offset ${inline(sessionLimits.perTokenMax - 1)})`,
     );
     await query(
       sql`insert into sessions (hash, token_hash, ends_at)
-        select ${toStored(hash)}, hash, ${nowMs} + ${validMs} from tokens where hash = ${toStored(proof)} on conflict do nothing`,
+        select ${toStored(hash)}, hash, ${nowMs} + ${validMs} from tokens where hash = ${toStored(tokenHash)} on conflict do nothing`,
     );
     return readSession(query, hash);
   });

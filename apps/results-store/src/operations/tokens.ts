@@ -17,7 +17,7 @@ type Row = TokenEntity & { readonly now: number };
 
 /** The condition for a token that is neither revoked nor expired. */
 export const isValid = sql`(revoked_at is null and (expires_at is null or expires_at > ${nowMs}))`;
-/** Requests prove a token with its hash. The table has the hash of that hash, so a backup contains no proof. */
+/** Requests prove a token with its hash. The table has the hash of that hash, so a backup contains no token hash. */
 export const toStored = (hash: string): Sql => sql`sha256(decode(${hash}, 'hex'))`;
 const hasHash = (hash: string): Sql => sql`hash = ${toStored(hash)}`;
 
@@ -79,7 +79,7 @@ export const findToken: StoreOperation<'findToken'> = async (db, key) => {
 
 export const createToken: StoreOperation<'createToken'> = (db, request) =>
   db.runTransaction(async (query) => {
-    const { token: proved, now } = await read(query, hasHash(request.proof));
+    const { token: proved, now } = await read(query, hasHash(request.tokenHash));
     const created = createStoredToken(request, requireAdmin(proved), now);
     await query(sql`${toInsert(created, request.hash, sql`${now}`)} on conflict do nothing`);
     const { token } = await read(query, hasHash(request.hash));
@@ -94,9 +94,9 @@ export const listTokens: StoreOperation<'listTokens'> = async (db) => {
   return { tokens: rows.slice(0, listedTokensMax).map(toRecord), more: rows.length > listedTokensMax };
 };
 
-export const revokeToken: StoreOperation<'revokeToken'> = (db, { proof, id }) =>
+export const revokeToken: StoreOperation<'revokeToken'> = (db, { tokenHash, id }) =>
   db.runTransaction(async (query) => {
-    requireAdmin((await read(query, hasHash(proof))).token);
+    requireAdmin((await read(query, hasHash(tokenHash))).token);
     checkRevocable(id);
     const revoked = await query(
       sql`update tokens set revoked_at = ${nowMs} where id = ${id} and revoked_at is null returning id`,

@@ -93,7 +93,7 @@ export async function startFileJob(servers: Servers, contact: string, gate: Gate
   const code = join(folder, 'count.py');
   const input = join(folder, 'in');
   const output = join(folder, 'out');
-  const options = ['--set', 'items-per-part=2', '--read', gate.folder, '--set', 'second-attempts=off'];
+  const options = ['--set', 'items-per-part=2', '--read', gate.folder, '--set', 'speculative-attempts=off'];
   const das = servers.das(contact, 'run', '--sandbox', code, '--files', input, '--output-dir', output, ...options);
   const [, job = ''] = await das.printed(/^job (j-\w+)$/m);
   await das.printed(/^[1-9]\d*\/\d+ items/m);

@@ -6,7 +6,7 @@ without a cluster. FILES is a glob for other files with programs, and PATTERN se
 A program begins with `## title`, and a further file with `#: path`. It finds `Pool` and an instance `pool` among the
 built-ins. After `[serial]` in the title, the truth is a serial loop, because the standard pool differs from it or
 fails. `[warns: pattern]` marks an accepted difference. `[not in a sandbox]` marks a program that needs its files.
-`[falls back: pattern]` marks one that a copy must return. If `labels` leave no other node, it fails with that reason.
+`[falls back: pattern]` marks one that a remote node must return. If `labels` leave no other node, it fails with that reason.
 `[needs a cluster]` marks one whose subject is the queue of a pool, or the replacement of its workers.
 """
 import builtins
@@ -87,10 +87,10 @@ def run_all(runs):
     return codes
 
 
-def explain(title, local, das, codes, is_copy):
+def explain(title, local, das, codes, is_remote):
     """Returns what is wrong with a program, if anything."""
     expected, actual = (Path(f'{folder}.out').read_text() for folder in (local, das))
-    if is_copy and (reason := re.search(r'\[falls back: (.*?)\]', title)):
+    if is_remote and (reason := re.search(r'\[falls back: (.*?)\]', title)):
         errors = Path(f'{das}.err').read_text()
         return None if codes[das] and re.search(reason[1], errors) else f'## {title}\nactual: {actual}\n{errors[-2500:]}'
     warning = re.search(r'\[warns: (.*)\]', title)

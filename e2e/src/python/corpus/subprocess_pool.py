@@ -23,7 +23,7 @@ outcomes = os.fdopen(os.dup(1), 'w')
 os.dup2(2, 1)
 from das_node._transfer import module_variables
 from das_node._worker.job import run_call
-module_variables.IS_IN_PLACE = True
+module_variables.IS_WORKSPACE_JOB = True
 for item in sys.stdin:
     print(run_call(item.strip()), file=outcomes, flush=True)
 """
@@ -42,7 +42,7 @@ class NoConnection:
 
 class SubprocessPool(Executor):
     def __init__(self, max_workers=None, initializer=None, initargs=()):
-        self._objects, self._worker = FileObjects(None, is_in_place=True), None
+        self._objects, self._worker = FileObjects(None, is_workspace_job=True), None
         self._inbox = Inbox(self._objects)
         mode = InPlace(None, {}, [])
         self._launcher = Launcher(NoConnection(), self._objects, mode, {}, initializer and (initializer, initargs))

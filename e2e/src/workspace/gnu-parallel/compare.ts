@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { needs } from '@das/testing/run';
 import { repository } from '../../support/harness.js';
 import { type Terminal, machineForTests } from '../../pages/machine.js';
-import { runOnFreshCopy, saveHome } from '../differential.js';
+import { runOnFreshRemoteNode, saveHome } from '../differential.js';
 
 /** Lines of bash that call `parallel`. Without `refused`, `noted` and `needs`, both programs must give the same result. */
 export interface Case {
@@ -59,7 +59,7 @@ const files = {
 async function run(terminal: Terminal, program: 'gnu' | 'das', lines: string) {
   const errors = join(terminal.folder, 'stderr');
   const profile = `export PATH=~/${program}:~/bin:$PATH PARALLEL_HOME=${terminal.folder}; set -o pipefail; exec 2> ${errors}`;
-  const { code, ...rest } = await runOnFreshCopy(terminal, { profile }, lines);
+  const { code, ...rest } = await runOnFreshRemoteNode(terminal, { profile }, lines);
   return { outcome: { hasSucceeded: code === 0, ...rest }, stderr: readFileSync(errors, 'utf8') };
 }
 

@@ -16,7 +16,7 @@
 {{- define "das.pod" -}}
 {{- $root := first . -}}
 {{- $values := last . -}}
-{{- $runsCopies := dig "copies" "device" "" $values -}}
+{{- $runsRemoteJobs := dig "remoteExecution" "device" "" $values -}}
 automountServiceAccountToken: false
 # The variables for a service named das would begin with DAS_, like settings.
 enableServiceLinks: false
@@ -28,7 +28,7 @@ tolerations: {{ toJson $values.tolerations }}
 {{- with $values.priorityClassName }}
 priorityClassName: {{ quote . }}
 {{- end }}
-{{- if $runsCopies }}
+{{- if $runsRemoteJobs }}
 # Kubernetes unmasks /proc only in a pod with its own user namespace.
 hostUsers: false
 {{- end }}
@@ -37,8 +37,8 @@ securityContext:
   runAsUser: 1000
   runAsGroup: 1000
   fsGroup: 1000
-  {{- if $runsCopies }}
-  seccompProfile: {type: Localhost, localhostProfile: {{ quote $values.copies.seccompProfile }}}
+  {{- if $runsRemoteJobs }}
+  seccompProfile: {type: Localhost, localhostProfile: {{ quote $values.remoteExecution.seccompProfile }}}
   # The default profile of AppArmor denies all mounts.
   appArmorProfile: {type: Unconfined}
   {{- else }}
@@ -59,7 +59,7 @@ affinity:
 
 {{/* The kernel lets a sandbox mount its own /proc only if no part of the container's is masked. Argument: the values of the component. */}}
 {{- define "das.restricted" -}}
-securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}{{ if dig "copies" "device" "" . }}, procMount: Unmasked{{ end }}}
+securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}{{ if dig "remoteExecution" "device" "" . }}, procMount: Unmasked{{ end }}}
 {{- end }}
 
 {{/* The variables of control nodes and workers. Argument: the values of the component. */}}

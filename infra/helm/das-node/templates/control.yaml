@@ -31,7 +31,7 @@ spec:
             - {name: DAS_REST_URL, value: "https://$(POD_NAME).{{ $name }}-control.{{ $domain }}:8080"}
             - {name: DAS_TLS_NAMES, value: {{ join "," $names | quote }}}
             - {name: DAS_AUTOSCALED, value: {{ .Values.autoscaling.enabled | quote }}}
-            # The pods have neither the files nor the programs of a user, so no job could run in place.
+            # The pods have neither the files nor the programs of a user, so no workspace job could run.
             {{- $sandbox := ternary "" "sandbox=on" (regexMatch "(^|\\s)sandbox=" .Values.initialConfig) }}
             - {name: DAS_INITIAL_CONFIG, value: {{ printf "%s %s" $sandbox .Values.initialConfig | trim | quote }}}
             - {name: DAS_OBJECTS_PORT, value: "7947"}

@@ -30,7 +30,7 @@ interface GrpcCall {
 
 /** A request of any transport with a valid credential. */
 interface Entrance {
-  readonly identity: Identity & { readonly proof?: string };
+  readonly identity: Identity & { readonly tokenHash?: string };
   readonly address: string | undefined;
   /** The object by which the handler finds the caller. */
   readonly carrier: object;

@@ -6,7 +6,7 @@ import type { Response } from 'express';
 import { clearCookie, setCookie } from './session-cookie.js';
 import { Sessions } from './sessions.js';
 import type { SessionResponse } from './auth.guard.js';
-import { getCaller, requireProof, requireScope } from '../shared/caller.js';
+import { getCaller, requireTokenHash, requireScope } from '../shared/caller.js';
 import { Logins } from '../shared/logins.js';
 import { Tokens } from './tokens.js';
 import { Serves } from '../operations/serves.js';
@@ -41,7 +41,7 @@ export class SessionController {
 
   @Serves(api.createTicket)
   async createTicket(_: object, @Res({ passthrough: true }) response: Response) {
-    return { ticket: await this.sessions.createTicket(requireProof(getCaller(response.req))) };
+    return { ticket: await this.sessions.createTicket(requireTokenHash(getCaller(response.req))) };
   }
 
   @Serves(api.getSession)

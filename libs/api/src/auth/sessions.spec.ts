@@ -6,13 +6,13 @@ import { MemoryResultStore } from '@das/store-core/testing';
 import { FakeClock } from '@das/testing';
 import { Sessions } from './sessions.js';
 
-const proof = hashToken('a token');
+const tokenHash = hashToken('a token');
 
 /** Returns the sessions of two nodes that share a store. */
 async function createCluster(mode: 'secured' | 'private' = 'secured') {
   const clock = new FakeClock();
   const store = new MemoryResultStore(clock);
-  await store.setClusterToken(proof);
+  await store.setClusterToken(tokenHash);
   const database = { isAway: false };
   const request = async (operation: unknown, body: never) => {
     if (database.isAway) throw new Fault('STORE_UNAVAILABLE', 'away');
@@ -28,14 +28,14 @@ async function createCluster(mode: 'secured' | 'private' = 'secured') {
 describe('a ticket', () => {
   it('works once in the whole cluster', async () => {
     const { first, second } = await createCluster();
-    const ticket = await first.createTicket(proof);
+    const ticket = await first.createTicket(tokenHash);
     expect(await first.findTokenId(await second.start({ ticket }), 'write')).toBe('cluster');
     for (const node of [first, second]) await expect(node.start({ ticket })).rejects.toThrow('was already used');
   });
 
   it('expires after ten minutes', async () => {
     const { clock, first } = await createCluster();
-    const ticket = await first.createTicket(proof);
+    const ticket = await first.createTicket(tokenHash);
     clock.advance(600_000);
     await expect(first.start({ ticket })).rejects.toThrow('has expired');
   });
@@ -44,37 +44,37 @@ describe('a ticket', () => {
 describe('a session', () => {
   it('cannot be started by a node that has not seen the token', async () => {
     const { first } = await createCluster();
-    await expect(first.start({ proof: hashToken('a guess') })).rejects.toThrow('does not list this token');
+    await expect(first.start({ tokenHash: hashToken('a guess') })).rejects.toThrow('does not list this token');
     await expect(first.createTicket(hashToken('a guess'))).rejects.toThrow('does not list this token');
   });
 
   it('needs its own cookie and its own secret', async () => {
     const { first } = await createCluster();
-    const session = await first.start({ proof });
-    const { cookie, secret } = await first.start({ proof });
+    const session = await first.start({ tokenHash });
+    const { cookie, secret } = await first.start({ tokenHash });
     for (const half of [{ cookie }, { secret }])
       expect(await first.findTokenId({ ...session, ...half }, 'read')).toBeUndefined();
   });
 
   it('ends on all nodes', async () => {
     const { first, second } = await createCluster();
-    const session = await first.start({ proof });
+    const session = await first.start({ tokenHash });
     await second.end(session);
     expect(await first.findTokenId(session, 'read')).toBeUndefined();
   });
 
   it('of a private cluster is valid only in the process that has started it, like its ticket', async () => {
     const { first, second } = await createCluster('private');
-    const session = await first.start({ proof });
+    const session = await first.start({ tokenHash });
     expect(await first.findTokenId(session, 'write')).toBe('cluster');
     expect(await second.findTokenId(session, 'read')).toBeUndefined();
-    await expect(second.start({ ticket: await first.createTicket(proof) })).rejects.toThrow('has expired');
+    await expect(second.start({ ticket: await first.createTicket(tokenHash) })).rejects.toThrow('has expired');
   });
 
   it('can only read while the database is unavailable, and only on a node that knows it as valid', async () => {
     const { clock, database, first, second } = await createCluster();
-    const session = await first.start({ proof });
-    const ended = await first.start({ proof });
+    const session = await first.start({ tokenHash });
+    const ended = await first.start({ tokenHash });
     await first.end(ended);
     database.isAway = true;
     expect(await first.findTokenId(session, 'read')).toBe('cluster');

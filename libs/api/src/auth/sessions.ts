@@ -47,22 +47,26 @@ export class Sessions {
     this.#salt = credential.current === undefined || common.DAS_LOOPBACK === 'true' ? createSecret() : '';
   }
 
-  /** Returns a ticket for the token with the hash `proof`. @throws Fault UNAUTHORIZED if the store does not accept the token. */
-  async createTicket(proof: string): Promise<string> {
+  /** Returns a ticket for the token with the hash `tokenHash`. @throws Fault UNAUTHORIZED if the store does not accept the token. */
+  async createTicket(tokenHash: string): Promise<string> {
     const ticket = createSecret();
-    const request = { hash: this.#hash('ticket', ticket), proof, validMs: sessionLimits.ticketMs };
+    const request = { hash: this.#hash('ticket', ticket), tokenHash, validMs: sessionLimits.ticketMs };
     const { body } = await this.bus.request(startSession, request, storeWait);
     if (body.session === undefined) throw createTokenFault();
     return ticket;
   }
 
   /** Starts a session with the hash of a token, or uses up a ticket. @throws Fault UNAUTHORIZED if the store does not accept it. */
-  async start(given: { proof: string } | { ticket: string }): Promise<Session & { tokenId: string }> {
+  async start(given: { tokenHash: string } | { ticket: string }): Promise<Session & { tokenId: string }> {
     const session = { cookie: createSecret(), secret: createSecret() };
     const hash = this.#hashSession(session);
     const { body } = await ('ticket' in given
       ? this.bus.request(redeemTicket, { hash, ticket: this.#hash('ticket', given.ticket) }, storeWait)
-      : this.bus.request(startSession, { hash, proof: given.proof, validMs: sessionLimits.sessionMs }, storeWait));
+      : this.bus.request(
+          startSession,
+          { hash, tokenHash: given.tokenHash, validMs: sessionLimits.sessionMs },
+          storeWait,
+        ));
     const tokenId = this.#remember(hash, body);
     if (tokenId === undefined) throw 'ticket' in given ? createTicketFault() : createTokenFault();
     return { ...session, tokenId };

@@ -43,13 +43,14 @@ export class Tokens implements OnModuleInit {
    * Checks the text of a token, with or without the pin of the CA.
    * @throws Fault UNAUTHORIZED with the reason; the faults of the store.
    */
-  async checkText(text: string): Promise<Identity & { proof: string }> {
+  async checkText(text: string): Promise<Identity & { tokenHash: string }> {
     const secret = text.replace(/\.[\w-]{43}$/, '');
-    for (const proof of new Set([text, secret].map(hashToken)))
-      if (this.#clusterHash && timingSafeEqual(Buffer.from(proof), this.#clusterHash)) return { ...admin, proof };
+    for (const tokenHash of new Set([text, secret].map(hashToken)))
+      if (this.#clusterHash && timingSafeEqual(Buffer.from(tokenHash), this.#clusterHash))
+        return { ...admin, tokenHash };
     if (this.#clusterHash && !secret.startsWith('das_')) throw createUnknownFault();
-    const proof = hashToken(secret);
-    return { ...(await this.#check({ hash: proof })), proof };
+    const tokenHash = hashToken(secret);
+    return { ...(await this.#check({ hash: tokenHash })), tokenHash };
   }
 
   /** Checks an ID that a session, the broker or a certificate has proved. @throws the faults of {@link checkText}. */

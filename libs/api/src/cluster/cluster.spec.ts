@@ -1,6 +1,6 @@
 import { type Member, clusterStatus, listMembers, listNodeRows, takePage } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { selectWatched } from '../page/live/watched-nodes.js';
+import { selectWatched } from '../dashboard/live/watched-nodes.js';
 import { Cluster } from './cluster.js';
 import { withReachableRest } from './node-views.js';
 import { Nodes } from './nodes.js';

@@ -34,7 +34,7 @@ import { computePin } from '@das/platform/basics';
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { askAuthority } from '../shared/ask-authority.js';
-import { type Caller, getCaller, requireProof } from '../shared/caller.js';
+import { type Caller, getCaller, requireTokenHash } from '../shared/caller.js';
 import { Logins } from '../shared/logins.js';
 import { Serves } from '../operations/serves.js';
 import { Cluster } from './cluster.js';
@@ -116,7 +116,7 @@ export class JoiningController {
     const nodeRole = role === 'server' ? ('authority' as const) : role;
     const limits = { validMs: expiresMs, usesLeft: uses === 'any' ? undefined : uses, nodeRole };
     const stored = {
-      proof: requireProof(caller),
+      tokenHash: requireTokenHash(caller),
       id,
       hash,
       user: 'invitation',
@@ -168,7 +168,7 @@ export class JoiningController {
     const caller = getCaller(http);
     const { nodes } = await this.cluster.readNodes();
     checkRemovable(name, nodes);
-    const body = await askAuthority(this.bus, expelNode, { name, proof: requireProof(caller) });
+    const body = await askAuthority(this.bus, expelNode, { name, tokenHash: requireTokenHash(caller) });
     caller.audit({ action: 'node.remove', object: name });
     const key = Buffer.from(createRandomKey(gossipKeyBytes)).toString('base64');
     const warnings = listRemainingAccess({ name, ...body }, nodes);
@@ -177,9 +177,9 @@ export class JoiningController {
   }
 
   /** Returns the key that signs the invitation. A token of a user is not enough, because every node with a store can create one. */
-  async #permitServerInvitation({ proof }: Caller, uses: number | 'any', expiresMs: number): Promise<string> {
+  async #permitServerInvitation({ tokenHash }: Caller, uses: number | 'any', expiresMs: number): Promise<string> {
     const servers = await readServers(this.common);
-    if (proof !== hashToken(loadTokens(this.common).rest!))
+    if (tokenHash !== hashToken(loadTokens(this.common).rest!))
       throw new Fault('SCOPE_MISSING', 'an invitation for a server needs the token of the cluster', {
         hint: 'run the command on a server machine',
       });

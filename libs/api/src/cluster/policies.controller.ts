@@ -16,7 +16,7 @@ import { StoreClient } from '@das/store-client';
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { Serves } from '../operations/serves.js';
-import { getCaller, requireProof } from '../shared/caller.js';
+import { getCaller, requireTokenHash } from '../shared/caller.js';
 
 /** Lists and changes the policies of the cluster. */
 @Controller()
@@ -52,9 +52,9 @@ export class PoliciesController {
   async set(change: RequestOf<typeof api.setPolicy>, @Req() request: Request) {
     const caller = getCaller(request);
     const texts = { [change.name]: change.value };
-    const proof = requireProof(caller);
+    const tokenHash = requireTokenHash(caller);
     await Promise.all(parsePolicy(texts, 'election-voters').map((node) => this.#checkVoter(node)));
-    const { body } = await this.store.ask(setPolicy, { ...change, proof });
+    const { body } = await this.store.ask(setPolicy, { ...change, tokenHash });
     const view = toPolicyView(texts, change.name);
     caller.audit({ action: 'config.set', object: view.name, detail: { value: view.value, ...body } });
     return { ...view, ...body };

@@ -48,7 +48,13 @@ it.each([
   ['for a worker if the broker has one password', clusterToken, { role: 'worker' }, 'cannot restrict a worker'],
 ] as const)('creates no invitation %s', async (_, token, change, reason) => {
   const http = {} as never;
-  setCaller(http, { user: 'admin', tokenId: '', scopes: ['admin'], proof: hashToken(token), audit: () => undefined });
+  setCaller(http, {
+    user: 'admin',
+    tokenId: '',
+    scopes: ['admin'],
+    tokenHash: hashToken(token),
+    audit: () => undefined,
+  });
   const request = { role: 'server', uses: 1, expiresMs: 3_600_000, ...change } as const;
   await expect(createControllers().joining.invite(request, http)).rejects.toThrow(reason);
 });

@@ -86,7 +86,7 @@ export class Jobs {
 
   /** @throws Fault JOB_NOT_FOUND. */
   async read(id: string): Promise<JobView> {
-    const { record, counts, account } = await this.store.readJobOrPlaceholder(id, { withAccount: true });
+    const { record, counts, nodeStatistics } = await this.store.readJobOrPlaceholder(id, { withNodeStatistics: true });
     const { spec, state } = record;
     const known = isJobEnded(state) ? undefined : await this.heartbeats.readOrOmit({ job: spec.job, perJob: itemsMax });
     const running = listRunningItems(spec.job, known?.nodes ?? []);
@@ -96,7 +96,7 @@ export class Jobs {
       ...view,
       ...(jaeger && view.traceId && { traceUrl: `${jaeger}/trace/${view.traceId}` }),
       ...this.reasons.findForRecord(record),
-      ...(account && { account }),
+      ...(nodeStatistics && { nodeStatistics }),
       ...(running.length > 0 && { running }),
     };
   }

@@ -5,7 +5,7 @@ import { Rendezvous } from './rendezvous.js';
 import { StreamGate } from './stream-gate.js';
 import { RendezvousController } from './rendezvous.controller.js';
 
-/** Connects the nodes that run a job on a copy with the file service of its submitter. */
+/** Connects the nodes that run a job remotely with the file service of its submitter. */
 @Module({
   imports: [SharedModule, ClusterModule],
   controllers: [RendezvousController],

@@ -13,7 +13,7 @@ export interface Identity {
 /** The authenticated client of a request. */
 export interface Caller extends Identity {
   /** The hash of the token, which proves it to the store. Only a request with the header `Authorization` has it. */
-  readonly proof?: string | undefined;
+  readonly tokenHash?: string | undefined;
   /** Writes an audit line about an action of this caller. */
   audit(entry: AuditEntry): void;
 }
@@ -52,9 +52,9 @@ export function permitPriority(caller: Identity, priority: number | null | undef
     requireScope(caller, 'operate', `a priority above ${jobDefaults.priority}`);
 }
 
-/** Returns the proof that the store requires to change tokens. @throws Fault UNAUTHORIZED for a session. */
-export function requireProof({ proof }: Caller): string {
-  if (proof !== undefined) return proof;
+/** Returns the token hash that the store requires to change tokens. @throws Fault UNAUTHORIZED for a session. */
+export function requireTokenHash({ tokenHash }: Caller): string {
+  if (tokenHash !== undefined) return tokenHash;
   throw new Fault('UNAUTHORIZED', 'a session is not enough for this request', {
     field: 'Authorization',
     expected: 'Bearer <token>',

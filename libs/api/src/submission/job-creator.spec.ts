@@ -66,7 +66,7 @@ describe('creating a job with one part', () => {
     expect(assigned).toEqual([]);
   });
 
-  it('leaves the job to the leader if this node probably needs a copy', async () => {
+  it('leaves the job to the leader if this node probably needs remote execution', async () => {
     free = 1;
     const workspace = { id: 'a'.repeat(64), mayCopy: true };
     expect(await create({ ...one, contact: node, workspace }, 1)).toBe('by the leader');

@@ -32,7 +32,7 @@ describe('the mode of a job', () => {
     [{ code: { bundle } }, undefined, undefined],
     [{ network: true, read: ['/data'], write: ['/out'] }, undefined, undefined],
     [{ ownNodes: ['node-1'] }, undefined, 'ownNodes'],
-  ])('decides on %j: in place it refuses %s, and in a sandbox %s', (fields, ...expected) => {
+  ])('decides on %j: in a workspace job it refuses %s, and in a sandbox %s', (fields, ...expected) => {
     const submission = submissionSchema.parse(fields);
     const refusals = [{ ...submission, workspace }, submission].map((one) => findRefusal(() => checkMode(one)));
     expect(refusals).toEqual(expected);
@@ -41,14 +41,14 @@ describe('the mode of a job', () => {
   it.each([
     [{ name: 'a', path: 'a' }, undefined, 'input'],
     [{ name: 'a' }, 'input', undefined],
-  ])('decides on the file %j: in place it refuses %s, and in a sandbox %s', (file, ...expected) => {
+  ])('decides on the file %j: in a workspace job it refuses %s, and in a sandbox %s', (file, ...expected) => {
     expect([workspace, undefined].map((one) => findRefusal(() => checkFileMode(file, one)))).toEqual(expected);
   });
 
   it.each([
-    ['in place, with a new key', workspace, otherId, undefined],
-    ['in place, with the old key', workspace, workspace.id, 'WORKSPACE_KEY_MISSING'],
-    ['in place, without a key', workspace, undefined, 'WORKSPACE_KEY_MISSING'],
+    ['a workspace job with a new key', workspace, otherId, undefined],
+    ['a workspace job with the old key', workspace, workspace.id, 'WORKSPACE_KEY_MISSING'],
+    ['a workspace job without a key', workspace, undefined, 'WORKSPACE_KEY_MISSING'],
     ['in a sandbox, with a key', undefined, otherId, 'Das-Workspace-Key'],
     ['in a sandbox, without a key', undefined, undefined, undefined],
   ])('stays in the retry of a job %s', (_, old, id, expected) => {

@@ -1,4 +1,4 @@
-// A job with a workspace runs in place, and a job without one runs in a sandbox (ADR 82). This file says what each mode accepts.
+// A job with a workspace is a workspace job, and a job without one is a sandbox job (ADR 82). This file says what each mode accepts.
 import { Fault, type FileItem, type JobSpec, type Submission, getMode, workspaceKeyHeader } from '@das/contracts';
 
 /** A submission, with the workspace whose key the client has presented. */
@@ -12,23 +12,23 @@ interface Refusal {
   readonly hint: string;
 }
 
-const refusedInPlace: readonly Refusal[] = [
+const refusedForWorkspace: readonly Refusal[] = [
   {
     field: 'resume',
     applies: ({ resume, reuse, series }) => resume === true && (series ?? reuse) === undefined,
-    message: 'resume: only `das run` knows the earlier jobs of a job in place',
+    message: 'resume: only `das run` knows the earlier jobs of a workspace job',
     hint: 'use das run --resume, or a sandbox',
   },
   {
     field: 'env',
     applies: ({ env = {} }) => Object.keys(env).length > 0,
-    message: 'env: the variables of a job in place do not pass through the cluster',
+    message: 'env: the variables of a workspace job do not pass through the cluster',
     hint: 'set them in your shell, or use --sandbox',
   },
   {
     field: 'envFrom',
     applies: ({ envFrom }) => envFrom !== undefined,
-    message: 'envFrom: a job in place cannot take the variables of another job',
+    message: 'envFrom: a workspace job cannot take the variables of another job',
     hint: 'set them in your shell, or use --sandbox',
   },
   {
@@ -46,13 +46,13 @@ const refusedInPlace: readonly Refusal[] = [
   {
     field: 'limits.scratchBytes',
     applies: ({ limits }) => limits?.scratchBytes !== undefined,
-    message: 'limits.scratchBytes: a job in place writes to your own folders, whose size the nodes cannot limit',
+    message: 'limits.scratchBytes: a workspace job writes to your own folders, whose size the nodes cannot limit',
     hint: 'remove this limit, or add --sandbox',
   },
   {
     field: 'code.bundle',
     applies: ({ code }) => code?.bundle !== undefined && (code.language ?? 'python') !== 'python',
-    message: 'in place, only a Python script can be sent as a bundle',
+    message: 'a workspace job accepts a bundle only for a Python script',
     hint: 'send only the script or the command, which reads its other files from your folder; or use --sandbox',
   },
 ];
@@ -60,7 +60,7 @@ const refusedInPlace: readonly Refusal[] = [
 const refusedInSandbox = (['ownNodes', 'series', 'isUntrusted'] as const).map((field): Refusal => ({
   field,
   applies: (submission) => submission[field] !== undefined,
-  message: `${field}: this field applies only to a job in place`,
+  message: `${field}: this field applies only to a workspace job`,
   hint: `omit it, or send the header ${workspaceKeyHeader}`,
 }));
 
@@ -69,15 +69,15 @@ const refusedInSandbox = (['ownNodes', 'series', 'isUntrusted'] as const).map((f
  * @throws Fault REQUEST_INVALID if the mode of the submission does not support one of them.
  */
 export function checkMode(submission: ModalSubmission): void {
-  const refusals = getMode(submission) === 'sandbox' ? refusedInSandbox : refusedInPlace;
+  const refusals = getMode(submission) === 'sandbox' ? refusedInSandbox : refusedForWorkspace;
   const found = refusals.find(({ applies }) => applies(submission));
   if (found !== undefined) throw new Fault('REQUEST_INVALID', found.message, { field: found.field, hint: found.hint });
 }
 
-/** @throws Fault REQUEST_INVALID unless the file is a path in a job in place, or has its content in a sandbox job. */
+/** @throws Fault REQUEST_INVALID unless the file is a path in a workspace job, or has its content in a sandbox job. */
 export function checkFileMode({ name, path }: Pick<FileItem, 'name' | 'path'>, workspace: JobSpec['workspace']): void {
   if (workspace !== undefined && path === undefined)
-    throw new Fault('REQUEST_INVALID', `${name}: a job in place takes the paths of its files, not their content`, {
+    throw new Fault('REQUEST_INVALID', `${name}: a workspace job takes the paths of its files, not their content`, {
       field: 'input',
       hint: 'send each file as {"name", "bytes", "path"}, or use --sandbox',
     });
@@ -90,27 +90,31 @@ export function checkFileMode({ name, path }: Pick<FileItem, 'name' | 'path'>, w
 
 /**
  * Checks that a new job with the workspace `id` may run the items of an earlier job.
- * @throws Fault WORKSPACE_KEY_MISSING unless a job in place gets a new key; REQUEST_INVALID if a sandbox job gets a key.
+ * @throws Fault WORKSPACE_KEY_MISSING unless a workspace job gets a new key; REQUEST_INVALID if a sandbox job gets a key.
  */
 export function checkRetryMode({ job, workspace }: ModalJob, id: string | undefined): void {
   if (workspace === undefined && id !== undefined)
-    throw new Fault('REQUEST_INVALID', `job ${job} ran in a sandbox, so its items cannot run in place`, {
+    throw new Fault('REQUEST_INVALID', `job ${job} ran in a sandbox, so its retry cannot be a workspace job`, {
       field: workspaceKeyHeader,
       hint: 'retry it without this header, or submit a new job with das run',
     });
   if (workspace !== undefined && (id === undefined || id === workspace.id))
-    throw new Fault('WORKSPACE_KEY_MISSING', `job ${job} ran in place, so a retry needs a new key of its submitter`, {
-      hint: `on the machine of the submitter, run das retry ${job}`,
-    });
+    throw new Fault(
+      'WORKSPACE_KEY_MISSING',
+      `job ${job} is a workspace job, so a retry needs a new key of its submitter`,
+      {
+        hint: `on the machine of the submitter, run das retry ${job}`,
+      },
+    );
 }
 
-/** @throws Fault REQUEST_INVALID if the job that `envFrom` names has run in place. */
+/** @throws Fault REQUEST_INVALID if the job that `envFrom` names is a workspace job. */
 export function checkVariableSource(spec: ModalJob): void {
   if (getMode(spec) === 'sandbox') return;
   const { job } = spec;
   throw new Fault(
     'REQUEST_INVALID',
-    `envFrom: job ${job} is a job in place, so the cluster does not have its variables`,
+    `envFrom: job ${job} is a workspace job, so the cluster does not have its variables`,
     {
       field: 'envFrom',
       hint: 'give the values with --env',
@@ -122,5 +126,5 @@ export function checkVariableSource(spec: ModalJob): void {
 export const createAppendKeyFault = (job: string): Fault =>
   new Fault('WORKSPACE_KEY_MISSING', `the items were not added, because they lack the workspace key of job ${job}`, {
     field: workspaceKeyHeader,
-    hint: 'only the client that has submitted a job in place can add items to it, over REST; for a sandbox job, send no key',
+    hint: 'only the client that has submitted a workspace job can add items to it, over REST; for a sandbox job, send no key',
   });

@@ -73,7 +73,7 @@ export class JobVariables {
       if (containsToken(value, this.#tokens))
         throw new Fault('REQUEST_INVALID', `env: ${name} contains a token of the cluster, which no node may get`, {
           field,
-          hint: 'omit this variable, or run the job in place on your machine',
+          hint: 'omit this variable, or run the job without a sandbox on your machine',
         });
       return [name, value] as const;
     });

@@ -109,7 +109,7 @@ describe('a script that requires a virtual environment', () => {
   });
 });
 
-describe('a script in place', () => {
+describe('a script in a workspace job', () => {
   const own = 'a'.repeat(64);
   const other = 'b'.repeat(64);
   const fault = { line: 1, column: 1, text: '', message: 'invalid syntax' };
@@ -121,7 +121,7 @@ describe('a script in place', () => {
       asked.push(workspace);
       if (workspace === undefined) return { body: parse() };
       if (workspace === own && node === 'node-2') return { body: { functions } };
-      throw new Fault('WORKSPACE_UNAVAILABLE', 'no proof');
+      throw new Fault('WORKSPACE_UNAVAILABLE', 'no manifest');
     };
     const nodes = { listCodeReaders: async () => ['node-1', 'node-2'].map(parseNodeId) };
     const log = { warn: () => undefined } as unknown as Logger;

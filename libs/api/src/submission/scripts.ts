@@ -60,7 +60,7 @@ export class Scripts {
   async inspect(submission: CheckedSubmission, encoded?: StoredObject): Promise<Inspected> {
     const { code, command, venv, placement, hosts } = submission;
     const workspace = command === undefined ? submission.workspace : undefined;
-    // In place, the version of the node's own Python does not matter.
+    // For a workspace job, the version of the node's own Python does not matter.
     const python = workspace === undefined ? submission.python : undefined;
     const { language, filename, text, entry } = code;
     // The bundle of a command contains only files that the command uses.
@@ -100,7 +100,7 @@ export class Scripts {
   }
 
   /**
-   * Parses a script with the interpreter of a node. If that fails for a job in place, tries the interpreter of the submitter, which may
+   * Parses a script with the interpreter of a node. If that fails for a workspace job, tries the interpreter of the submitter, which may
    * know newer syntax. It is the second choice, because it must start first, and its reply `isPrivate` to this workspace.
    */
   private async parseFor(
@@ -157,7 +157,9 @@ export class Scripts {
       }
     });
     if ('answer' in said) return said.answer;
-    throw fitsAnyNode || getMode(request) === 'inPlace' ? first : mergeRefusals([[this.node, first], ...said.refusals]);
+    throw fitsAnyNode || getMode(request) === 'workspace'
+      ? first
+      : mergeRefusals([[this.node, first], ...said.refusals]);
   }
 
   private async askNode(

@@ -15,8 +15,8 @@ export function listNeededScopes(submission: ModalSubmission): NeededScope[] {
   const { network, command, read, write, venv } = submission;
   const needed: NeededScope[] = [];
   if (command?.once === true) needed.push({ scope: 'operate', what: 'a command on a node' });
-  // A job in place has the rights of the Unix user who has written its proof. A token cannot add to them.
-  if (getMode(submission) === 'inPlace') return needed;
+  // A workspace job has the rights of the Unix user who has written its manifest. A token cannot add to them.
+  if (getMode(submission) === 'workspace') return needed;
   if (network === true) needed.push({ scope: 'network', what: 'a job with network access' });
   if (read ?? write) needed.push({ scope: 'folders', what: 'a job with folders of the nodes' });
   if (venv !== undefined && !isSystemFolder(venv))
@@ -24,8 +24,8 @@ export function listNeededScopes(submission: ModalSubmission): NeededScope[] {
   return needed;
 }
 
-/** Returns whether other machines may run a job on a copy. A copy has their network, and their folders of `read` and `write`. */
-export const mayRunOnCopy = (
+/** Returns whether other machines may run a job remotely. A remote worker has their network, and their folders of `read` and `write`. */
+export const mayRunRemotely = (
   { read, write }: Pick<ModalSubmission, 'read' | 'write'>,
   scopes: readonly TokenScope[],
 ): boolean => hasScope(scopes, 'network') && ((read ?? write) === undefined || hasScope(scopes, 'folders'));

@@ -26,7 +26,7 @@ import type { Caller } from '../shared/caller.js';
 import { Metrics } from '../shared/metrics.js';
 import { Owners } from '../shared/owners.js';
 import { checkMode, checkRetryMode, checkVariableSource } from './job-modes.js';
-import { mayRunOnCopy } from './submission-scopes.js';
+import { mayRunRemotely } from './submission-scopes.js';
 import { createJobName } from './command.js';
 import { checkObjects } from './input/open-jobs.js';
 import { explainJobs } from './explain-jobs.js';
@@ -57,7 +57,7 @@ export interface SubmitOptions extends UploadedInput {
   readonly traceparent?: string | undefined;
   /** Idempotency-Key. The same submission with the same key returns the same job. */
   readonly key?: string | undefined;
-  /** Hash of the workspace key that the client has presented. With it, the job runs in place. */
+  /** Hash of the workspace key that the client has presented. With it, the job is a workspace job. */
   readonly workspace?: string | undefined;
 }
 
@@ -119,11 +119,11 @@ export class Submitter {
       this.metrics.count('das_jobs_submitted_total');
       const { job, code, retry, command } = record.spec;
       const action = command?.once === true ? 'command.run' : retry ? 'job.retry' : 'job.submit';
-      // A job in place always has the network.
+      // A workspace job always has the network.
       const access =
         getMode(record.spec) === 'sandbox'
           ? { network: submission.network === true }
-          : { network: true, inPlace: true };
+          : { network: true, workspace: true };
       options.caller.audit({ action, object: job, detail: { code, ...access } });
       return record;
     });
@@ -247,7 +247,7 @@ export class Submitter {
       ...plan,
       workspace: workspace && {
         ...workspace,
-        mayCopy: workspace.isUntrusted !== true && mayRunOnCopy(submission, caller.scopes),
+        mayCopy: workspace.isUntrusted !== true && mayRunRemotely(submission, caller.scopes),
       },
       params: toPlainJson(params),
       exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,

@@ -26,7 +26,7 @@ it('announces each kind of worker at most once a minute, because all nodes recei
 });
 
 it.each([
-  ['in place', createJobSpec({ workspace: { id: 'a'.repeat(64) } })],
+  ['in a workspace', createJobSpec({ workspace: { id: 'a'.repeat(64) } })],
   ['with a folder', withOptions({ read: ['/data'] })],
   ['with a GPU', withOptions({ gpus: 1 })],
   ['for certain nodes', withOptions({ placement: { zone: ['a'] } })],

@@ -3,7 +3,7 @@ import { digestSchema, partIdSchema, storageKeySchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 
 /*
- * The requests of a node that runs a job on a copy to the file service of the submitter (ADR 108). Neither side trusts the other, so both parse
+ * The requests of a node that runs a job remotely to the file service of the submitter (ADR 108). Neither side trusts the other, so both parse
  * every message with these schemas.
  */
 
@@ -90,8 +90,8 @@ export const pathFactsSchema = z.object({
 });
 export type PathFacts = z.infer<typeof pathFactsSchema>;
 
-/** The reason why a node cannot continue a job on a copy. */
-export const copyRefusalSchema = z.object({
+/** The reason why a node cannot continue a job remotely. */
+export const remoteRefusalSchema = z.object({
   kind: z.enum([
     /** An item reads, lists or examines a path that stays on the machine of the submitter. */
     'read',
@@ -114,7 +114,7 @@ export const copyRefusalSchema = z.object({
   path: z.string().max(4_096).optional(),
   detail: z.string().max(200).optional(),
 });
-export type CopyRefusal = z.infer<typeof copyRefusalSchema>;
+export type RemoteRefusal = z.infer<typeof remoteRefusalSchema>;
 
 const mode = z.int().min(0).max(0o777);
 
@@ -237,8 +237,8 @@ export const sharedFoldersMax = 32;
 
 const limit = z.number().min(0).nullable();
 
-/** All that a worker on a copy needs besides the files. */
-export const copySettingsSchema = z.object({
+/** All that a remote worker needs besides the files. */
+export const remoteSettingsSchema = z.object({
   folder: path,
   home: path,
   codeFolder: path.optional(),
@@ -258,10 +258,10 @@ export const copySettingsSchema = z.object({
   /** Is equal for the jobs that run one program in one folder. No other user can guess it. */
   profile: digestSchema,
 });
-export type CopySettings = z.infer<typeof copySettingsSchema>;
+export type RemoteSettings = z.infer<typeof remoteSettingsSchema>;
 
 export const fileReplySchema = z.discriminatedUnion('answer', [
-  z.object({ answer: z.literal('describe'), settings: copySettingsSchema }),
+  z.object({ answer: z.literal('describe'), settings: remoteSettingsSchema }),
   /** With `missing`, a name that the list lacks does not exist, and has this zone unless `hasOwnZone` applies to it. */
   z.object({
     answer: z.literal('names'),
@@ -300,7 +300,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
         content: content.optional(),
         isCompressed: z.literal(true).optional().describe('with Brotli'),
         error: errorName.optional(),
-        refusal: copyRefusalSchema.optional(),
+        refusal: remoteRefusalSchema.optional(),
       }),
     ),
   }),
@@ -314,6 +314,6 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   z.object({ answer: z.literal('stale') }),
   /** The service has restarted and lacks earlier steps. The node begins again with step 0. */
   z.object({ answer: z.literal('restart') }),
-  z.object({ answer: z.literal('refused'), refusal: copyRefusalSchema }),
+  z.object({ answer: z.literal('refused'), refusal: remoteRefusalSchema }),
 ]);
 export type FileReply = z.infer<typeof fileReplySchema>;

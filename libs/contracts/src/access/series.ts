@@ -36,7 +36,7 @@ const seriesJobSchema = z.strictObject({
   inDoubt: rangesSchema
     .optional()
     .describe('interrupted items whose input file is missing or has changed; they fail instead of running'),
-  hasBegunOnCopy: z.boolean().optional().describe('a part has begun on a copy, which keeps no journal'),
+  hasBegunOnCopy: z.boolean().optional().describe('a part has begun on a remote node, which keeps no journal'),
 });
 export type SeriesJob = z.infer<typeof seriesJobSchema>;
 
@@ -86,7 +86,7 @@ export const inDoubtFailure = {
 /** The advice if the cluster cannot know which items are done. Running all of them again could destroy files. */
 export const unknownItemsHint = 'check which items are done, and give only the others to das run, without --resume';
 
-/** Returns the failure with which a restore ends an open job in place (ADR 130). */
+/** Returns the failure with which a restore ends an open workspace job (ADR 130). */
 export const createOutdatedFailure = (job: string) =>
   ({
     code: 'JOB_OUTDATED',

@@ -23,15 +23,17 @@ export const ownNodesSchema = z
 export const isUntrustedSchema = z
   .boolean()
   .optional()
-  .describe('for a job with a workspace: the submitter does not trust the cluster, so no node gets a copy');
+  .describe('for a job with a workspace: the submitter does not trust the cluster, so no node runs the job remotely');
 
 /** A job with this field runs in the environment of its submitter. A job without it runs in a sandbox (ADR 82). */
 export const workspaceSchema = z.object({
-  id: digestSchema.describe('SHA-256 of the key, and the name of the workspace file on the machine of the submitter'),
+  id: digestSchema.describe(
+    'SHA-256 of the key, and the name of the workspace manifest on the machine of the submitter',
+  ),
   ownNodes: ownNodesSchema,
   isUntrusted: isUntrustedSchema,
   mayCopy: z
     .boolean()
     .optional()
-    .describe('other machines may run the job on a copy, because its owner trusts them and may use their network'),
+    .describe('other machines may run the job remotely, because its owner trusts them and may use their network'),
 });

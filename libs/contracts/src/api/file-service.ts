@@ -8,8 +8,8 @@ import { filePollReplySchema, filePollSchema } from './rendezvous.js';
 
 export const pollFileStreams = defineRoute({
   summary:
-    'Wait for nodes that run a job on a copy and want a stream to its files. `das` uses this route for its file service. ' +
-    'No token replaces the key: WORKSPACE_KEY_MISSING. If no node may copy the job: SCOPE_MISSING. After ' +
+    'Wait for nodes that run a job remotely and want a stream to its files. `das` uses this route for its file service. ' +
+    'No token replaces the key: WORKSPACE_KEY_MISSING. If the job may not run remotely: SCOPE_MISSING. After ' +
     'the end of the job: JOB_ENDED.',
   http: 'POST /v1/jobs/{id}/workspace',
   scope: 'submit',

@@ -21,7 +21,7 @@ export const addItems = defineRoute({
   ...adding,
   http: 'POST /v1/jobs/{id}/items',
   headers: z.object({
-    [workspaceKeyHeader]: workspaceKeySchema.describe('For a job in place: the key with which it was submitted'),
+    [workspaceKeyHeader]: workspaceKeySchema.describe('For a workspace job: the key with which it was submitted'),
   }),
   request: ofJob.extend({
     from,

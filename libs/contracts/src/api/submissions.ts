@@ -117,8 +117,8 @@ export const getJobDefaults = defineRoute({
   reply: z.object({
     sandbox: z.boolean().describe('value of the policy `sandbox`'),
     user: text.describe('the caller, who owns the jobs that it submits'),
-    cluster: text.describe('identity of the cluster, for the workspace file; it changes with its secrets'),
-    database: text.optional().describe('identity of the database, for the workspace file; a restore renews it'),
+    cluster: text.describe('identity of the cluster, for the workspace manifest; it changes with its secrets'),
+    database: text.optional().describe('identity of the database, for the workspace manifest; a restore renews it'),
   }),
 });
 

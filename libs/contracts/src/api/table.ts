@@ -10,5 +10,5 @@ export * from './cluster.js';
 export * from './policies.js';
 export * from './joining.js';
 export * from './locks.js';
-export * from './page.js';
+export * from './dashboard.js';
 export * from './tokens.js';

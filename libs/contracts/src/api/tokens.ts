@@ -11,7 +11,7 @@ import * as store from '../store/tokens.js';
 import { defineRoute } from './define.js';
 import { noFields, text } from './fields.js';
 
-/* Only REST offers these operations. The store requires a proof of the admin's token, and NATS clients do not send their token. */
+/* Only REST offers these operations. The store requires the hash of the admin's token, and NATS clients do not send their token. */
 
 export const createToken = defineRoute({
   summary: 'Create a token for a user. Only this reply contains its secret. A session cannot create tokens.',

@@ -25,6 +25,6 @@ export const phasesSchema = z
 export const attemptTimingSchema = z.object({
   slot: count('number of its slot on the node'),
   phases: phasesSchema,
-  fetchedBytes: count('set exactly if the attempt ran on a copy: what the node fetched for it (bytes)').optional(),
+  fetchedBytes: count('set exactly if the attempt ran remotely: what the node fetched for it (bytes)').optional(),
 });
 export type AttemptTiming = z.infer<typeof attemptTimingSchema>;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { copyUseSchema, nodeFitSchema, pinSchema } from '../values/copies/stored-fit.js';
+import { remoteUseSchema, nodeFitSchema, pinSchema } from '../values/remote/stored-fit.js';
 import { count, jobIdSchema, nodeIdSchema, partIdSchema } from '../values/ids.js';
 import { nodeIdentity } from '../values/node-identity.js';
 import {
@@ -59,7 +59,7 @@ export const savePlan = defineOperation(
         attemptRefSchema.extend({
           node: nodeIdSchema,
           isSecond: z.boolean().optional(),
-          copy: copyUseSchema.optional(),
+          copy: remoteUseSchema.optional(),
         }),
       )
       .max(10_000),

@@ -164,12 +164,12 @@ export const commitPart = defineOperation(
     ...partOutcomeSchema.shape,
     kept: rangeSchema.optional().describe('items of a map part that the worker has begun and continues to run'),
     timing: attemptTimingSchema.optional(),
-    hasHosts: z.boolean().optional().describe('the job names hosts, so it has an account even in a sandbox'),
+    hasHosts: z.boolean().optional().describe('the job names hosts, so it has node statistics even in a sandbox'),
     usesLocks: z.boolean().optional().describe('the script has requested a lock, so only a live attempt may commit'),
     pinsRest: z
       .boolean()
       .optional()
-      .describe('unfinished items can have started in place, so they must stay with their journal'),
+      .describe('unfinished items can have started locally, so they must stay with their journal'),
     isTraced: z.boolean().optional().describe('the job has a trace, so the store also keeps failures that are retried'),
     mayEndJob: z
       .boolean()

@@ -21,12 +21,12 @@ const foundSchema = z.object({
     .describe('omitted unless the session and its token are valid'),
 });
 
-/** Stores a session or a ticket, if the proof is right. So a node cannot start a session for a token that it has never seen. */
+/** Stores a session or a ticket, if the token hash is right. So a node cannot start a session for a token that it has never seen. */
 export const startSession = defineOperation(
   'store.start-session',
   z.object({
     hash,
-    proof: digestSchema.describe('SHA-256 of the token whose rights the session has'),
+    tokenHash: digestSchema.describe('SHA-256 of the token whose rights the session has'),
     validMs: z.int().min(0).max(sessionLimits.sessionMs).describe('time until it expires (ms)'),
   }),
   foundSchema,

@@ -12,7 +12,7 @@ import { digestSchema } from '../values/ids.js';
 
 /* The store keeps only the SHA-256 of each token, and no reply contains it. So the hash proves that the sender has seen the token. */
 
-const proof = digestSchema.describe('SHA-256 of a valid token with the scope admin');
+const tokenHash = digestSchema.describe('SHA-256 of a valid token with the scope admin');
 
 /** Maximum number of tokens in a list. */
 export const listedTokensMax = 1_000;
@@ -24,11 +24,11 @@ export const findToken = defineOperation(
   z.object({ token: tokenRecordSchema.optional(), now: z.number().describe('database clock, ms') }),
 );
 
-/** Stores a token or an invitation. A repetition returns the same token. Fails with UNAUTHORIZED if the proof is wrong. */
+/** Stores a token or an invitation. A repetition returns the same token. Fails with UNAUTHORIZED if the token hash is wrong. */
 export const createToken = defineOperation(
   'store.create-token',
   z.object({
-    proof,
+    tokenHash,
     id: tokenIdSchema,
     hash: digestSchema,
     user: userNameSchema,
@@ -47,10 +47,10 @@ export const listTokens = defineOperation(
   z.object({ tokens: z.array(tokenRecordSchema), more: z.boolean().describe('whether the list omits tokens') }),
 );
 
-/** Revokes a token. `token` is omitted if the ID is unknown. Fails with UNAUTHORIZED if the proof is wrong. */
+/** Revokes a token. `token` is omitted if the ID is unknown. Fails with UNAUTHORIZED if the token hash is wrong. */
 export const revokeToken = defineOperation(
   'store.revoke-token',
-  z.object({ proof, id: tokenIdSchema }),
+  z.object({ tokenHash, id: tokenIdSchema }),
   z.object({ token: tokenRecordSchema.optional(), isFirst: z.boolean().describe('whether this request revoked it') }),
 );
 

@@ -8,7 +8,7 @@ import {
   partKindSchema,
   partStateSchema,
 } from '../job.js';
-import { accountSchema } from '../values/account.js';
+import { nodeStatisticsSchema } from '../values/node-statistics.js';
 import { defineOperation } from '../operation.js';
 import { waitingSchema } from '../values/waiting.js';
 import { generation, phasesSchema } from './attempt.js';
@@ -17,11 +17,11 @@ import { generation, phasesSchema } from './attempt.js';
 
 export const getJob = defineOperation(
   'store.get-job',
-  z.object({ job: jobIdSchema, withAccount: z.boolean().optional() }),
+  z.object({ job: jobIdSchema, withNodeStatistics: z.boolean().optional() }),
   z.object({
     job: jobRecordSchema.optional(),
     counts: jobCountsSchema.optional(),
-    account: accountSchema.optional(),
+    nodeStatistics: nodeStatisticsSchema.optional(),
   }),
   { from: 'worker', claims: ({ job }) => ({ ran: job }) },
 );
@@ -48,10 +48,10 @@ export const listJobs = defineOperation(
 
 /** Reasons for the end of an attempt that are not errors: the attempt was no longer needed. */
 export const spareReasons = {
-  takenBack: 'it was taken back, because it ends sooner in place',
+  takenBack: 'it was taken back, because it ends sooner locally',
   outrun: 'another attempt committed',
   jobEnded: 'the job ended',
-  displaced: 'other work needed the slot of this second attempt',
+  displaced: 'other work needed the slot of this speculative attempt',
 } as const;
 
 export const partViewSchema = z.object({

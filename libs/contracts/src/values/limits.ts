@@ -97,9 +97,9 @@ export const limits = {
   /** Longest pause before a retry that a script can request with `das.Retry` (ms). */
   retryAfterMsMax: 24 * 3600 * 1000,
   messageChars: 4_000,
-  /** Maximum length of the error that a part keeps from a failure on a copy. */
+  /** Maximum length of the error that a part keeps from a remote failure. */
   suspicionChars: 1_000,
-  /** Without a node in place, a conflict fails an item from this attempt on. A file that always changes must not keep a job running. */
+  /** Without a local node, a conflict fails an item from this attempt on. A file that always changes must not keep a job running. */
   conflictAttemptsMax: 5,
   tracebackChars: 8_000,
   /** Maximum number of items that a worker runs at the same time. The failures of all of them must fit into one commit. */

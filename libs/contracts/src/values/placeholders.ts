@@ -54,7 +54,9 @@ export const valueRulesSchema = z
     blocks: z
       .enum(['input', 'file'])
       .optional()
-      .describe('the items are files with content, also in place; the command gets each as standard input, or as {}'),
+      .describe(
+        'the items are files with content, also in a workspace job; the command gets each as standard input, or as {}',
+      ),
   })
   .describe(
     'the rules of GNU parallel: an item has values, {1} is the first one, single quotes do not protect a placeholder, and the shell text {} runs each item',

@@ -66,7 +66,7 @@ export const schedulingOptions = {
     needs: 'items',
   }),
   secondAttempts: defineOption(z.boolean(), {
-    flag: '--set second-attempts',
+    flag: '--set speculative-attempts',
     unit: 'toggle',
     group: 'scheduling',
     help: 'start an unusually slow item once more if a slot is free; the first result counts',

@@ -84,7 +84,7 @@ def count_common_bytes(one: bytes, other: bytes) -> int:
 
 
 def append(staged: int, step: Json) -> None:
-    """Items in place append without the lock of the service, so the offset is known only now."""
+    """Local items append without the lock of the service, so the offset is known only now."""
     data_bytes = step['dataBytes']
     mark = os.pread(staged, MARK_BYTES, data_bytes).strip(b'\0').split()
     flags = os.O_APPEND | (os.O_RDWR if mark else os.O_WRONLY) | (os.O_CREAT if 'newMode' in step else 0)

@@ -1,4 +1,4 @@
-import { type JobNote, type ProvenJob, findForgery } from './proof.js';
+import { type JobNote, type ManifestJob, findForgery } from './manifest.js';
 
 const command = { run: 'shell', words: [], once: true, stdin: 'a'.repeat(64) } as const;
 const code = { language: 'command', filename: 'command', digest: 'b'.repeat(64), command } as const;
@@ -10,7 +10,7 @@ const note: JobNote = {
   params: { a: '1' },
   grants: { include: [], variables: [] },
 };
-const job = { ...code, job: 'j-1', code: code.digest, params: { a: 1 } } as unknown as ProvenJob;
+const job = { ...code, job: 'j-1', code: code.digest, params: { a: 1 } } as unknown as ManifestJob;
 
 it('accepts the job that was submitted', () => expect(findForgery(note, job)).toBeUndefined());
 

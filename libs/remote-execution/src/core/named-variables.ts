@@ -1,5 +1,5 @@
 import type { Variables } from '@das/contracts';
-import type { JobNote } from './proof.js';
+import type { JobNote } from './manifest.js';
 
 /** Each shell sets these variables itself, so an item never gets the value of its submitter. */
 export const shellVariables: ReadonlySet<string> = new Set(['_', 'OLDPWD', 'PWD', 'SHLVL']);

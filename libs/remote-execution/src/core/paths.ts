@@ -1,4 +1,4 @@
-/* The rules for the paths of a job in place. */
+/* The rules for the paths of a workspace job. */
 
 /**
  * Returns the path of a file that a folder or a pattern contains, as a shell would expand it. `base` is the folder or the fixed part of the

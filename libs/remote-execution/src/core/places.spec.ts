@@ -1,4 +1,4 @@
-import { place } from '../testing/proofs.js';
+import { place } from '../testing/manifests.js';
 import { type NodePlace, comparePlaces } from './places.js';
 
 const renumbered = {

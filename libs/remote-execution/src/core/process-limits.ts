@@ -44,7 +44,7 @@ export function fitProcessLimits(wanted: ProcessLimits, ofNode: ProcessLimits): 
     const most = ofNode[name]?.[1] ?? null;
     return most === null ? value : Math.min(value ?? most, most);
   };
-  // The submitter of a copy could name other limits, such as RTPRIO, which a node of root would raise.
+  // The submitter of a remote part could name other limits, such as RTPRIO, which a node of root would raise.
   const entries = Object.entries(wanted).filter(([name]) => Object.values(names).includes(name));
   return Object.fromEntries(entries.map(([name, [soft, hard]]) => [name, [fit(name, soft), fit(name, hard)]]));
 }

@@ -1,17 +1,17 @@
-import { createProof } from '../testing/proofs.js';
-import type { Proof } from './proof.js';
+import { createManifest } from '../testing/manifests.js';
+import type { WorkspaceManifest } from './manifest.js';
 import { type Member, describeSeries, isOwnLog, selectMemory, selectRivals } from './series.js';
 
-type Command = NonNullable<Proof['code']['command']>;
+type Command = NonNullable<WorkspaceManifest['code']['command']>;
 
-const toCode = (run: Command['run'], more: Partial<Command> = {}, digest = 'd'): Partial<Proof> => ({
+const toCode = (run: Command['run'], more: Partial<Command> = {}, digest = 'd'): Partial<WorkspaceManifest> => ({
   code: { language: 'command', filename: 'a.sh', digest, command: { run, words: [], ...more } },
 });
-const isSame = (common: Partial<Proof>, change: Partial<Proof>, log?: string): boolean =>
-  describeSeries(createProof(common), log) === describeSeries(createProof({ ...common, ...change }), log);
+const isSame = (common: Partial<WorkspaceManifest>, change: Partial<WorkspaceManifest>, log?: string): boolean =>
+  describeSeries(createManifest(common), log) === describeSeries(createManifest({ ...common, ...change }), log);
 
 describe('two jobs', () => {
-  it.each<[string, boolean, Partial<Proof>, Partial<Proof>]>([
+  it.each<[string, boolean, Partial<WorkspaceManifest>, Partial<WorkspaceManifest>]>([
     ['another folder', false, {}, { folder: '/other' }],
     ['other parameters', false, {}, { params: { n: 1 } }],
     ['another order of the parameters', true, { params: { a: 1, b: 2 } }, { params: { b: 2, a: 1 } }],
@@ -50,7 +50,7 @@ describe('two jobs', () => {
   it('with a job log differ only by its path and their folder', () => {
     expect(isSame({}, toCode('shell'), '/log')).toBe(true);
     expect(isSame({}, { folder: '/other' }, '/log')).toBe(false);
-    expect(describeSeries(createProof(), '/log')).not.toBe(describeSeries(createProof(), '/other'));
+    expect(describeSeries(createManifest(), '/log')).not.toBe(describeSeries(createManifest(), '/other'));
   });
 });
 

@@ -1,7 +1,7 @@
 /* Decides which jobs form a series, and which of them the cluster must compare with a new one (ADR 121). */
 import type { Variables } from '@das/contracts';
 import { findExpanded, listNamedVariables } from './named-variables.js';
-import { type JobNote, type LogStamp, type SeriesPlace, toSortedJson } from './proof.js';
+import { type JobNote, type LogStamp, type SeriesPlace, toSortedJson } from './manifest.js';
 
 /** A program runs from its own file, so a correction keeps its series. The options that cut and group the items do not count either. */
 function describeCommand({ folder, codeFolder, code }: JobNote): unknown[] {

@@ -1,4 +1,4 @@
-import { combineVariables, explainWithheld, selectCopyVariables } from './variables.js';
+import { combineVariables, explainWithheld, selectRemoteVariables } from './variables.js';
 
 const submitted = { PATH: '/home/ann/bin', OMP_NUM_THREADS: '8', SLURM_JOB_ID: '1', TMPDIR: '/scratch/1' };
 
@@ -22,22 +22,22 @@ it('takes only the variables that describe a host from another host', () => {
   });
 });
 
-describe('a copy', () => {
+describe('a remote worker', () => {
   const session = { SSH_AUTH_SOCK: 's', DISPLAY: ':0', DBUS_SESSION_BUS_ADDRESS: 'b', XDG_RUNTIME_DIR: '/r' };
 
   it('gets all variables except those of das and of the desktop session', () => {
     const others = { ...submitted, TOKENIZER: 'bert', BACKUP_PASSWORD: 'p', MAX_TOKENS: '7', DB: 'pg://a:pw@db/x' };
-    expect(selectCopyVariables({ ...others, ...session, DAS_TOKEN: 't' }, [], []).variables).toEqual(others);
+    expect(selectRemoteVariables({ ...others, ...session, DAS_TOKEN: 't' }, [], []).variables).toEqual(others);
   });
 
   it('gets the variables of the user, whatever their prefix', () => {
     const own = { DAS_EXT: '.up', DAS_WORKERS: '3', DAS_VALUE_A: '1', SSH_TARGET: 'lab', DBUS_FILE: 'a' };
-    const { variables } = selectCopyVariables(own, [], []);
+    const { variables } = selectRemoteVariables(own, [], []);
     expect(combineVariables({ submitted: variables, defaults: {} })).toEqual(own);
   });
 
   it('gets a variable of the session if --env names it', () =>
-    expect(selectCopyVariables(session, ['DISPLAY'], []).variables).toEqual({ DISPLAY: ':0' }));
+    expect(selectRemoteVariables(session, ['DISPLAY'], []).variables).toEqual({ DISPLAY: ':0' }));
 });
 
 it('finds a withheld variable in an exported function of the command', () => {

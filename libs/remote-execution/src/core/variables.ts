@@ -1,7 +1,7 @@
 import { type Variables, settingNames } from '@das/contracts';
 import { containsToken } from '@das/kernel';
 import { listNamedVariables } from './named-variables.js';
-import type { Proof } from './proof.js';
+import type { WorkspaceManifest } from './manifest.js';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
 const ofWorker = /^(DAS_(WORKER(_FOLDER)?|JOB|NODE|PART|ATTEMPT|PARAM_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
@@ -17,7 +17,7 @@ export interface VariableSources {
   readonly otherHost?: Readonly<Record<string, string | undefined>> | undefined;
 }
 
-/** Returns the environment of an item in place, without the variables that its worker adds. */
+/** Returns the environment of a local item, without the variables that its worker adds. */
 export function combineVariables({ submitted, defaults, otherHost }: VariableSources): Variables {
   const isKept = (name: string): boolean => !ofWorker.test(name) && (otherHost === undefined || !ofHost.test(name));
   const own = Object.entries(otherHost ?? {}).flatMap(([name, value]) =>
@@ -46,11 +46,11 @@ export const isDasVariable = (name: string): boolean =>
 const isLocal = (name: string): boolean => isDasVariable(name) || ofSession.some((pattern) => pattern.test(name));
 
 /**
- * Returns the variables that reach a copy. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing
+ * Returns the variables that reach a remote worker. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing
  * variable continues with a wrong value (ADR 104). A token stays, because a node could run any command on the submitter's machine with it.
  * `withheld` names the variables that stay only for this reason.
  */
-export function selectCopyVariables(
+export function selectRemoteVariables(
   all: Variables,
   granted: readonly string[],
   tokens: readonly string[],
@@ -65,7 +65,7 @@ export function selectCopyVariables(
  * without `$` too, as in `printenv NAME`.
  */
 export function explainWithheld(
-  { code, shellText = '', variables }: Pick<Proof, 'code' | 'shellText' | 'variables'>,
+  { code, shellText = '', variables }: Pick<WorkspaceManifest, 'code' | 'shellText' | 'variables'>,
   sent: Variables,
   tokens: readonly string[],
 ): string | undefined {

@@ -1,9 +1,9 @@
 import { type Dirent, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
-import { parsePlaces, softwarePlaces } from '../core/copies/home-places.js';
-import { findSystemFolder } from '../core/copies/zones.js';
+import { parsePlaces, softwarePlaces } from '../core/remote/home-places.js';
+import { findSystemFolder } from '../core/remote/zones.js';
 import { contains, listAncestors } from '../core/path-names.js';
-import type { Proof } from '../core/proof.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 import { locateInHome } from './find-credentials.js';
 import { askPythons } from './find-software.js';
 import { tryRead } from './try-read.js';
@@ -46,17 +46,17 @@ interface Search {
 }
 
 /** Returns the installations of a job. The other folders that its programs search are data. @throws file system errors. */
-export async function findEnvironments(proof: Proof, { words, root, follow, isNarrow }: Search) {
-  const { variables, folder, codeFolder = '', interpreter = '', modulePath = [] } = proof;
+export async function findEnvironments(manifest: WorkspaceManifest, { words, root, follow, isNarrow }: Search) {
+  const { variables, folder, codeFolder = '', interpreter = '', modulePath = [] } = manifest;
   const isOutside = (path: string): boolean => root === undefined || !contains(root, path);
   // Relative entries grant nothing, because they depend on the folder of each program.
   const select = (paths: readonly string[]): string[] =>
     [...new Set(follow(paths.filter(isAbsolute)))].filter(isNarrow);
   const split = (name: string): string[] => variables[name]?.split(':') ?? [];
-  const { pythons, imported } = await askPythons(proof, words);
+  const { pythons, imported } = await askPythons(manifest, words);
   const libraries = select([...searchPaths.flatMap(split), ...imported, ...locateInHome(['texmf'], variables)]);
   // Python searches the folder of a script, which can be ~/Downloads.
-  const modules = select([...modulePath, proof.code.language === 'python' ? codeFolder : '']);
+  const modules = select([...modulePath, manifest.code.language === 'python' ? codeFolder : '']);
   const searched = [...new Set([...libraries, ...modules])];
   const linked = select([interpreter, ...select(split('PATH')).filter(isOutside).flatMap(listLinks)]);
   const programs = [

@@ -4,10 +4,10 @@ import { basename, isAbsolute, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { findShellProgram, getUserFolder } from '@das/platform/basics';
 import { listCommandWords } from '../core/command-words.js';
-import type { Proof } from '../core/proof.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 import { tryRead } from './try-read.js';
 
-type Job = Pick<Proof, 'folder' | 'codeFolder' | 'code' | 'interpreter' | 'variables' | 'shellText'>;
+type Job = Pick<WorkspaceManifest, 'folder' | 'codeFolder' | 'code' | 'interpreter' | 'variables' | 'shellText'>;
 
 /** Limits the search in a long shell text, because each word is looked up in each folder of `PATH`. */
 const wordsMax = 1_000;

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import fc from 'fast-check';
-import { ItemPaths } from '../proofs/item-paths.js';
+import { ItemPaths } from '../manifests/item-paths.js';
 import { ServedHome } from '../testing/served-home.js';
 
 const outside = [
@@ -62,7 +62,7 @@ it('no name or link inside the project changes what is granted outside it', asyn
     const distinct = new Map(entries.map((one) => [one[0].split('/')[0], one]));
     for (const [path, text] of distinct.values()) home.write({ [`p/${path}`]: text });
     await home.open({ code, shellText, variables });
-    new ItemPaths(home.proof, home.grants).addItems(
+    new ItemPaths(home.manifest, home.grants).addItems(
       ['plain', ...entries.map(([path]) => path)].map((item) => JSON.stringify(item)),
     );
     return Promise.all(probes.map(async (path) => `${path} is ${(await home.stat(path)).zone}`)).finally(() =>

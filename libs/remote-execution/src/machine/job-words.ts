@@ -8,7 +8,7 @@ import {
   runsItems,
 } from '@das/contracts';
 import { listPathTexts, splitShellWords } from '../core/command-words.js';
-import type { Proof } from '../core/proof.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 
 /** Tools read these variables as a part of their command line. */
 const argumentVariables = ['TAR_OPTIONS', 'JDK_JAVA_OPTIONS', 'JAVA_TOOL_OPTIONS', 'NODE_OPTIONS', 'PERL5OPT'];
@@ -34,7 +34,7 @@ export class JobWords {
   readonly leadsOutside: boolean;
   readonly #templates: ReadonlyArray<{ readonly text: string; readonly isMoved: boolean }>;
 
-  constructor(private readonly job: Pick<Proof, 'code' | 'shellText' | 'params' | 'variables'>) {
+  constructor(private readonly job: Pick<WorkspaceManifest, 'code' | 'shellText' | 'params' | 'variables'>) {
     const { code, shellText = '', params, variables } = job;
     const { words = [], values } = code.command ?? {};
     const settings = argumentVariables.flatMap((name) => splitShellWords(variables[name] ?? ''));

@@ -2,7 +2,7 @@ import { execSync } from 'node:child_process';
 import { relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { findInDoubt } from '../core/intents.js';
-import { createProof } from '../testing/proofs.js';
+import { createManifest } from '../testing/manifests.js';
 import { NamedFiles, readInputStamp } from './named-files.js';
 
 const folder = createTestFolder();
@@ -12,7 +12,7 @@ beforeAll(() => void run(String.raw`mkdir in out; touch a.txt a.gz b.txt in/7 ou
 function open(shellText: string, count = 1): NamedFiles {
   const command = { run: 'shell' as const, words: [], values: { count } };
   const code = { language: 'command' as const, filename: 'a.sh', digest: '', command };
-  return new NamedFiles(createProof({ folder, code, shellText }), false);
+  return new NamedFiles(createManifest({ folder, code, shellText }), false);
 }
 const show = (files: readonly { path: string }[]): string => files.map(({ path }) => relative(folder, path)).join(' ');
 

@@ -7,7 +7,7 @@ import { tryOr } from '@das/kernel';
 import { listPathTexts, removeOutputRedirections, splitShellWords } from '../core/command-words.js';
 import type { InputFile } from '../core/intents.js';
 import { toStamp } from '../core/paths.js';
-import type { Proof } from '../core/proof.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 import { JobWords, type Words } from './job-words.js';
 
 /** PATH_MAX of Linux. */
@@ -80,7 +80,10 @@ export class NamedFiles {
 
   /** With `hasFileItems`, the items come from `--files`. */
   constructor(
-    private readonly job: Pick<Proof, 'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'variables'>,
+    private readonly job: Pick<
+      WorkspaceManifest,
+      'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'variables'
+    >,
     private readonly hasFileItems: boolean,
   ) {
     this.#words = new JobWords(job);

@@ -3,8 +3,8 @@ import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ValueRules } from '@das/contracts';
 import { ServedHome } from '../testing/served-home.js';
-import type { Proof } from '../core/proof.js';
-import { ItemPaths } from '../proofs/item-paths.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
+import { ItemPaths } from '../manifests/item-paths.js';
 
 let home: ServedHome;
 beforeEach(() => {
@@ -136,14 +136,17 @@ describe('the environments of a job', () => {
   });
 });
 
-const withText = (shellText: string, values: ValueRules = { count: 1, fields: 'possible' }): Partial<Proof> => ({
+const withText = (
+  shellText: string,
+  values: ValueRules = { count: 1, fields: 'possible' },
+): Partial<WorkspaceManifest> => ({
   code: { language: 'command', filename: 'command', digest: 'd', command: { run: 'shell', words: [], values } },
   shellText,
 });
 
-async function open(job: Partial<Proof>, ...items: unknown[]): Promise<void> {
+async function open(job: Partial<WorkspaceManifest>, ...items: unknown[]): Promise<void> {
   await home.open(job);
-  new ItemPaths(home.proof, home.grants).addItems(items.map((item) => JSON.stringify(item)));
+  new ItemPaths(home.manifest, home.grants).addItems(items.map((item) => JSON.stringify(item)));
 }
 
 describe('the words of a command', () => {

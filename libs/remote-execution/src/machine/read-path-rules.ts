@@ -2,12 +2,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import { getUserFolder } from '@das/platform/basics';
-import { cachePlaces, downloadPlaces, logPlaces, settingPlaces, sharedInHome } from '../core/copies/home-places.js';
+import { cachePlaces, downloadPlaces, logPlaces, settingPlaces, sharedInHome } from '../core/remote/home-places.js';
 import { JobWords, type Words } from './job-words.js';
-import { type Role, findSystemFolder, temporaryFolders } from '../core/copies/zones.js';
+import { type Role, findSystemFolder, temporaryFolders } from '../core/remote/zones.js';
 import { contains } from '../core/path-names.js';
 import { findProject } from '../core/project.js';
-import type { Proof } from '../core/proof.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 import { findCredentials, locateInHome } from './find-credentials.js';
 import { findEnvironments } from './find-environments.js';
 import { readUser } from './read-place.js';
@@ -29,30 +29,33 @@ function createNarrowTest(homes: readonly string[]): (path: string) => boolean {
 }
 
 /** Returns the project of a job, without links. */
-export function readProject({ folder, variables }: Pick<Proof, 'folder' | 'variables'>): string | undefined {
+export function readProject({
+  folder,
+  variables,
+}: Pick<WorkspaceManifest, 'folder' | 'variables'>): string | undefined {
   const home = resolveLinks(getUserFolder(variables));
   const found = findProject(resolveLinks(folder), home, (path) => existsSync(join(path, '.git')));
   return [found ?? '/'].find(createNarrowTest([home]));
 }
 
 /** `ownHome` belongs to this process, so `--env` cannot change it. */
-export async function findPlaces(proof: Proof, ownHome: string): Promise<FixedPlaces> {
-  const { variables, folder, codeFolder, code } = proof;
+export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): Promise<FixedPlaces> {
+  const { variables, folder, codeFolder, code } = manifest;
   const own = [...new Set([getUserFolder(variables), ownHome].map(resolveLinks))];
   const home = [...own, ...listOtherHomes()];
   const isNarrow = createNarrowTest(home);
-  const root = [readProject(proof) ?? '/'].find(isNarrow);
+  const root = [readProject(manifest) ?? '/'].find(isNarrow);
   const links = new LinkResolver(root);
   const follow = (paths: readonly string[]): string[] => paths.flatMap((path) => links.resolve(path)?.path ?? []);
   const locate = (names: readonly string[]): string[] => follow(locateInHome(names, variables));
   const secrets = await Promise.all([...own, readUser().home].map((HOME) => findCredentials({ ...variables, HOME })));
-  const include = [...proof.grants.include, ...readSavedIncludes(ownHome)];
+  const include = [...manifest.grants.include, ...readSavedIncludes(ownHome)];
   const writable = include.flatMap((path) => /^(.*):rw$/s.exec(path)?.[1] ?? []).map(resolveLinks);
   const fixed = [
-    ...new JobWords(proof).fixed,
+    ...new JobWords(manifest).fixed,
     ...(codeFolder === undefined ? [] : [resolve(codeFolder, code.filename)]),
   ];
-  const { named, modules, software, closedSoftware } = await findEnvironments(proof, {
+  const { named, modules, software, closedSoftware } = await findEnvironments(manifest, {
     words: fixed,
     root,
     follow,

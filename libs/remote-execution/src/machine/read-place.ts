@@ -5,8 +5,8 @@ import process from 'node:process';
 import { tryOr } from '@das/kernel';
 import type { Inode, NodePlace, Place } from '../core/places.js';
 import { parseProcessLimits } from '../core/process-limits.js';
-import type { Proof } from '../core/proof.js';
-import type { User } from '../core/copies/accounts.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
+import type { User } from '../core/remote/accounts.js';
 
 /** The types of statfs(2) for file systems that several hosts mount. */
 const networkTypes: ReadonlySet<number> = new Set(
@@ -58,7 +58,7 @@ export async function readNodePlace(folder: string): Promise<NodePlace> {
 }
 
 /** Returns the umask and the resource limits that this process has inherited. */
-export function readProcessSettings(): Pick<Proof, 'umask' | 'limits'> {
+export function readProcessSettings(): Pick<WorkspaceManifest, 'umask' | 'limits'> {
   const umask = /^Umask:\s*(\d+)/m.exec(readText('/proc/self/status'))?.[1] ?? '022';
   return { umask: Number.parseInt(umask, 8), limits: parseProcessLimits(readText('/proc/self/limits')) };
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { Fault } from '@das/contracts';
-import { includeFile } from '../core/copies/refusals.js';
+import { includeFile } from '../core/remote/refusals.js';
 import { tryRead } from './try-read.js';
 
 /** Returns the paths that a person permits for all jobs, as `--include` has them. @throws Fault if a line is no path; file system errors. */

@@ -1,6 +1,6 @@
-import type { CopySettings, FileReply, FileRequest } from '@das/contracts';
-import { type Include, findInclude } from '../core/copies/refusals.js';
-import type { GrantFolder } from '../proofs/grant-folder.js';
+import type { RemoteSettings, FileReply, FileRequest } from '@das/contracts';
+import { type Include, findInclude } from '../core/remote/refusals.js';
+import type { GrantFolder } from '../manifests/grant-folder.js';
 import type { Inspector } from './inspector.js';
 import { withWalker } from './walker.js';
 
@@ -14,7 +14,7 @@ export class AccessHints {
 
   constructor(
     private readonly inspector: Inspector,
-    private readonly settings: CopySettings,
+    private readonly settings: RemoteSettings,
     private readonly grants: GrantFolder,
   ) {}
 

@@ -6,16 +6,16 @@ import process from 'node:process';
 import type { Cancel } from '@das/kernel';
 import { FakeClock, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import type { Proof } from '../core/proof.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 import { readPlace } from '../machine/read-place.js';
-import { ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
-import { createProof, place as otherHost } from '../testing/proofs.js';
+import { ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
+import { createManifest, place as otherHost } from '../testing/manifests.js';
 import { ClientWatch } from './client-watch.js';
 
 const hourMs = 3_600_000;
-const id = toWorkspaceId(createProof().key);
-let proofs: ProofFolder;
-let proof: Proof;
+const id = toWorkspaceId(createManifest().key);
+let manifests: ManifestFolder;
+let manifest: WorkspaceManifest;
 let watch: ClientWatch;
 let release: Cancel;
 /** The clocks of the client and of its observer. */
@@ -24,16 +24,16 @@ let clock = new FakeClock();
 
 beforeEach(async () => {
   // The path of the socket is longer than the kernel permits.
-  proofs = new ProofFolder({ HOME: join(createTestFolder(), 'long'.repeat(30)) });
+  manifests = new ManifestFolder({ HOME: join(createTestFolder(), 'long'.repeat(30)) });
   ofClient = new FakeClock();
   clock = new FakeClock();
-  proof = createProof({ place: await readPlace('/') });
-  watch = new ClientWatch(proofs, clock);
-  release = await proofs.create(proof, ofClient);
+  manifest = createManifest({ place: await readPlace('/') });
+  watch = new ClientWatch(manifests, clock);
+  release = await manifests.create(manifest, ofClient);
 });
 afterEach(() => release());
 
-const observeAfter = (ms: number) => (clock.advance(ms), watch.observe(proof));
+const observeAfter = (ms: number) => (clock.advance(ms), watch.observe(manifest));
 
 describe('a client on this machine', () => {
   it('is present without any heartbeat, and gone when it has ended its role', async () => {
@@ -44,15 +44,18 @@ describe('a client on this machine', () => {
 
   it('is present after another process has taken over', async () => {
     const releaseFirst = release;
-    release = await proofs.getClientSigns(id).hold(ofClient);
+    release = await manifests.getClientSigns(id).hold(ofClient);
     releaseFirst();
     expect(await observeAfter(hourMs)).toBe('present');
   });
 
   it('is present while it is paused, even with a full queue, and gone after a kill', async () => {
-    rmSync(join(proofs.path, `${id}.client`));
+    rmSync(join(manifests.path, `${id}.client`));
     const listen = `net.createServer().listen({ path: '${id}.client', backlog: 1 }, () => console.log('ready'))`;
-    const child = spawn(process.execPath, ['-e', listen], { cwd: proofs.path, stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(process.execPath, ['-e', listen], {
+      cwd: manifests.path,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     const closed = once(child, 'close');
     try {
       await once(child.stdout, 'data');
@@ -66,7 +69,7 @@ describe('a client on this machine', () => {
   });
 
   it('is never gone if its file system has no sockets', async () => {
-    rmSync(join(proofs.path, `${id}.client`));
+    rmSync(join(manifests.path, `${id}.client`));
     expect(await observeAfter(0)).toBe('present');
     expect(await observeAfter(hourMs)).toBe('silent');
   });
@@ -74,7 +77,7 @@ describe('a client on this machine', () => {
 
 describe('a client on another host', () => {
   beforeEach(() => {
-    proof = { ...proof, place: otherHost };
+    manifest = { ...manifest, place: otherHost };
   });
 
   it('is silent 15 s after its last heartbeat, but never gone', async () => {
@@ -86,7 +89,7 @@ describe('a client on another host', () => {
   it('is present while its heartbeat changes, even if its clock is wrong', async () => {
     expect(await observeAfter(hourMs)).toBe('silent');
     ofClient.advance(2_000);
-    await until(async () => (await proofs.getClientSigns(id).readHeartbeat()) === ofClient.now());
+    await until(async () => (await manifests.getClientSigns(id).readHeartbeat()) === ofClient.now());
     expect(await observeAfter(3_000)).toBe('present');
     expect(await observeAfter(15_000)).toBe('silent');
   });

@@ -1,9 +1,9 @@
 import type { Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { type Place, isSameMachine } from '../core/places.js';
-import type { Proof } from '../core/proof.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 import { readPlace } from '../machine/read-place.js';
-import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+import { type ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
 
 /** `gone`: the client has certainly ended. `silent`: this machine cannot observe it, and it gives no sign. */
 export type Presence = 'present' | 'gone' | 'silent';
@@ -27,23 +27,23 @@ export class ClientWatch {
   #place: Promise<Place> | undefined;
 
   constructor(
-    private readonly proofs: Pick<ProofFolder, 'getClientSigns'>,
+    private readonly manifests: Pick<ManifestFolder, 'getClientSigns'>,
     private readonly clock: Clock,
   ) {}
 
   /** Concurrent calls share one observation, which takes longer than `trustMs` on a busy node. @throws file system errors. */
-  observe(proof: Proof): Promise<Presence> {
-    const { key } = proof;
-    const running = this.#running.get(key) ?? this.#observe(proof).finally(() => this.#running.delete(key));
+  observe(manifest: WorkspaceManifest): Promise<Presence> {
+    const { key } = manifest;
+    const running = this.#running.get(key) ?? this.#observe(manifest).finally(() => this.#running.delete(key));
     this.#running.set(key, running);
     return running;
   }
 
-  async #observe({ key, place }: Proof): Promise<Presence> {
+  async #observe({ key, place }: WorkspaceManifest): Promise<Presence> {
     const last = this.#last.get(key);
     const atMs = this.clock.monotonic();
     if (last?.presence === 'present' && atMs - last.atMs < trustMs) return 'present';
-    const signs = this.proofs.getClientSigns(toWorkspaceId(key));
+    const signs = this.manifests.getClientSigns(toWorkspaceId(key));
     const isHere = isSameMachine(place, await (this.#place ??= readPlace('/')));
     const isListening = isHere ? await signs.isListening() : undefined;
     const heartbeat = isListening === undefined ? await signs.readHeartbeat() : undefined;

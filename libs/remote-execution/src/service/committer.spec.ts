@@ -78,7 +78,7 @@ describe('the other parts of a group succeed if one', () => {
     expect(readAll()).toMatchObject({ a: '0', c: '2', old: 'old' });
     if (outcome !== 'failed') {
       expect(home.listAll()).toEqual(['a', 'c', 'old']);
-      expect(readdirSync(home.proofs.replays)).toEqual(['lock']);
+      expect(readdirSync(home.manifests.replays)).toEqual(['lock']);
     }
   }
 
@@ -98,7 +98,7 @@ describe('the other parts of a group succeed if one', () => {
   it('fails in its replay', async () => {
     beforeReplay = () => home.write({ 'p/b': 'mine' });
     await expectAlone(create('b'), 'failed');
-    const returned = await new Returns(home.proof, home.proofs).takeOver(ofItem(1, 2).attempt);
+    const returned = await new Returns(home.manifest, home.manifests).takeOver(ofItem(1, 2).attempt);
     expect({ failure: returned?.failure, b: readAll()['b'] }).toEqual({
       failure: expect.stringContaining('only 0 of their 1'),
       b: 'mine',
@@ -123,7 +123,7 @@ it('lets another process complete each part once, after a crash at each call of 
       beforeReplay = () => undefined;
       await helper.close();
       hasCrashed = crashReplay(plans, calls);
-      await new Returns(home.proof, home.proofs).completeAll();
+      await new Returns(home.manifest, home.manifests).completeAll();
       found = readAll();
     };
     const outcomes = await endTogether(create('a'), append('log'));

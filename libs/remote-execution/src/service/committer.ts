@@ -2,8 +2,8 @@ import { shareBatches } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import { type UsedNames, mayJoinGroup } from '../core/replay/groups.js';
 import { divideIntoBatches } from '../core/replay/steps.js';
-import type { RecordDraft } from '../proofs/part-record.js';
-import type { ProofFolder } from '../proofs/proof-folder.js';
+import type { RecordDraft } from '../manifests/part-record.js';
+import type { ManifestFolder } from '../manifests/manifest-folder.js';
 import { Helper, type PartOutcome, type SealedChange } from './helper.js';
 import { RefusalError, toRefusal } from './refusal.js';
 import { type RecordedPlan, getReplayLock, replayPlans } from './replay.js';
@@ -38,7 +38,7 @@ export class Committer {
     mayJoin: mayJoinGroup,
   });
 
-  constructor(private readonly proofs: ProofFolder) {}
+  constructor(private readonly manifests: ManifestFolder) {}
 
   /** The caller discards both arguments afterwards. @throws RefusalError and file system errors; the real files are unchanged then. */
   async commit(staged: StagedPart, draft: RecordDraft): Promise<CommitOutcome> {
@@ -57,19 +57,19 @@ export class Committer {
       return [];
     });
     const plans = recorded.map(({ plan }) => plan);
-    const failures = await replayPlans(this.#helper, this.proofs, plans);
+    const failures = await replayPlans(this.#helper, this.manifests, plans);
     for (const [at, { member }] of recorded.entries()) member.outcome = { isRecorded: true, failure: failures[at] };
     return group.map(({ outcome }) => outcome);
   }
 
   /** Takes the lock, and returns the parts that have got a record. @throws if the helper fails; no part has a record then. */
   async #record(group: readonly Member[]): Promise<Planned[]> {
-    const lock = getReplayLock(this.proofs);
+    const lock = getReplayLock(this.manifests);
     const sealed = await this.#helper.ask('seal', { parts: group.map(({ changes }) => changes), lock });
     const planned = withWalker(() => group.flatMap((one, at) => continuePart(one, sealed[at]!, () => [planPart(one)])));
     const parts = planned.map(({ member, plan }) => ({
       draft: member.draft.path,
-      progress: `${this.proofs.replays}/${plan.progress}`,
+      progress: `${this.manifests.replays}/${plan.progress}`,
       rewritten: plan.batches.flat().flatMap((step) => (step.kind === 'write' ? step.origin : [])),
     }));
     const prepared = await this.#helper.ask('prepare', { parts });

@@ -1,23 +1,28 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type CopySettings, type Variables, sharedFoldersMax } from '@das/contracts';
+import { type RemoteSettings, type Variables, sharedFoldersMax } from '@das/contracts';
 import { getUserFolder } from '@das/platform/basics';
-import { selectAccounts } from '../core/copies/accounts.js';
-import { listSharedFolders } from '../core/copies/shared-folders.js';
-import type { PathRules } from '../core/copies/zones.js';
-import type { Proof } from '../core/proof.js';
+import { selectAccounts } from '../core/remote/accounts.js';
+import { listSharedFolders } from '../core/remote/shared-folders.js';
+import type { PathRules } from '../core/remote/zones.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 import { tryRead } from '../machine/try-read.js';
 import { readUser } from '../machine/read-place.js';
 
-/** Describes a job for the nodes that run it on a copy. @throws file system errors. */
-export function describeJob(proof: Proof, salt: string, rules: PathRules, variables: Variables): CopySettings {
-  const { folder, codeFolder, interpreter, modulePath, umask, limits, grants } = proof;
+/** Describes a job for the nodes that run it remotely. @throws file system errors. */
+export function describeJob(
+  manifest: WorkspaceManifest,
+  salt: string,
+  rules: PathRules,
+  variables: Variables,
+): RemoteSettings {
+  const { folder, codeFolder, interpreter, modulePath, umask, limits, grants } = manifest;
   const user = readUser();
   const readAccounts = (name: string): string => tryRead(() => readFileSync(`/etc/${name}`, 'utf8')) ?? '';
   return {
     folder: resolve(folder),
-    home: getUserFolder(proof.variables),
+    home: getUserFolder(manifest.variables),
     codeFolder: codeFolder && resolve(codeFolder),
     interpreter,
     modulePath: modulePath && [...modulePath],
@@ -29,12 +34,12 @@ export function describeJob(proof: Proof, salt: string, rules: PathRules, variab
     accounts: selectAccounts({ passwd: readAccounts('passwd'), group: readAccounts('group') }, user),
     variables,
     secrets: [...grants.variables],
-    profile: nameProfile(proof, salt),
+    profile: nameProfile(manifest, salt),
   };
 }
 
 /** The first word of a command stands for its program. Jobs with one name only share their guesses, so a wrong name costs only time. */
-function nameProfile({ folder, code, shellText, interpreter }: Proof, salt: string): string {
+function nameProfile({ folder, code, shellText, interpreter }: WorkspaceManifest, salt: string): string {
   const [program] = (shellText ?? code.command?.words?.[0] ?? code.filename).trim().split(/\s/, 1);
   return createHash('sha256')
     .update(JSON.stringify([salt, folder, interpreter, program]))

@@ -1,11 +1,11 @@
 import process from 'node:process';
-import type { CopySettings, FileReply, FileRequest, JobAttempt } from '@das/contracts';
+import type { RemoteSettings, FileReply, FileRequest, JobAttempt } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
-import type { Proof } from '../core/proof.js';
-import { explainWithheld, selectCopyVariables } from '../core/variables.js';
-import { type ProofFolder, readSalt } from '../proofs/proof-folder.js';
-import { removeStagedLeftovers } from '../proofs/staging-journal.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
+import { explainWithheld, selectRemoteVariables } from '../core/variables.js';
+import { type ManifestFolder, readSalt } from '../manifests/manifest-folder.js';
+import { removeStagedLeftovers } from '../manifests/staging-journal.js';
 import { AccessHints } from './access-hints.js';
 import { AttributeReader } from './attribute-reader.js';
 import { describeJob } from './describe-job.js';
@@ -28,7 +28,7 @@ export interface FileServiceEvent {
 }
 
 export interface FileServiceOptions {
-  readonly proofs: ProofFolder;
+  readonly manifests: ManifestFolder;
   readonly findNodes: FindNodes;
   /** The tokens that this machine knows. No variable with one of them reaches a node. */
   readonly tokens: readonly string[];
@@ -48,11 +48,11 @@ export interface FileCall {
 
 type Request<Ask> = Extract<FileRequest, { ask: Ask }>;
 
-/** Gives the nodes of one job what the path rules permit, and writes their changes (ADR 83). It trusts only the proof. */
+/** Gives the nodes of one job what the path rules permit, and writes their changes (ADR 83). It trusts only the manifest. */
 export class FileService {
   readonly #announced = new Set<string>();
-  readonly #settings: CopySettings;
-  /** Set if no copy can run the command. It completes "an item …". */
+  readonly #settings: RemoteSettings;
+  /** Set if no remote worker can run the command. It completes "an item …". */
   readonly #obstacle: string | undefined;
   readonly #inspector: Inspector;
   readonly #reader: Reader;
@@ -65,33 +65,33 @@ export class FileService {
   #hasBegun = false;
 
   private constructor(
-    proof: Proof,
+    manifest: WorkspaceManifest,
     private readonly options: FileServiceOptions,
     private readonly returns: Returns,
     private readonly rules: JobRules,
   ) {
-    const { proofs, findNodes, tokens, note, clock = new SystemClock() } = options;
-    const salt = readSalt(proofs);
-    const { variables, withheld } = selectCopyVariables(proof.variables, proof.grants.variables, tokens);
+    const { manifests, findNodes, tokens, note, clock = new SystemClock() } = options;
+    const salt = readSalt(manifests);
+    const { variables, withheld } = selectRemoteVariables(manifest.variables, manifest.grants.variables, tokens);
     if (withheld.length > 0) note(formatTokenNote(withheld));
-    this.#obstacle = explainWithheld(proof, variables, tokens);
-    this.#settings = describeJob(proof, salt, rules.places, variables);
+    this.#obstacle = explainWithheld(manifest, variables, tokens);
+    this.#settings = describeJob(manifest, salt, rules.places, variables);
     this.#inspector = new Inspector(rules, salt, tokens);
     this.#reader = new Reader(this.#inspector, new ReadLog(rules));
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
     this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants);
     this.#attempts = new LiveAttempts(findNodes);
-    this.#writer = new Writer(this.#inspector, proofs, clock, returns, this.#attempts);
+    this.#writer = new Writer(this.#inspector, manifests, clock, returns, this.#attempts);
     this.#clock = clock;
   }
 
   /** Completes or deletes what killed services have left, and resolves the places of the job. @throws file system errors. */
-  static async open(proof: Proof, options: FileServiceOptions): Promise<FileService> {
-    const returns = new Returns(proof, options.proofs);
+  static async open(manifest: WorkspaceManifest, options: FileServiceOptions): Promise<FileService> {
+    const returns = new Returns(manifest, options.manifests);
     await returns.completeAll();
-    removeStagedLeftovers(options.proofs);
-    return new FileService(proof, options, returns, await JobRules.open(proof, options.proofs));
+    removeStagedLeftovers(options.manifests);
+    return new FileService(manifest, options, returns, await JobRules.open(manifest, options.manifests));
   }
 
   /** Never fails: a failure becomes a refusal. Calls may overlap. Answers a read at once. */
@@ -175,7 +175,7 @@ export class FileService {
 const formatTokenNote = (names: readonly string[]): string =>
   `items on other machines do not get ${names.join(', ')}, because a token of the cluster never leaves your machine. Keep it only in DAS_TOKEN, and run items that need it on your machine`;
 
-function describe(settings: CopySettings, arch: string, obstacle: string | undefined): FileReply {
+function describe(settings: RemoteSettings, arch: string, obstacle: string | undefined): FileReply {
   const detail = arch === process.arch ? obstacle : `needs the processor ${process.arch}`;
   if (detail !== undefined) throw new RefusalError({ kind: 'unsupported', detail });
   return { answer: 'describe', settings };

@@ -1,12 +1,12 @@
 import { SystemClock } from '@das/platform/basics';
 import { FakeClock } from '@das/testing';
-import { LateReplays } from '../proofs/late-replays.js';
-import { toWorkspaceId } from '../proofs/proof-folder.js';
+import { LateReplays } from '../manifests/late-replays.js';
+import { toWorkspaceId } from '../manifests/manifest-folder.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';
 import { ClientWatch } from './client-watch.js';
 import { findLateReplay } from './find-late-replay.js';
 import { Helper } from './helper.js';
-import { Returns, endProof } from './returns.js';
+import { Returns, endManifest } from './returns.js';
 
 const clock = new SystemClock();
 let home: ServedHome;
@@ -19,7 +19,7 @@ afterEach(() => {
   return home.service.close();
 });
 
-const find = (since: number, folder = 'p') => findLateReplay(home.proofs, clock, home.at(folder), since);
+const find = (since: number, folder = 'p') => findLateReplay(home.manifests, clock, home.at(folder), since);
 
 function createFile() {
   const path = home.at('p/new');
@@ -46,8 +46,8 @@ async function runAfterCrash(act: () => Promise<unknown>): Promise<unknown> {
 
 it.each<[string, () => unknown]>([
   ['the caller', () => undefined],
-  ['the supervisor', () => endProof(home.proofs, toWorkspaceId(home.proof.key))],
-  ['a node', () => new Returns(home.proof, home.proofs).takeOver(ofItem(0, 2).attempt)],
+  ['the supervisor', () => endManifest(home.manifests, toWorkspaceId(home.manifest.key))],
+  ['a node', () => new Returns(home.manifest, home.manifests).takeOver(ofItem(0, 2).attempt)],
 ])('finds a replay that %s completes, but neither for a later start nor for another folder', async (_, complete) => {
   const startedAt = clock.now();
   const found = await runAfterCrash(async () => {
@@ -65,8 +65,8 @@ it('ignores the replays of a running job', async () => {
 
 it('finds a replay without an end only once, also from a folder above its changes', async () => {
   const fake = new FakeClock();
-  const log = new LateReplays(home.proofs, fake);
+  const log = new LateReplays(home.manifests, fake);
   const plan = { progress: '', batches: [[{ kind: 'folder', path: '/data/a/b', mode: 0 }]] } as const;
   const findTwice = async () => [await log.find('/data', fake.now()), await log.find('/data', fake.now())];
-  expect(await log.run(home.proof, plan, findTwice)).toMatchObject([{ changed: ['/data/a'] }, undefined]);
+  expect(await log.run(home.manifest, plan, findTwice)).toMatchObject([{ changed: ['/data/a'] }, undefined]);
 });

@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '@das/kernel';
-import { type LateReplay, LateReplays } from '../proofs/late-replays.js';
-import type { ProofFolder } from '../proofs/proof-folder.js';
+import { type LateReplay, LateReplays } from '../manifests/late-replays.js';
+import type { ManifestFolder } from '../manifests/manifest-folder.js';
 import { ClientWatch } from './client-watch.js';
 import { getReplayLock } from './replay.js';
 import { Returns } from './returns.js';
@@ -12,22 +12,23 @@ import { Returns } from './returns.js';
  * of dead clients, so that none of them follows this call. @throws file system errors.
  */
 export async function findLateReplay(
-  proofs: ProofFolder,
+  manifests: ManifestFolder,
   clock: Clock,
   folder: string,
   since: number,
 ): Promise<LateReplay | undefined> {
-  await completeAbandonedReplays(proofs, clock);
-  return new LateReplays(proofs, clock).find(folder, since);
+  await completeAbandonedReplays(manifests, clock);
+  return new LateReplays(manifests, clock).find(folder, since);
 }
 
-async function completeAbandonedReplays(proofs: ProofFolder, clock: Clock): Promise<void> {
+async function completeAbandonedReplays(manifests: ManifestFolder, clock: Clock): Promise<void> {
   // The submitter of a sandbox job needs no usable home.
-  const names = await readdir(proofs.replays).catch(() => []);
-  if (names.every((name) => join(proofs.replays, name) === getReplayLock(proofs))) return;
-  const watch = new ClientWatch(proofs, clock);
-  for (const { id } of await proofs.list('open')) {
-    const proof = await proofs.readProof(id);
-    if (proof !== undefined && (await watch.observe(proof)) === 'gone') await new Returns(proof, proofs).completeAll();
+  const names = await readdir(manifests.replays).catch(() => []);
+  if (names.every((name) => join(manifests.replays, name) === getReplayLock(manifests))) return;
+  const watch = new ClientWatch(manifests, clock);
+  for (const { id } of await manifests.list('open')) {
+    const manifest = await manifests.readManifest(id);
+    if (manifest !== undefined && (await watch.observe(manifest)) === 'gone')
+      await new Returns(manifest, manifests).completeAll();
   }
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { formatRanges } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { IntentFolder } from '../proofs/intent-folder.js';
+import { IntentFolder } from '../manifests/intent-folder.js';
 import { Flusher } from './flusher.js';
 
 it('records only the items that have ended, and keeps an intent while its journal exists', async () => {

@@ -1,7 +1,7 @@
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type FileReply, type FileRequest, folderNamesMax } from '@das/contracts';
-import { type PathRules, hasOwnZone, roles, stagedPrefix } from '../core/copies/zones.js';
+import { type PathRules, hasOwnZone, roles, stagedPrefix } from '../core/remote/zones.js';
 import { getName, getParent } from '../core/path-names.js';
 import type { Inspector } from './inspector.js';
 import { listNames } from './reader.js';

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasOwnZone } from '../core/copies/zones.js';
+import { hasOwnZone } from '../core/remote/zones.js';
 import { ServedHome } from '../testing/served-home.js';
 
 let home: ServedHome;

@@ -1,9 +1,9 @@
-// A node that ignores the view, and sends any request to the real file service.
+// A node that ignores the mount, and sends any request to the real file service.
 import { chmodSync, linkSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
-import { credentialPlaces } from '../core/copies/credentials.js';
-import { findInclude } from '../core/copies/refusals.js';
+import { credentialPlaces } from '../core/remote/credentials.js';
+import { findInclude } from '../core/remote/refusals.js';
 import { contains, listAncestors } from '../core/path-names.js';
-import { GrantFolder } from '../proofs/grant-folder.js';
+import { GrantFolder } from '../manifests/grant-folder.js';
 import { ServedHome } from '../testing/served-home.js';
 import { unlistedFiles } from '../testing/unlisted-files.js';
 

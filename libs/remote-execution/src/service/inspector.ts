@@ -3,8 +3,8 @@ import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts } from '@das/contracts';
 import { secretBackupMark } from '@das/kernel';
-import { searchedBytesMax } from '../core/copies/credentials.js';
-import { decideAccess } from '../core/copies/zones.js';
+import { searchedBytesMax } from '../core/remote/credentials.js';
+import { decideAccess } from '../core/remote/zones.js';
 import { readUser } from '../machine/read-place.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { tryOr } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import { JobWords, type Words } from '../machine/job-words.js';
-import { type PathRules, type Role, roles } from '../core/copies/zones.js';
+import { type PathRules, type Role, roles } from '../core/remote/zones.js';
 import { getParent, listAncestors, listNamesBelow } from '../core/path-names.js';
-import type { Proof } from '../core/proof.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
 import { type FixedPlaces, type Places, findPlaces, findWordPlaces } from '../machine/read-path-rules.js';
 import { tryRead } from '../machine/try-read.js';
-import type { GrantFolder, StoredItem } from '../proofs/grant-folder.js';
-import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+import type { GrantFolder, StoredItem } from '../manifests/grant-folder.js';
+import { type ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
 
 /** A line of the files `granted` and `places`. */
 type Granted = Places & {
@@ -22,7 +22,7 @@ type Granted = Places & {
 /** Limits the memory for the new names that nodes use outside the work folders. */
 const claimsMax = 500_000;
 
-/** Each changing folder restarts the workers on all copies. Beyond this number, all software counts as changing. */
+/** Each changing folder restarts the workers on all remote nodes. Beyond this number, all software counts as changing. */
 const changingMax = 16;
 
 /** Other tasks of the process run after this much of the file `items` (bytes). It exceeds the longest line. */
@@ -45,23 +45,23 @@ export class JobRules {
   #claims = 0;
 
   private constructor(
-    private readonly proof: Proof,
+    private readonly manifest: WorkspaceManifest,
     readonly grants: GrantFolder,
     private readonly fixed: FixedPlaces,
     granted: readonly Granted[],
   ) {
-    this.#words = new JobWords(proof);
+    this.#words = new JobWords(manifest);
     for (const line of [fixed, ...granted]) this.#apply(line);
     this.#credentialInodes = findLinkedFiles([...this.#places.sealed, ...this.#places.credential]);
   }
 
-  static async open(proof: Proof, proofs: ProofFolder): Promise<JobRules> {
-    const grants = proofs.getGrants(toWorkspaceId(proof.key));
+  static async open(manifest: WorkspaceManifest, manifests: ManifestFolder): Promise<JobRules> {
+    const grants = manifests.getGrants(toWorkspaceId(manifest.key));
     const granted = grants.read<Granted>('granted').values;
     const [stored, ...changing] = grants.read<Places>('places').values;
-    const fixed = stored ?? (await findPlaces(proof, proofs.home));
+    const fixed = stored ?? (await findPlaces(manifest, manifests.home));
     if (stored === undefined) grants.append('places', [fixed], true);
-    const rules = new JobRules(proof, grants, fixed, [...granted, ...changing]);
+    const rules = new JobRules(manifest, grants, fixed, [...granted, ...changing]);
     while (rules.#grantBatch()) await yieldTurn();
     return rules;
   }
@@ -94,7 +94,7 @@ export class JobRules {
       typeof item === 'string'
         ? [{ varying: [item] }]
         : tryOr(() => this.#words.fill(JSON.parse(item[1]), item[0]), []);
-    this.#apply(findWordPlaces(values.flatMap(toWords), this.proof.folder, this.fixed));
+    this.#apply(findWordPlaces(values.flatMap(toWords), this.manifest.folder, this.fixed));
     this.#itemBytes = end;
     return true;
   }

@@ -3,7 +3,7 @@ import { basename, dirname, isAbsolute, join } from 'node:path';
 import { type FileReply, type PathFacts, hintLimits } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
-import { type ElfNeeds, readElfNeeds } from '../core/copies/elf.js';
+import { type ElfNeeds, readElfNeeds } from '../core/remote/elf.js';
 import type { Inspector } from './inspector.js';
 import { type Walker, withWalker } from './walker.js';
 

@@ -38,7 +38,7 @@ describe('a node', () => {
     const version = await home.getVersion('p/a.txt');
     await home.open();
     expect(await home.getVersion('p/a.txt')).toBe(version);
-    fs.rmSync(home.proofs.path, { recursive: true });
+    fs.rmSync(home.manifests.path, { recursive: true });
     await home.open();
     expect(await home.getVersion('p/a.txt')).not.toBe(version);
   });
@@ -91,7 +91,7 @@ describe('a node', () => {
 });
 
 describe('a hostile node', () => {
-  it('reads no keys and proofs, also if the home is included', async () => {
+  it('reads no keys and manifests, also if the home is included', async () => {
     home.write({ 'p/dotfiles/config': 'secret', '.ssh/config': '-> p/dotfiles/config', '.config/das': '-> diary' });
     fs.linkSync(home.at('.ssh/id'), home.at('p/hard'));
     await home.open({ grants: { include: [`${home.path}:rw`], variables: [] } });
@@ -124,7 +124,7 @@ describe('a hostile node', () => {
     expect(await list('p/out')).toEqual({ answer: 'list', names: [], error: 'ENOTDIR' });
   });
 
-  it.each([100, 2 * fileExtentBytes])('gives no backup of %d bytes to a copy or to a sandbox', async (bytes) => {
+  it.each([100, 2 * fileExtentBytes])('gives no backup of %d bytes to a remote node or to a sandbox', async (bytes) => {
     fs.writeFileSync(home.at('p/monday'), secretBackupMark.padEnd(bytes, 'A'), 'latin1');
     expect(await home.read('p/monday')).toBe('refused: read');
     expect(isCredentialFile(home.at('p/monday'))).toBe(true);

@@ -13,7 +13,7 @@ import {
 import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { listAncestors } from '../core/path-names.js';
-import type { FolderRead } from '../proofs/grant-folder.js';
+import type { FolderRead } from '../manifests/grant-folder.js';
 import type { Inspector } from './inspector.js';
 import type { JobRules } from './job-rules.js';
 import { RefusalError, getCode, toRefusal } from './refusal.js';
@@ -144,7 +144,7 @@ export class Reader {
     const { zone, secret, stats } = this.inspector.look(walker, path, true);
     if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, ...secret });
     if (stats === undefined || this.inspector.toVersion(stats) !== version) {
-      // Items in place renew caches at any time, and a program computes a missing cache again.
+      // Local items renew caches at any time, and a program computes a missing cache again.
       if (zone === 'cache') return 'ENOENT';
       throw new RefusalError({ kind: 'changed', path });
     }

@@ -2,7 +2,7 @@ import { accessSync, constants, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeExactly } from '@das/bundles';
 import { createId, readSpareBytes } from '@das/platform/basics';
-import { stagedPrefix } from '../core/copies/zones.js';
+import { stagedPrefix } from '../core/remote/zones.js';
 import { getName } from '../core/path-names.js';
 import type { Disk } from '../core/replay/dry-run.js';
 import { type Inspector, getKind } from './inspector.js';

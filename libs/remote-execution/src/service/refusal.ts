@@ -1,4 +1,4 @@
-import type { CopyRefusal, FileReply } from '@das/contracts';
+import type { RemoteRefusal, FileReply } from '@das/contracts';
 import { RefusalError } from '../core/replay/dry-run.js';
 
 /** These errors mean that a path has changed since it was inspected. */
@@ -10,7 +10,7 @@ export { RefusalError };
 export const getCode = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
 
 /** Converts what the work on `path` has thrown. A node learns only the name of an error, because its message can contain other paths. */
-export function toRefusal(error: unknown, path?: string): CopyRefusal {
+export function toRefusal(error: unknown, path?: string): RemoteRefusal {
   if (error instanceof RefusalError) return error.refusal;
   if (path !== undefined && changeCodes.has(getCode(error))) return { kind: 'changed', path };
   return { kind: 'submitterDisk', path, detail: getCode(error) || (error as Error).name };

@@ -1,6 +1,6 @@
 import { explainFailure } from '../core/replay/failure.js';
 import type { ReplayPlan } from '../core/replay/steps.js';
-import type { ProofFolder } from '../proofs/proof-folder.js';
+import type { ManifestFolder } from '../manifests/manifest-folder.js';
 import { Helper, HelperEndedError, type PartOutcome } from './helper.js';
 import type { RefusalError } from './refusal.js';
 
@@ -11,28 +11,28 @@ export type RecordedPlan = ReplayPlan & { readonly record: string };
 const triesMax = 3;
 
 /** Returns the file whose lock all replays of the user share. */
-export const getReplayLock = (proofs: ProofFolder): string => `${proofs.replays}/lock`;
+export const getReplayLock = (manifests: ManifestFolder): string => `${manifests.replays}/lock`;
 
 /**
  * Completes the replay of a recorded plan. Any process of the user may call it, also at the same time, and also if the replay is complete.
  * Returns the exact state if a step cannot be made. Its staged files stay then.
  */
-export async function completeReplay(proofs: ProofFolder, plan: RecordedPlan): Promise<string | undefined> {
+export async function completeReplay(manifests: ManifestFolder, plan: RecordedPlan): Promise<string | undefined> {
   const helper = new Helper();
-  const [failure] = await replayPlans(helper, proofs, [plan]).finally(() => helper.close());
+  const [failure] = await replayPlans(helper, manifests, [plan]).finally(() => helper.close());
   return failure;
 }
 
 /** Replays independent plans, and releases the lock. Returns the failure of each plan, if any. Never rejects. */
 export async function replayPlans(
   helper: Helper,
-  proofs: ProofFolder,
+  manifests: ManifestFolder,
   plans: readonly RecordedPlan[],
   tries = 1,
 ): Promise<(string | undefined)[]> {
   try {
-    const located = plans.map((plan) => ({ ...plan, progress: `${proofs.replays}/${plan.progress}` }));
-    const outcomes = await helper.ask('replay', { plans: located, lock: getReplayLock(proofs) });
+    const located = plans.map((plan) => ({ ...plan, progress: `${manifests.replays}/${plan.progress}` }));
+    const outcomes = await helper.ask('replay', { plans: located, lock: getReplayLock(manifests) });
     return plans.map((plan, at) => describeOutcome(plan, outcomes[at]!));
   } catch (error) {
     const hasEnded = error instanceof HelperEndedError;
@@ -40,7 +40,7 @@ export async function replayPlans(
     if (!hasEnded || tries === triesMax) return plans.map((plan) => describeOutcome(plan, { reason }));
     // One plan can be the cause, so each continues alone.
     const failures = [];
-    for (const plan of plans) failures.push(...(await replayPlans(helper, proofs, [plan], tries + 1)));
+    for (const plan of plans) failures.push(...(await replayPlans(helper, manifests, [plan], tries + 1)));
     return failures;
   }
 }

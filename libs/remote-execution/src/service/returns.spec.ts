@@ -1,23 +1,23 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { fileMessageBytes } from '@das/contracts';
-import { PartRecord } from '../proofs/part-record.js';
-import { toWorkspaceId } from '../proofs/proof-folder.js';
+import { PartRecord } from '../manifests/part-record.js';
+import { toWorkspaceId } from '../manifests/manifest-folder.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';
-import { Returns, endProof } from './returns.js';
+import { Returns, endManifest } from './returns.js';
 
 let home: ServedHome;
 let returns: Returns;
 beforeEach(async () => {
   home = new ServedHome();
   await home.open();
-  returns = new Returns(home.proof, home.proofs);
+  returns = new Returns(home.manifest, home.manifests);
 });
 afterEach(() => (jest.restoreAllMocks(), home.service.close()));
 
 const toAttempt = (attempt: number) => ofItem(4, attempt).attempt;
 const send = async (ask: 'stage' | 'end', text: string, step = 0, call: object = ofItem(4)) =>
   (await home.end({ ask, step, content: Buffer.from(text) }, call)).answer;
-const getId = (): string => toWorkspaceId(home.proof.key);
+const getId = (): string => toWorkspaceId(home.manifest.key);
 const takeOver = async (attempt: number) => (await returns.takeOver(toAttempt(attempt)))?.results.toString();
 const recover = (item: number, attempt: number, offset = 0) =>
   home.ask({ ask: 'recover', offset }, ofItem(item, attempt));
@@ -31,12 +31,12 @@ it('gives the recorded results to every later attempt, and to a second run of th
 });
 
 it.each([
-  ['a later attempt has begun in place', () => takeOver(2)],
-  ['a later attempt has begun on a copy', () => recover(4, 2)],
-  ['the same attempt has begun again in place', () => takeOver(1)],
-  ['the same attempt has begun again on its copy', () => home.begin({}, ofItem(4))],
-  ['the job has ended', () => endProof(home.proofs, getId())],
-  ['the proof is erased, and the drafts are not yet', () => home.proofs.end(getId())],
+  ['a later attempt has begun locally', () => takeOver(2)],
+  ['a later attempt has begun remotely', () => recover(4, 2)],
+  ['the same attempt has begun again locally', () => takeOver(1)],
+  ['the same attempt has begun again remotely', () => home.begin({}, ofItem(4))],
+  ['the job has ended', () => endManifest(home.manifests, getId())],
+  ['the manifest is erased, and the drafts are not yet', () => home.manifests.end(getId())],
 ])('makes no record after %s', async (_, fence) => {
   await send('stage', 'a');
   await fence();
@@ -51,7 +51,7 @@ it('makes no record if the end of the job deletes the draft at the last moment',
     return adopt.call(this, draft);
   });
   expect(await send('end', 'a')).toBe('fenced');
-  expect(readdirSync(home.proofs.replays)).toEqual(['lock']);
+  expect(readdirSync(home.manifests.replays)).toEqual(['lock']);
 });
 
 it.each<[string, () => unknown, number]>([
@@ -85,7 +85,7 @@ it('lets exactly one of the record and the fence win', async () => {
   }
 });
 
-it('sends a record to a copy in pages, with its failure', async () => {
+it('sends a record to a remote node in pages, with its failure', async () => {
   for (let run = 0; run < 2; run += 1) {
     expect(await send('stage', 'x'.repeat(fileMessageBytes))).toBe('done');
     expect(await send('end', 'y', 1)).toBe('done');

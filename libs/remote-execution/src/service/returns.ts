@@ -8,10 +8,10 @@ import {
   recordedBytesMax,
 } from '@das/contracts';
 import { SystemClock, readSpareBytes } from '@das/platform/basics';
-import type { Ending, Proof } from '../core/proof.js';
-import { LateReplays } from '../proofs/late-replays.js';
-import type { PartRecord, PartRecords, RecordDraft } from '../proofs/part-record.js';
-import { type ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+import type { Ending, WorkspaceManifest } from '../core/manifest.js';
+import { LateReplays } from '../manifests/late-replays.js';
+import type { PartRecord, PartRecords, RecordDraft } from '../manifests/part-record.js';
+import { type ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
 import { RefusalError } from './refusal.js';
 import { completeReplay } from './replay.js';
 
@@ -23,20 +23,20 @@ export interface Returned {
   readonly failure?: string | undefined;
 }
 
-/** The parts that the copies of one job have returned. All methods throw file system errors. */
+/** The parts that the remote nodes of one job have returned. All methods throw file system errors. */
 export class Returns {
   readonly records: PartRecords;
 
   constructor(
-    private readonly proof: Proof,
-    private readonly proofs: ProofFolder,
+    private readonly manifest: WorkspaceManifest,
+    private readonly manifests: ManifestFolder,
   ) {
-    this.records = proofs.getRecords(toWorkspaceId(proof.key));
+    this.records = manifests.getRecords(toWorkspaceId(manifest.key));
   }
 
   /** Fences the earlier attempts of a part. Returns their results if the part has ended. */
-  async takeOver(successor: JobAttempt, isInPlace = true): Promise<Returned | undefined> {
-    const record = await this.records.takeOver(successor, isInPlace);
+  async takeOver(successor: JobAttempt, isLocal = true): Promise<Returned | undefined> {
+    const record = await this.records.takeOver(successor, isLocal);
     return record && { ...(await this.#complete(record)), results: (await record.read()).results };
   }
 
@@ -62,8 +62,8 @@ export class Returns {
   save(draft: RecordDraft, bytes: Uint8Array): void {
     if (draft.bytes + bytes.length > recordedBytesMax)
       throw new RefusalError({ kind: 'unsupported', detail: 'returns too many results' });
-    if (bytes.length > readSpareBytes(this.proofs.path))
-      throw new RefusalError({ kind: 'submitterDisk', path: this.proofs.path, detail: 'ENOSPC' });
+    if (bytes.length > readSpareBytes(this.manifests.path))
+      throw new RefusalError({ kind: 'submitterDisk', path: this.manifests.path, detail: 'ENOSPC' });
     draft.append(bytes);
   }
 
@@ -83,9 +83,9 @@ export class Returns {
     let outcome = await record.readOutcome();
     if (outcome === undefined) {
       const { plan } = await record.read();
-      const replay = () => completeReplay(this.proofs, { ...plan, record: record.path });
-      const log = new LateReplays(this.proofs, new SystemClock());
-      const failure = await (isLate ? log.run(this.proof, plan, replay) : replay());
+      const replay = () => completeReplay(this.manifests, { ...plan, record: record.path });
+      const log = new LateReplays(this.manifests, new SystemClock());
+      const failure = await (isLate ? log.run(this.manifest, plan, replay) : replay());
       // Another process can have ended the replay first, and the files can have changed since then.
       if (failure !== undefined && (await record.readOutcome()) === undefined) await record.markFailed(failure);
       outcome = await record.readOutcome();
@@ -94,13 +94,13 @@ export class Returns {
   }
 }
 
-/** Erases the key and the variables of a job that has ended. No copy changes a file afterwards. @throws file system errors. */
-export async function endProof(proofs: ProofFolder, id: string, ending?: Ending): Promise<void> {
-  const proof = await proofs.readProof(id);
-  const returns = proof && new Returns(proof, proofs);
-  // A replay needs the proof. So the known ones end first, in case this process is killed.
+/** Erases the key and the variables of a job that has ended. No remote node changes a file afterwards. @throws file system errors. */
+export async function endManifest(manifests: ManifestFolder, id: string, ending?: Ending): Promise<void> {
+  const manifest = await manifests.readManifest(id);
+  const returns = manifest && new Returns(manifest, manifests);
+  // A replay needs the manifest. So the known ones end first, in case this process is killed.
   await returns?.completeAll();
-  await proofs.end(id, ending);
+  await manifests.end(id, ending);
   await returns?.records.discardDrafts();
   await returns?.completeAll();
 }

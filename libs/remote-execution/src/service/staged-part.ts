@@ -6,7 +6,7 @@ import { getParent } from '../core/path-names.js';
 import { type UsedNames, listUsedNames } from '../core/replay/groups.js';
 import { planReplay } from '../core/replay/plan.js';
 import type { Range, Step } from '../core/replay/steps.js';
-import type { Stage, StagingJournal } from '../proofs/staging-journal.js';
+import type { Stage, StagingJournal } from '../manifests/staging-journal.js';
 import type { SealedChange } from './helper.js';
 import type { Inspector } from './inspector.js';
 import { blockBytes, openDisk } from './real-disk.js';

@@ -1,7 +1,7 @@
 import { type BigIntStats, type Stats, closeSync, constants, fstatSync, lstatSync, openSync } from 'node:fs';
 import { encodeExactly } from '@das/bundles';
 import { toDescriptorPath } from '@das/kernel';
-import type { PathTraits } from '../core/copies/zones.js';
+import type { PathTraits } from '../core/remote/zones.js';
 import { getName, getParent } from '../core/path-names.js';
 import { RefusalError, getCode } from './refusal.js';
 

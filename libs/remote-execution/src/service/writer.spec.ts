@@ -1,11 +1,11 @@
 import fs from 'node:fs';
 import type { FileChange, FileReply } from '@das/contracts';
 import { flushPromises } from '@das/testing';
-import { PartRecord } from '../proofs/part-record.js';
-import { removeStagedLeftovers } from '../proofs/staging-journal.js';
+import { PartRecord } from '../manifests/part-record.js';
+import { removeStagedLeftovers } from '../manifests/staging-journal.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';
 import type { FileCall } from './file-service.js';
-import { tidyProofs } from './tidy-proofs.js';
+import { tidyManifests } from './tidy-manifests.js';
 import { attemptIdleMs } from './writer.js';
 
 let home: ServedHome;
@@ -296,13 +296,13 @@ describe('no staged file remains', () => {
     let found: string[] = [];
     jest.spyOn(PartRecord.prototype, 'adopt').mockImplementation(function (this: PartRecord, draft) {
       if (moment === 'after') adopt.call(this, draft);
-      removeStagedLeftovers(home.proofs);
+      removeStagedLeftovers(home.manifests);
       found = home.listAll();
       return moment === 'after';
     });
     await apply();
     expect({ foundLength: found.length, all: home.listAll() }).toEqual({ foundLength: names.length, all: names });
-    expect(fs.readdirSync(`${home.proofs.path}/replays`)).toEqual(['lock']);
+    expect(fs.readdirSync(`${home.manifests.path}/replays`)).toEqual(['lock']);
   });
 
   it('if the service closes', async () => {
@@ -311,12 +311,12 @@ describe('no staged file remains', () => {
     expect(await stage([file('p/b')])).toBe('restart');
     expect(home.listAll()).toEqual(['old']);
     expect(home.clock.pending).toBe(0);
-    expect(fs.readdirSync(`${home.proofs.path}/staging`)).toEqual([]);
+    expect(fs.readdirSync(`${home.manifests.path}/staging`)).toEqual([]);
   });
 
   it.each([
     ['the next service', () => home.open()],
-    ['the next command', () => tidyProofs(home.proofs, { cluster: 'c', findState: async () => 'open' }, 0)],
+    ['the next command', () => tidyManifests(home.manifests, { cluster: 'c', findState: async () => 'open' }, 0)],
   ])('after a kill and %s, which spares living services', async (_, tidy) => {
     // This service has run in an earlier process with the same ID.
     const { readFileSync } = fs;

@@ -1,9 +1,9 @@
 import { type FileReply, type FileRequest, type JobAttempt, limits } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
-import { RecordDraft } from '../proofs/part-record.js';
-import type { ProofFolder } from '../proofs/proof-folder.js';
-import { StagingJournal } from '../proofs/staging-journal.js';
+import { RecordDraft } from '../manifests/part-record.js';
+import type { ManifestFolder } from '../manifests/manifest-folder.js';
+import { StagingJournal } from '../manifests/staging-journal.js';
 import { Committer } from './committer.js';
 import type { Inspector } from './inspector.js';
 import { type LiveAttempts, toCaller } from './live-attempts.js';
@@ -49,14 +49,14 @@ export class Writer {
 
   constructor(
     inspector: Inspector,
-    proofs: ProofFolder,
+    manifests: ManifestFolder,
     private readonly clock: Clock,
     private readonly returns: Returns,
     private readonly live: LiveAttempts,
   ) {
-    const journal = new StagingJournal(proofs, returns.records.places.folder);
+    const journal = new StagingJournal(manifests, returns.records.places.folder);
     this.#context = { inspector, journal, load: { listBytes: 0, awaitedBytes: 0 } };
-    this.#committer = new Committer(proofs);
+    this.#committer = new Committer(manifests);
   }
 
   /** Answers the steps of an attempt in order. Never rejects. */

@@ -1,17 +1,17 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CopyRefusal } from '@das/contracts';
+import type { RemoteRefusal } from '@das/contracts';
 import type { ReplayPlan } from '../core/replay/steps.js';
-import { PartRecord, RecordDraft } from '../proofs/part-record.js';
-import { ProofFolder } from '../proofs/proof-folder.js';
-import { StagingJournal } from '../proofs/staging-journal.js';
+import { PartRecord, RecordDraft } from '../manifests/part-record.js';
+import { ManifestFolder } from '../manifests/manifest-folder.js';
+import { StagingJournal } from '../manifests/staging-journal.js';
 import { Committer } from '../service/committer.js';
 import type { Inspector } from '../service/inspector.js';
 import { RefusalError } from '../service/refusal.js';
 import type { RecordedPlan } from '../service/replay.js';
 import { StagedPart } from '../service/staged-part.js';
-import type { ViewChange } from '../view/ports.js';
+import type { MountChange } from '../mount/ports.js';
 import { type LocalSource, toVersion } from './local-source.js';
 
 /** Begins the replay of a group in a process that dies after this number of calls. Returns false if the replay has fewer. */
@@ -22,15 +22,15 @@ export function crashReplay(plans: readonly ReplayPlan[], calls: number): boolea
   return status === 9;
 }
 
-/** Returns the logs of a view to the files of this machine, with the zones of a {@link LocalSource}. */
+/** Returns the logs of a mount to the files of this machine, with the zones of a {@link LocalSource}. */
 export class LocalReplay {
-  readonly proofs: ProofFolder;
+  readonly manifests: ManifestFolder;
   readonly #committer: Committer;
   readonly #context: ConstructorParameters<typeof StagedPart>[0];
 
   constructor(home: string, source: LocalSource) {
-    this.proofs = new ProofFolder({ HOME: home });
-    this.#committer = new Committer(this.proofs);
+    this.manifests = new ManifestFolder({ HOME: home });
+    this.#committer = new Committer(this.manifests);
     const inspector: Pick<Inspector, 'look' | 'claim' | 'release' | 'toVersion' | 'isOwn'> = {
       claim: () => undefined,
       release: () => undefined,
@@ -41,19 +41,19 @@ export class LocalReplay {
     const load = { listBytes: 0, awaitedBytes: 0 };
     this.#context = {
       inspector: inspector as Inspector,
-      journal: new StagingJournal(this.proofs, this.proofs.path),
+      journal: new StagingJournal(this.manifests, this.manifests.path),
       load,
     };
   }
 
   /** Returns a refusal, or the text of a failure. `afterRecord` runs between the record and the replay. */
   async apply(
-    changes: readonly ViewChange[],
+    changes: readonly MountChange[],
     afterRecord: (plan: RecordedPlan) => unknown = () => undefined,
-  ): Promise<CopyRefusal | string | undefined> {
+  ): Promise<RemoteRefusal | string | undefined> {
     const staged = new StagedPart(this.#context);
-    const { path, replays } = this.proofs;
-    const draft = new RecordDraft(new PartRecord({ folder: path, proof: path, replays }, 'record'));
+    const { path, replays } = this.manifests;
+    const draft = new RecordDraft(new PartRecord({ folder: path, manifest: path, replays }, 'record'));
     const readPlan = () => JSON.parse(readFileSync(draft.path, 'utf8')) as ReplayPlan;
     draft.record.adopt = () => (afterRecord({ ...readPlan(), record: draft.path }), true);
     try {
@@ -74,7 +74,7 @@ export class LocalReplay {
   /** The crashing process stands in for the helper, so that one ends too. */
   crash(plan: ReplayPlan, calls: number): boolean {
     void this.#committer.close();
-    return crashReplay([{ ...plan, progress: join(this.proofs.replays, plan.progress) }], calls);
+    return crashReplay([{ ...plan, progress: join(this.manifests.replays, plan.progress) }], calls);
   }
 
   close(): Promise<void> {

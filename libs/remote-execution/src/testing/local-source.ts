@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import {
-  type CopyRefusal,
+  type RemoteRefusal,
   type FileAttribute,
   type FileEntry,
   type PathFacts,
@@ -21,7 +21,7 @@ import {
   fileExtentBytes,
 } from '@das/contracts';
 import { Helper } from '../service/helper.js';
-import type { Extent, Listing, ViewSource } from '../view/ports.js';
+import type { Extent, Listing, MountSource } from '../mount/ports.js';
 
 const toDigest = (text: string): string => createHash('sha256').update(text).digest('hex');
 /** Returns the version of an entry. */
@@ -30,11 +30,11 @@ export const toVersion = ({ dev, ino, size, mode, ctimeNs }: BigIntStats): strin
 const getCode = (error: unknown): string => (error as { code: string }).code;
 
 /** The files of this machine as those of a submitter. */
-export class LocalSource implements ViewSource {
+export class LocalSource implements MountSource {
   readonly helper = new Helper();
   clockOffsetMs = 0;
-  readonly refusals: CopyRefusal[] = [];
-  /** The path and the index of each extent that the view has requested. */
+  readonly refusals: RemoteRefusal[] = [];
+  /** The path and the index of each extent that the mount has requested. */
   readonly fetched: string[] = [];
   /** Each fetch waits for the result of this function. */
   beforeFetch: (path: string) => unknown = () => undefined;
@@ -77,7 +77,7 @@ export class LocalSource implements ViewSource {
     return { file };
   }
 
-  refuse(refusal: CopyRefusal): void {
+  refuse(refusal: RemoteRefusal): void {
     this.refusals.push(refusal);
   }
 }

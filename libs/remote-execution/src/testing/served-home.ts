@@ -10,10 +10,10 @@ import {
 } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import type { Proof } from '../core/proof.js';
-import { ProofFolder, toWorkspaceId } from '../proofs/proof-folder.js';
+import type { WorkspaceManifest } from '../core/manifest.js';
+import { ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
 import { type FileCall, FileService, type FileServiceEvent } from '../service/file-service.js';
-import { createProof } from './proofs.js';
+import { createManifest } from './manifests.js';
 
 /** Returns an attempt of the part that has only this item. */
 export const ofItem = (item: number, attempt = 1): { readonly attempt: JobAttempt } => ({
@@ -23,20 +23,20 @@ export const ofItem = (item: number, attempt = 1): { readonly attempt: JobAttemp
 /** A home with the project `p`, and its file services. Paths are relative to the home. */
 export class ServedHome {
   readonly path = realpathSync(createTestFolder());
-  readonly proofs = new ProofFolder({ HOME: this.path });
+  readonly manifests = new ManifestFolder({ HOME: this.path });
   readonly clock = new FakeClock();
   readonly events: FileServiceEvent[] = [];
   readonly notes: string[] = [];
   readonly token = 'token-of-the-cluster';
-  readonly grants = this.proofs.getGrants(toWorkspaceId(createProof().key));
+  readonly grants = this.manifests.getGrants(toWorkspaceId(createManifest().key));
   service!: FileService;
   /** The node for which the cluster knows an attempt. By default, it is the one that has asked last. */
   findNode: (attempt: JobAttempt) => Promise<string | undefined> = async () => this.#asking;
   /** The number of attempts in each question to the cluster. */
   readonly questions: number[] = [];
   #asking = '';
-  #proofText: string | undefined;
-  proof!: Proof;
+  #manifestText: string | undefined;
+  manifest!: WorkspaceManifest;
 
   constructor() {
     mkdirSync(this.at('p'));
@@ -62,19 +62,19 @@ export class ServedHome {
   }
 
   /** Starts a new service. It does not close the previous one. */
-  async open({ variables, ...changes }: Partial<Proof> = {}): Promise<void> {
-    const proof = createProof({ folder: this.at('p'), variables: { HOME: this.path, ...variables }, ...changes });
-    const { proofs, clock } = this;
-    // Another proof is another job, which has its own grants.
-    const text = JSON.stringify(proof);
-    if (text !== (this.#proofText ?? text)) await this.grants.remove();
-    this.#proofText = text;
+  async open({ variables, ...changes }: Partial<WorkspaceManifest> = {}): Promise<void> {
+    const manifest = createManifest({ folder: this.at('p'), variables: { HOME: this.path, ...variables }, ...changes });
+    const { manifests, clock } = this;
+    // Another manifest is another job, which has its own grants.
+    const text = JSON.stringify(manifest);
+    if (text !== (this.#manifestText ?? text)) await this.grants.remove();
+    this.#manifestText = text;
     // The service does not look for the client.
-    if (await proofs.readProof(toWorkspaceId(proof.key))) await proofs.replace(proof);
-    else (await proofs.create(proof, clock))();
-    this.proof = proof;
-    this.service = await FileService.open(proof, {
-      proofs,
+    if (await manifests.readManifest(toWorkspaceId(manifest.key))) await manifests.replace(manifest);
+    else (await manifests.create(manifest, clock))();
+    this.manifest = manifest;
+    this.service = await FileService.open(manifest, {
+      manifests,
       clock,
       findNodes: (attempts) => (this.questions.push(attempts.length), Promise.all(attempts.map(this.findNode))),
       tokens: [this.token],

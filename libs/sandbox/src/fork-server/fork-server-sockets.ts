@@ -11,7 +11,7 @@ import { socketPrefix } from '../launch/scratch.js';
 const idChars = 32;
 const helloBytes = idChars + 1;
 
-/** The channel, the output and the errors of a worker. A view also connects its daemon and its init. */
+/** The channel, the output and the errors of a worker. A mount also connects its daemon and its init. */
 const streamKinds = ['c', 'o', 'e', 'd', 'i'] as const;
 export type StreamKind = (typeof streamKinds)[number];
 export type StreamCallback = (id: string, kind: StreamKind, socket: Socket) => void;

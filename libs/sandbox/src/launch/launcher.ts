@@ -28,7 +28,7 @@ export interface Command {
   /** True if the program is the Python worker. A fork server then starts it by a fork of the loaded interpreter. */
   readonly forkable?: boolean;
   /**
-   * Set if the program is the Python of the node, and the last argument is its text. A view does not show that Python, so it loads these
+   * Set if the program is the Python of the node, and the last argument is its text. A FUSE mount does not show that Python, so it loads these
    * modules and runs the text in a fork. `imports` names the standard modules that the others import late.
    */
   readonly preload?: { readonly modules: readonly PythonModule[]; readonly imports: readonly string[] } | undefined;

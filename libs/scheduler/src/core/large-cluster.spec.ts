@@ -53,7 +53,7 @@ describe('a large cluster', () => {
     expect(large).toBeLessThan(1.5 * small);
   });
 
-  it('keeps the slots of copies busy next to a submitter with one slot', () => {
+  it('keeps the slots of remote nodes busy next to a submitter with one slot', () => {
     const cluster = new VirtualCluster(itemMs);
     cluster.addNodes(1, 1);
     cluster.addNodes(20, 4, { needsCopy: true });

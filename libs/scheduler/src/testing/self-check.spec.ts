@@ -17,7 +17,7 @@ it.each<[string, Damage]>([
   ['slots is 2 instead of 3', ({ node }) => Object.assign(node, { slots: 3 })],
   ['suspicions of node-1 is 1 instead of 0', ({ job, node }) => job.parts.suspicions.set(node.node, 1)],
   [
-    'forbidden copies of a is 1 instead of 0',
+    'forbidden remote runs of a is 1 instead of 0',
     ({ job, node }) => job.fits.set(node.node, { kind: 'warmCopy', epoch: '' }),
   ],
   [

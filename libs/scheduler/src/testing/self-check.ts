@@ -73,8 +73,8 @@ function compareFits({ record, fits, parts: { suspicions } }: TrackedJob, parts:
     ]),
     [`states of ${id}`, nodes.length, new Set(nodes).size],
     [
-      `forbidden copies of ${id}`,
-      record.spec.workspace?.mayCopy ? 0 : nodes.filter((node) => fits.isCopy(node)).length,
+      `forbidden remote runs of ${id}`,
+      record.spec.workspace?.mayCopy ? 0 : nodes.filter((node) => fits.isRemote(node)).length,
       0,
     ],
     [`pinned trials of ${id}`, running.filter(({ pin, copy }) => pin && copy === 'trial').length, 0],

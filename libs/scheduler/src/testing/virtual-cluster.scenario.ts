@@ -28,10 +28,10 @@ interface VirtualNode {
   isAlive: boolean;
 }
 
-const copyNeeded = {
+const remoteNeeded = {
   outcome: 'abandoned',
   unstarted: true,
-  incompatible: { code: 'COPY_NEEDED', message: 'no proof' },
+  incompatible: { code: 'COPY_NEEDED', message: 'no manifest' },
 } as const;
 
 /** Runs a scheduler with many nodes in virtual time. The nodes follow time slices, and the store accepts every plan. @internal */
@@ -127,7 +127,7 @@ export class VirtualCluster {
   #start(node: VirtualNode, assignments: readonly Assignment[]): void {
     for (const assignment of assignments) {
       if (node.needsCopy && assignment.copy === undefined) {
-        this.#wait(0, () => this.#report(node, assignment, copyNeeded));
+        this.#wait(0, () => this.#report(node, assignment, remoteNeeded));
         continue;
       }
       const { from, to } = assignment;

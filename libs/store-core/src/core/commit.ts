@@ -108,7 +108,7 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
 
 /**
  * Returns whether a commit must not end the other live attempt of its part. A failure counts only if no other attempt runs, because that
- * attempt can still succeed. A second attempt wins only with all items, because the first one is possibly further.
+ * attempt can still succeed. A speculative attempt wins only with all items, because the first one is possibly further.
  */
 function mustGiveWay({ attempts }: StoredPart, { attempt, fatal, failures, unfinished }: CommitRequest): boolean {
   const other = attempts.find((a) => a.state === 'live' && a.attempt !== attempt.attempt);

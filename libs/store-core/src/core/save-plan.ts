@@ -127,7 +127,7 @@ function endAttempt(
   const { reason, slot, end, pin = part.pin } = act;
   const ended = { ...known, state: 'ended' as const, reason, endedAt: now, slot, end };
   const returns = (part.returns ?? 0) + (act.isReturn === true ? 1 : 0);
-  // A second attempt that gave its slot to other work can be repeated.
+  // A speculative attempt that gave its slot to other work can be repeated.
   const hadSecond = part.hadSecond === true && reason !== spareReasons.displaced;
   return withAttempts(
     { ...part, returns, hadSecond, pin },

@@ -81,7 +81,7 @@ const up = [
   `create index outputs_commits on outputs (job_no, commit_no, from_item, seq) where commit_no > 0`,
   // This counter is not in `jobs`, because commits would then wait for the transactions that add items or save plans.
   `create table commit_counters (job_no integer primary key, last_no integer not null) with (fillfactor = 50)`,
-  // The sum of each node's commits for a job with an account. `items` is null before its first commit, and `fetched_bytes` for a node in place.
+  // The sum of each node's commits for a job with node statistics. `items` is null before its first commit, and `fetched_bytes` for a local node.
   `create table job_nodes (
     items bigint, fetched_bytes bigint, job_no integer not null, node text not null, fit text, primary key (job_no, node)
   ) with (fillfactor = 50)`,

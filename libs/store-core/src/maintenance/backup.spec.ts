@@ -107,7 +107,7 @@ it('restores equal tables, sequences, objects and keys, and raises the fences', 
   expect(readFileSync(join(backup.home, 'gossip/node-1.keyring'), 'utf8')).toBe('key');
 });
 
-it('renews the identity, and ends only the open jobs in place', async () => {
+it('renews the identity, and ends only the open workspace jobs', async () => {
   const from = await copySource();
   const { url } = await postgres.freshDatabase();
   await queryOnce(

@@ -9,7 +9,7 @@ const fenceStep = 1_000_000;
 /** The stored code of a cancelled part. */
 const cancelledPart = 2;
 
-/** Raises the fences, renews the identity, and ends the open jobs in place. Can be repeated. No node may use the database meanwhile. */
+/** Raises the fences, renews the identity, and ends the open workspace jobs. Can be repeated. No node may use the database meanwhile. */
 export async function markRestored(db: pg.Client): Promise<void> {
   await raiseFences(db);
   await db.query(`${createIdentityTable};

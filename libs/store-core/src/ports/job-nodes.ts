@@ -2,7 +2,7 @@ import { type CommitRequest, type NodeFit, limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { takeFittingJson } from './reply-pages.js';
 
-/** The sum of one node's commits for a job with an account. `fetchedBytes` is undefined if it has not run on a copy. */
+/** The sum of one node's commits for a job with node statistics. `fetchedBytes` is undefined if it has not run remotely. */
 export interface NodeWork {
   readonly node: NodeId;
   readonly items: number;
@@ -16,7 +16,7 @@ export interface JobNode {
   readonly saved?: Omit<NodeFit, 'node'> | undefined;
 }
 
-/** Adds a commit to the work of its node. Returns undefined if the job has no account. */
+/** Adds a commit to the work of its node. Returns undefined if the job has no node statistics. */
 export function addNodeWork(before: NodeWork | undefined, request: CommitRequest): NodeWork | undefined {
   const { node, sandbox, timing, done, attempt, hasHosts } = request;
   if (timing === undefined || (sandbox !== undefined && (timing.fetchedBytes ?? hasHosts) === undefined))
@@ -27,7 +27,7 @@ export function addNodeWork(before: NodeWork | undefined, request: CommitRequest
   return { node, items: items + (before?.items ?? 0), fetchedBytes };
 }
 
-/** Returns the states for a new leader. A commit shows that a node is in place, even if its leader ended before it could save that. */
+/** Returns the states for a new leader. A commit shows that a node is local, even if its leader ended before it could save that. */
 export function listFits(rows: Iterable<JobNode>): { fits?: NodeFit[] } {
   const fits = [...rows].flatMap(({ node, work, saved }): NodeFit[] =>
     saved !== undefined || work?.fetchedBytes === undefined ? [{ node, fit: { kind: 'inPlace' }, ...saved }] : [],

@@ -11,6 +11,6 @@ it.each<[Partial<StoredToken>, string]>([
 ])('gives a token with %j the state %s', (change, state) => expect(createToken(change).state).toBe(state));
 
 it.each<Partial<StoredToken>>([{ expiresAt: now }, { revokedAt: 0 }, { scopes: ['operate', 'folders'] }])(
-  'does not take a token with %j as the proof of an admin',
+  'does not take a token with %j as that of an admin',
   (change) => expect(() => requireAdmin(createToken(change))).toThrow('the scope admin'),
 );

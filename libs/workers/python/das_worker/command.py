@@ -13,7 +13,7 @@ from das_sandbox.limits import adopt_orphans
 from . import failures
 from .failures import Limit
 from .files import open_files
-from .in_place import enter_folder
+from .workspace import enter_folder
 from .journal import Journal
 from .output_folder import link_files
 from .piping import Run, how_it_ended
@@ -58,12 +58,12 @@ class Command:
         self.files = open_files(head)
         self._env = environment(head)
         self.env = self._env
-        self.is_in_place = 'workspace' in head
+        self.is_workspace_job = 'workspace' in head
         # The job slots of the running items.
         self._slots: set[int] = set()
-        self.bundle: str | None = None if self.is_in_place else head.get('folder')
+        self.bundle: str | None = None if self.is_workspace_job else head.get('folder')
         self._orphans = Orphans(head)
-        self.temp_folders = TempFolders(not self.is_in_place and 'TMPDIR' not in (head.get('env') or {}))
+        self.temp_folders = TempFolders(not self.is_workspace_job and 'TMPDIR' not in (head.get('env') or {}))
         if self.program.path is not None:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
             link_files(head.get('folder'), FOLDER)
@@ -113,7 +113,7 @@ class Command:
     def finish(self, run: Run) -> None:
         """Waits until a run has ended, and deletes its temporary files."""
         try:
-            run.finish(self.is_in_place)
+            run.finish(self.is_workspace_job)
         finally:
             self.temp_folders.release(run.env)
             self._slots.discard(int(run.env['PARALLEL_JOBSLOT']))
@@ -154,11 +154,11 @@ def failed(reason: Exception | str) -> JsonObject:
 
 
 class Orphans:
-    """The processes that the items of a command leave running on a copy. The files of a part return when the part
+    """The processes that the items of a command leave running on a remote worker. The files of a part return when the part
     ends, so it waits for these processes."""
 
     def __init__(self, head: CommandHead) -> None:
-        self._are_awaited = bool(head.get('workspace', {}).get('isCopy'))
+        self._are_awaited = bool(head.get('workspace', {}).get('isRemote'))
         if self._are_awaited:
             adopt_orphans()
 

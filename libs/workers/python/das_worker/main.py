@@ -20,7 +20,7 @@ from .batches import map_command
 from .channel import U32, Channel, Closed, Message
 from .command import Command
 from .encode import limit_results, numbers, report_replaced
-from .in_place import adopt_variables
+from .workspace import adopt_variables
 from .inspecting import inspect
 from .loading import load
 from .locks import Locks
@@ -205,7 +205,7 @@ def start(head: JsonObject) -> NoReturn:
     if head.get('confine'):
         confine(head['confine'])
     limits.die_with(head['parent'])
-    # A worker in place has the limits of the submitter, which the reaper sets.
+    # A local worker has the limits of the submitter, which the reaper sets.
     if 'limits' in head:
         limits.confine(head['limits'])
     channel = Channel()

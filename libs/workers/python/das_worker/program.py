@@ -12,7 +12,7 @@ import signal
 from das_sandbox.limits import format_cpu_limit
 
 from .encode import format_typed, parse_typed
-from .in_place import find_code_folder, read_first_line, read_shebang
+from .workspace import find_code_folder, read_first_line, read_shebang
 from .item_values import ITEM_BYTES_MAX, BadItem, ItemValues
 from .plain_command import expand_plain, parse_plain
 
@@ -53,8 +53,8 @@ class Program:
         )
         self.per_item = head['command']['perItem'] or self.has_placeholder
         self.path = locate(head) if self.run == 'file' else None
-        self._is_in_place = find_code_folder(head) is not None
-        if self.path is not None and self._is_in_place:
+        self._is_workspace_job = find_code_folder(head) is not None
+        if self.path is not None and self._is_workspace_job:
             self.text = read_first_line(self.path)
         self.shell = find_shell()
         self._may_be_plain = self.run == 'shell' and self.per_item and not head.get('runsItems')
@@ -85,7 +85,7 @@ class Program:
     def _list_interpreter(self, path: str) -> list[str]:
         if self.text.startswith('#!'):
             # A sandbox gets an executable copy, so only the person's own file can lack the bit.
-            return read_shebang(self.text) if self._is_in_place and not os.access(path, os.X_OK) else []
+            return read_shebang(self.text) if self._is_workspace_job and not os.access(path, os.X_OK) else []
         return INTERPRETERS.get(os.path.splitext(path)[1].lower(), [self.shell])
 
     def start(self, argv: list[str], files: Sequence[int], env: dict[str, str], cpu_s: float | None = None) -> int:
@@ -149,7 +149,7 @@ def find_shell() -> str:
 
 
 def locate(head: CommandHead) -> str:
-    """Returns the path of a program. In place, it runs from its own file, so that it finds the files next to it."""
+    """Returns the path of a program. In a workspace job, it runs from its own file, so that it finds the files next to it."""
     folder = find_code_folder(head)
     return os.path.join(folder, head['filename']) if folder else keep(head['text'], head['filename'])
 

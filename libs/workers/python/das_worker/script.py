@@ -12,7 +12,7 @@ import types
 from . import child_imports, failures, objects, retrying
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
-from .in_place import avoid_listing_home, enter_folder, find_code_folder
+from .workspace import avoid_listing_home, enter_folder, find_code_folder
 from .output_folder import find_output_dir
 
 TYPE_CHECKING = False
@@ -126,7 +126,7 @@ def defined_functions(module: types.ModuleType, text: str, head: ScriptHead) -> 
 
 
 def place(head: ScriptHead, module: types.ModuleType) -> str:
-    """Returns the path of the script. If the script is in a bundle or in place, also adds its folders to the module
+    """Returns the path of the script. If the script is in a bundle or a workspace, also adds its folders to the module
     search path, as if Python had been started with the script."""
     sys.path[:] = head.get('workspace', {}).get('modulePath', sys.path)
     folder = find_code_folder(head) or head.get('folder')

@@ -28,7 +28,7 @@ def is_terminated(ending: JsonObject) -> bool:
 
 
 def wait_for_shutdown(state: State, run: Run) -> None:
-    """Gives the worker a moment to get its own SIGTERM, after a command in place has ended."""
+    """Gives the worker a moment to get its own SIGTERM, after a local command has ended."""
     if state.journal is None:
         return
     share = SHARE_AFTER_FAILURE if run.exit else SHARE_AFTER_SUCCESS

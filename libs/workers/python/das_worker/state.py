@@ -38,7 +38,7 @@ class State:
         self.view = memoryview(self._map).cast('Q')
         self.view[0] = NO_ITEM
         self.cancelled = False
-        # Set for functions in place. A shutdown also ends the programs that they call, so no later result may count.
+        # Set for functions that run locally. A shutdown also ends the programs that they call, so no later result may count.
         self.exits_in_shutdown = False
         # The limit of CPU time for each item (ms).
         self.cpu_ms: float | None = None
@@ -55,7 +55,7 @@ class State:
         self.locks = locks
         # The folder for files that the script writes, if the job returns them.
         self.output: OutputFolder | None = None
-        # The journal of the running part, if it is a command in place.
+        # The journal of the running part, if it is a local command.
         self.journal: Journal | None = None
         self._ours = True
 

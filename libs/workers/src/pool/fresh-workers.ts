@@ -16,7 +16,7 @@ export interface PoolOptions extends StartOptions {
 
 /** How the workers of one job start. */
 export interface OwnStart extends Partial<Pick<StartOptions, 'runtime' | 'launcher' | 'hasOwnAccount'>> {
-  /** Returns whether the starting worker waits for a file of a copy. */
+  /** Returns whether the starting worker waits for a file of the submitter. */
   readonly isWaiting?: (() => boolean) | undefined;
   /** Replaces the time limit of the start (ms). */
   readonly readyMs?: number;

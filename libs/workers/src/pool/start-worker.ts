@@ -62,7 +62,7 @@ async function startAs(
   access: Pick<Started['place'], 'network' | keyof JobAccess>,
 ): Promise<Started> {
   const { runtime, launcher, reaper, scratch, createId, onFault, createStateFile = openStateFile } = options;
-  // A worker in place has the limits of its submitter.
+  // A local worker has the limits of its submitter.
   const limits = options.hasOwnAccount === false ? options.limits : allowForOtherThreads(options.limits, launcher);
   const mark = createId();
   const undo: Array<() => Promise<void>> = [];

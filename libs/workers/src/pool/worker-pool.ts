@@ -16,7 +16,7 @@ import { isPermanentStartFailure } from './probe-worker.js';
 
 /** The job for which a worker is used. */
 export interface Binding extends WorkerUse {
-  /** A worker on a copy gets only parts of the revision of the software that it has seen. @default 0 */
+  /** A remote worker gets only parts of the revision of the software that it has seen. @default 0 */
   readonly revision?: number | undefined;
   /** The worker may use the network. @default false */
   readonly network?: boolean;

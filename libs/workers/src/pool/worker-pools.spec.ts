@@ -1,12 +1,12 @@
 import { FakeClock, until } from '@das/testing';
 import { expectedMs, takenMs } from '../core/pool-plan.js';
 import { type FakeStart, FakeProcess, fakeStart } from '../testing/fake-launch.js';
-import type { InPlacePool } from './in-place-pool.js';
+import type { WorkspacePool } from './workspace-pool.js';
 import { WorkerPool } from './worker-pool.js';
 import { WorkerPools } from './worker-pools.js';
 
 const noVenvs = (): Promise<never> => Promise.reject(new Error('there are no virtual environments'));
-const noWorkspaces = { size: 0, endJob: () => undefined, close: () => undefined } as unknown as InPlacePool;
+const noWorkspaces = { size: 0, endJob: () => undefined, close: () => undefined } as unknown as WorkspacePool;
 
 describe('the pools of a node', () => {
   let clock: FakeClock;

@@ -3,7 +3,7 @@ import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, ScriptText } from '../ports/script.js';
 import { checkPythonVersion } from '../python/python-runtime.js';
 import type { StartFailures } from './fresh-workers.js';
-import type { InPlaceBinding, InPlacePool } from './in-place-pool.js';
+import type { WorkspaceBinding, WorkspacePool } from './workspace-pool.js';
 import type { PooledWorker } from './pooled-worker.js';
 import { type FindVenvStart, VenvWorkers } from './venv-workers.js';
 import type { WorkerPool } from './worker-pool.js';
@@ -17,8 +17,8 @@ export interface RuntimePool {
 }
 
 /** The job for which a worker is used, and the language of the job's script. */
-export interface LanguageBinding extends InPlaceBinding {
-  /** The worker runs in place or on a copy, and not in a sandbox. @default false */
+export interface LanguageBinding extends WorkspaceBinding {
+  /** The worker runs a workspace job, locally or remotely, and not a sandbox job. @default false */
   readonly isOwnEnvironment?: boolean;
   /** The folder of the job's virtual environment. If it is omitted, the node's own Python is used. */
   readonly venv?: string | undefined;
@@ -34,7 +34,7 @@ export class WorkerPools {
   constructor(
     private readonly runtimes: readonly [RuntimePool, ...RuntimePool[]],
     findVenvStart: FindVenvStart,
-    readonly inPlace: InPlacePool,
+    readonly workspacePool: WorkspacePool,
     /** Number of GPUs that the pools share. */
     readonly gpus = 0,
   ) {
@@ -42,7 +42,7 @@ export class WorkerPools {
   }
 
   get #all(): readonly WorkerPool[] {
-    return [this.inPlace, ...this.runtimes.map(({ pool }) => pool)];
+    return [this.workspacePool, ...this.runtimes.map(({ pool }) => pool)];
   }
 
   /** Number of running worker processes. */
@@ -61,7 +61,7 @@ export class WorkerPools {
    * version of Python.
    */
   async acquire({ isOwnEnvironment, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
-    const pool = isOwnEnvironment === true ? this.inPlace : this.#findPool(binding.language);
+    const pool = isOwnEnvironment === true ? this.workspacePool : this.#findPool(binding.language);
     const worker = await (venv === undefined ? pool.acquire(binding) : this.#venvs.acquire(venv, binding));
     this.#owners.set(worker, pool);
     try {

@@ -15,7 +15,7 @@ export class WorkerExitedError extends DasError {
 export class NodeIncompatibleError extends DasError {
   readonly code = 'EXECUTION_NODE_UNFIT';
   readonly retryable = false;
-  /** For `COPY_REFUSED`: the entry in the account of the job. */
+  /** For `COPY_REFUSED`: the entry in the node statistics of the job. */
   readonly topic: RefusalTopic | undefined;
   constructor(
     /** The error code that the job gets if no node can run it. */

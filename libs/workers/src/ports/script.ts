@@ -7,14 +7,14 @@ export interface ScriptText {
   readonly filename: string;
   /** The source text. */
   readonly text: string;
-  /** For an inspection in place: the real folder of the script, whose modules can define its functions. */
+  /** For the inspection of a workspace job: the real folder of the script, whose modules can define its functions. */
   readonly codeFolder?: string | undefined;
 }
 
-/** Where a job in place runs. */
+/** Where a workspace job runs. */
 export interface WorkerWorkspace {
-  /** The files are a copy. A part of a command then ends only after all processes of its items, because they can still write. */
-  readonly isCopy?: boolean | undefined;
+  /** The worker is remote. A part of a command then ends only after all processes of its items, because they can still write. */
+  readonly isRemote?: boolean | undefined;
   /** The working directory. */
   readonly folder: string;
   /** The real folder of the script or program. Omitted for other commands, and for a bundle. */

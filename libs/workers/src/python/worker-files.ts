@@ -17,7 +17,7 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 const modules = [
   'channel',
   'state',
-  'in_place',
+  'workspace',
   'convert_tables',
   'convert',
   'encode',

@@ -16,7 +16,7 @@ from . import worker
 from ._client.api.connection import Connection, retry_until
 from ._client.api.discovery import find_cluster
 from ._client.api.objects import Objects
-from ._client.jobs.in_place import InPlace
+from ._client.jobs.workspace import WorkspaceMode
 from ._client.jobs.keywords import Options
 from ._client.jobs.modes import Mode, select_mode
 from ._client.jobs.options import check_keywords, count_slots
@@ -44,7 +44,7 @@ class Cluster:
 
     Without `url`, it uses `DAS_URL` or the cluster of this machine, which it starts if necessary. Raises `NotReachable`.
 
-    On Linux, calls run in place: with the interpreter, `sys.path`, folder, variables and rights of this process.
+    On Linux, calls run as workspace jobs: with the interpreter, `sys.path`, folder, variables and rights of this process.
 
     Args:
         url: The address of a node, or of several.
@@ -71,7 +71,9 @@ class Cluster:
         self._connection = Connection(find_cluster(url, token))
         self._connection.list_nodes()
         self._mode = select_mode(self._connection, self._given)
-        self._objects = {is_in_place: Objects(self._connection, is_in_place) for is_in_place in (False, True)}
+        self._objects = {
+            is_workspace_job: Objects(self._connection, is_workspace_job) for is_workspace_job in (False, True)
+        }
         self._is_closed = False
         self._pools: weakref.WeakSet[Pool] = weakref.WeakSet()
         # Each `map` has a pool for itself, so that cancelling it stops nothing else. The next `map` reuses the workers.
@@ -242,7 +244,7 @@ class Cluster:
         return None
 
     def _get_objects(self, mode: Mode) -> Objects:
-        return self._objects[isinstance(mode, InPlace)]
+        return self._objects[isinstance(mode, WorkspaceMode)]
 
     def _create_pool(self, initializer: object = None, keywords: Mapping[str, Any] = {}) -> Pool:
         """Returns a pool that ends with this cluster at the latest.

@@ -68,7 +68,7 @@ class VersionMismatch(DasError):
 
 @publish
 class WorkspaceUnavailable(DasError):
-    """No node can run the job in place, for example because all of them belong to another user."""
+    """No node can run the workspace job, for example because all of them belong to another user."""
 
 
 @publish

@@ -22,7 +22,7 @@ DATA = os.urandom(100_000)
 @unittest.skipUnless(sys.platform == 'linux', 'only Linux has this shared memory')
 class ArenaTest(unittest.TestCase):
     def setUp(self):
-        self.inbox = Inbox(mock.Mock(is_in_place=True))
+        self.inbox = Inbox(mock.Mock(is_workspace_job=True))
         self.addCleanup(self.inbox.close)
         self.name = self.inbox.params['inbox']
         self.file = int(self.name.split('.')[1])

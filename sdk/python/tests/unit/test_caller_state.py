@@ -23,7 +23,7 @@ warnings.showwarning = lambda message, *_: print(message)
 from das_node._client.pools import outcomes, pickling
 from das_node._worker import job
 class Store:
-    is_in_place = True
+    is_workspace_job = True
 def send(function):
     pickling.FUNCTION_INLINE_MAX = 10**6
     store = Store()
@@ -31,7 +31,7 @@ def send(function):
 """
 WORKER = """
 from das_node._transfer import module_variables
-module_variables.IS_IN_PLACE = {is_in_place}
+module_variables.IS_WORKSPACE_JOB = {is_workspace_job}
 print(*outcomes.decode_outcome(job.run_call(open('item').read()), types.SimpleNamespace(load=None)))
 """
 PACKAGE = """
@@ -65,15 +65,15 @@ class SentStateTest(ClientTest):
             'import decimal, matplotlib; decimal.getcontext().prec = 3; send(lambda: decimal.Decimal(1) / 3)'
         )
         Path('site-packages/matplotlib.py').unlink()
-        self.assertEqual(self.run_program(WORKER.format(is_in_place=False)), '0.333 None')
+        self.assertEqual(self.run_program(WORKER.format(is_workspace_job=False)), '0.333 None')
 
     def test_the_scalars_in_the_objects_of_a_package_arrive_or_warn(self):
         self.install('pkg', PACKAGE)
         self.run_program(
             'import pkg; pkg.conf.flag = pkg.backend.exact = True\nsend(lambda: (pkg.conf.flag, pkg.backend.exact))'
         )
-        self.assertEqual(self.run_program(WORKER.format(is_in_place=True)), '(True, True) None')
-        self.assertIn("the node's value of pkg.conf.flag", self.run_program(WORKER.format(is_in_place=False)))
+        self.assertEqual(self.run_program(WORKER.format(is_workspace_job=True)), '(True, True) None')
+        self.assertIn("the node's value of pkg.conf.flag", self.run_program(WORKER.format(is_workspace_job=False)))
 
 
 class RecordsTest(unittest.TestCase):

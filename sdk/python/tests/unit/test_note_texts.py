@@ -16,7 +16,7 @@ class NoteTextsTest(unittest.TestCase):
             "add this before your command:\n  --include 'a b' --include /c:rw": "add include=['a b', '/c:rw']",
             'To send it, add --include data/a.csv': "To send it, add include=['data/a.csv']",
             'raise --set progress-timeout, or add --sandbox': 'raise call_timeout=, or add sandbox=True',
-            '--set second-attempts=off saves this work': 'second_attempts=False saves this work',
+            '--set speculative-attempts=off saves this work': 'speculative_attempts=False saves this work',
         }.items():
             self.assertEqual(name_keywords(note), expected)
 

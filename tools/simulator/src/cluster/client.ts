@@ -33,8 +33,8 @@ export class Client {
     this.#contact = cluster.names.indexOf(plan.spec.contact);
   }
 
-  get #mayNeedCopy(): boolean {
-    return getMode(this.plan.spec) === 'inPlace' && this.plan.spec.contact !== submitterNode;
+  get #mayNeedRemote(): boolean {
+    return getMode(this.plan.spec) === 'workspace' && this.plan.spec.contact !== submitterNode;
   }
 
   start(): void {
@@ -50,7 +50,7 @@ export class Client {
   #create(): void {
     const { spec, items } = this.plan;
     const uploads = spec.input.kind === 'blocks' && spec.retry === undefined;
-    const isRestricted = !fitsAnySlot(spec.options) || spec.options.placement !== undefined || this.#mayNeedCopy;
+    const isRestricted = !fitsAnySlot(spec.options) || spec.options.placement !== undefined || this.#mayNeedRemote;
     const startOn = isOnce(spec) || isRestricted ? {} : { startOn: spec.contact };
     const request = { spec, codeText, ...startOn, ...(uploads || spec.input.kind === 'split' ? {} : { items }) };
     this.#request('createJob', request, ({ reply }) => {
@@ -93,7 +93,7 @@ export class Client {
     this.cancelling ||= sealedBy === 'nobody';
     if (next === undefined && sealedBy !== 'user') return this.#follow();
     if (next === undefined) return this.#request('sealJob', { ...open, items: this.added }, () => this.#follow());
-    const startOn = spec.options.placement === undefined && !this.#mayNeedCopy ? spec.contact : undefined;
+    const startOn = spec.options.placement === undefined && !this.#mayNeedRemote ? spec.contact : undefined;
     const onReply = ({ reply }: StoreReply<Reply<'appendBlock'>>): void => {
       if (reply.outcome === 'closed') return this.#follow();
       if (reply.outcome !== 'stored' && reply.outcome !== 'same')

@@ -32,7 +32,7 @@ import type { Environment } from './environment.js';
 import { AttemptRun } from './attempts/attempt-run.js';
 import type { Process } from './machine.js';
 import { CommandWork } from './attempts/command-work.js';
-import { runsOnCopy } from './attempts/copy.js';
+import { runsRemotely } from './attempts/remote-attempt.js';
 import { MapWork } from './attempts/map-work.js';
 import { SplitWork } from './attempts/split-work.js';
 import { StepWork } from './attempts/step-work.js';
@@ -43,7 +43,7 @@ const drainReport = { outcome: 'abandoned', reason: 'the node stops' } as const;
 function chooseWork(run: AttemptRun) {
   const { kind } = run.assignment;
   if (kind !== 'map') return kind === 'split' ? SplitWork : StepWork;
-  return run.plan.hasEffects === true && !runsOnCopy(run) ? CommandWork : MapWork;
+  return run.plan.hasEffects === true && !runsRemotely(run) ? CommandWork : MapWork;
 }
 
 /** The executor of one simulated machine. It executes the effects that the core returns, as the real executor does. */

@@ -74,7 +74,7 @@ export class InvariantChecker {
     if (op === 'commitPart' && (act as Act<'commitPart'>).reply?.outcome === 'committed' && !this.#mayCommit)
       this.fail('only a live or returned attempt commits', JSON.stringify((act as Act<'commitPart'>).request.attempt));
     if (op === 'commitPart' && this.#hasRival) this.#checkRace(act as Act<'commitPart'>);
-    if (op === 'savePlan') this.#checkSecondAttempts(act as Act<'savePlan'>);
+    if (op === 'savePlan') this.#checkSpeculativeAttempts(act as Act<'savePlan'>);
     for (const job of getChangedJobs(act)) this.#check(job, act);
   }
 
@@ -103,7 +103,7 @@ export class InvariantChecker {
   }
 
   /** Checks that a part has two live attempts only if its job permits that, and never more than two. */
-  #checkSecondAttempts({ request }: Act<'savePlan'>): void {
+  #checkSpeculativeAttempts({ request }: Act<'savePlan'>): void {
     for (const { job: id, part: name } of request.attempts) {
       const job = this.data().jobs.get(id);
       const part = job?.parts.get(name);
@@ -113,7 +113,10 @@ export class InvariantChecker {
       const isPermitted = part.kind === 'map' && (secondAttempts ?? isConfined);
       const live = part.attempts.filter(({ state }) => state === 'live').length;
       if (live > (isPermitted ? 2 : 1))
-        this.fail('only a job without outside effects gets a second attempt', `${id} ${name} has ${live} attempts`);
+        this.fail(
+          'only a job without outside effects gets a speculative attempt',
+          `${id} ${name} has ${live} attempts`,
+        );
     }
   }
 

@@ -24,9 +24,9 @@ export interface Mutation {
   readonly replaceKeptTerm?: (kept: number) => number;
   /** If true, an attempt does not look for the record of an earlier one. */
   readonly ignoresRecords?: boolean;
-  /** If true, a copy agrees to a take-back although it has requested the replay. */
+  /** If true, a remote node agrees to a take-back although it has requested the replay. */
   readonly agreesAlways?: boolean;
-  /** If true, a copy confirms a take-back before its worker has exited. */
+  /** If true, a remote node confirms a take-back before its worker has exited. */
   readonly confirmsEarly?: boolean;
   /** If true, an executor does not repeat a commit whose reply was lost. */
   readonly commitOnce?: boolean;

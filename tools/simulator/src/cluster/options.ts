@@ -2,7 +2,7 @@ import type { StrategyName } from '@das/election';
 import { nodeCapacity } from '../workload.js';
 import type { Mutation } from './mutation.js';
 
-/** How a node can run the jobs of the submitter: with the same files, on a copy of them, or not at all. */
+/** How a node can run the jobs of the submitter: with the same files, remotely, or not at all. */
 export type NodeKind = 'inPlace' | 'copy' | 'unable';
 
 /** Options of one simulated run. The seed determines everything else. */

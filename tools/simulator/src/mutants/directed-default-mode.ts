@@ -34,7 +34,7 @@ function pause(cluster: Cluster, node: SimNode, ms: number): void {
 }
 
 /** A node that shares the files loses its parts during a pause, and then continues them. Parts of a fixed size have no time slice that ends them. */
-export const nodeInPlacePauses: DirectedScenario = (mutation) => {
+export const localNodePauses: DirectedScenario = (mutation) => {
   const cluster = startCommand({ nodes: 3, kind: 'inPlace', mutation }, 900, 100, 40);
   const node = cluster.getNode('n2');
   // Otherwise, the request to stop would wait for the node.
@@ -45,7 +45,7 @@ export const nodeInPlacePauses: DirectedScenario = (mutation) => {
   settle(cluster);
 };
 
-/** Items run on the submitter's machine, and only copies are left to take them. */
+/** Items run on the submitter's machine, and only remote nodes are left to take them. */
 export const submitterPauses: DirectedScenario = (mutation) => {
   const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 3, 30_000);
   pause(cluster, cluster.getNode(submitterNode), 10_000);
@@ -62,20 +62,20 @@ export const submitterLosesPower: DirectedScenario = (mutation) => {
   settle(cluster);
 };
 
-/** The parts of all copies end, and the leader dies before it assigns them again. Its successor must not keep them in place. */
-export const leaderDiesAfterCopies: DirectedScenario = (mutation) => {
+/** The parts of all remote nodes end, and the leader dies before it assigns them again. Its successor must not keep them local. */
+export const leaderDiesAfterRemoteParts: DirectedScenario = (mutation) => {
   const cluster = startCommand({ nodes: 7, kind: 'copy', mutation }, 28, 12_000);
-  const copies = cluster.nodes.filter(({ name }) => name !== submitterNode);
-  for (const node of copies) node.crash();
+  const remoteNodes = cluster.nodes.filter(({ name }) => name !== submitterNode);
+  for (const node of remoteNodes) node.crash();
   wait(cluster, 12_000);
   cluster.getNode(submitterNode).startSplitter();
   wait(cluster, 5_000);
-  for (const node of copies) node.start();
+  for (const node of remoteNodes) node.start();
   settle(cluster);
 };
 
-/** The changes of a part have reached the submitter, and its copy dies before the commit. */
-export const copyDiesBeforeCommit: DirectedScenario = (mutation) => {
+/** The changes of a part have reached the submitter, and its remote node dies before the commit. */
+export const remoteNodeDiesBeforeCommit: DirectedScenario = (mutation) => {
   const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 180, 1_000, 1);
   const copy = cluster.getNode('n2');
   const { records } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
@@ -84,15 +84,15 @@ export const copyDiesBeforeCommit: DirectedScenario = (mutation) => {
   // The commit of an earlier record can be on its way already.
   for (const isWanted of [false, true])
     for (let step = 0; step < 50_000 && hasReturned() !== isWanted; step += 1) wait(cluster, 0.1);
-  expectThat(hasReturned(), 'the copy has returned no part');
+  expectThat(hasReturned(), 'the remote worker has returned no part');
   copy.crash();
   wait(cluster, 10_000);
   copy.start();
   settle(cluster);
 };
 
-/** Item 7 has large files, and a copy gets it. The node in place becomes idle before they have arrived. */
-function startSlowCopy(mutation: Mutation): Cluster {
+/** Item 7 has large files, and a remote node gets it. The local node becomes idle before they have arrived. */
+function startSlowRemotePart(mutation: Mutation): Cluster {
   const cluster = new Cluster(parseSimulationOptions(1, { loss: 0, nodes: 3, slots: 2, kind: 'copy', mutation }));
   for (const node of cluster.nodes) node.start();
   const { spec, ...plan } = createCommand('j1', submitterNode, 10_000, 10, 700);
@@ -102,7 +102,7 @@ function startSlowCopy(mutation: Mutation): Cluster {
 }
 
 export const slowPartIsTakenBack: DirectedScenario = (mutation) => {
-  const cluster = startSlowCopy(mutation);
+  const cluster = startSlowRemotePart(mutation);
   const { takenBack } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
   settle(cluster);
   expectThat(takenBack.size > 0, 'no part was taken back');
@@ -115,7 +115,7 @@ export const takeBackIsLate: DirectedScenario = (mutation) => {
   const { records } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
   const findReturned = () => [...(copy.executor?.runs.values() ?? [])].find((run) => records.has(run.assignment));
   for (let step = 0; step < 50_000 && findReturned() === undefined; step += 1) wait(cluster, 0.1);
-  expectThat(findReturned() !== undefined, 'the copy has returned no part');
+  expectThat(findReturned() !== undefined, 'the remote worker has returned no part');
   findReturned()?.takeBack();
   settle(cluster);
 };
@@ -129,11 +129,11 @@ export const commitRepliesAreLost: DirectedScenario = (mutation) => {
   settle(cluster);
 };
 
-/** A copy is cut off while it runs an item. */
+/** A remote node is cut off while it runs an item. */
 export function cutLink(ms: number): void {
   const cluster = startCommand({ nodes: 3, kind: 'copy' }, 6, 20_000);
   const copy = cluster.getNode('n2');
-  expectThat((copy.executor?.runs.size ?? 0) > 0, 'the copy runs no item');
+  expectThat((copy.executor?.runs.size ?? 0) > 0, 'the remote worker runs no item');
   copy.connect(false);
   wait(cluster, ms);
   copy.connect(true);

@@ -1,8 +1,8 @@
 import type { Findings, Recovery } from '@das/executor-core';
 import type { Mutation } from '../cluster/mutation.js';
 import {
-  copyDiesBeforeCommit,
-  nodeInPlacePauses,
+  remoteNodeDiesBeforeCommit,
+  localNodePauses,
   slowPartIsTakenBack,
   submitterLosesPower,
   takeBackIsLate,
@@ -19,19 +19,19 @@ const changeRecovery = (change: Partial<Recovery>): Mutation => ({
 export const journalMutants: Readonly<Record<string, Mutant>> = {
   'a later attempt runs the items that a journal has finished': {
     mutation: changeRecovery({ finished: [] }),
-    directed: nodeInPlacePauses,
+    directed: localNodePauses,
   },
-  'no note names an interrupted item': { mutation: changeRecovery({ notes: [] }), directed: nodeInPlacePauses },
-  'a worker ignores the fence': { mutation: { ignoresFence: true }, directed: nodeInPlacePauses },
-  'a later attempt runs a part that a copy has returned': {
+  'no note names an interrupted item': { mutation: changeRecovery({ notes: [] }), directed: localNodePauses },
+  'a worker ignores the fence': { mutation: { ignoresFence: true }, directed: localNodePauses },
+  'a later attempt runs a part that a remote worker has returned': {
     mutation: { ignoresRecords: true },
-    directed: copyDiesBeforeCommit,
+    directed: remoteNodeDiesBeforeCommit,
   },
-  'a copy agrees to a take-back after it has requested the replay': {
+  'a remote worker agrees to a take-back after it has requested the replay': {
     mutation: { agreesAlways: true },
     directed: takeBackIsLate,
   },
-  'a copy confirms a take-back before its worker has exited': {
+  'a remote worker confirms a take-back before its worker has exited': {
     mutation: { confirmsEarly: true },
     directed: slowPartIsTakenBack,
   },

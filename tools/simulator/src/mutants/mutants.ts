@@ -1,7 +1,7 @@
 import { executorMutants } from './mutants-executor.js';
 import { journalMutants } from './mutants-journal.js';
 import { schedulerMutants } from './mutants-scheduler.js';
-import { secondAttemptMutants } from './mutants-second-attempts.js';
+import { speculativeAttemptMutants } from './mutants-speculative-attempts.js';
 import { storeMutants } from './mutants-store.js';
 import type { Mutant } from './mutant.js';
 
@@ -10,6 +10,6 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   ...storeMutants,
   ...schedulerMutants,
   ...executorMutants,
-  ...secondAttemptMutants,
+  ...speculativeAttemptMutants,
   ...journalMutants,
 };

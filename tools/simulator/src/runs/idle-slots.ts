@@ -5,7 +5,7 @@ import type { Cluster } from '../cluster/cluster.js';
 import type { SimNode } from '../cluster/sim-node.js';
 import { listItems } from '../cluster/site/workspace.js';
 
-/** Time for which a node may be idle while items wait (ms). It covers an election and the longest pause of a node that can copy. */
+/** Time for which a node may be idle while items wait (ms). It covers an election and the longest pause of a node that can run parts remotely. */
 const idleMsMax = 15_000;
 
 /** Checks that no node stays idle while items of a command wait that it could run. Faults must have stopped. */

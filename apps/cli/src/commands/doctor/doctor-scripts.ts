@@ -5,7 +5,7 @@ import { type CgroupLimit, type Finding, type NodeView, shortenList } from '@das
 import { getStateFile, resolveHome } from '@das/cluster-home';
 import { findProgram, listProgramFolders } from '@das/platform/basics';
 import type { Context } from '../../context.js';
-import { findCopyWarning, findSocketWarning } from '../../output/cluster/copy-warning.js';
+import { findMountWarning, findSocketWarning } from '../../output/cluster/mount-warning.js';
 import { hasSlots } from '../../output/cluster/start-warnings.js';
 
 const run = promisify(execFile);
@@ -20,13 +20,15 @@ const uidBase = 64_000;
 export async function checkScriptTools(context: Context): Promise<Finding[]> {
   const owner = await findNodeUser(context);
   const python = await checkPython(context, owner === 0);
-  return hasSlots(context.io.env) ? [python, await checkBubblewrap(context), await checkCopies(context)] : [python];
+  return hasSlots(context.io.env)
+    ? [python, await checkBubblewrap(context), await checkRemoteExecution(context)]
+    : [python];
 }
 
-async function checkCopies({ io, clock }: Context): Promise<Finding> {
-  const warning = (await findCopyWarning(io.env, clock)) ?? (await findSocketWarning(io.env, clock));
-  const says = warning ?? 'this machine can run the jobs of other machines on a copy of their files';
-  return { level: warning === undefined ? 'ok' : 'warning', what: 'copies', says };
+async function checkRemoteExecution({ io, clock }: Context): Promise<Finding> {
+  const warning = (await findMountWarning(io.env, clock)) ?? (await findSocketWarning(io.env, clock));
+  const says = warning ?? 'this machine can run the jobs of other machines with their files and programs';
+  return { level: warning === undefined ? 'ok' : 'warning', what: 'remote execution', says };
 }
 
 /** Reports which Python interpreter runs scripts. @throws InterpreterMissingError, with the message of the executor. */

@@ -11,7 +11,7 @@ import { readSecretSetting } from '@das/platform/basics';
 import { readServerRecord } from '@das/embedded-servers';
 import { JoinedNode, startCluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
-import { findCopyWarning } from '../../output/cluster/copy-warning.js';
+import { findMountWarning } from '../../output/cluster/mount-warning.js';
 import { hasSlots } from '../../output/cluster/start-warnings.js';
 import { checkNotOwnCluster, confirmOtherCluster } from '../up/confirm-start.js';
 import { planPermit, withNodeSettings } from '../up/node-settings.js';
@@ -55,7 +55,7 @@ async function joinInHome(given: Context<StartOptions>, url: string, all: readon
   if (options.supervised !== true) await prepareMachine(context, 'join');
   const joined = recalled ?? (await enrolOrRecall(context, home, invitation!, permit));
   warnOfUnusedSettings(context, joined);
-  if (options.supervised !== true) await warnOfMissingView(context);
+  if (options.supervised !== true) await warnOfMissingMount(context);
   if (options.detach === true) return joinDetached(context, homes);
   // An allocation can end at any time, so its node must not lead.
   const mustWork = stay.isAllocated && joined.role !== 'worker';
@@ -63,8 +63,8 @@ async function joinInHome(given: Context<StartOptions>, url: string, all: readon
   await run((own) => serveJoinedNode(own, home, mustWork ? { ...joined, role: 'worker' } : joined, stay));
 }
 
-async function warnOfMissingView({ io, clock, warn }: Context<StartOptions>): Promise<void> {
-  const warning = hasSlots(io.env) ? await findCopyWarning(io.env, clock) : undefined;
+async function warnOfMissingMount({ io, clock, warn }: Context<StartOptions>): Promise<void> {
+  const warning = hasSlots(io.env) ? await findMountWarning(io.env, clock) : undefined;
   if (warning !== undefined) warn(warning);
 }
 

@@ -114,7 +114,7 @@ function noteOldCluster(
   note(
     `tokens and nodes have the state of ${toIsoString(old.createdAt)}: repeat later revocations, and let later machines join again`,
   );
-  note('unfinished jobs in place count as failed, because further items may have run after the backup');
+  note('unfinished workspace jobs count as failed, because further items may have run after the backup');
   note('stop the old cluster before the start; otherwise both clusters run the unfinished sandbox jobs');
   if (storage === old.storage && storage !== 'postgres' && storage !== join(home, 'objects'))
     warn(
@@ -137,7 +137,7 @@ async function prepareDatabase(context: Context): Promise<void> {
   await useDatabase(url, (db) => checkClusterIsStopped(db).then(() => markRestored(db)));
   await context.print(
     { raised: true },
-    'raised the fences of all locks, and ended the unfinished jobs in place; start the nodes now',
+    'raised the fences of all locks, and ended the unfinished workspace jobs; start the nodes now',
   );
 }
 

@@ -50,8 +50,11 @@ export function requireCommand(program: Program): Program {
 }
 
 /** Adds what the GNU options need from the cluster. @throws UsageError. */
-export function withGnuOutput(program: Program, gnuOutput: GnuOutput, isInPlace = false): Program {
-  return { ...program, spec: withCommandFields(program.spec, gnuOutput.prepare(describeCommand(program), isInPlace)) };
+export function withGnuOutput(program: Program, gnuOutput: GnuOutput, isWorkspaceJob = false): Program {
+  return {
+    ...program,
+    spec: withCommandFields(program.spec, gnuOutput.prepare(describeCommand(program), isWorkspaceJob)),
+  };
 }
 
 export function withCommandFields(spec: Program['spec'], fields: Partial<CommandSpec> | undefined): Program['spec'] {
@@ -63,7 +66,7 @@ export function prepareRetry(
   gnuOutput: GnuOutput,
   { code, command }: Submission,
   program: Program | undefined,
-  isInPlace: boolean,
+  isWorkspaceJob: boolean,
 ): Partial<CommandSpec> {
   const old = {
     ...command,
@@ -72,7 +75,7 @@ export function prepareRetry(
   };
   const { timed, live } = gnuOutput.prepare(
     program && isCommand(program) ? { ...describeCommand(program), values: old.values } : old,
-    isInPlace,
+    isWorkspaceJob,
   );
   return { timed, live };
 }

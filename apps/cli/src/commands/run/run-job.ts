@@ -1,6 +1,6 @@
 import type { ClusterClient } from '@das/api-client';
 import type { Hosts, JobView } from '@das/contracts';
-import { ProofFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/remote-execution';
 import { withJobHint } from '../../client/cli-client.js';
 import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';
@@ -11,7 +11,7 @@ import type { Upload } from '../../input/input.js';
 import type { Draft, JobMode } from '../../modes/mode.js';
 import { checkLateChanges } from '../../modes/series/late-changes.js';
 import { listInterrupted } from '../../modes/series/leftovers.js';
-import { printCauses, readLocalCauses } from '../../output/account.js';
+import { printCauses, readLocalCauses } from '../../output/node-statistics.js';
 import { CommandResults, printsBytes } from '../../output/items/command-results.js';
 import { cancelAtOutputFailure, explainOutputFailure } from '../../output/items/output-failure.js';
 import type { GnuOutput } from '../../output/items/gnu-output.js';
@@ -109,7 +109,7 @@ export class JobRun {
   /** Waits for the submission, prints the progress and the result, and closes everything. @throws ExitError unless the job succeeds. */
   async complete(submitting: Promise<Submitted>): Promise<void> {
     const { context, mode, output, client, interrupt } = this;
-    const formatNext = mode.isInPlace ? formatRetryCommand : formatResumeCommand;
+    const formatNext = mode.isWorkspaceJob ? formatRetryCommand : formatResumeCommand;
     try {
       const { job, upload } = await withWaitNotes({ client }, submitting);
       this.#job = job;
@@ -157,14 +157,15 @@ export class JobRun {
 
   async #printEnd(ended: JobView, rest: PrintedRest, results: CommandResults | undefined): Promise<void> {
     const { context, mode, output, client, interrupt } = this;
-    for (const message of await listInterrupted(new ProofFolder(context.io.env), ended)) context.note(message);
+    for (const message of await listInterrupted(new ManifestFolder(context.io.env), ended)) context.note(message);
     if (rest instanceof Error) throw explainOutputFailure(ended, rest);
     if (ended.state === 'succeeded') await rest?.(ended);
     this.#announcer?.printOutcome(ended, output.gnuOutput?.skippedFailures);
     for (const note of (await mode.listInDoubt?.(ended)) ?? []) context.note(note);
     await finish(context, client, ended, output, interrupt.cancelled, results);
     // The job succeeds if its last items were running, or if Ctrl-C has also ended its pipe. The person's script must stop all the same.
-    if ((ended.open !== undefined || mode.isInPlace) && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
+    if ((ended.open !== undefined || mode.isWorkspaceJob) && interrupt.cancelled)
+      throw new ExitError(exitCodes.cancelled);
   }
 
   async #close(): Promise<void> {
@@ -181,10 +182,10 @@ export class JobRun {
     const job = this.#job;
     const { mode, output } = this;
     // An open job gets its items from this process, and a joblog its lines. Such a job cannot continue alone.
-    const canContinue = !mode.isInPlace && job?.open === undefined && output.gnuOutput?.writesFiles !== true;
+    const canContinue = !mode.isWorkspaceJob && job?.open === undefined && output.gnuOutput?.writesFiles !== true;
     if (received === 'SIGHUP' && canContinue)
       return this.interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', output));
-    if (!mode.isInPlace || received === undefined) return this.interrupt.press();
+    if (!mode.isWorkspaceJob || received === undefined) return this.interrupt.press();
     this.#hasHungUp ||= received === 'SIGHUP';
     if (received === 'SIGINT') this.interrupt.press(true);
     else this.interrupt.terminate();
@@ -207,7 +208,7 @@ async function startPrinting(
   if (results === undefined) {
     if (piping !== undefined || output.follow !== true) return piping;
     const printing = new JobResults(context, client, job, output).printFollowed(signal);
-    return (mode.isInPlace ? await cancelAtOutputFailure(client, job, printing) : undefined) ?? printing;
+    return (mode.isWorkspaceJob ? await cancelAtOutputFailure(client, job, printing) : undefined) ?? printing;
   }
   const writers = [results.writeFiles(signal), piping ?? results.follow(signal)];
   return (await Promise.all(writers.map((writing) => cancelAtOutputFailure(client, job, writing)))).find(Boolean);

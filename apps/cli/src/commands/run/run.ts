@@ -67,7 +67,7 @@ async function submitRun(run: JobRun, request: Request, given: Program, named: N
   const { spec, items, script } = request;
   const { program, upload } = await openCompleteWork(run, items, given, named);
   try {
-    const sent = gnuOutput ? withGnuOutput({ ...program, shown: script }, gnuOutput, mode.isInPlace) : program;
+    const sent = gnuOutput ? withGnuOutput({ ...program, shown: script }, gnuOutput, mode.isWorkspaceJob) : program;
     return { job: await run.submit(createDraft(spec, sent, upload)), upload };
   } catch (thrown) {
     const code = thrown instanceof ProblemError ? thrown.problem.code : undefined;

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { type AllocatorHost, serveAllocators } from '@das/slurm';
 import type { Cluster } from '@das/supervisor';
-import { ProofFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/remote-execution';
 import type { Context } from '../../context.js';
 import { keepJobsTidy } from '../../modes/tidy.js';
 import { formatJoinCommand } from '../../output/cluster/command-lines.js';
@@ -20,9 +20,9 @@ export async function serveHome(context: Context<StartOptions>, cluster: Cluster
     formatJoinCommand: (url) => formatJoinCommand({ ...options, settings: io.env }, url),
     warn: context.say,
   };
-  await Promise.all([serveAllocators(host, stop), keepJobsTidy(host, new ProofFolder(io.env), stop)]);
+  await Promise.all([serveAllocators(host, stop), keepJobsTidy(host, new ManifestFolder(io.env), stop)]);
 }
 
 /** A joined node has no token of its own, so it stops the user's abandoned jobs with the user's login. Resolves after the signal. */
 export const serveJoinedHome = (context: Context, stop: AbortSignal): Promise<void> =>
-  keepJobsTidy({ ...context, connect: () => context.createClient() }, new ProofFolder(context.io.env), stop);
+  keepJobsTidy({ ...context, connect: () => context.createClient() }, new ManifestFolder(context.io.env), stop);

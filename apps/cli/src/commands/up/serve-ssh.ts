@@ -1,7 +1,7 @@
 import { serveHosts, serveNode } from '@das/ssh';
 import type { Cluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
-import { findCopyWarning } from '../../output/cluster/copy-warning.js';
+import { findMountWarning } from '../../output/cluster/mount-warning.js';
 import { connectToOwnCluster } from './idle-stop.js';
 import { planPermit } from './node-settings.js';
 import { runSupervised } from './up-detached.js';
@@ -22,7 +22,7 @@ export const serveHostNode = (given: Context): Promise<void> =>
     const stop = new AbortController();
     const close = io.onInterrupt(() => stop.abort());
     const listWarnings = async (): Promise<string[]> => {
-      const warning = await findCopyWarning(io.env, clock);
+      const warning = await findMountWarning(io.env, clock);
       return warning === undefined ? [] : [warning.replace(/^this machine/, 'it')];
     };
     const options = { runFolder: io.cwd, env: io.env, clock, planPermit, listWarnings, log: say, stop };

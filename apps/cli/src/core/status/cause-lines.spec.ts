@@ -1,5 +1,5 @@
 import type { JobView } from '@das/contracts';
-import { createAccount, createHosts } from '../../testing/accounts.js';
+import { createNodeStatistics, createHosts } from '../../testing/node-statistics.js';
 import { view } from '../../testing/stub-cluster.js';
 import { type LocalCauses, listCauseNotes } from './cause-lines.js';
 
@@ -8,7 +8,7 @@ const hosts = createHosts(16, (number) => (number === 1 ? 5 : 0));
 function listNotes(causes: object[], local: Partial<LocalCauses> = {}, more: object = {}): string[] {
   const job = view('succeeded', {
     hosts,
-    account: createAccount({ 'node-1': 9, ...hosts }, { causes }),
+    nodeStatistics: createNodeStatistics({ 'node-1': 9, ...hosts }, { causes }),
     ...more,
   }) as JobView;
   return listCauseNotes(job, { includes: [], lateHosts: [], ...local }, true).map(

@@ -1,11 +1,11 @@
-/* The notes about the items that machines have not run: one for each cause in the account of a job. */
-import { type Account, type JobView, appendHint } from '@das/contracts';
+/* The notes about the items that machines have not run: one for each cause in the node statistics of a job. */
+import { type NodeStatistics, type JobView, appendHint } from '@das/contracts';
 import { markSender } from '@das/kernel';
 import type { Include } from '@das/remote-execution';
 import { formatCount } from '../format.js';
 import { formatMachines, isNamed } from './share-lines.js';
 
-type Cause = Account['causes'][number];
+type Cause = NodeStatistics['causes'][number];
 
 /** A refused access, with the node that has tried it. */
 type NodeInclude = Include & { readonly node: string };
@@ -28,7 +28,9 @@ export interface CauseNote {
 /** Returns the notes, the most urgent one last. With `isBrief`, a harmless cause appears only for an idle or late host of `-S`. */
 export function listCauseNotes(job: JobView, { includes, lateHosts }: LocalCauses, isBrief: boolean): CauseNote[] {
   // The failure of the job has its own lines.
-  const causes = (job.account?.causes ?? []).filter(({ message }) => job.failure?.message.includes(message) !== true);
+  const causes = (job.nodeStatistics?.causes ?? []).filter(
+    ({ message }) => job.failure?.message.includes(message) !== true,
+  );
   const select = (...kinds: Cause['kind'][]): Cause[] => causes.filter(({ kind }) => kinds.includes(kind));
   const isShown = (name: string): boolean => !isBrief || (isNamed(job, name) && isIdle(job, name));
   const delays = select('slow', 'lost', 'unused', 'unasked').map((one) => ({
@@ -57,12 +59,12 @@ function quoteCause(level: CauseNote['level'], cause: Cause, lead: string): Caus
   return { level, text: markSender(author, `${others}${lead} ${appendHint(cause)}`), key: cause.message };
 }
 
-const isIdle = ({ account, state }: JobView, machine: string): boolean =>
-  state === 'succeeded' && account?.machines.some(({ name, items }) => name === machine && items > 0) === false;
+const isIdle = ({ nodeStatistics, state }: JobView, machine: string): boolean =>
+  state === 'succeeded' && nodeStatistics?.machines.some(({ name, items }) => name === machine && items > 0) === false;
 
 /** Returns whether a machine has run items, and so has another one. */
-function hasRunSome({ account, state }: JobView, machine: string): boolean {
-  const busy = account?.machines.filter(({ items }) => items > 0) ?? [];
+function hasRunSome({ nodeStatistics, state }: JobView, machine: string): boolean {
+  const busy = nodeStatistics?.machines.filter(({ items }) => items > 0) ?? [];
   return state === 'succeeded' && busy.length > 1 && busy.some(({ name }) => name === machine);
 }
 

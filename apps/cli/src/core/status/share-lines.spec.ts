@@ -1,23 +1,23 @@
-import { createAccount, createHosts } from '../../testing/accounts.js';
+import { createNodeStatistics, createHosts } from '../../testing/node-statistics.js';
 import { formatBar } from '../progress.js';
 import { formatShares, listMachineLines, listShares } from './share-lines.js';
 
-const two = { account: createAccount({ 'node-1': 6, m2: 6 }) };
-const many = { account: createAccount({ 'node-1': 20, ...createHosts(16, (number) => 17 - number) }) };
-const idle = { account: createAccount({ 'node-1': 12, m2: 0 }) };
+const two = { nodeStatistics: createNodeStatistics({ 'node-1': 6, m2: 6 }) };
+const many = { nodeStatistics: createNodeStatistics({ 'node-1': 20, ...createHosts(16, (number) => 17 - number) }) };
+const idle = { nodeStatistics: createNodeStatistics({ 'node-1': 12, m2: 0 }) };
 
 it.each([
   ['two machines', two, ' (this machine 6, m2 6)'],
   ['the three largest of many', many, ' (this machine 20, m1 16, m2 15, 105 on 14 others)'],
   ['an idle host of -S', { ...idle, hosts: { m2: null }, keptItems: 3 }, ' (this machine 12, m2 0, 3 kept)'],
   ['no other idle machine', idle, ''],
-  ['nothing without an account', {}, ''],
+  ['nothing without node statistics', {}, ''],
 ])('the last line shows %s', (_, job, text) => expect(formatShares(job, true)).toBe(text));
 
 it('a reader elsewhere gets no line about this machine', () => {
-  const account = createAccount({ 'node-1': 1, m2: 6 }, { unlisted: { machines: 2, items: 3 } });
-  account.machines[1]!.fetchedBytes = 285 * 2 ** 20;
-  expect(listMachineLines(account, false)).toEqual([
+  const nodeStatistics = createNodeStatistics({ 'node-1': 1, m2: 6 }, { unlisted: { machines: 2, items: 3 } });
+  nodeStatistics.machines[1]!.fetchedBytes = 285 * 2 ** 20;
+  expect(listMachineLines(nodeStatistics, false)).toEqual([
     'node-1: 1 item',
     'm2: 6 items, 285 MiB fetched',
     '2 others: 3 items',

@@ -1,12 +1,12 @@
 /* The texts about the items that each machine has run. */
-import { type Account, type JobView, type MachineShare, formatList } from '@das/contracts';
+import { type NodeStatistics, type JobView, type MachineShare, formatList } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatCount, formatNumber } from '../format.js';
 
 /** One line has room for this number of machines. */
 const namedMax = 3;
 
-type Job = Pick<JobView, 'account' | 'hosts' | 'keptItems'>;
+type Job = Pick<JobView, 'nodeStatistics' | 'hosts' | 'keptItems'>;
 
 /** `isHere`: the job was submitted from the machine of the reader. */
 const nameMachine = ({ name, isSubmitter }: MachineShare, isHere: boolean): string =>
@@ -17,7 +17,7 @@ export const isNamed = ({ hosts = {} }: Job, name: string): boolean => Object.ha
 
 /** Returns the largest shares, such as `this machine 6` and `m2 6`, and the sum of the rest. A job on one machine has none. */
 export function listShares(job: Job, isHere: boolean): string[] {
-  const { machines = [], unlisted = { machines: 0, items: 0 } } = job.account ?? {};
+  const { machines = [], unlisted = { machines: 0, items: 0 } } = job.nodeStatistics ?? {};
   const all = machines.filter(({ name, items, isSubmitter }) => isSubmitter ?? (items > 0 || isNamed(job, name)));
   if (all.every(({ isSubmitter }) => isSubmitter)) return [];
   const largest = all.toSorted((one, other) => other.items - one.items);
@@ -34,7 +34,7 @@ export function listShares(job: Job, isHere: boolean): string[] {
 
 /** Returns the name that a node has in the shares. */
 export function nameNode(job: Job, node: string, isHere: boolean): string {
-  const machine = job.account?.machines.find(({ name }) => name === node);
+  const machine = job.nodeStatistics?.machines.find(({ name }) => name === node);
   return machine !== undefined && listShares(job, isHere).length > 0 ? nameMachine(machine, isHere) : node;
 }
 
@@ -46,7 +46,7 @@ export function formatShares(job: Job, isHere: boolean): string {
 }
 
 /** Returns a line for each machine, such as `m2: 12 items, 285 MiB fetched`. */
-export function listMachineLines({ machines, unlisted }: Account, isHere: boolean): string[] {
+export function listMachineLines({ machines, unlisted }: NodeStatistics, isHere: boolean): string[] {
   const formatFetched = (bytes: number | undefined): string => (bytes ? `, ${formatBytes(bytes)} fetched` : '');
   return [
     ...machines.map(

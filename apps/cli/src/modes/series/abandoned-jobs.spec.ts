@@ -2,13 +2,13 @@ import { type ClusterClient, ProblemError } from '@das/api-client';
 import { api } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { type Proof, ProofFolder, readPlace, toWorkspaceId } from '@das/remote-execution';
+import { type WorkspaceManifest, ManifestFolder, readPlace, toWorkspaceId } from '@das/remote-execution';
 import { view } from '../../testing/stub-cluster.js';
 import { tidyOpenJobs } from '../tidy.js';
 import { awaitAbandonedJob, stopAbandonedJobs } from './abandoned-jobs.js';
 
 interface Case {
-  readonly proof?: Partial<Proof>;
+  readonly manifest?: Partial<WorkspaceManifest>;
   readonly job?: object;
   readonly hasClient?: boolean;
   /** The cluster does not know the job. */
@@ -42,57 +42,62 @@ function createCluster({ job: fields, isUnknown, isLate, slowRequests = 0 }: Cas
 }
 
 async function submit(given: Case) {
-  const proofs = new ProofFolder({ HOME: createTestFolder() });
+  const manifests = new ManifestFolder({ HOME: createTestFolder() });
   const { client, changes } = createCluster(given);
-  const proof: Proof = {
+  const manifest: WorkspaceManifest = {
     ...{ key, cluster: 'c', database: 'd', user: 'ann', job: 'j-1', folder: '/', place: await readPlace('/') },
     ...{ params: {}, variables: {}, umask: 0, limits: {}, grants: { include: [], variables: [] } },
     code: { language: 'python', filename: 'a.py', digest: 'd' },
-    ...given.proof,
+    ...given.manifest,
   };
-  const release = await proofs.create(proof, client.clock);
+  const release = await manifests.create(manifest, client.clock);
   if (given.hasClient !== true) release();
-  return { client, proofs, changes, release };
+  return { client, manifests, changes, release };
 }
 
 it.each<[string, Case, string[], string]>([
-  ['has its client', { hasClient: true }, [], 'proof of j-1'],
+  ['has its client', { hasClient: true }, [], 'manifest of j-1'],
   ['has lost its client', {}, ['cancel'], 'note of j-1'],
   ['ends before its cancellation', { isLate: true }, ['cancel'], 'complete j-1'],
   ['has ended without its client', { job: { state: 'succeeded' } }, [], 'complete j-1'],
-  ['is detached', { proof: { isDetached: true } }, ['concurrency 0'], 'proof of j-1'],
-  ['is detached and paused', { proof: { isDetached: true }, job: { waiting: { code: 'paused' } } }, [], 'proof of j-1'],
-  ['only has the ID of that in the proof', { job: { workspace: 'other' } }, [], 'proof of j-1'],
-  ['was accepted after the death of its client', { proof: { job: undefined } }, ['cancel'], 'note of j-1'],
-  ['was never accepted', { proof: { job: undefined }, job: { workspace: 'other' } }, [], 'nothing'],
-  ['was sent to another cluster', { proof: { job: undefined, cluster: 'other' } }, [], 'proof of undefined'],
+  ['is detached', { manifest: { isDetached: true } }, ['concurrency 0'], 'manifest of j-1'],
+  [
+    'is detached and paused',
+    { manifest: { isDetached: true }, job: { waiting: { code: 'paused' } } },
+    [],
+    'manifest of j-1',
+  ],
+  ['only has the ID of that in the manifest', { job: { workspace: 'other' } }, [], 'manifest of j-1'],
+  ['was accepted after the death of its client', { manifest: { job: undefined } }, ['cancel'], 'note of j-1'],
+  ['was never accepted', { manifest: { job: undefined }, job: { workspace: 'other' } }, [], 'nothing'],
+  ['was sent to another cluster', { manifest: { job: undefined, cluster: 'other' } }, [], 'manifest of undefined'],
 ])('a job that %s', async (_, given, expected, remains) => {
-  const { client, proofs, changes, release } = await submit(given);
-  await stopAbandonedJobs({ client, proofs }).finally(release);
-  const note = await proofs.readNote(workspace);
-  const isOpen = (await proofs.readProof(workspace)) !== undefined;
-  const kind = isOpen ? 'proof of' : note?.ending?.isComplete === true ? 'complete' : 'note of';
+  const { client, manifests, changes, release } = await submit(given);
+  await stopAbandonedJobs({ client, manifests }).finally(release);
+  const note = await manifests.readNote(workspace);
+  const isOpen = (await manifests.readManifest(workspace)) !== undefined;
+  const kind = isOpen ? 'manifest of' : note?.ending?.isComplete === true ? 'complete' : 'note of';
   expect(changes).toEqual(expected);
   expect(note === undefined ? 'nothing' : `${kind} ${note.job}`).toEqual(remains);
 });
 
 it.each<[string, Case, boolean]>([
   ['its own database has deleted', { isUnknown: true }, false],
-  ['a restored database lacks', { isUnknown: true, proof: { database: 'old' } }, true],
-  ['is older than all identities', { isUnknown: true, proof: { database: undefined } }, true],
-  ['a restore has ended', { job: { state: 'failed' }, hasClient: true, proof: { database: 'old' } }, true],
-])('the proof of a job that %s', async (_, given, remains) => {
-  const { client, proofs, release } = await submit(given);
-  await tidyOpenJobs(client, proofs).finally(release);
-  expect((await proofs.readProof(workspace)) !== undefined).toBe(remains);
+  ['a restored database lacks', { isUnknown: true, manifest: { database: 'old' } }, true],
+  ['is older than all identities', { isUnknown: true, manifest: { database: undefined } }, true],
+  ['a restore has ended', { job: { state: 'failed' }, hasClient: true, manifest: { database: 'old' } }, true],
+])('the manifest of a job that %s', async (_, given, remains) => {
+  const { client, manifests, release } = await submit(given);
+  await tidyOpenJobs(client, manifests).finally(release);
+  expect((await manifests.readManifest(workspace)) !== undefined).toBe(remains);
 });
 
 it.each<[string, Case, string]>([
   ['waits for a slow cancellation', { slowRequests: 2 }, 'cancelled'],
-  ['does not stop a detached job', { proof: { isDetached: true } }, 'running'],
+  ['does not stop a detached job', { manifest: { isDetached: true } }, 'running'],
   ['does not stop a job that has its client', { hasClient: true }, 'running'],
 ])('a retry %s', async (_, given, state) => {
-  const { client, proofs, release } = await submit(given);
+  const { client, manifests, release } = await submit(given);
   const job = await client.call(api.getJob, { job: 'j-1' });
-  expect(await awaitAbandonedJob({ client, proofs }, job).finally(release)).toMatchObject({ state });
+  expect(await awaitAbandonedJob({ client, manifests }, job).finally(release)).toMatchObject({ state });
 });

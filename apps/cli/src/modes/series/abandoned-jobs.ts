@@ -1,7 +1,14 @@
-/* A job in place runs only while the person wants it. Without its client, it is cancelled, or paused if it is detached (ADR 121). */
+/* A workspace job runs only while the person wants it. Without its client, it is cancelled, or paused if it is detached (ADR 121). */
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
-import { ClientWatch, type Ending, type Proof, type ProofFolder, endProof, toWorkspaceId } from '@das/remote-execution';
+import {
+  ClientWatch,
+  type Ending,
+  type WorkspaceManifest,
+  type ManifestFolder,
+  endManifest,
+  toWorkspaceId,
+} from '@das/remote-execution';
 import { hasCode } from '../../errors.js';
 import { readUnflushed } from './unflushed.js';
 
@@ -12,7 +19,7 @@ const cancelTriesMax = 8;
 
 export interface OwnJobs {
   readonly client: ClusterClient;
-  readonly proofs: ProofFolder;
+  readonly manifests: ManifestFolder;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -26,38 +33,40 @@ export const toEnding = ({ state, items }: JobView, now: number): Ending => ({
 export const hasKeptItems = ({ keptItems = 0, retryOf }: JobView): boolean => keptItems > 0 || retryOf !== undefined;
 
 /** Returns undefined if the job was deleted, or belongs to another cluster or user. @throws the errors of requests. */
-export const findJob = ({ client, signal }: Omit<OwnJobs, 'proofs'>, job: string): Promise<JobView | undefined> =>
+export const findJob = ({ client, signal }: Omit<OwnJobs, 'manifests'>, job: string): Promise<JobView | undefined> =>
   client.call(api.getJob, { job }, { signal }).catch((thrown: unknown) => {
     if (hasCode(thrown, 'JOB_NOT_FOUND')) return undefined;
     throw thrown;
   });
 
-/** Returns the proofs of all jobs that may still run. @throws file system errors. */
-export async function readOpenProofs(proofs: ProofFolder): Promise<Proof[]> {
-  const found = await Promise.all((await proofs.list('open')).map(({ id }) => proofs.readProof(id)));
-  return found.filter((proof) => proof !== undefined);
+/** Returns the manifests of all jobs that may still run. @throws file system errors. */
+export async function readOpenManifests(manifests: ManifestFolder): Promise<WorkspaceManifest[]> {
+  const found = await Promise.all((await manifests.list('open')).map(({ id }) => manifests.readManifest(id)));
+  return found.filter((manifest) => manifest !== undefined);
 }
 
 /** Returns whether a job can continue without a retry. Only a new job can run the items whose files a power cut has lost. */
-async function mayWait(proofs: ProofFolder, { isDetached, key }: Proof): Promise<boolean> {
-  return isDetached === true && (await readUnflushed(proofs, toWorkspaceId(key))).length === 0;
+async function mayWait(manifests: ManifestFolder, { isDetached, key }: WorkspaceManifest): Promise<boolean> {
+  return isDetached === true && (await readUnflushed(manifests, toWorkspaceId(key))).length === 0;
 }
 
 /** Stops each job whose client has exited. Sends no request unless there is one. @throws file system errors, and the errors of requests. */
 export async function stopAbandonedJobs(own: OwnJobs): Promise<void> {
-  const watch = new ClientWatch(own.proofs, own.client.clock);
-  const all = await readOpenProofs(own.proofs);
-  await Promise.all(all.map(async (proof) => (await watch.observe(proof)) === 'gone' && stopAbandonedJob(own, proof)));
+  const watch = new ClientWatch(own.manifests, own.client.clock);
+  const all = await readOpenManifests(own.manifests);
+  await Promise.all(
+    all.map(async (manifest) => (await watch.observe(manifest)) === 'gone' && stopAbandonedJob(own, manifest)),
+  );
 }
 
 /** Stops a job whose client has exited, and waits up to 15 s for its end. @throws file system errors, and the errors of requests. */
-export async function stopAbandonedJob(own: OwnJobs, proof: Proof): Promise<void> {
-  const { client, proofs, signal } = own;
-  const id = toWorkspaceId(proof.key);
-  let view = proof.job === undefined ? await bindProof(own, proof) : await findJob(own, proof.job);
+export async function stopAbandonedJob(own: OwnJobs, manifest: WorkspaceManifest): Promise<void> {
+  const { client, manifests, signal } = own;
+  const id = toWorkspaceId(manifest.key);
+  let view = manifest.job === undefined ? await bindManifest(own, manifest) : await findJob(own, manifest.job);
   if (view?.workspace !== id) return;
   const job = view.id;
-  const waits = await mayWait(proofs, proof);
+  const waits = await mayWait(manifests, manifest);
   if (!isJobEnded(view.state) && !(waits && view.waiting?.code === 'paused')) {
     const stopping = waits
       ? client.call(api.setJobOptions, { job, concurrency: 0 }, { signal })
@@ -68,7 +77,8 @@ export async function stopAbandonedJob(own: OwnJobs, proof: Proof): Promise<void
       throw thrown;
     });
   }
-  if (view !== undefined && isJobEnded(view.state)) await endProof(proofs, id, toEnding(view, client.clock.now()));
+  if (view !== undefined && isJobEnded(view.state))
+    await endManifest(manifests, id, toEnding(view, client.clock.now()));
 }
 
 /**
@@ -76,28 +86,34 @@ export async function stopAbandonedJob(own: OwnJobs, proof: Proof): Promise<void
  * longer than one request. @throws file system errors, and the errors of requests.
  */
 export async function awaitAbandonedJob(own: OwnJobs, given: JobView): Promise<JobView> {
-  const proof =
-    given.workspace === undefined || isJobEnded(given.state) ? undefined : await own.proofs.readProof(given.workspace);
-  if (proof?.job !== given.id || (await mayWait(own.proofs, proof))) return given;
-  if ((await new ClientWatch(own.proofs, own.client.clock).observe(proof)) !== 'gone') return given;
+  const manifest =
+    given.workspace === undefined || isJobEnded(given.state)
+      ? undefined
+      : await own.manifests.readManifest(given.workspace);
+  if (manifest?.job !== given.id || (await mayWait(own.manifests, manifest))) return given;
+  if ((await new ClientWatch(own.manifests, own.client.clock).observe(manifest)) !== 'gone') return given;
   own.client.note(`waiting until job ${given.id} is cancelled; another machine can need a minute to give up its items`);
   let view = given;
   for (let tries = 0; tries < cancelTriesMax && !isJobEnded(view.state); tries += 1) {
-    await stopAbandonedJob(own, proof);
+    await stopAbandonedJob(own, manifest);
     view = (await findJob(own, view.id)) ?? view;
   }
   return view;
 }
 
-/** Adds the ID of its job to a proof, or deletes the proof if its cluster has no such job. */
-async function bindProof({ client, proofs, signal }: OwnJobs, proof: Proof): Promise<JobView | undefined> {
-  const id = toWorkspaceId(proof.key);
+/** Adds the ID of its job to a manifest, or deletes the manifest if its cluster has no such job. */
+async function bindManifest(
+  { client, manifests, signal }: OwnJobs,
+  manifest: WorkspaceManifest,
+): Promise<JobView | undefined> {
+  const id = toWorkspaceId(manifest.key);
   const { cluster, database, user } = await client.call(api.getJobDefaults, {}, { signal });
-  if (cluster !== proof.cluster || database !== proof.database || user !== (proof.user ?? user)) return undefined;
+  if (cluster !== manifest.cluster || database !== manifest.database || user !== (manifest.user ?? user))
+    return undefined;
   const lists = [false, true].map((sample) =>
     client.call(api.listJobs, { sample, limit: searchedJobsMax }, { signal }),
   );
   const view = (await Promise.all(lists)).flatMap(({ jobs }) => jobs).find(({ workspace }) => workspace === id);
-  await (view === undefined ? proofs.remove(id) : proofs.replace({ ...proof, job: view.id }));
+  await (view === undefined ? manifests.remove(id) : manifests.replace({ ...manifest, job: view.id }));
   return view;
 }

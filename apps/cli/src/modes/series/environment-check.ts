@@ -3,7 +3,7 @@ import { type SeriesJob, differenceCharsMax, runsItems } from '@das/contracts';
 import {
   type Continuation,
   type Difference,
-  type Proof,
+  type WorkspaceManifest,
   compareEnvironments,
   isNotedVariable,
   isSessionVariable,
@@ -15,7 +15,7 @@ import type { Draft } from '../mode.js';
 import type { FoundMember, MemberContext } from './members.js';
 import type { NotedJob } from './other-series.js';
 
-export interface CheckContext extends Pick<MemberContext, 'proofs' | 'note'> {
+export interface CheckContext extends Pick<MemberContext, 'manifests' | 'note'> {
   /** `--yes`. */
   readonly acceptsChanges: boolean;
   /** Resolves with the answer of the person, or with undefined if there is no terminal. */
@@ -37,15 +37,15 @@ export class EnvironmentCheck {
 
   constructor(
     private readonly context: CheckContext,
-    proof: Proof,
+    manifest: WorkspaceManifest,
     private readonly draft: Pick<Draft, 'spec' | 'retryOf' | 'joblog'>,
   ) {
-    const namesAll = !runsItems(proof.shellText ?? '', proof.code.command?.values);
+    const namesAll = !runsItems(manifest.shellText ?? '', manifest.code.command?.values);
     this.#acceptsAll = context.acceptsChanges || (draft.joblog?.isResumed === true && namesAll);
     this.#continuation = {
-      environment: context.proofs.describeEnvironment(proof),
-      named: listNamedVariables(proof),
-      granted: proof.grants.variables,
+      environment: context.manifests.describeEnvironment(manifest),
+      named: listNamedVariables(manifest),
+      granted: manifest.grants.variables,
       given: Object.keys(draft.spec['env'] ?? {}),
     };
   }
@@ -84,7 +84,7 @@ export class EnvironmentCheck {
 
   /** Returns undefined for a job of version 0.1.0. */
   async #compare(workspace: string, known?: Continuation['environment']): Promise<Difference[] | undefined> {
-    const before = known ?? (await this.context.proofs.readEnvironment(workspace));
+    const before = known ?? (await this.context.manifests.readEnvironment(workspace));
     return before && compareEnvironments(before, this.#continuation);
   }
 

@@ -3,7 +3,13 @@ import { relative } from 'node:path';
 import { type ClusterClient, readWithFailover } from '@das/api-client';
 import { type JobView, type SeriesJob, api, inDoubtFailure, splitPages } from '@das/contracts';
 import { parseTime } from '@das/kernel';
-import { type NamedFile, NamedFiles, type Proof, type ProofFolder, readInputStamp } from '@das/remote-execution';
+import {
+  type NamedFile,
+  NamedFiles,
+  type WorkspaceManifest,
+  type ManifestFolder,
+  readInputStamp,
+} from '@das/remote-execution';
 import { formatCount } from '../../core/format.js';
 import { findJob, hasKeptItems } from './abandoned-jobs.js';
 import { formatRerunLine } from './rerun-line.js';
@@ -15,8 +21,8 @@ const namedMax = 10;
 
 export interface FileNotesContext {
   readonly client: ClusterClient;
-  readonly proofs: ProofFolder;
-  readonly proof: Proof;
+  readonly manifests: ManifestFolder;
+  readonly manifest: WorkspaceManifest;
   /** The earlier jobs of the series, newest first. */
   readonly earlier: readonly SeriesJob[];
   /** The folder of the person. */
@@ -35,16 +41,16 @@ export class FileNotes {
     private readonly context: FileNotesContext,
     private readonly job: JobView,
   ) {
-    this.#files = new NamedFiles(context.proof, job.inputFiles === true);
+    this.#files = new NamedFiles(context.manifest, job.inputFiles === true);
   }
 
   /** Names the files that have changed after the results that the job has kept. */
   async listChanges(): Promise<string[]> {
-    const { earlier, proof } = this.context;
+    const { earlier, manifest } = this.context;
     const runs = await readRuns(this.context, earlier.slice(0, compared.jobsMax));
     if (!runs.some(({ view }) => view.items.committed > 0)) return [];
     const scripts = this.#listChangedScripts(runs);
-    if (proof.code.command?.values?.blocks !== undefined) return scripts;
+    if (manifest.code.command?.values?.blocks !== undefined) return scripts;
     if (runs.reduce((sum, { view }) => sum + view.items.total, this.job.items.total) > compared.itemsMax)
       return [...scripts, 'these jobs have too many items to look for files that have changed after their result'];
     const older = `changed files are only found for the results of the newest ${compared.jobsMax} jobs`;
@@ -61,7 +67,7 @@ export class FileNotes {
       at < parseTime(this.job.createdAt) &&
       !runs.some(({ startedAt, endedAt }) => startedAt <= at && at <= endedAt);
     const changed = this.#files.findFixedInputs().filter((file) => isBetweenJobs(getChangeTime(file)));
-    const names = new Set(changed.map(({ path }) => relative(this.context.proof.folder, path)));
+    const names = new Set(changed.map(({ path }) => relative(this.context.manifest.folder, path)));
     return [...names].map(
       (name) => `${name} has changed after kept items ran; to run all items again: das retry ${this.job.id} --all`,
     );
@@ -107,16 +113,16 @@ export class FileNotes {
     const [text = ''] = await readItems(this.context.client, this.job, { from: number, to: number + 1 });
     const item = this.#files.parse(text);
     const missing = this.#files.listPossibleInputs(text, number).filter((path) => gone.has(path));
-    const required = missing.map((path) => path.replace(`${this.context.proof.folder}/`, './'));
+    const required = missing.map((path) => path.replace(`${this.context.manifest.folder}/`, './'));
     return `check item ${number + 1}, ${showItem(item)}. If it has not finished, restore its input and ${this.#formatAdvice([item], required)}`;
   }
 
   async #listGoneInputs(): Promise<Set<string>> {
-    const { proofs, earlier } = this.context;
+    const { manifests, earlier } = this.context;
     const gone = new Set<string>();
     for (const job of [this.job.id, ...earlier.map((one) => one.job)]) {
       const workspace = (await findJob(this.context, job))?.workspace;
-      const intents = workspace === undefined ? [] : await proofs.getIntents(workspace).readAll();
+      const intents = workspace === undefined ? [] : await manifests.getIntents(workspace).readAll();
       for (const [, path] of intents.flatMap(({ inputs }) => inputs))
         if (readInputStamp(path) === undefined) gone.add(path);
     }
@@ -124,7 +130,7 @@ export class FileNotes {
   }
 
   #formatAdvice(items: readonly unknown[], required?: readonly string[]): string {
-    const line = formatRerunLine(this.context.proof, items, this.context.cwd, required);
+    const line = formatRerunLine(this.context.manifest, items, this.context.cwd, required);
     const only = items.length === 1 ? 'this item' : 'these items';
     // A script can read a variable that the person has set only for this command.
     return line === undefined

@@ -1,6 +1,12 @@
 /* Adds a new job to its series, and lists the earlier jobs for the cluster (ADR 121). */
 import { type Series, type SeriesJob, isOutdated, jobIdSchema } from '@das/contracts';
-import { type Proof, type SeriesPlace, selectMemory, selectRivals, toWorkspaceId } from '@das/remote-execution';
+import {
+  type WorkspaceManifest,
+  type SeriesPlace,
+  selectMemory,
+  selectRivals,
+  toWorkspaceId,
+} from '@das/remote-execution';
 import pMap from 'p-map';
 import { formatCount, formatNumber } from '../../core/format.js';
 import type { JoblogStart } from '../../output/items/log-stamp.js';
@@ -23,18 +29,18 @@ export interface Joined {
 /** `retried` is the workspace of the job that a retry continues. @throws UsageError, file system errors, and the errors of requests. */
 export async function joinSeries(
   context: MemberContext & CheckContext,
-  proof: Proof,
+  manifest: WorkspaceManifest,
   given: SeriesPlace,
   draft: Draft,
   retried?: string,
 ): Promise<Joined> {
-  const { number, earlier } = await context.proofs.getSeries(given.key).add(toWorkspaceId(proof.key));
-  const others = await joinOtherSeries(context.proofs, proof, given);
+  const { number, earlier } = await context.manifests.getSeries(given.key).add(toWorkspaceId(manifest.key));
+  const others = await joinOtherSeries(context.manifests, manifest, given);
   const members = new SeriesMembers(context, given.key, earlier);
   const place = { ...given, number, others: others.places };
   const { spec } = draft;
-  const joblog = await recallLog(context.proofs, given, draft.joblog);
-  const check = new EnvironmentCheck(context, proof, draft);
+  const joblog = await recallLog(context.manifests, given, draft.joblog);
+  const check = new EnvironmentCheck(context, manifest, draft);
   if (retried !== undefined) await check.checkJob(draft.retryOf!, retried);
   if (retried !== undefined && spec['items'] !== 'all') {
     const memory = await readRetryMemory(members, retried, others);
@@ -111,7 +117,7 @@ async function describeJobs(
       fields.inDoubt !== undefined &&
       (fields.interrupted ?? fields.unflushed) !== undefined
     )
-      context.note(`in job ${job}, ${await describeChangedInputs(context.proofs, workspace, fields.inDoubt)}`);
+      context.note(`in job ${job}, ${await describeChangedInputs(context.manifests, workspace, fields.inDoubt)}`);
     if (joblog !== undefined) results.set(job, lines);
     return { job: id, ...fields };
   };
@@ -129,7 +135,7 @@ async function noteUnfinished(context: MemberContext, newest: FoundMember | unde
   const view = await findJob(context, newest.job);
   if (view === undefined || isOutdated(view) || view.items.committed === view.items.total) return;
   const { committed, total } = view.items;
-  const interrupted = await listInterrupted(context.proofs, view);
+  const interrupted = await listInterrupted(context.manifests, view);
   if (committed + interrupted.length === 0) return;
   const done = `${formatNumber(committed)} of ${formatCount(total, 'item')} done`;
   context.note(`job ${view.id} of this command is unfinished, with ${done}. Without --resume, all given items run`);

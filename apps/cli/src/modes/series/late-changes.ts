@@ -1,4 +1,4 @@
-import { ProofFolder, findLateReplay } from '@das/remote-execution';
+import { ManifestFolder, findLateReplay } from '@das/remote-execution';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 
@@ -14,7 +14,7 @@ export async function checkLateChanges(
   folder = io.cwd,
   since = io.startedAt ?? clock.now(),
 ): Promise<void> {
-  const replay = await findLateReplay(new ProofFolder(io.env), clock, folder, since);
+  const replay = await findLateReplay(new ManifestFolder(io.env), clock, folder, since);
   if (replay === undefined) return;
   const job = replay.job === undefined ? 'an interrupted job' : `the interrupted job ${replay.job}`;
   throw new LateChangeError(

@@ -14,7 +14,7 @@ import {
   seriesEntriesMax,
 } from '@das/contracts';
 import { type EndRecord, readRecordedItems, takeOverJournals } from '@das/executor-core';
-import { type JobNote, type ProofFolder, findChangedInputs, readInputStamp, readPlace } from '@das/remote-execution';
+import { type JobNote, type ManifestFolder, findChangedInputs, readInputStamp, readPlace } from '@das/remote-execution';
 import { uploadObject } from '../../client/upload-object.js';
 import { type OwnJobs, findJob } from './abandoned-jobs.js';
 import { findInterruptions } from './interruptions.js';
@@ -26,23 +26,26 @@ const shownPathsMax = 20;
 export const hasJournals = ({ code }: JobNote): boolean => code.command !== undefined && code.command.once !== true;
 
 /** Reads what the journals and the intents of an ended job add to its stored results. */
-async function readLeftovers(proofs: ProofFolder, id: string, note: JobNote, items: number) {
-  const intents = await proofs.getIntents(id).readAll();
+async function readLeftovers(manifests: ManifestFolder, id: string, note: JobNote, items: number) {
+  const intents = await manifests.getIntents(id).readAll();
   const place = await readPlace('/');
   const isNeeded = hasJournals(note) && note.ending?.isComplete !== true;
   const none = { journals: [], boot: place.boot, isLost: false };
-  const findings = isNeeded ? await takeOverJournals(proofs.getJournals(id), place.boot) : none;
+  const findings = isNeeded ? await takeOverJournals(manifests.getJournals(id), place.boot) : none;
   return findInterruptions({ findings, intents, place, items }, readInputStamp);
 }
 
 /** Returns a note for each interrupted item of an ended job of this user. @throws file system errors. */
-export async function listInterrupted(proofs: ProofFolder, { workspace, state, items }: JobView): Promise<string[]> {
-  const note = workspace !== undefined && isJobEnded(state) ? await proofs.readNote(workspace) : undefined;
+export async function listInterrupted(
+  manifests: ManifestFolder,
+  { workspace, state, items }: JobView,
+): Promise<string[]> {
+  const note = workspace !== undefined && isJobEnded(state) ? await manifests.readNote(workspace) : undefined;
   if (note === undefined) return [];
   const { interrupted, uncertain, unflushed } =
     state === 'succeeded'
-      ? { interrupted: [], uncertain: [], unflushed: await readUnflushed(proofs, workspace!) }
-      : await readLeftovers(proofs, workspace!, note, items.total);
+      ? { interrupted: [], uncertain: [], unflushed: await readUnflushed(manifests, workspace!) }
+      : await readLeftovers(manifests, workspace!, note, items.total);
   return [
     ...interrupted.map(({ item, text }) => describeInterrupted(item, text, false)),
     ...(uncertain.length === 0 ? [] : [describeUncertain(uncertain, false)]),
@@ -51,8 +54,8 @@ export async function listInterrupted(proofs: ProofFolder, { workspace, state, i
 }
 
 /** Names the files because of which these items are in doubt. @throws file system errors. */
-export async function describeChangedInputs(proofs: ProofFolder, id: string, inDoubt: Ranges): Promise<string> {
-  const changed = findChangedInputs(await proofs.getIntents(id).readAll(), inDoubt, readInputStamp);
+export async function describeChangedInputs(manifests: ManifestFolder, id: string, inDoubt: Ranges): Promise<string> {
+  const changed = findChangedInputs(await manifests.getIntents(id).readAll(), inDoubt, readInputStamp);
   const paths = [...new Set(changed.map(([, path]) => path.replace(/\p{Cc}/gu, ' ')))].sort();
   const rest = paths.length > shownPathsMax ? ` and ${paths.length - shownPathsMax} more` : '';
   return `these inputs of interrupted items are missing or have changed, so check their outputs: ${paths.slice(0, shownPathsMax).join(', ')}${rest}`;
@@ -68,15 +71,15 @@ export async function sendLeftovers(
   note: JobNote & { readonly job: string },
 ): Promise<Omit<SeriesJob, 'job'> & { readonly lines: readonly string[] }> {
   await completeFlush(own, id);
-  if (note.ending?.isComplete === true && (await readUnflushed(own.proofs, id)).length === 0) return { lines: [] };
+  if (note.ending?.isComplete === true && (await readUnflushed(own.manifests, id)).length === 0) return { lines: [] };
   const { finished, interrupted, uncertain, unflushed, inDoubt } = await readLeftovers(
-    own.proofs,
+    own.manifests,
     id,
     note,
     Number.MAX_SAFE_INTEGER,
   );
   const isJson = finished.length > 0 && (await findJob(own, note.job))?.outputFormat === 'json';
-  const recorded = await readRecordedItems(await own.proofs.getRecords(id).list());
+  const recorded = await readRecordedItems(await own.manifests.getRecords(id).list());
   const lines = [
     ...recorded.results.map(({ item, json }) => `{"item":${item},"value":${json}}`),
     ...finished.flatMap((record) => formatEnd(record, isJson, note.grants.variables.length > 0)),
@@ -91,7 +94,7 @@ export async function sendLeftovers(
     ...(ranges.length > 0 && { uncertain: ranges }),
     ...(unflushed.length > 0 && { unflushed }),
     ...(inDoubt.length > 0 && { inDoubt }),
-    ...(own.proofs.getGrants(id).read('begun').values.length > 0 && { hasBegunOnCopy: true }),
+    ...(own.manifests.getGrants(id).read('begun').values.length > 0 && { hasBegunOnCopy: true }),
   };
 }
 

@@ -1,6 +1,6 @@
 /* What a series remembers of its job log (ADR 121). */
 import { succeeds } from '@das/kernel';
-import { type JobNote, type LogStamp, type ProofFolder, type SeriesPlace, isOwnLog } from '@das/remote-execution';
+import { type JobNote, type LogStamp, type ManifestFolder, type SeriesPlace, isOwnLog } from '@das/remote-execution';
 import { type LogChanges, untimedRun } from '../../core/gnu-options/logged-runs.js';
 import { type JoblogStart, readLogStamp } from '../../output/items/log-stamp.js';
 import { upload } from './leftovers.js';
@@ -10,16 +10,16 @@ export type KnownLog = JoblogStart & LogChanges;
 
 /** Compares a job log with the index that its series has stored. @throws file system errors. */
 export async function recallLog(
-  proofs: ProofFolder,
+  manifests: ManifestFolder,
   { key }: SeriesPlace,
   joblog: JoblogStart | undefined,
 ): Promise<KnownLog | undefined> {
-  return joblog && { ...joblog, ...joblog.useIndex(await proofs.getSeries(key).readLogIndex()) };
+  return joblog && { ...joblog, ...joblog.useIndex(await manifests.getSeries(key).readLogIndex()) };
 }
 
 /** Flushes the log of a job that has ended, stores its index, and describes it. */
 export async function endLog(
-  proofs: ProofFolder,
+  manifests: ManifestFolder,
   { series }: JobNote,
   joblog: JoblogStart | undefined,
 ): Promise<LogStamp | undefined> {
@@ -28,7 +28,7 @@ export async function endLog(
   if (stamp === undefined || joblog === undefined) return stamp;
   const { index, lacksLines } = joblog.describeEnd();
   // Without its index, the job counts as one whose client was killed.
-  return (await succeeds(proofs.getSeries(series.key).writeLogIndex(index))) ? { ...stamp, lacksLines } : undefined;
+  return (await succeeds(manifests.getSeries(series.key).writeLogIndex(index))) ? { ...stamp, lacksLines } : undefined;
 }
 
 /** Returns whether the series knows all changes of a log. Otherwise another program has written it, and only its numbers count. */

@@ -5,13 +5,13 @@ import {
   ClientWatch,
   type JobNote,
   type Member,
-  type Proof,
-  endProof,
+  type WorkspaceManifest,
+  endManifest,
   listPlaces,
   toWorkspaceId,
 } from '@das/remote-execution';
 import pMap from 'p-map';
-import { type OwnJobs, findJob, readOpenProofs, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
+import { type OwnJobs, findJob, readOpenManifests, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
 
 /** Interval at which a command looks whether an earlier one has submitted its job (ms). */
 const pollMs = 20;
@@ -44,7 +44,7 @@ export class SeriesMembers {
     private readonly key: string,
     private readonly numbers: readonly number[],
   ) {
-    this.#watch = new ClientWatch(context.proofs, context.client.clock);
+    this.#watch = new ClientWatch(context.manifests, context.client.clock);
   }
 
   async readAll(): Promise<FoundMember[]> {
@@ -61,26 +61,26 @@ export class SeriesMembers {
     let newest: FoundMember | undefined;
     for (const number of this.numbers) if ((newest = await this.#readEntry(number)) !== undefined) break;
     if (newest === undefined) return [];
-    const isEarlier = (proof: Proof): boolean =>
-      proof.job !== undefined &&
-      proof.job !== newest.job &&
-      listPlaces(proof).some(({ key, number = 0 }) => key === this.key && number <= this.numbers[0]!);
-    const open = (await readOpenProofs(this.context.proofs)).filter(isEarlier);
+    const isEarlier = (manifest: WorkspaceManifest): boolean =>
+      manifest.job !== undefined &&
+      manifest.job !== newest.job &&
+      listPlaces(manifest).some(({ key, number = 0 }) => key === this.key && number <= this.numbers[0]!);
+    const open = (await readOpenManifests(this.context.manifests)).filter(isEarlier);
     const others = await pMap(open, ({ key }) => this.read(toWorkspaceId(key)), { concurrency: readsAtOnce });
     return [newest, ...others.filter((member) => member !== undefined)];
   }
 
   async #readEntry(number: number): Promise<FoundMember | undefined> {
-    const entry = await this.context.proofs.getSeries(this.key).read(number);
+    const entry = await this.context.manifests.getSeries(this.key).read(number);
     if (entry === undefined) return undefined;
     return 'workspace' in entry ? this.read(entry.workspace) : { job: entry.deleted, isOpen: false, hasJustRun: false };
   }
 
   /** Returns undefined if the cluster has not accepted the job. Stops a job whose client has exited. */
   async read(workspace: string): Promise<FoundMember | undefined> {
-    const { proofs, startedAt } = this.context;
+    const { manifests, startedAt } = this.context;
     const state = await this.#settle(workspace);
-    const note = await proofs.readNote(workspace);
+    const note = await manifests.readNote(workspace);
     if (note?.job === undefined) return undefined;
     const { job, series, ending } = note;
     // The job can run on another cluster, so its journals must stay as they are.
@@ -88,37 +88,37 @@ export class SeriesMembers {
     const isOpen = state === 'open';
     // After a reboot, the job ends only now, but no item has run.
     const hasJustRun =
-      (ending?.at ?? 0) >= startedAt && (await proofs.getJournals(workspace).readChangeTime()) >= startedAt;
+      (ending?.at ?? 0) >= startedAt && (await manifests.getJournals(workspace).readChangeTime()) >= startedAt;
     return { job, isOpen, hasJustRun, isFirst: series?.isFirst, log: ending?.log, workspace, note: { ...note, job } };
   }
 
-  /** Returns the state of a job. If it has ended, no copy changes a file for it afterwards. */
+  /** Returns the state of a job. If it has ended, no remote part changes a file for it afterwards. */
   async #settle(workspace: string): Promise<'open' | 'ended' | 'unknown'> {
-    const { client, proofs } = this.context;
-    const proof = await this.#awaitSubmission(workspace);
-    if (proof === undefined) return 'ended';
-    if ((await this.#watch.observe(proof)) === 'gone') await stopAbandonedJob(this.context, proof);
-    const job = (await proofs.readProof(workspace))?.job;
+    const { client, manifests } = this.context;
+    const manifest = await this.#awaitSubmission(workspace);
+    if (manifest === undefined) return 'ended';
+    if ((await this.#watch.observe(manifest)) === 'gone') await stopAbandonedJob(this.context, manifest);
+    const job = (await manifests.readManifest(workspace))?.job;
     if (job === undefined) return 'ended';
     const view = await findJob(this.context, job);
     if (view === undefined || isOutdated(view)) return 'unknown';
     if (!isJobEnded(view.state)) return 'open';
-    await endProof(proofs, workspace, toEnding(view, client.clock.now()));
+    await endManifest(manifests, workspace, toEnding(view, client.clock.now()));
     return 'ended';
   }
 
-  /** Waits while another command submits the job, because only then are its items known. Returns its proof, unless it has ended. */
-  async #awaitSubmission(workspace: string): Promise<Proof | undefined> {
-    const { client, proofs, signal, note } = this.context;
+  /** Waits while another command submits the job, because only then are its items known. Returns its manifest, unless it has ended. */
+  async #awaitSubmission(workspace: string): Promise<WorkspaceManifest | undefined> {
+    const { client, manifests, signal, note } = this.context;
     const cancelNote = client.clock.callAfter(explainAfterMs, () =>
       note('waiting until another run of this command has sent its items'),
     );
     try {
       for (; ; await sleep(client.clock, pollMs, signal)) {
         signal.throwIfAborted();
-        const proof = await proofs.readProof(workspace);
-        if (proof === undefined || proof.job !== undefined || (await this.#watch.observe(proof)) !== 'present')
-          return proof;
+        const manifest = await manifests.readManifest(workspace);
+        if (manifest === undefined || manifest.job !== undefined || (await this.#watch.observe(manifest)) !== 'present')
+          return manifest;
       }
     } finally {
       cancelNote();

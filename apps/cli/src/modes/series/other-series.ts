@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import {
   type JobNote,
-  type Proof,
-  type ProofFolder,
+  type WorkspaceManifest,
+  type ManifestFolder,
   type SeriesPlace,
   describeSeries,
   describeText,
@@ -27,26 +27,34 @@ export interface OtherSeries {
 export const toSeriesKey = (description: string): string => createHash('sha256').update(description).digest('hex');
 
 /** @throws file system errors. */
-export async function joinOtherSeries(proofs: ProofFolder, proof: Proof, own: SeriesPlace): Promise<OtherSeries> {
+export async function joinOtherSeries(
+  manifests: ManifestFolder,
+  manifest: WorkspaceManifest,
+  own: SeriesPlace,
+): Promise<OtherSeries> {
   const places: OtherSeries['places'][number][] = [];
   const join = async (key: string, isWanted: boolean): Promise<AsyncGenerator<NotedJob, void>> => {
-    if (!isWanted) return readJobs(proofs, key, []);
-    const { number, earlier } = await proofs.getSeries(key).add(toWorkspaceId(proof.key));
+    if (!isWanted) return readJobs(manifests, key, []);
+    const { number, earlier } = await manifests.getSeries(key).add(toWorkspaceId(manifest.key));
     places.push({ key, number });
-    return readJobs(proofs, key, earlier);
+    return readJobs(manifests, key, earlier);
   };
-  const newKey = toSeriesKey(describeSeries(proof, own.log));
-  const withSameText = await join(toSeriesKey(describeText(proof)), proof.code.command !== undefined);
+  const newKey = toSeriesKey(describeSeries(manifest, own.log));
+  const withSameText = await join(toSeriesKey(describeText(manifest)), manifest.code.command !== undefined);
   const ofNewCommand = await join(newKey, newKey !== own.key);
   return { places, withSameText, ofNewCommand };
 }
 
 /** Waits for no submission, because two jobs can have opposite orders in two series. */
-async function* readJobs(proofs: ProofFolder, key: string, numbers: readonly number[]): AsyncGenerator<NotedJob, void> {
+async function* readJobs(
+  manifests: ManifestFolder,
+  key: string,
+  numbers: readonly number[],
+): AsyncGenerator<NotedJob, void> {
   for (const number of numbers) {
-    const entry = await proofs.getSeries(key).read(number);
+    const entry = await manifests.getSeries(key).read(number);
     if (entry === undefined || !('workspace' in entry)) continue;
-    const note = await proofs.readNote(entry.workspace);
+    const note = await manifests.readNote(entry.workspace);
     if (note?.job !== undefined) yield { workspace: entry.workspace, note: { ...note, job: note.job } };
   }
 }

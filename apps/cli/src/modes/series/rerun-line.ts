@@ -1,7 +1,10 @@
 import { formatShellWords } from '@das/kernel';
-import { type Proof, listNamedVariables } from '@das/remote-execution';
+import { type WorkspaceManifest, listNamedVariables } from '@das/remote-execution';
 
-type Job = Pick<Proof, 'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'series' | 'grants' | 'variables'>;
+type Job = Pick<
+  WorkspaceManifest,
+  'folder' | 'code' | 'codeFolder' | 'shellText' | 'params' | 'series' | 'grants' | 'variables'
+>;
 
 /** A longer line is of no use in a terminal. */
 const itemsMax = 200;

@@ -54,7 +54,7 @@ export async function readRuns(own: OwnJobs, jobs: readonly SeriesJob[]): Promis
     const view = await findJob(own, job);
     if (view?.workspace === undefined || view.items.committed + view.items.failed <= (view.keptItems ?? 0)) continue;
     // The note has the time of this machine, as the files do.
-    const endedAt = (await own.proofs.readNote(view.workspace))?.ending?.at ?? Infinity;
+    const endedAt = (await own.manifests.readNote(view.workspace))?.ending?.at ?? Infinity;
     runs.push({ view, unflushed, startedAt: parseTime(view.createdAt), endedAt });
   }
   return runs;

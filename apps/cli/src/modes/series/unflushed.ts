@@ -1,14 +1,14 @@
 /* A result counts after a reboot only if the files of its item have reached the disk (ADR 131). */
 import type { ClusterClient } from '@das/api-client';
 import type { Ranges } from '@das/contracts';
-import { Flusher, type ProofFolder, findUnflushed, readPlace } from '@das/remote-execution';
+import { Flusher, type ManifestFolder, findUnflushed, readPlace } from '@das/remote-execution';
 
 /** Time after which the person learns the reason of a wait (ms). */
 const explainAfterMs = 10_000;
 
 /** Returns the items of a workspace whose files a power cut can have lost. @throws file system errors. */
-export async function readUnflushed(proofs: ProofFolder, id: string): Promise<Ranges> {
-  const intents = await proofs.getIntents(id).readAll();
+export async function readUnflushed(manifests: ManifestFolder, id: string): Promise<Ranges> {
+  const intents = await manifests.getIntents(id).readAll();
   return intents.length === 0 ? [] : findUnflushed(intents, await readPlace('/'));
 }
 
@@ -17,10 +17,10 @@ export async function readUnflushed(proofs: ProofFolder, id: string): Promise<Ra
  * power cut. @throws file system errors.
  */
 export async function completeFlush(
-  { proofs, client }: { readonly proofs: ProofFolder; readonly client: ClusterClient },
+  { manifests, client }: { readonly manifests: ManifestFolder; readonly client: ClusterClient },
   id: string,
 ): Promise<void> {
-  const pending = (await proofs.getIntents(id).readAll()).filter((intent) => intent.pending.length > 0);
+  const pending = (await manifests.getIntents(id).readAll()).filter((intent) => intent.pending.length > 0);
   if (pending.length === 0) return;
   const { boot } = await readPlace('/');
   const flusher = new Flusher((error) =>

@@ -1,9 +1,9 @@
 import { isJobEnded } from '@das/contracts';
 import { succeeds } from '@das/kernel';
-import { ClientWatch, ProofFolder } from '@das/remote-execution';
+import { ClientWatch, ManifestFolder } from '@das/remote-execution';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
-import { findJob, readOpenProofs, stopAbandonedJobs } from './abandoned-jobs.js';
+import { findJob, readOpenManifests, stopAbandonedJobs } from './abandoned-jobs.js';
 
 /** Time limit for the list of the waiting jobs (ms). */
 const listMs = 3_000;
@@ -15,7 +15,7 @@ export function withoutAbandonedJobs(context: Context): Context {
   let stopping: Promise<unknown> | undefined;
   const createClient: Context['createClient'] = async () => {
     const client = await context.createClient();
-    const own = { client, proofs: new ProofFolder(context.io.env), signal: AbortSignal.timeout(stopMs) };
+    const own = { client, manifests: new ManifestFolder(context.io.env), signal: AbortSignal.timeout(stopMs) };
     // The command reports an outage itself.
     await (stopping ??= succeeds(stopAbandonedJobs(own)));
     return client;
@@ -29,15 +29,15 @@ export function withoutAbandonedJobs(context: Context): Context {
  */
 export async function listWaitingJobs(context: Context, isStopping: boolean): Promise<string[]> {
   try {
-    const proofs = new ProofFolder(context.io.env);
-    const detached = (await readOpenProofs(proofs)).filter(({ isDetached }) => isDetached);
+    const manifests = new ManifestFolder(context.io.env);
+    const detached = (await readOpenManifests(manifests)).filter(({ isDetached }) => isDetached);
     const client = detached.length === 0 ? undefined : await context.createClient();
     if (!(client instanceof CliClient) || client.endpoint.home === undefined) return [];
-    const watch = new ClientWatch(proofs, context.clock);
+    const watch = new ClientWatch(manifests, context.clock);
     const signal = AbortSignal.timeout(listMs);
-    const notes = detached.map(async (proof) => {
-      const waits = proof.job !== undefined && (isStopping || (await watch.observe(proof)) !== 'present');
-      const view = waits ? await findJob({ client, signal }, proof.job) : undefined;
+    const notes = detached.map(async (manifest) => {
+      const waits = manifest.job !== undefined && (isStopping || (await watch.observe(manifest)) !== 'present');
+      const view = waits ? await findJob({ client, signal }, manifest.job) : undefined;
       return view === undefined || isJobEnded(view.state)
         ? []
         : [`job ${view.id} waits; to continue it, run: das job resume ${view.id}`];

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { until } from '@das/testing';
-import { ProofFolder, toWorkspaceId } from '@das/remote-execution';
+import { ManifestFolder, toWorkspaceId } from '@das/remote-execution';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 import { takeServiceLock } from './served-job.js';
 
@@ -86,13 +86,13 @@ describe('the file service in the background', () => {
     refusePolls(status, code);
     stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('succeeded')));
     expect(await serve()).toMatchObject({ code: 0, err: '' });
-    expect(await new ProofFolder(getEnv()).list('open')).toEqual([]);
+    expect(await new ManifestFolder(getEnv()).list('open')).toEqual([]);
   });
 
   it('stays the client of its job after another refusal, until a signal', async () => {
     await submit();
     refusePolls(403, 'WORKSPACE_KEY_MISSING');
-    const signs = new ProofFolder(getEnv()).getClientSigns(toWorkspaceId(key));
+    const signs = new ManifestFolder(getEnv()).getClientSigns(toWorkspaceId(key));
     const serving = serve();
     const hasAskedSince = (at: number) => at >= 0 && stub.requests.includes('/v1/jobs/j-1', at);
     await until(() => hasAskedSince(stub.requests.indexOf('/v1/jobs/j-1/workspace')));
@@ -103,13 +103,13 @@ describe('the file service in the background', () => {
     expect(await signs.isListening()).toBe(false);
   });
 
-  it('ends when its proof is deleted', async () => {
+  it('ends when its manifest is deleted', async () => {
     await submit();
-    stub.routes[pollRoute] = () => void new ProofFolder(getEnv()).remove(toWorkspaceId(key));
+    stub.routes[pollRoute] = () => void new ManifestFolder(getEnv()).remove(toWorkspaceId(key));
     expect(await serve()).toMatchObject({ code: 0 });
   });
 
-  it('stops one day after the last response of its cluster, and keeps the proof for das job resume', async () => {
+  it('stops one day after the last response of its cluster, and keeps the manifest for das job resume', async () => {
     await submit();
     let hours = 0;
     jest.spyOn(SystemClock.prototype, 'monotonic').mockImplementation(() => toDurationMs(hours * 3_600_000));
@@ -120,10 +120,10 @@ describe('the file service in the background', () => {
     };
     expect(await serve()).toMatchObject({ code: 0 });
     expect(hours).toBeGreaterThan(13 + 24);
-    expect(await new ProofFolder(getEnv()).list('open')).toHaveLength(1);
+    expect(await new ManifestFolder(getEnv()).list('open')).toHaveLength(1);
   });
 
-  it('serves no other job with the proof', async () => {
+  it('serves no other job with the manifest', async () => {
     await submit();
     expect((await das('serve-files', 'j-2', toWorkspaceId(key))).out).toContain('was not submitted from this machine');
   });

@@ -5,7 +5,13 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, describeUnflushed, isJobEnded } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
-import { type Proof, ProofFolder, comparePlaces, readNodePlace, toWorkspaceId } from '@das/remote-execution';
+import {
+  type WorkspaceManifest,
+  ManifestFolder,
+  comparePlaces,
+  readNodePlace,
+  toWorkspaceId,
+} from '@das/remote-execution';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { createDetachedStdio } from '../../detached-stdio.js';
@@ -21,13 +27,13 @@ type Starter = Pick<Context, 'io' | 'options'>;
  */
 export async function startBackgroundService(
   { io, options }: Starter,
-  { job, proof, note }: Pick<ServedJob, 'job' | 'proof' | 'note'>,
+  { job, manifest, note }: Pick<ServedJob, 'job' | 'manifest' | 'note'>,
 ): Promise<void> {
   if (io.program === undefined) return;
   try {
     const given = Object.entries({ '--home': options.home, '--url': options.url });
     const flags = given.flatMap(([flag, value]) => (value === undefined ? [] : [`${flag}=${value}`]));
-    const child = spawn(process.execPath, [io.program, ...flags, 'serve-files', job, toWorkspaceId(proof.key)], {
+    const child = spawn(process.execPath, [io.program, ...flags, 'serve-files', job, toWorkspaceId(manifest.key)], {
       argv0: formatProcessTitle('file service'),
       cwd: io.cwd,
       env: { ...io.env, [ignoredSignalsVariable]: undefined },
@@ -46,7 +52,7 @@ export async function startBackgroundService(
 /** Resumes an open job that waits. If this machine has submitted the job, its background process starts again. */
 export async function continueOpenJob(context: Context, client: ClusterClient, view: JobView): Promise<JobView> {
   const { id: job, workspace, state, options, functions } = view;
-  const unflushed = workspace === undefined ? [] : await readUnflushed(new ProofFolder(context.io.env), workspace);
+  const unflushed = workspace === undefined ? [] : await readUnflushed(new ManifestFolder(context.io.env), workspace);
   if (unflushed.length > 0)
     throw new UsageError(`job ${job} cannot continue: ${describeUnflushed(unflushed, false)}`, {
       hint: `das retry ${job}`,
@@ -61,24 +67,28 @@ export async function continueOpenJob(context: Context, client: ClusterClient, v
 }
 
 async function restartService(context: Context, client: ClusterClient, job: string, workspace: string): Promise<void> {
-  const proof = await findOwnProof(new ProofFolder(context.io.env), job, workspace);
-  const unlock = proof && (await takeServiceLock(proof.key));
-  if (proof === undefined || unlock === undefined) return;
+  const manifest = await findOwnManifest(new ManifestFolder(context.io.env), job, workspace);
+  const unlock = manifest && (await takeServiceLock(manifest.key));
+  if (manifest === undefined || unlock === undefined) return;
   unlock();
   // Another cluster can name the same job and workspace. It must get neither the key nor the files.
   const { cluster } = await client.call(api.getJobDefaults, {});
-  if (cluster === proof.cluster) await startBackgroundService(context, { job, proof, note: context.note });
+  if (cluster === manifest.cluster) await startBackgroundService(context, { job, manifest, note: context.note });
 }
 
 /**
- * Returns the proof of a job that was submitted from this machine. Another host with the same home would serve its own programs.
+ * Returns the workspace manifest of a job that was submitted from this machine. Another host with the same home would serve its own programs.
  * @throws file system errors.
  */
-export async function findOwnProof(proofs: ProofFolder, job: string, workspace: string): Promise<Proof | undefined> {
-  const proof = await proofs.readProof(workspace);
-  if (proof === undefined || (proof.job ?? job) !== job) return undefined;
-  const sharing = comparePlaces(proof.place, await readNodePlace(proof.folder));
-  return 'shares' in sharing && sharing.shares === 'machine' ? proof : undefined;
+export async function findOwnManifest(
+  manifests: ManifestFolder,
+  job: string,
+  workspace: string,
+): Promise<WorkspaceManifest | undefined> {
+  const manifest = await manifests.readManifest(workspace);
+  if (manifest === undefined || (manifest.job ?? job) !== job) return undefined;
+  const sharing = comparePlaces(manifest.place, await readNodePlace(manifest.folder));
+  return 'shares' in sharing && sharing.shares === 'machine' ? manifest : undefined;
 }
 
 const formatStartFailure = (job: string, error: unknown): string =>

@@ -65,11 +65,11 @@ export class NodeStreams {
 
   /** After a failure, such as a full disk, the stream refuses all requests, and the next one tries again. */
   async #openService(): Promise<FileService['answer']> {
-    const { proof, proofs, client, note } = this.served;
+    const { manifest, manifests, client, note } = this.served;
     const findNodes = (attempts: JobAttempt[]) => this.#findNodes(attempts);
     try {
-      const service = await (this.#service ??= FileService.open(proof, {
-        proofs,
+      const service = await (this.#service ??= FileService.open(manifest, {
+        manifests,
         clock: client.clock,
         onEvent: ({ node, workFolders }) => this.#announce(node, workFolders),
         findNodes,
@@ -86,12 +86,12 @@ export class NodeStreams {
 
   /** A job gets one note for all its machines, and only if a machine or the folders are new. */
   #announce(node: string, folders: readonly string[]): void {
-    const { proof, proofs, note, announcedHosts } = this.served;
+    const { manifest, manifests, note, announcedHosts } = this.served;
     if (announcedHosts === undefined) return;
     const nodes = [...new Set([...announcedHosts, node])];
-    if (!markAnnounced(proofs, { cluster: proof.cluster, nodes, folders }) || this.#hasAnnounced) return;
+    if (!markAnnounced(manifests, { cluster: manifest.cluster, nodes, folders }) || this.#hasAnnounced) return;
     this.#hasAnnounced = true;
-    note(formatCopyNote(nodes, folders, proofs.home));
+    note(formatTrustNote(nodes, folders, manifests.home));
   }
 
   /** Outlasts an outage, because the node would otherwise lose the work of its part. */
@@ -122,7 +122,7 @@ export class NodeStreams {
 const foldersShownMax = 3;
 
 /** Returns the note about the access of machines, with the folders that they can change. */
-export function formatCopyNote(nodes: readonly string[], workFolders: readonly string[], home: string): string {
+export function formatTrustNote(nodes: readonly string[], workFolders: readonly string[], home: string): string {
   const outermost = workFolders.filter((path) => !workFolders.some((other) => path.startsWith(`${other}/`)));
   const folders = outermost.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
   const more = outermost.length > foldersShownMax ? ` and ${outermost.length - foldersShownMax} more` : '';

@@ -9,7 +9,7 @@ const lockRetryMs = 250;
 const needlessCodes = ['JOB_ENDED', 'JOB_NOT_FOUND', 'SCOPE_MISSING'];
 
 /**
- * Answers the requests of the nodes that run a job on a copy (ADR 108), until the job ends or `signal` aborts. Outlasts every outage. Waits
+ * Answers the requests of the nodes that run a job remotely (ADR 108), until the job ends or `signal` aborts. Outlasts every outage. Waits
  * while another process serves the job.
  * @throws ProblemError if the cluster refuses the service, for example because its token has expired; the error of the lock.
  */
@@ -28,12 +28,12 @@ export async function serveJob(served: ServedJob, signal: AbortSignal): Promise<
 
 /** Waits for nodes that want a stream, and opens it. @throws ProblemError if the cluster refuses the poll. */
 async function poll(
-  { client, job, proof, isTrusted }: ServedJob,
+  { client, job, manifest, isTrusted }: ServedJob,
   streams: NodeStreams,
   signal: AbortSignal,
 ): Promise<void> {
   const body = isTrusted ? { publicKey: streams.publicKey } : ({ refusal: { kind: 'untrusted' } } as const);
-  const options = { headers: { [workspaceKeyHeader]: proof.key }, signal };
+  const options = { headers: { [workspaceKeyHeader]: manifest.key }, signal };
   try {
     const { offers } = filePollReplySchema.parse(await client.call(api.pollFileStreams, { job, ...body }, options));
     if (isTrusted) for (const offer of offers) void streams.open(offer);
@@ -43,9 +43,9 @@ async function poll(
   }
 }
 
-async function waitForLock({ client: { clock }, proof }: ServedJob, signal: AbortSignal) {
+async function waitForLock({ client: { clock }, manifest }: ServedJob, signal: AbortSignal) {
   while (!signal.aborted) {
-    const unlock = await takeServiceLock(proof.key);
+    const unlock = await takeServiceLock(manifest.key);
     if (unlock !== undefined) return unlock;
     await sleep(clock, lockRetryMs, signal);
   }

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createServer } from 'node:net';
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import type { Cancel } from '@das/kernel';
-import type { Proof, ProofFolder } from '@das/remote-execution';
+import type { WorkspaceManifest, ManifestFolder } from '@das/remote-execution';
 
 /** Pause after a request has failed on all nodes (ms). */
 export const retryMs = 1_000;
@@ -15,8 +15,8 @@ export const isFinalError = (error: unknown): error is ProblemError =>
 export interface ServedJob {
   readonly client: ClusterClient;
   readonly job: string;
-  readonly proof: Proof;
-  readonly proofs: ProofFolder;
+  readonly manifest: WorkspaceManifest;
+  readonly manifests: ManifestFolder;
   /** Whether the user trusts the cluster. Otherwise the service refuses every request. */
   readonly isTrusted: boolean;
   /** Returns the tokens that no node may get. It reads files, and most jobs never need it. */

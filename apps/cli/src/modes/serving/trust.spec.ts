@@ -9,7 +9,7 @@ let cluster = '';
 const das = (words: string[], url = stub.url) =>
   stub.das(words, { DAS_URL: url, HOME: stub.cwd, PATH: process.env['PATH']! });
 
-/** Returns whether a new job permits copies. */
+/** Returns whether a new job permits remote execution. */
 async function submit(url?: string): Promise<boolean> {
   expect(await das(['run', 'job.py', '--range', '0:3', '--detach'], url)).toMatchObject({ code: 0 });
   return !stub.uploads.at(-1)!.includes('"isUntrusted":true');

@@ -10,7 +10,7 @@ import { findExisting } from '../destination/output-folder.js';
 /** Maximum time until the first heartbeats of ready nodes have arrived (ms). They are sent every second. */
 const heartbeatsWithinMs = 5_000;
 
-/** Returns false if the nodes of this machine run no items. They then need neither a sandbox nor a view for copies. */
+/** Returns false if the nodes of this machine run no items. They then need neither a sandbox nor a FUSE mount for remote execution. */
 export const hasSlots = (env: Env): boolean => env['DAS_SLOTS'] !== '0';
 
 /** Prints a warning if nodes that have just started use a weaker sandbox than bubblewrap, or if their sandbox is unknown. */

@@ -103,7 +103,7 @@ export class CommandResults {
     if (this.plan.gnu.resultsDir !== undefined) return {};
     const { io } = this.context;
     // The output of strangers must not control a terminal.
-    const isTrusted = this.isWatched && getMode(this.job) === 'inPlace';
+    const isTrusted = this.isWatched && getMode(this.job) === 'workspace';
     return {
       stderr: this.printsErrors ? (bytes) => io.write('stderr', bytes, isTrusted) : undefined,
       stdout: this.isStreamed ? (bytes) => io.write('stdout', bytes, isTrusted) : undefined,

@@ -60,14 +60,14 @@ export class GnuOutput implements GnuPrinting {
   }
 
   /** Learns the command of the job, and returns the fields that its submission needs. @throws UsageError. */
-  prepare(command: ItemCommand, isInPlace: boolean): Partial<CommandSpec> {
+  prepare(command: ItemCommand, isWorkspaceJob: boolean): Partial<CommandSpec> {
     const { lineBuffer, resultsDir } = this.settings;
     if (command.values?.count === 0 && resultsDir?.includes('{#}') === false)
       throw new UsageError('--results would write all items into one folder, because they have no values', {
         hint: `write --results '${resultsDir.replace(/\/$/, '')}/{#}/'`,
       });
     this.#command = command;
-    const skip = isInPlace ? undefined : this.joblog?.skipByNumbers();
+    const skip = isWorkspaceJob ? undefined : this.joblog?.skipByNumbers();
     return { timed: true, live: resultsDir === undefined ? lineBuffer : undefined, skip };
   }
 

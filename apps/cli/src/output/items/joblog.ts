@@ -34,7 +34,7 @@ interface Opened extends Pick<JoblogStart, 'path' | 'stamp' | 'isResumed' | 'kee
 const contains = (ranges: CommandSpec['skip'], item: number): boolean =>
   ranges?.some(([from, to]) => from <= item && item < to) === true;
 
-/** In place, a line is known by its run, and in a sandbox by its number. All methods throw UsageError and OutputError. */
+/** In a workspace job, a line is known by its run, and in a sandbox by its number. All methods throw UsageError and OutputError. */
 export class Joblog {
   #runs = new LoggedRuns('');
   #skipped: CommandSpec['skip'];

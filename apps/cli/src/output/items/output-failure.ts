@@ -12,7 +12,7 @@ const isOutputFailure = (thrown: unknown): thrown is OutputClosedError | OutputE
   thrown instanceof OutputClosedError || thrown instanceof OutputError;
 
 /**
- * Cancels a job if its output cannot be printed, as a shell would stop its loop. Items in place end normally. Resolves with the reason.
+ * Cancels a job if its output cannot be printed, as a shell would stop its loop. The items of a workspace job end normally. Resolves with the reason.
  * @throws other errors.
  */
 export async function cancelAtOutputFailure(

@@ -19,7 +19,7 @@ type IntentContext = Pick<AttemptContext, 'createId' | 'workspaces' | 'flusher'>
 export const needsIntent = ({ workspace, functions }: JobSpec, { kind }: Assignment): boolean =>
   workspace !== undefined && kind === 'map' && !functions.reduce;
 
-/** The write-ahead record of one attempt in place (ADR 131). */
+/** The write-ahead record of one local attempt (ADR 131). */
 export class AttemptIntent {
   #writing: Promise<void> | undefined;
   #path: string | undefined;
@@ -44,13 +44,13 @@ export class AttemptIntent {
   async write(): Promise<void> {
     const place = await this.context.workspaces.findJournals(this.spec);
     // The calls of a Python program end with that program, so no job continues them.
-    if (this.#running === undefined || (place.proof.series === undefined && this.journal === undefined)) return;
+    if (this.#running === undefined || (place.manifest.series === undefined && this.journal === undefined)) return;
     await (this.#writing ??= this.#write(place));
   }
 
-  async #write({ proof, folder, intents, boot, host }: JobPlace): Promise<void> {
+  async #write({ manifest, folder, intents, boot, host }: JobPlace): Promise<void> {
     const { from, to } = this.assignment;
-    const { inputs, paths } = await this.#examine(new NamedFiles(proof, this.items.hasFiles));
+    const { inputs, paths } = await this.#examine(new NamedFiles(manifest, this.items.hasFiles));
     const journal = this.journal && join(folder.path, this.journal.name);
     this.#isUnsettled = this.spec.command?.perItem !== true && inputs.length > 0;
     try {

@@ -12,7 +12,7 @@ import type { NodeId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 import type { WorkerJournal } from '@das/workers';
 import type { JournalFolder } from '@das/remote-execution';
-import { createRefusal } from '../../environments/proof-checker.js';
+import { createRefusal } from '../../environments/manifest-checker.js';
 import type { JournalPlace } from '../../environments/workspaces.js';
 import { RefusedError } from '../../output/output.js';
 import type { JobLogs } from '../job-logs.js';
@@ -29,7 +29,7 @@ interface Opened {
   readonly isShared: boolean;
 }
 
-/** The journal of one attempt of a command in place. libs/executor-core/src/core/journal/recovery.ts explains the order of its steps. */
+/** The journal of one local attempt of a command. libs/executor-core/src/core/journal/recovery.ts explains the order of its steps. */
 export class AttemptJournal {
   readonly name: string;
   readonly #commits: Pick<CommitRequest, 'done' | 'failures'>[] = [];
@@ -137,7 +137,7 @@ export function createJournal(
 ): AttemptJournal | undefined {
   const { workspace, command, options } = spec;
   const isCommand = workspace !== undefined && command !== undefined && assignment.kind === 'map';
-  // Second attempts ask for repeated items.
+  // Speculative attempts ask for repeated items.
   if (!isCommand || options.secondAttempts === true) return undefined;
   return new AttemptJournal(context, assignment, () => context.workspaces.findJournals(spec), signal);
 }

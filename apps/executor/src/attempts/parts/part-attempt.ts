@@ -82,7 +82,7 @@ export class PartAttempt {
     return files.complete(commit, worker, left);
   }
 
-  /** Returns the output of a part on a copy, for its record. The files that it names must not wait on the disk of this node. */
+  /** Returns the output of a remote part, for its record. The files that it names must not wait on the disk of this node. */
   async readRows(): Promise<readonly FilledRow[] | undefined> {
     await this.context.fileSpool.send(this.assignment, this.run.signal);
     return this.part.output.readKeptRows();

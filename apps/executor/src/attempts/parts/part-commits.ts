@@ -215,7 +215,7 @@ export abstract class PartCommits {
     return wasKilled && this.context.competesForMemory ? withWiderRetry(failure, this.context.hasAllSlots) : failure;
   }
 
-  /** @throws NothingFinishedError. A copy cannot separate the files of an interrupted item from those of the finished ones. */
+  /** @throws NothingFinishedError. A remote worker cannot separate the files of an interrupted item from those of the finished ones. */
   #toStoppedCommit(range: Range, busyMs: number, isInterrupted: boolean): Commit {
     const outcome = toStoppedOutcome(range, this.next, this.failures);
     if (

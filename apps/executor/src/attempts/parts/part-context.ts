@@ -18,7 +18,7 @@ export interface PartContext {
    * ID of this run. After a restart of the service, the same attempt can run again, and the store must not mix the output of the two runs.
    */
   readonly run: string;
-  /** The sandbox mode of the worker. Undefined for a job in place. */
+  /** The sandbox mode of the worker. Undefined for a workspace job. */
   readonly sandbox: SandboxMode | undefined;
   readonly store: StoreClient;
   readonly ledger: OutputBudget;
@@ -32,7 +32,7 @@ export interface PartContext {
   /** True if the part contains the kept items of a divided part. The worker still knows the range of the divided part. */
   readonly isKept?: boolean;
   readonly stopper: Pick<WorkerStopper, 'readLimitHits' | 'stop'>;
-  /** Returns how many bytes the node has fetched for the attempt. Returns undefined unless the attempt runs on a copy. */
+  /** Returns how many bytes the node has fetched for the attempt. Returns undefined unless the attempt runs remotely. */
   readonly readFetchedBytes: () => number | undefined;
   readonly items: Pick<PartInput, 'files'>;
   /** Returns the beginning of an item of a command. */

@@ -39,7 +39,7 @@ function block({ usesLocks = false, copy = undefined as Assignment['copy'] } = {
   return { calls, control, lock: () => control.sink.lock({ op: 'release', name: 'a' }) };
 }
 
-it('does not divide a part that runs on a copy', async () => {
+it('does not divide a part that runs remotely', async () => {
   const { calls } = block({ copy: 'trial' });
   await flushPromises();
   expect(calls).toEqual([]);

@@ -25,7 +25,7 @@ export class PartRecall {
   async run(worker: PooledWorker, work: Work, onDivided: DivisionListener): Promise<RunResult> {
     const { from, to, copy } = this.current.assignment;
     const timeSlice = findTimeSlice(this.current.assignment);
-    // The files of a copy return only when its part ends, so no earlier commit may contain its items.
+    // The files of a remote part return only when the part ends, so no earlier commit may contain its items.
     if (timeSlice === undefined || to - from === 1 || copy !== undefined)
       return worker.runtime.run(work, this.current.part);
     const cancel = watchSlice(worker.runtime, this.clock, timeSlice.runMs, (blockage) =>

@@ -25,8 +25,8 @@ import {
 } from '@das/workers';
 import { type Commit, MapRows, PairRows, type RecordedPart, StepRows, toSharedCrashOutcome } from '@das/executor-core';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
-import { suggestOwnMachine } from '../../copies/own-machine-hint.js';
-import { CopyRefusedError } from '../../copies/service-line.js';
+import { suggestOwnMachine } from '../../remote/own-machine-hint.js';
+import { RemoteRefusedError } from '../../remote/service-line.js';
 import { isPermanent } from '../../output/store-faults.js';
 import { Output, RefusedError } from '../../output/output.js';
 import { PartCommits, startedItemsMax } from './part-commits.js';
@@ -110,14 +110,14 @@ export class PartRun extends PartCommits implements WorkSink {
   /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */
   toErrorCommit(error: unknown): Commit | undefined {
     if (isPermanent(error)) return this.toRefusalCommit(error);
-    if (!(error instanceof CopyRefusedError) || this.part.copy !== 'final') return undefined;
+    if (!(error instanceof RemoteRefusedError) || this.part.copy !== 'final') return undefined;
     const { from, to, attempt } = this.part;
-    // The other writer can be a node in place that has arrived since the assignment. A larger part is divided, and so runs again anyway.
+    // The other writer can be a local node that has arrived since the assignment. A larger part is divided, and so runs again anyway.
     const mayPass = error.refusal.kind === 'changed' && to - from === 1 && attempt < limits.conflictAttemptsMax;
     return mayPass ? undefined : this.#toHomelessCommit(error);
   }
 
-  /** Returns the commit for a part that a copy cannot run, and no node in place either. Each item gets its own part, so only the causes fail. */
+  /** Returns the commit for a part that neither a remote node nor a local one can run. Each item gets its own part, so only the causes fail. */
   #toHomelessCommit({ message, hint }: NodeIncompatibleError): Commit {
     const { from, to } = this.part;
     const alone = { from, to: Math.min(to, from + startedItemsMax) };

@@ -7,7 +7,7 @@ import { findOpenParts, toPartKey } from '../../tables/part-rows.js';
 import { GroupCommit } from '../group-commit.js';
 import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
 
-/** Returns a handler for `findLiveAttempt`. Each part in place asks once, so the questions that arrive during one read share the next. */
+/** Returns a handler for `findLiveAttempt`. Each local part asks once, so the questions that arrive during one read share the next. */
 export function createLiveAttemptFinder(db: Database): StoreOperation<'findLiveAttempt'> {
   const questions = new GroupCommit(async (all: readonly AttemptRef[]) => {
     const nodes = new Map<AttemptRef, NodeId | undefined>();

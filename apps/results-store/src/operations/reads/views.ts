@@ -3,7 +3,7 @@ import {
   type PartKind,
   type Range,
   formatJobCursor,
-  hasAccount,
+  hasNodeStatistics,
   limits,
   parseJobCursor,
   parsePartId,
@@ -16,7 +16,7 @@ import {
   pages,
   toPartView,
   listFits,
-  createAccount,
+  createNodeStatistics,
 } from '@das/store-core';
 import type { PartId } from '@das/kernel';
 import { type EntityManager, type EntityTarget, Not } from 'typeorm';
@@ -67,12 +67,12 @@ export const loadJobs: StoreOperation<'loadJobs'> = async (db, { after, job, new
   return { jobs, more: jobs.length < rows.length };
 };
 
-export const getJob: StoreOperation<'getJob'> = async (db, { job, withAccount }) => {
+export const getJob: StoreOperation<'getJob'> = async (db, { job, withNodeStatistics }) => {
   const [row] = await db.query<RecordRow & CountsRow>(sql`${withCounts} where id = ${job}`);
   if (row === undefined) return {};
   const view = { job: toJobRecord(row), counts: toJobCounts(row) };
-  if (withAccount !== true || !hasAccount(view.job.spec)) return view;
-  return { ...view, account: createAccount(view.job, await readJobNodes(db.query, row.id)) };
+  if (withNodeStatistics !== true || !hasNodeStatistics(view.job.spec)) return view;
+  return { ...view, nodeStatistics: createNodeStatistics(view.job, await readJobNodes(db.query, row.id)) };
 };
 
 /** Lists jobs, newest first. */

@@ -93,7 +93,7 @@ describe('JobTracePlan', () => {
     expect(plan([divided]).children).toMatchObject([{ id: 'map:0-5/1', end: 2_001 }]);
   });
 
-  it('does not mark an attempt as an error if a second attempt was faster', () => {
+  it('does not mark an attempt as an error if a speculative attempt was faster', () => {
     const outrun: Attempt = { ...unmeasured, state: 'ended', reason: spareReasons.outrun };
     const { children } = plan([part(0, { attempts: [outrun, { ...attempt, attempt: 2 }] })]);
     expect(children).toMatchObject([{ error: undefined }, { link: { spanId: 'map:0-1/1' } }]);

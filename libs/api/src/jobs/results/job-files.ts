@@ -91,8 +91,8 @@ export class JobFiles {
     throw new Fault('NOT_FOUND', `${whose} has no file ${JSON.stringify(path.slice(0, 200))}`, {
       field: 'path',
       hint:
-        getMode(spec) === 'inPlace'
-          ? 'the job runs in place, so no file is collected; its files are where its items wrote them'
+        getMode(spec) === 'workspace'
+          ? 'this is a workspace job, so no file is collected; its files are where its items wrote them'
           : 'GET /v1/jobs/{id}/files lists the files; the job must have been submitted with "outputFiles": true',
     });
   }

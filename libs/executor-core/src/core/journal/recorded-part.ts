@@ -1,4 +1,4 @@
-/* The results of a part whose changes a copy has returned. A later attempt commits them, and runs none of their items (ADR 107). */
+/* The results of a part whose changes a remote node has returned. A later attempt commits them, and runs none of their items (ADR 107). */
 import type { CommitRequest } from '@das/contracts';
 import type { FilledRow } from '../rows.js';
 

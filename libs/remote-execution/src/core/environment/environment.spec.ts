@@ -1,15 +1,15 @@
-import { createProof, place } from '../../testing/proofs.js';
-import type { Proof } from '../proof.js';
+import { createManifest, place } from '../../testing/manifests.js';
+import type { WorkspaceManifest } from '../manifest.js';
 import { compareEnvironments, describeEnvironment } from './environment.js';
 import { listNamedVariables } from '../named-variables.js';
 
 const parse = (text: string) => Object.fromEntries(text.match(/\S+/g)?.map((word) => word.split(/=(.*)/)) ?? []);
 
-function compare(before: Partial<Proof>, now: Partial<Proof>, given: string[] = []): string {
-  const proof = createProof(now);
-  const environment = describeEnvironment(proof, btoa);
-  const continuation = { environment, named: listNamedVariables(proof), granted: proof.grants.variables, given };
-  return compareEnvironments(describeEnvironment(createProof(before), btoa), continuation)
+function compare(before: Partial<WorkspaceManifest>, now: Partial<WorkspaceManifest>, given: string[] = []): string {
+  const manifest = createManifest(now);
+  const environment = describeEnvironment(manifest, btoa);
+  const continuation = { environment, named: listNamedVariables(manifest), granted: manifest.grants.variables, given };
+  return compareEnvironments(describeEnvironment(createManifest(before), btoa), continuation)
     .map(({ severity, text }) => `${severity}: ${text}`)
     .join(', ');
 }
@@ -43,7 +43,7 @@ it.each([
   expect(compare({ variables: { TERM: 'a' } }, { shellText, grants, variables: parse(now) }, given)).toBe(expected);
 });
 
-it.each<[string, Partial<Proof>]>([
+it.each<[string, Partial<WorkspaceManifest>]>([
   ['note: the umask has changed', { umask: 0o77 }],
   ['note: the interpreter is /b instead of /a', { interpreter: '/b' }],
   ['question: the folder was replaced', { place: { ...place, folder: { ...place.folder, inode: '1' } } }],

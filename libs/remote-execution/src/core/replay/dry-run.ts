@@ -1,4 +1,4 @@
-import type { CopyRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
+import type { RemoteRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
 import { getName, getParent, listAncestors, listNamesBelow } from '../path-names.js';
 import type { Identity } from './steps.js';
 
@@ -30,7 +30,7 @@ export interface Disk {
 
 /** Stops the work on a request, which is then answered with the refusal. */
 export class RefusalError extends Error {
-  constructor(readonly refusal: CopyRefusal) {
+  constructor(readonly refusal: RemoteRefusal) {
     super(`the file service refuses the request (${refusal.kind})`);
   }
 }

@@ -63,7 +63,7 @@ class Planner {
     }
   }
 
-  /** Items in place follow a link with all rights of the submitter. So a link may lead only to what its part has created. */
+  /** Local items follow a link with all rights of the submitter. So a link may lead only to what its part has created. */
   checkLinks(): void {
     for (const [{ path }, target] of this.#targets)
       if (!this.run.leadsToNew(path, target)) throw refuse('makes a link to a file that it has not created', path);

@@ -21,12 +21,12 @@ import { type AdmittedHeartbeat, applyHeartbeat, applyLossReport, expireSilentNo
 import type { LossReport } from './tracker/failure-detector.js';
 import type { AddedItems } from './tracker/job-input.js';
 import { setDeadline } from './conditions/deadlines.js';
-import { calculatePace, finishTakeBack } from './copies/take-backs.js';
+import { calculatePace, finishTakeBack } from './remote/take-backs.js';
 import { finishDeferred } from './deferred.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
 import { recordCause, toRefusal } from './fit/causes.js';
-import { applyFit, hasOtherNode, ignoresCopyUse, settleSuspicion, recordRefusal, recordRun } from './fit/reports.js';
-import { stopLosers } from './second-attempts.js';
+import { applyFit, hasOtherNode, ignoresRemoteUse, settleSuspicion, recordRefusal, recordRun } from './fit/reports.js';
+import { stopLosers } from './speculative-attempts.js';
 import {
   type JobLoaded,
   type RangeReply,
@@ -235,7 +235,7 @@ function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: Aba
   if (job.stop.isWaiting) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
   else if (finished.isTakenBack === true && live.copy === 'trial') finishTakeBack(state, job, live, now);
   else if (incompatible !== undefined) {
-    if (ignoresCopyUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
+    if (ignoresRemoteUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
     const pin = recordRefusal(state, job, live, { ...incompatible, exitCode: finished.quietExit?.exitCode }, now);
     if (incompatible.code === 'COPY_REFUSED')
       recordCause(state, job, live.node, toRefusal(incompatible, finished.refusal));

@@ -1,6 +1,6 @@
 /**
  * Why an attempt ended without a commit. A node has `returned` it, the store has `refused` its commit, the attempt or its node is lost, or
- * it `gaveWay` as a second attempt or in a take-back. The leader must have no `other` cause. Attempts that end with their job or part do
+ * it `gaveWay` as a speculative attempt or in a take-back. The leader must have no `other` cause. Attempts that end with their job or part do
  * not count.
  */
 export type EndCause = 'returned' | 'refused' | 'attemptLost' | 'nodeLost' | 'gaveWay' | 'other';

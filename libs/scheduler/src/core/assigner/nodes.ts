@@ -1,10 +1,10 @@
 import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toAttemptKey } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { recordCopyProgress } from './copies/take-backs.js';
+import { recordRemoteProgress } from './remote/take-backs.js';
 import type { AssignerState } from './state.js';
 import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
 import { adoptAttempt, endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
-import { watchAttempt } from './second-attempts.js';
+import { watchAttempt } from './speculative-attempts.js';
 import { needsJobSlots } from './conditions/usable-slots.js';
 import { findRepair } from './conditions/repairs.js';
 import { recordArrival, recordRun, reviewRestrictedJobs, showsRun } from './fit/reports.js';
@@ -58,7 +58,7 @@ function compareAttempts(
   for (const [key, live] of node.live) {
     if (live.isCompared && !isComplete) continue;
     const found = node.reports.attempts.get(key);
-    // A second attempt is checked every time, because other work may need its slot.
+    // A speculative attempt is checked every time, because other work may need its slot.
     live.isCompared = found !== undefined && !live.isSecond;
     // The node restarted and does not list this command. Its assignment is not sent again. Otherwise, the command could run twice, because
     // the node possibly lost the disk on which it records the commands that it has started.
@@ -106,7 +106,7 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   if (live.jobSlot === undefined && needsJobSlots(job)) state.agenda.add(reported.job);
   job.attempts.number(live, reported.jobSlot ?? 1);
   if (showsRun(job, live, reported)) recordRun(state, job, { node: live.node, attempt: live.ref }, now);
-  recordCopyProgress(state, job, live, reported);
+  recordRemoteProgress(state, job, live, reported);
   if (live.isFetching) return;
   job.progress.recordItemTime(live, reported.itemMs ?? 0);
   // The rate keeps more slots busy if the items are slow.
@@ -186,7 +186,7 @@ function removeNode(state: AssignerState, name: NodeId, reason: string, now: num
   const jobs = new Set(ended.map((live) => live.ref.job));
   for (const live of ended) endAttempt(state, live, reason, now, { cause: 'nodeLost' });
   for (const job of state.jobs.values())
-    if (jobs.has(job.record.spec.job) || job.fits.isCopy(name)) recordCause(state, job, name, lostNode);
+    if (jobs.has(job.record.spec.job) || job.fits.isRemote(name)) recordCause(state, job, name, lostNode);
   for (const job of jobs)
     state.outbox.notify(job, `${name} is lost (${reason}). Its unfinished items run on another node`);
   if (node.slots > 0)

@@ -5,10 +5,10 @@ import type { TrackedJob } from './tracker/tracked-job.js';
 import type { LiveAttempt } from './tracker/tracked-node.js';
 import type { TrackedPart, PartFacts } from './tracker/job-parts.js';
 import type { EndCause } from './incidents.js';
-import { beginCopyAttempt } from './conditions/outlook.js';
+import { beginRemoteAttempt } from './conditions/outlook.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
-import { mayHaveRunInPlace } from './fit/reports.js';
+import { mayHaveRunLocally } from './fit/reports.js';
 import { countAttemptSlots } from './slots.js';
 
 /** Adds an open part. If the part is already known, returns the known one unchanged. */
@@ -78,7 +78,7 @@ export function addAttempt(
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
   const tracked = state.nodes.track(node, now);
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
-  const onCopy = beginCopyAttempt(job, part, node, now);
+  const onCopy = beginRemoteAttempt(job, part, node, now);
   const unreported = { absent: 0, isCompared: false, committing: false, slot: undefined, itemMs: 0 };
   const live: LiveAttempt = { ref, node, isSecond: part.live.size > 0, sentAt: now, ...onCopy, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
@@ -172,7 +172,7 @@ export function endAttempt(
   };
   const part = job?.parts.get(ref.part);
   const pinned =
-    job && part && job.parts.pin(part, pin ?? (!unstarted && mayHaveRunInPlace(job, live) ? {} : undefined));
+    job && part && job.parts.pin(part, pin ?? (!unstarted && mayHaveRunLocally(job, live) ? {} : undefined));
   state.outbox.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more, ...pinned });
   if (cause === 'nodeLost' && part?.lastAttempt === ref.attempt && mayOverlap(part.kind)) part.lostOn = live.node;
   removeAttempt(state, live, now);

@@ -14,9 +14,9 @@ import { countBurstItems } from './capacity/bursts.js';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
 import { countUsableSlots, needsJobSlots, updateCrowding } from './conditions/usable-slots.js';
-import { planNextParts } from './copies/next-parts.js';
-import { explainIdleCopies } from './copies/idle-copies.js';
-import { planTakeBacks } from './copies/take-backs.js';
+import { planNextParts } from './remote/next-parts.js';
+import { explainIdleRemoteNodes } from './remote/idle-nodes.js';
+import { planTakeBacks } from './remote/take-backs.js';
 import { createPart, decideNextStep } from './next-step.js';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
@@ -27,14 +27,14 @@ import type { TrackedPart } from './tracker/job-parts.js';
 import { addAttempt, addPart, resizeAttempt } from './parts.js';
 import { toAssignment, canStopBetweenItems } from './assignments.js';
 import { applyFit } from './fit/reports.js';
-import { hasNodeInPlace, reviewFits } from './fit/verdict.js';
+import { hasLocalNode, reviewFits } from './fit/verdict.js';
 import { calculatePartItems } from './part-size.js';
 import { finishDeferred } from './deferred.js';
 import { forgetReady, findNextPending, findPendingFor, updateReady } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
-import { type Located, planSecondAttempts } from './second-attempts.js';
+import { type Located, planSpeculativeAttempts } from './speculative-attempts.js';
 import { awaitFinishedItems } from './stopping.js';
 
 /**
@@ -102,10 +102,10 @@ export function plan(state: AssignerState, now: number): Plan {
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
   for (const job of copied) {
     planTakeBacks(state, job, now);
-    explainIdleCopies(state, job);
+    explainIdleRemoteNodes(state, job);
   }
   planned.drops.push(...state.outbox.takeStops());
-  planSecondAttempts(state, nodes, now, assign, () => isFull(state, planned));
+  planSpeculativeAttempts(state, nodes, now, assign, () => isFull(state, planned));
   planned.notes.push(...state.outbox.notes.splice(0));
   planned.fits.push(...state.outbox.takeFits());
   state.outbox.isPlanFull = isFull(state, planned) || state.outbox.ending.length + state.outbox.unsavedFits.length > 0;
@@ -122,7 +122,7 @@ const sendsMax = 500;
 const isFull = ({ config }: AssignerState, { parts, attempts, sends }: Plan): boolean =>
   Math.max(parts.length, attempts.length) >= config.batchMax || sends.length >= sendsMax;
 
-/** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. Returns the jobs with copies. */
+/** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. Returns the jobs with remote nodes. */
 function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJob[] {
   const copied: TrackedJob[] = [];
   for (const id of state.agenda.listDue(now)) {
@@ -132,7 +132,7 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJo
       forgetReady(state, id, now);
       continue;
     }
-    if (job.fits.limited.size > 0) job.fits.hasNodeInPlace = hasNodeInPlace(state, job, now);
+    if (job.fits.limited.size > 0) job.fits.hasLocalNode = hasLocalNode(state, job, now);
     advanceJob(state, job, planned, now);
     updateReady(state, job, now);
     if (job.fits.limited.size > 0) copied.push(job);
@@ -245,7 +245,7 @@ function startAttempt(
   const { spec } = job.record;
   job.pending.delete(part);
   node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
-  part.copy = job.fits.getCopyUse(node.node);
+  part.copy = job.fits.getRemoteUse(node.node);
   const live = addAttempt(state, job, part, part.lastAttempt + 1, node.node, now);
   applyFit(state, job, node.node, { kind: 'assigned', attempt: toAttemptKey(live.ref) }, now);
   return live;
@@ -275,14 +275,14 @@ function countNextItems(state: AssignerState, job: TrackedJob, { node }: Tracked
   const { itemsPerPart, itemsPerSlot } = record.spec.options;
   const input = {
     remaining: record.items - record.cut,
-    // A slow copy gets a smaller share of the last items, so that it ends with the other nodes.
-    slots: countUsableSlots(state, job) / (job.fits.hasNodeInPlace ? (job.fits.scores.getPace(node) ?? 1) : 1),
+    // A slow remote node gets a smaller share of the last items, so that it ends with the other nodes.
+    slots: countUsableSlots(state, job) / (job.fits.hasLocalNode ? (job.fits.scores.getPace(node) ?? 1) : 1),
     openParts: job.parts.size,
     msPerItem: job.times.msPerItem,
     measuredItems: job.times.measuredItems,
     bytesPerItem: job.input.bytesPerItem,
     canStop: canStopBetweenItems(record.spec),
-    // The first items of a copy wait for its files, and no recall frees the items behind them.
+    // The first items of a remote node wait for its files, and no recall frees the items behind them.
     fixed: itemsPerPart ?? (job.fits.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),
     itemsPerSlot,
     burstItems: countBurstItems(state, job),

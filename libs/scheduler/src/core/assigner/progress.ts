@@ -3,8 +3,8 @@ import type { EpochMs } from '@das/kernel';
 import { countJobSlots } from './slots.js';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
-import { countQueued } from './copies/next-parts.js';
-import { countLostSlots, listNodesInPlace } from './conditions/outlook.js';
+import { countQueued } from './remote/next-parts.js';
+import { countLostSlots, listLocalNodes } from './conditions/outlook.js';
 import { countUsableSlots } from './conditions/usable-slots.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 
@@ -35,11 +35,11 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
   return events;
 }
 
-/** The time per item is measured in place, so a slot of a copy counts only with its pace. */
+/** The time per item is measured locally, so a slot of a remote node counts only with its pace. */
 function countEffectiveSlots(state: AssignerState, job: TrackedJob): number {
   const slots = countUsableSlots(state, job);
-  if (job.fits.limited.size === 0 || !job.fits.hasNodeInPlace) return slots;
-  const inPlace = listNodesInPlace(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0);
+  if (job.fits.limited.size === 0 || !job.fits.hasLocalNode) return slots;
+  const inPlace = listLocalNodes(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0);
   return Math.max(Math.min(slots, inPlace), slots - countLostSlots(state, job));
 }
 

@@ -19,7 +19,7 @@ export class AssignerState {
   readonly agenda = new Agenda();
   /** Jobs with a part that a node could run now, in the order in which they get slots. */
   readonly ready = new GroupedQueue<JobId>();
-  /** Slow attempts and second attempts that heartbeats have listed since the last plan. */
+  /** Stragglers and speculative attempts that heartbeats have listed since the last plan. */
   readonly watched = new Map<LiveAttempt, ItemProgress>();
   readonly outbox = new Outbox();
   readonly stopping = new StopConfirmations(this.outbox);

@@ -14,7 +14,7 @@ function findSlots(reason: string): Array<[out: string, slot: number]> {
   return placeAttempts(listSlotAttempts(part, {})).map(({ out, slot }) => [out, slot]);
 }
 
-it('an attempt that a second attempt has outrun gets a slot, even if that slot has run nothing else', () => {
+it('an attempt that a speculative attempt has outrun gets a slot, even if that slot has run nothing else', () => {
   expect(findSlots(outrunReason)).toEqual([
     ['done', 0],
     ['spare', 1],

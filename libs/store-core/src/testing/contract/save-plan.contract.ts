@@ -85,7 +85,7 @@ export function savePlanRules(given: NewScenario): void {
       expect((await s.commit(job, part)).outcome).toBe('committed');
     });
 
-    it('keeps the returns of a part, and whether it had a second attempt', async () => {
+    it('keeps the returns of a part, and whether it had a speculative attempt', async () => {
       const [job, part] = await s.start();
       const refer = (attempt: number) => ({ job, generation: 1, part, attempt, node: node1 });
       const returned = { ended: [{ ...refer(1), reason: 'full', isReturn: true }], attempts: [refer(2)] };

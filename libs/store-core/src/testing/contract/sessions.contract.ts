@@ -3,7 +3,7 @@ import { sessionLimits } from '@das/contracts';
 import type { NewScenario, Scenario } from './scenario.js';
 
 const toHash = (n: number): string => n.toString(16).padStart(64, '0');
-const proof = 'a'.repeat(64);
+const tokenHash = 'a'.repeat(64);
 const otherProof = 'b'.repeat(64);
 
 export function sessionRules(given: NewScenario): void {
@@ -11,17 +11,17 @@ export function sessionRules(given: NewScenario): void {
     let s: Scenario;
     beforeEach(async () => {
       s = await given();
-      await s.store.setClusterToken(proof);
+      await s.store.setClusterToken(tokenHash);
     });
     const start = (n: number, change = {}) =>
-      s.store.startSession({ hash: toHash(n), proof, validMs: sessionLimits.ticketMs, ...change });
+      s.store.startSession({ hash: toHash(n), tokenHash, validMs: sessionLimits.ticketMs, ...change });
     const exists = async (n: number) => (await s.other.findSession({ hash: toHash(n) })).session !== undefined;
     const redeem = async (n: number) =>
       (await (n % 2 ? s.store : s.other).redeemTicket({ ticket: toHash(99), hash: toHash(n) })).session;
 
-    it('start only with the proof of a token, and end when it is replaced', async () => {
+    it('start only with the hash of a token, and end when it is replaced', async () => {
       expect(await start(1)).toMatchObject({ session: { tokenId: 'cluster' } });
-      expect(await start(2, { proof: otherProof })).toEqual({});
+      expect(await start(2, { tokenHash: otherProof })).toEqual({});
       await s.store.setClusterToken(otherProof);
       expect(await exists(1)).toBe(false);
       expect(await exists(2)).toBe(false);

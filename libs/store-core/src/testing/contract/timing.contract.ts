@@ -14,13 +14,13 @@ export function timingRules(given: NewScenario): void {
 
     it('shows how each node takes part in a job with a workspace', async () => {
       const job = await s.create(createJobSpec({ workspace: { id: 'a'.repeat(64), ownNodes: [node1] } }));
-      const [inPlace] = await s.assign(job, [0, 2]);
+      const [local] = await s.assign(job, [0, 2]);
       const copied = await s.assign(job, [2, 3, 5, 10], 1, node2);
-      const commitCopy = (at: number, fetchedBytes: number) =>
+      const commitRemote = (at: number, fetchedBytes: number) =>
         s.commit(job, copied[at]!, { node: node2, more: { timing: { ...timing, fetchedBytes } } });
-      await s.commit(job, inPlace!, { more: { timing } });
-      await Promise.all([commitCopy(0, 2 ** 33), commitCopy(1, 5)]);
-      await commitCopy(2, 0);
+      await s.commit(job, local!, { more: { timing } });
+      await Promise.all([commitRemote(0, 2 ** 33), commitRemote(1, 5)]);
+      await commitRemote(2, 0);
       const left = parseNodeId('node-3');
       const cold = parseNodeId('node-4');
       const reason = { message: 'it reads \u0000', hint: 'Include it' };
@@ -33,7 +33,7 @@ export function timingRules(given: NewScenario): void {
       await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended: [], fits: saved });
       const loaded = await s.other.loadParts({ job, generation: 1 });
       expect(loaded.fits).toEqual([{ node: node1, fit: { kind: 'inPlace' } }, ...fits]);
-      expect((await s.store.getJob({ job, withAccount: true })).account).toEqual({
+      expect((await s.store.getJob({ job, withNodeStatistics: true })).nodeStatistics).toEqual({
         machines: [
           { name: node1, isSubmitter: true, items: 2 },
           { name: node2, items: 8, fetchedBytes: 2 ** 33 + 5 },
@@ -42,16 +42,16 @@ export function timingRules(given: NewScenario): void {
         ],
         causes: [{ kind: 'refused', machines: [left], ...reason }],
       });
-      expect((await s.store.getJob({ job })).account).toBeUndefined();
+      expect((await s.store.getJob({ job })).nodeStatistics).toBeUndefined();
     });
 
-    it('keeps an account for a sandbox job that names hosts', async () => {
+    it('keeps node statistics for a sandbox job that names hosts', async () => {
       const spec = createJobSpec();
       const job = await s.create({ ...spec, options: { ...spec.options, hosts: { [node2]: null } } });
       const [part] = await s.assign(job, [0, 2], 1, node2);
       await s.commit(job, part!, { node: node2, more: { timing, sandbox: 'bwrap', hasHosts: true } });
-      const { account } = await s.store.getJob({ job, withAccount: true });
-      expect(account?.machines).toContainEqual({ name: node2, items: 2 });
+      const { nodeStatistics } = await s.store.getJob({ job, withNodeStatistics: true });
+      expect(nodeStatistics?.machines).toContainEqual({ name: node2, items: 2 });
     });
 
     it('keeps for a new leader where a part has run and may run, also for the rests of the part', async () => {

@@ -119,8 +119,8 @@ export interface MemoryData {
   >;
   /** Tokens by their ID. */
   readonly tokens: Map<string, { readonly hash: string; readonly token: StoredToken }>;
-  /** Sessions and tickets, by their hash. `proof` is the hash of their token. */
-  readonly sessions: Map<string, { readonly proof: string; readonly expiresAt: number }>;
+  /** Sessions and tickets, by their hash. `tokenHash` is the hash of their token. */
+  readonly sessions: Map<string, { readonly tokenHash: string; readonly expiresAt: number }>;
 }
 
 export const createEmptyData = (): MemoryData => ({

@@ -45,15 +45,15 @@ export const admitNode: MemoryOperation<'admitNode'> = (
   return { role };
 };
 
-export const removeNode: MemoryOperation<'removeNode'> = (context, { name, proof }) => {
-  requireAdmin(readToken(context, { hash: proof }));
+export const removeNode: MemoryOperation<'removeNode'> = (context, { name, tokenHash }) => {
+  requireAdmin(readToken(context, { hash: tokenHash }));
   const all = [...context.data.nodes.values()];
   const node = all.findLast((one) => one.name === name);
   const role = checkRemoval(name, node?.role);
   const wasRemoved = node!.isRemoved && !node!.temporary;
   if (role === 'authority') context.data.nodes.delete(node!.natsKey);
   else Object.assign(node!, { isRemoved: true, temporary: undefined });
-  if (node!.invitation !== undefined) revokeToken(context, { proof, id: node!.invitation });
+  if (node!.invitation !== undefined) revokeToken(context, { tokenHash, id: node!.invitation });
   return {
     role,
     ...(wasRemoved && { wasRemoved }),

@@ -5,18 +5,18 @@ import { read as readToken } from './tokens.js';
 export const findSession: MemoryOperation<'findSession'> = (context, { hash }) => {
   const row = context.data.sessions.get(hash);
   if (row === undefined) return {};
-  const token = readToken(context, { hash: row.proof });
+  const token = readToken(context, { hash: row.tokenHash });
   const leftMs = row.expiresAt - context.clock.now();
   return token?.state === 'valid' && leftMs > 0 ? { session: { tokenId: token.id, leftMs } } : {};
 };
 
-export const startSession: MemoryOperation<'startSession'> = (context, { hash, proof, validMs }) => {
+export const startSession: MemoryOperation<'startSession'> = (context, { hash, tokenHash, validMs }) => {
   const { sessions } = context.data;
-  const others = [...sessions].filter(([key, row]) => row.proof === proof && key !== hash);
+  const others = [...sessions].filter(([key, row]) => row.tokenHash === tokenHash && key !== hash);
   others.sort(([, a], [, b]) => b.expiresAt - a.expiresAt);
   for (const [key] of others.slice(sessionLimits.perTokenMax - 1)) sessions.delete(key);
-  if (!sessions.has(hash) && readToken(context, { hash: proof }))
-    sessions.set(hash, { proof, expiresAt: context.clock.now() + validMs });
+  if (!sessions.has(hash) && readToken(context, { hash: tokenHash }))
+    sessions.set(hash, { tokenHash, expiresAt: context.clock.now() + validMs });
   return findSession(context, { hash });
 };
 

@@ -32,8 +32,8 @@ export const findToken: MemoryOperation<'findToken'> = (context, key) => {
 
 export const createToken: MemoryOperation<'createToken'> = (context, request) => {
   const { data, clock } = context;
-  const { id, hash, proof } = request;
-  const admin = requireAdmin(read(context, { hash: proof }));
+  const { id, hash, tokenHash } = request;
+  const admin = requireAdmin(read(context, { hash: tokenHash }));
   if (!data.tokens.has(id) && read(context, { hash }) === undefined)
     data.tokens.set(id, { hash, token: createStoredToken(request, admin, clock.now()) });
   const token = read(context, { hash });
@@ -47,8 +47,8 @@ export const listTokens: MemoryOperation<'listTokens'> = ({ data, clock }) => {
   return { tokens: all.slice(0, listedTokensMax), more: all.length > listedTokensMax };
 };
 
-export const revokeToken: MemoryOperation<'revokeToken'> = (context, { proof, id }) => {
-  requireAdmin(read(context, { hash: proof }));
+export const revokeToken: MemoryOperation<'revokeToken'> = (context, { tokenHash, id }) => {
+  requireAdmin(read(context, { hash: tokenHash }));
   checkRevocable(id);
   const before = read(context, { id });
   const isFirst = before !== undefined && before.state !== 'revoked';

@@ -2,7 +2,7 @@ import {
   type JobCounts,
   type OpenPart,
   formatJobCursor,
-  hasAccount,
+  hasNodeStatistics,
   getOwner,
   limits,
   isJobEnded,
@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { takeOutputPage } from '../../core/pages.js';
-import { createAccount } from '../../ports/account.js';
+import { createNodeStatistics } from '../../ports/node-statistics.js';
 import { listFits } from '../../ports/job-nodes.js';
 import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../../core/parts.js';
 import { takeFittingJson, takeFittingParts, pages } from '../../ports/reply-pages.js';
@@ -107,8 +107,8 @@ export const getJob: MemoryOperation<'getJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);
   if (job === undefined) return {};
   const view = { job: toJobRecord(job, context), counts: toJobCounts(job) };
-  if (request.withAccount !== true || !hasAccount(job.spec)) return view;
-  return { ...view, account: createAccount(view.job, [...job.nodeWork.values()]) };
+  if (request.withNodeStatistics !== true || !hasNodeStatistics(job.spec)) return view;
+  return { ...view, nodeStatistics: createNodeStatistics(view.job, [...job.nodeWork.values()]) };
 };
 
 /** Lists jobs, newest first. */

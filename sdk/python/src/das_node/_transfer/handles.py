@@ -11,7 +11,7 @@ from typing import Any
 
 from das_node.errors import warn
 
-# This variable is only in the proof of a job. So neither the cluster nor a copy gets the key of `multiprocessing`.
+# This variable is only in the workspace manifest of a job. So neither the cluster nor a remote worker gets the key of `multiprocessing`.
 KEY_VARIABLE = 'DAS_MULTIPROCESSING_KEY'
 # The position of a byte that no file has.
 BEYOND_END = 2**62
@@ -20,7 +20,7 @@ _key = ''
 
 
 def describe_key() -> dict[str, str]:
-    """Returns the variable with which workers in place can connect to the managers of this process."""
+    """Returns the variable with which local workers can connect to the managers of this process."""
     from multiprocessing import current_process
 
     return {KEY_VARIABLE: current_process().authkey.hex()}
@@ -32,15 +32,15 @@ def take_key() -> None:
     _key = os.environ.pop(KEY_VARIABLE, '')
 
 
-def reduce_handle(value: Any, is_in_place: bool) -> tuple[Any, ...] | None:
+def reduce_handle(value: Any, is_workspace_job: bool) -> tuple[Any, ...] | None:
     """Returns None for a value that travels as a copy. Raises `TypeError` for a handle that no worker could use."""
     numpy, managers, connection = map(
         sys.modules.get, ('numpy', 'multiprocessing.managers', 'multiprocessing.connection')
     )
     if numpy and type(value) in (numpy.ndarray, numpy.memmap):
-        return _reduce_mapped(numpy, value, is_in_place)
+        return _reduce_mapped(numpy, value, is_workspace_job)
     if managers and isinstance(value, managers.BaseProxy):
-        if not is_in_place:
+        if not is_workspace_job:
             raise TypeError('a sandbox cannot reach the manager of a proxy; use sandbox=False')
         return _rebuild_proxy, value.__reduce__()
     if connection and isinstance(value, connection.Connection):
@@ -50,7 +50,7 @@ def reduce_handle(value: Any, is_in_place: bool) -> tuple[Any, ...] | None:
 
 
 def _rebuild_proxy(rebuild: Callable[..., object], args: tuple[Any, ...]) -> object:
-    """This connects to the manager, so a copy returns the part to the caller's machine."""
+    """This connects to the manager, so a remote worker returns the part to the caller's machine."""
     from multiprocessing import current_process
 
     if _key:
@@ -58,7 +58,7 @@ def _rebuild_proxy(rebuild: Callable[..., object], args: tuple[Any, ...]) -> obj
     return rebuild(*args)
 
 
-def _reduce_mapped(numpy: Any, array: Any, is_in_place: bool) -> tuple[Any, ...] | None:
+def _reduce_mapped(numpy: Any, array: Any, is_workspace_job: bool) -> tuple[Any, ...] | None:
     whole = array
     while isinstance(whole.base, numpy.ndarray):
         whole = whole.base
@@ -69,11 +69,13 @@ def _reduce_mapped(numpy: Any, array: Any, is_in_place: bool) -> tuple[Any, ...]
         or not array.size
     ):
         return None
-    path, is_writable = _find_file(whole) if is_in_place else None, array.flags.writeable
+    path, is_writable = _find_file(whole) if is_workspace_job else None, array.flags.writeable
     if path is None:
         if is_writable:
             reason, step = (
-                ('has no name', 'Map a named file') if is_in_place else ('is outside the sandbox', 'Use sandbox=False')
+                ('has no name', 'Map a named file')
+                if is_workspace_job
+                else ('is outside the sandbox', 'Use sandbox=False')
             )
             warn(
                 f"calls get a copy of a numpy.memmap whose file {reason}, so their writes are lost. {step}, or mode='r'"
@@ -99,7 +101,7 @@ def _map_file(path: str, mode: str, offset: int, size: int, kind: Any, layout: t
     numpy, (shape, dtype, start, strides) = sys.modules['numpy'], layout
     with open(path, f'{mode}b') as file:
         if mode == 'r+':
-            # A copy cannot share memory with the caller. This lock returns the part to the caller's machine.
+            # A remote worker cannot share memory with the caller. This lock returns the part to the caller's machine.
             with suppress(OSError):
                 fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, BEYOND_END)
         whole = numpy.memmap(file, numpy.uint8, mode, offset, (size,))

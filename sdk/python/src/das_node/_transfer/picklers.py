@@ -58,14 +58,14 @@ class CallPickler(Pickler):
     """Pickles functions and arguments. Records the objects, the code and the variables that they need."""
 
     def __init__(
-        self, file: IO[bytes], buffer_callback: Callable[[Any], bool], snapshot: Snapshot, is_in_place: bool
+        self, file: IO[bytes], buffer_callback: Callable[[Any], bool], snapshot: Snapshot, is_workspace_job: bool
     ) -> None:
         super().__init__(file, wire.PROTOCOL, buffer_callback)
         self.objects: list[str] = []
         self.code: list[CodeType] = []
         self.needs: list[Key] = []
         self._snapshot = snapshot
-        self._is_in_place = is_in_place
+        self._is_workspace_job = is_workspace_job
 
     def reducer_override(self, value: Any) -> Any:
         kind = type(value)
@@ -76,12 +76,15 @@ class CallPickler(Pickler):
             # The stored value has the variables as they were at `put`.
             return namespace.load_current_ref, (value._encoded.text, self._require(value._encoded.needs))
         return (
-            self._refer(value) or reduce_handle(value, self._is_in_place) or _reduce_array(value) or self._copy(value)
+            self._refer(value)
+            or reduce_handle(value, self._is_workspace_job)
+            or _reduce_array(value)
+            or self._copy(value)
         )
 
     def _dump_separately(self, value: object) -> bytes:
         file = io.BytesIO()
-        pickler = CallPickler(file, lambda _: True, self._snapshot, self._is_in_place)
+        pickler = CallPickler(file, lambda _: True, self._snapshot, self._is_workspace_job)
         pickler.dump(value)
         self.objects += pickler.objects
         self.code += pickler.code

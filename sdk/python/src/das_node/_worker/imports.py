@@ -1,6 +1,6 @@
 """Makes the imports of a worker agree with those of its client.
 
-In place, the modules of the project have the text that the client has sent, and their real paths in `__file__` and
+In a workspace job, the modules of the project have the text that the client has sent, and their real paths in `__file__` and
 `__path__`. In a sandbox, the versions of the packages are compared.
 """
 

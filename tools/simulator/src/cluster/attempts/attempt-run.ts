@@ -22,7 +22,7 @@ import type { StoreRequest, OperationName, Outcome, Reply, StoreReply } from '..
 import { type JobPlan, isOnce } from '../../workload.js';
 import type { Process } from '../machine.js';
 import type { Output, Worked } from '../site/part-records.js';
-import { Copy, findRefusal, runsOnCopy, takeOver } from './copy.js';
+import { Copy, findRefusal, runsRemotely, takeOver } from './remote-attempt.js';
 
 export const noOutput: Output = { rows: [], raw: new Uint8Array() };
 
@@ -91,7 +91,7 @@ export class AttemptRun {
     if (refusal !== undefined) return this.runAfter(0, () => this.refuse(refusal));
     const begin = (recorded: Worked | undefined): void =>
       recorded === undefined ? this.#startWorker(Worker) : this.runAfter(0, () => this.#store(recorded));
-    if (!runsOnCopy(this)) return begin(takeOver(this));
+    if (!runsRemotely(this)) return begin(takeOver(this));
     this.#copy = new Copy(this);
     this.#copy.fetch(begin);
   }
@@ -111,7 +111,7 @@ export class AttemptRun {
   }
   finishEarly(): void {
     if (this.stopped || this.#hasFinished) return;
-    // A copy cannot separate the files of the interrupted item.
+    // A remote node cannot separate the files of the interrupted item.
     if (this.#copy !== undefined && !isOnce(this.spec)) this.giveBack('abandoned');
     else this.#work?.finishEarly?.();
   }
@@ -169,7 +169,7 @@ export class AttemptRun {
     });
   }
 
-  /** Handles the result of the worker. A copy first returns its files. */
+  /** Handles the result of the worker. A remote node first returns its files. */
   handleResult(worked: Worked): void {
     if (this.#copy === undefined) this.#store(worked);
     else {

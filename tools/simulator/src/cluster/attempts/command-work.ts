@@ -11,7 +11,7 @@ import { computeOutput, crashed } from './map-work.js';
 /** Time between two calls of the file system (ms). It is long, so that faults happen between them. */
 const stepMs = 3;
 
-/** A command in place. It takes the steps that `planRecovery` lists, and its items have effects. */
+/** A workspace command. It takes the steps that `planRecovery` lists, and its items have effects. */
 export class CommandWork implements Work {
   readonly #workspace: Workspace;
   readonly #journal: JournalFile;
@@ -27,7 +27,7 @@ export class CommandWork implements Work {
   constructor(private readonly run: AttemptRun) {
     const { cluster, plan, assignment, executor } = run;
     const { tries, from } = assignment;
-    // The other nodes in place reach the files over a network file system.
+    // The nodes on shared storage reach the files over a network file system.
     const isFlushed = executor.process.name !== submitterNode;
     this.#workspace = cluster.site.openWorkspace(plan);
     this.#journal = this.#workspace.journals.create(toAttemptKey(assignment), assignment, isFlushed);

@@ -1,4 +1,4 @@
-import { type ItemFailure, limits, findTimeSlice, isSecondAttempt } from '@das/contracts';
+import { type ItemFailure, limits, findTimeSlice, isSpeculative } from '@das/contracts';
 import {
   MapRows,
   PairRows,
@@ -10,7 +10,7 @@ import {
 } from '@das/executor-core';
 import type { Output } from '../site/part-records.js';
 import type { AttemptRun, Work } from './attempt-run.js';
-import { runsOnCopy } from './copy.js';
+import { runsRemotely } from './remote-attempt.js';
 import {
   chooseBucket,
   encodeText,
@@ -108,13 +108,13 @@ export class MapWork implements Work {
       this.#endsMs.push((ms += plan.msPerItem + this.#findDelayMs(until)));
     this.run.runAfter(ms, () => this.#end(until, mayStart()));
     const recallMs = Math.max(runMs, (this.#endsMs.at(-2) ?? 0) + blockedMs);
-    if (recallMs < ms && !runsOnCopy(this.run)) this.run.runAfter(recallMs, () => this.#recall(until - 1, recallMs));
+    if (recallMs < ms && !runsRemotely(this.run)) this.run.runAfter(recallMs, () => this.#recall(until - 1, recallMs));
   }
 
-  /** An item is slow only in its first try. An odd item is quick in a second attempt, so that each of the two attempts can win. */
+  /** An item is slow only in its first try. An odd item is quick in a speculative attempt, so that each of the two attempts can win. */
   #findDelayMs(item: number): number {
     const { assignment } = this.run;
-    return assignment.tries > 0 || (isSecondAttempt(assignment) && item % 2 === 1)
+    return assignment.tries > 0 || (isSpeculative(assignment) && item % 2 === 1)
       ? 0
       : (this.run.plan.delaysMs?.get(item) ?? 0);
   }

@@ -10,7 +10,7 @@ import type { NodeKind, SimulationOptions } from '../options.js';
 import type { SimStore } from '../store.js';
 import { Workspace } from './workspace.js';
 
-/** The kinds of the other nodes, in turn. Most machines that people add run a copy. */
+/** The kinds of the other nodes, in turn. Most machines that people add are remote nodes. */
 const otherKinds: readonly NodeKind[] = ['copy', 'copy', 'inPlace', 'copy', 'unable'];
 const callOptions = { timeoutMs: 10_000, tryMs: 1_000 };
 
@@ -46,7 +46,7 @@ export class Site {
     for (const { journals } of this.#workspaces.values()) journals.cutPower(this.cluster.rng);
   }
 
-  /** Records that the items of an assignment may start in place. The leader must assume so, unless it has asked for a copy. */
+  /** Records that the items of an assignment may start locally. The leader must assume so, unless it has asked for remote execution. */
   recordAssignment(assignment: Assignment): void {
     const plan = this.cluster.requirePlan(assignment.job);
     if (plan.hasEffects === true && assignment.copy === undefined) this.openWorkspace(plan).bind(assignment);
@@ -97,7 +97,7 @@ export class Site {
   }
 
   /**
-   * Lets the file service call `serve` for a copy, possibly more than once. `done` gets `staleAttempt` if the part has moved, and undefined
+   * Lets the file service call `serve` for a remote node, possibly more than once. `done` gets `staleAttempt` if the part has moved, and undefined
    * if the service does not answer.
    */
   ask(caller: Process, ref: AttemptRef, serve: () => void, done: (reply?: 'done' | 'staleAttempt') => void): void {

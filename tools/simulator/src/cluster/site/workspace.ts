@@ -12,9 +12,9 @@ export const listItems = (ranges: readonly Range[]): number[] =>
 export class Workspace {
   readonly journals = new JournalFolder();
   readonly records = new PartRecords();
-  /** The items that a copy must leave to the nodes in place: they may have started there, or have failed on a copy. */
+  /** The items that a remote node must leave to the local nodes: they may have started there, or have failed remotely. */
   readonly bound = new Set<number>();
-  /** The copies on which an item has failed, or which have refused one. They may have left the job. */
+  /** The remote nodes on which an item has failed, or which have refused one. They may have left the job. */
   readonly suspects = new Set<NodeId>();
   readonly #started = new Set<number>();
   readonly #ended = new Set<number>();
@@ -63,15 +63,15 @@ export class Workspace {
     this.checker.fail('a part that is taken back changes no file', toAttemptKey(assignment));
   }
 
-  /** A copy reads no journal, so it must not run an item that has started. */
+  /** A remote node reads no journal, so it must not run an item that has started. */
   checkCopy(range: Range): void {
     const item = listItems([range]).find((one) => this.#started.has(one) && !this.#excused.has(one));
     if (item !== undefined)
-      this.checker.fail('no copy runs an item that has started in place', `${this.job} item ${item}`);
+      this.checker.fail('no remote worker runs an item that has started locally', `${this.job} item ${item}`);
   }
 
-  /** Records a part of a copy, and makes the changes of its finished items. Returns false if the attempt is fenced. */
-  applyCopy(assignment: Assignment, worked: Worked, executor: Process): boolean {
+  /** Records a part of a remote node, and makes the changes of its finished items. Returns false if the attempt is fenced. */
+  applyRemoteChanges(assignment: Assignment, worked: Worked, executor: Process): boolean {
     if (!this.records.record(assignment, worked)) return false;
     if (this.takenBack.get(toAttemptKey(assignment)) === executor) this.#failTakeBack(assignment);
     this.#appliers.set(toAttemptKey(assignment), executor);

@@ -78,7 +78,7 @@ export class NodeChooser {
 }
 
 /**
- * Returns the nodes of the submitter if another node has refused or needed a copy. In a cluster with many such nodes, a returned part would otherwise
+ * Returns the nodes of the submitter if another node has refused or can run the job only remotely. In a cluster with many such nodes, a returned part would otherwise
  * try one after the other.
  */
 const listPreferred = (job: TrackedJob): readonly NodeId[] => (job.fits.limited.size > 0 ? listOwnNodes(job) : []);
@@ -105,8 +105,8 @@ function findBestNode(
     if (findRoom(node, job, part) !== 'fits') continue;
     let score = countFree(node) / node.slots;
     if (listPreferred(job).includes(node.node)) score += 1;
-    // A node that rejected the job or needs a copy receives a part only if no other node has a free slot.
-    if (isHeld(job.fits.get(node.node)) || job.fits.getCopyUse(node.node) === 'trial') score -= 1;
+    // A node that rejected the job or can run it only remotely receives a part only if no other node has a free slot.
+    if (isHeld(job.fits.get(node.node)) || job.fits.getRemoteUse(node.node) === 'trial') score -= 1;
     else if (isStep(part) && node.node === job.record.spec.contact) score += 1_000;
     // If nodes are equal, an open job uses its contact node. That node can then start single items without the leader.
     else if (getOpenInput(job.record.spec) && node.node === job.record.spec.contact) score += 0.001;

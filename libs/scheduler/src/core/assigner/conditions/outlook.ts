@@ -7,42 +7,42 @@ import type { LiveAttempt, TrackedNode } from '../tracker/tracked-node.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedPart } from '../tracker/job-parts.js';
 
-/* Decides whether a copy would make a job end sooner (ADR 110). */
+/* Decides whether a remote node would make a job end sooner (ADR 110). */
 
 /** A first part below this age says nothing about its items, because it includes the start of its worker (ms). */
 const ageMsMin = 200;
-/** Share of the expected work of a job that the submitter may spend on copies that finish nothing. */
+/** Share of the expected work of a job that the submitter may spend on remote nodes that finish nothing. */
 const wasteShare = 0.03;
 /** Number of cold nodes that fetch at the same time. They share the link and the processor of the submitter. */
 const coldNodesMax = 2;
 /** After this time, a node that still fetches no longer delays other nodes (ms). Its own link is probably the limit. */
 const turnMs = 10_000;
 
-export const listCopies = ({ nodes }: AssignerState, { fits }: TrackedJob): TrackedNode[] =>
-  [...fits.limited.keys()].flatMap((name) => (fits.isCopy(name) ? (nodes.get(name) ?? []) : []));
+export const listRemoteNodes = ({ nodes }: AssignerState, { fits }: TrackedJob): TrackedNode[] =>
+  [...fits.limited.keys()].flatMap((name) => (fits.isRemote(name) ? (nodes.get(name) ?? []) : []));
 
 export const listAttemptsOn = ({ live }: TrackedNode, { record }: TrackedJob): LiveAttempt[] =>
   [...live.values()].filter(({ ref }) => ref.job === record.spec.job);
 
-export function listNodesInPlace({ nodes }: AssignerState, { record, fits }: TrackedJob): TrackedNode[] {
+export function listLocalNodes({ nodes }: AssignerState, { record, fits }: TrackedJob): TrackedNode[] {
   const names = new Set<NodeId>([...(record.spec.workspace?.ownNodes ?? []), ...fits.inPlace]);
   return [...names].flatMap((name) => nodes.get(name) ?? []).filter(({ draining, drained }) => !draining && !drained);
 }
 
-/** Records the start of an attempt, and returns its fields that concern copies. */
-export function beginCopyAttempt(job: TrackedJob, { copy }: TrackedPart, node: NodeId, now: number) {
+/** Records the start of an attempt, and returns its fields that concern remote nodes. */
+export function beginRemoteAttempt(job: TrackedJob, { copy }: TrackedPart, node: NodeId, now: number) {
   const isFetching = job.fits.isFetching(node);
   if (copy === undefined) job.fits.placedAt = now;
   job.progress.isDue ||= isFetching;
   return { copy, isFetching, waitsForFiles: isFetching, isQueued: false };
 }
 
-/** Returns the number of items that wait, and that a copy may run. */
+/** Returns the number of items that wait, and that a remote node may run. */
 export const countWaitingItems = ({ record, pending }: TrackedJob): number =>
   record.items - record.cut + pending.portableItems;
 
 /**
- * Items that have waited for some time will probably wait as long again. This covers a wrong estimate, and slots in place that other jobs
+ * Items that have waited for some time will probably wait as long again. This covers a wrong estimate, and local slots that other jobs
  * occupy.
  */
 export function assessOutlook(state: AssignerState, job: TrackedJob, now: number): Outlook {
@@ -50,16 +50,16 @@ export function assessOutlook(state: AssignerState, job: TrackedJob, now: number
   const { msPerItem } = job.times;
   const stallMs = now - Math.max(fits.waitingSince ?? now, fits.placedAt);
   const itemMs = msPerItem ?? (stallMs < ageMsMin ? 0 : stallMs / (record.spec.options.itemsPerSlot ?? 1));
-  const slots = listNodesInPlace(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0) || 1;
+  const slots = listLocalNodes(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0) || 1;
   const rounds = countWaitingItems(job) / slots;
   const backlogMs = Math.max(rounds * itemMs, stallMs);
   const wasteMsMax = wasteShare * Math.max(record.items * itemMs, stallMs);
   return {
-    // The running items in place are half done on average.
+    // The running local items are half done on average.
     leftMs: Math.max((Math.ceil(rounds) + 0.5) * itemMs, stallMs),
     wasteMsMax,
     hasBacklog: backlogMs >= backlogMsMin,
-    wantsColdCopy: backlogMs >= backlogMsMin && fits.wastedMs < wasteMsMax,
+    wantsColdNode: backlogMs >= backlogMsMin && fits.wastedMs < wasteMsMax,
     admitsColdNode: record.spec.command?.once === true || admitsColdNode(state, job, now),
   };
 }
@@ -69,7 +69,7 @@ function admitsColdNode(state: AssignerState, job: TrackedJob, now: number): boo
   const isInTurn = ({ waitsForFiles, sentAt }: LiveAttempt): boolean => waitsForFiles && now - sentAt < turnMs;
   let fetching = 0;
   let served = 0;
-  for (const node of listCopies(state, job)) {
+  for (const node of listRemoteNodes(state, job)) {
     const isCold = job.fits.isFetching(node.node);
     if (isCold && listAttemptsOn(node, job).some(isInTurn)) fetching += 1;
     else if (!isCold || job.attempts.countOn(node.node) > 0) served += 1;
@@ -77,10 +77,10 @@ function admitsColdNode(state: AssignerState, job: TrackedJob, now: number): boo
   return fetching < Math.max(coldNodesMax, served);
 }
 
-/** Returns how many slots the copies lose by their waits. A cold copy loses all, because nothing is known about its pace. */
+/** Returns how many slots the remote nodes lose by their waits. A cold remote node loses all, because nothing is known about its pace. */
 export function countLostSlots(state: AssignerState, job: TrackedJob): number {
   const { fits } = job;
-  const usable = listCopies(state, job).filter(({ node }) =>
+  const usable = listRemoteNodes(state, job).filter(({ node }) =>
     ['needsCopy', 'coldCopy', 'warmCopy'].includes(fits.get(node).kind),
   );
   return usable.reduce(

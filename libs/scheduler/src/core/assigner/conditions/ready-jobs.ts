@@ -59,7 +59,7 @@ const findNextPortable = (job: TrackedJob): TrackedPart | undefined =>
 
 /** Returns the pending part that the node gets next. Returns undefined if it gets a new part. */
 export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | undefined {
-  if (job.fits.getCopyUse(node) !== 'trial' || isSerial(job)) return findNextPending(job);
+  if (job.fits.getRemoteUse(node) !== 'trial' || isSerial(job)) return findNextPending(job);
   // A new part for such a node is small, so few items wait while the node fetches.
   return job.fits.isFetching(node) && canCut(job) ? undefined : findNextPortable(job);
 }

@@ -106,7 +106,7 @@ describe('the repair of a range', () => {
     expect(cluster.state.jobs.get(job)?.pending.size).toBe(0);
   });
 
-  it('keeps the children of a part in place', () => {
+  it('keeps the children of a part local', () => {
     answer(refuse(), [openPart('map', 6, 10, { pin: {} })]);
     expect(cluster.state.jobs.get(job)!.parts.get(openPart('map', 6, 10).part)?.pin).toEqual({});
   });

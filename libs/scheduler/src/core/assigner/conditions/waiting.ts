@@ -14,7 +14,7 @@ import {
 } from '../fit/sentences.js';
 import { isHeld } from '../tracker/fit-transitions.js';
 import { awaitsNewNodes, findAbsentPlace } from '../fit/verdict.js';
-import { listAttemptsOn, listCopies } from './outlook.js';
+import { listAttemptsOn, listRemoteNodes } from './outlook.js';
 import { type Room, countHostRoom, findRoom, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
@@ -23,7 +23,7 @@ import { isHalted } from '../failed-items.js';
 
 /** Names the nodes whose attempts mostly wait for files that they fetch. Returns undefined if no node waits. */
 function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undefined {
-  const attempts = listCopies(state, job).flatMap((node) => listAttemptsOn(node, job));
+  const attempts = listRemoteNodes(state, job).flatMap((node) => listAttemptsOn(node, job));
   const fetching = attempts.filter(
     ({ waitsForFiles, onCopy, node }) => waitsForFiles && ((onCopy?.bytes ?? 0) > 0 || job.fits.isFetching(node)),
   );
@@ -123,10 +123,12 @@ function isAtRate({ record, attempts, times: { msPerItem = Infinity } }: Tracked
   return rate !== undefined && attempts.count * calculateStartGapMs(rate) >= rateShare * msPerItem;
 }
 
-/** Returns whether the job has only copies, and all that have not left wait for the file service. */
+/** Returns whether the job has only remote nodes, and all that have not left wait for the file service. */
 function awaitsFiles({ nodes }: AssignerState, { fits }: TrackedJob): boolean {
-  const copies = fits.hasNodeInPlace ? [] : [...fits.limited].flatMap(([node, fit]) => (nodes.has(node) ? [fit] : []));
-  return copies.some(lacksFiles) && copies.every((fit) => 'reason' in fit);
+  const remoteNodes = fits.hasLocalNode
+    ? []
+    : [...fits.limited].flatMap(([node, fit]) => (nodes.has(node) ? [fit] : []));
+  return remoteNodes.some(lacksFiles) && remoteNodes.every((fit) => 'reason' in fit);
 }
 
 function hasNode({ nodes }: AssignerState, job: TrackedJob, now: number): boolean {
@@ -147,7 +149,7 @@ function explainSlots(state: AssignerState, job: TrackedJob, { priorities, now }
   const slots = countOfferedSlots(state, job);
   const { record, attempts, fits } = job;
   const withheld = listWithheld(state, job, now).filter((node) => takesWork(job, node));
-  if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getCopyUse(node) === 'trial')) {
+  if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getRemoteUse(node) === 'trial')) {
     const own = findAbsentPlace(state, job, now);
     const text = 'Only your machine can run its next items, and all slots there are busy.';
     return own === undefined ? { code: 'slots', text, used: Math.ceil(attempts.slots) } : describeReturn(job, [own]);

@@ -59,21 +59,21 @@ function acceptsPart({ fits }: TrackedJob, node: TrackedNode, now: number): bool
 /** With `-j1`, an item can depend on the one before it, so no part may pass another. */
 export const isSerial = ({ record }: TrackedJob): boolean => record.spec.options.concurrency === 1;
 
-/** Returns whether a copy must leave the waiting parts to other nodes. */
+/** Returns whether a remote node must leave the waiting parts to other nodes. */
 function givesWay(job: TrackedJob, { node, slots }: TrackedNode): boolean {
   const { fits, parts, attempts, pending } = job;
   const { msPerItem = 0 } = job.times;
   const { outlook, scores } = fits;
   if (fits.isFetching(node) && attempts.countOn(node) === 0 && !outlook.admitsColdNode) return true;
-  if (fits.getCopyUse(node) !== 'trial') return false;
+  if (fits.getRemoteUse(node) !== 'trial') return false;
   if (isSerial(job) && pending.peek(false) !== pending.peekPortable()) return true;
   // Without the limit of suspicions, a node that fails every item would pin all parts of the job.
   if (fits.hasOnlyPinnedWork || (parts.suspicions.get(node) ?? 0) >= slots) return true;
-  // The last items stay in place if one of them would end later on the copy than all of them in place.
-  return fits.isFetching(node) ? !outlook.wantsColdCopy : msPerItem / (scores.getPace(node) ?? 1) > outlook.leftMs;
+  // The last items stay local if one of them would end later on the remote node than all of them would locally.
+  return fits.isFetching(node) ? !outlook.wantsColdNode : msPerItem / (scores.getPace(node) ?? 1) > outlook.leftMs;
 }
 
-/** Like {@link canAssign}, but also true for a copy that gives way. */
+/** Like {@link canAssign}, but also true for a remote node that gives way. */
 export const canRun = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
   isPlacedOn(job, node) && acceptsPart(job, node, now);
 

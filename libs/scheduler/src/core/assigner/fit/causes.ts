@@ -1,10 +1,10 @@
-import { type Cause, type Failure, type RefusalTopic, accountLimits, hasAccount } from '@das/contracts';
+import { type Cause, type Failure, type RefusalTopic, nodeStatisticsLimits, hasNodeStatistics } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { toStoredFit } from '../tracker/fit-transitions.js';
 
-/* The leader records for the account of a job why a node has not run an item, at the moment when it sees the cause (ADR 123). */
+/* The leader records in the node statistics of a job why a node has not run an item, at the moment when it sees the cause (ADR 123). */
 
 /** Lets the next plan store the state and the causes of a node. */
 export function saveFit(state: AssignerState, { record, fits }: TrackedJob, node: NodeId): void {
@@ -21,13 +21,13 @@ export function saveFit(state: AssignerState, { record, fits }: TrackedJob, node
 export function recordCause(state: AssignerState, job: TrackedJob, node: NodeId, cause: Cause): void {
   const known = job.fits.causes.get(node) ?? [];
   const alike = known.filter(({ kind }) => kind === cause.kind);
-  if (!hasAccount(job.record.spec) || alike.length >= accountLimits.causesPerKindMax) return;
+  if (!hasNodeStatistics(job.record.spec) || alike.length >= nodeStatisticsLimits.causesPerKindMax) return;
   if (alike.some(({ topic }) => topic === cause.topic)) return;
   job.fits.causes.set(node, [...known, cause]);
   saveFit(state, job, node);
 }
 
-const shorten = (text: string): string => text.slice(0, accountLimits.textChars);
+const shorten = (text: string): string => text.slice(0, nodeStatisticsLimits.textChars);
 
 /** Returns the cause for a text of a node. */
 export const toRefusal = ({ message, hint }: Pick<Failure, 'message' | 'hint'>, topic?: RefusalTopic): Cause => ({
@@ -53,7 +53,7 @@ export const toDelay = (topic: Delay): Cause => ({ kind: 'unused', topic, messag
 
 export const lostNode: Cause = { kind: 'lost', topic: '', message: 'the connection was lost' };
 
-export const slowCopy: Cause = {
+export const slowRemote: Cause = {
   kind: 'slow',
   topic: '',
   message: 'getting ready and fetching your files took too long, so your machine took the items back',

@@ -74,7 +74,7 @@ describe('an own node with 4 slots and a reserved host with 8', () => {
   });
 });
 
-describe('a job in place without a slot on its own node', () => {
+describe('a workspace job without a slot on its own node', () => {
   it('waits for each of its hosts, and gives it work with its first heartbeat', () => {
     report('own', 1);
     submit({ hosts: { own: 0, a: null, b: null } }, { workspace });

@@ -16,7 +16,7 @@ import type { LiveAttempt } from '../tracker/tracked-node.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
 import { recordCause, saveFit, toDelay, toRefusal } from './causes.js';
-import { describeChange, describeDisproof, describeStrikes, unnamedCopy } from './sentences.js';
+import { describeChange, describeDisproof, describeStrikes, unnamedRemoteNode } from './sentences.js';
 import { type FitEvent, isExcluded, isHeld, moveFit, toStoredFit, untried } from '../tracker/fit-transitions.js';
 
 /* Turns the reports of nodes into events for the table of transitions. */
@@ -26,8 +26,8 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   const { fits, record } = job;
   const before = fits.get(node);
   const moved = moveFit(before, event, now);
-  const isInPlace = getMode(record.spec) === 'inPlace';
-  const after = moved.kind === 'inPlace' && !isInPlace ? untried : moved;
+  const isLocal = getMode(record.spec) === 'workspace';
+  const after = moved.kind === 'inPlace' && !isLocal ? untried : moved;
   if (after === before) return;
   const note = describeChange(job, node, before, after);
   if (note !== undefined) state.outbox.notify(job.record.spec.job, note);
@@ -39,9 +39,9 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   const fit = toStoredFit(after);
   // The job itself names the nodes of the submitter. So a job on one machine needs no further write.
   const isKnown = fit.kind === toStoredFit(before).kind || (fit.kind === 'inPlace' && listOwnNodes(job).includes(node));
-  if (isInPlace && !isKnown) saveFit(state, job, node);
+  if (isLocal && !isKnown) saveFit(state, job, node);
   // Each strike has its own cause. A pause can end, so it only explains a node that does nothing.
-  if (isExcluded(after) && event.kind !== 'struckOut' && !isExcluded(before) && after.reason !== unnamedCopy)
+  if (isExcluded(after) && event.kind !== 'struckOut' && !isExcluded(before) && after.reason !== unnamedRemoteNode)
     recordCause(state, job, node, toRefusal(after.reason));
   if (after.kind === 'paused') recordCause(state, job, node, toDelay(after.cause === 'returns' ? 'returned' : 'files'));
 }
@@ -78,8 +78,8 @@ const provenAfterMs = { files: 120_000, storage: 60_000, client: 10_000, returns
 /** Returns whether an attempt in a heartbeat shows that its node runs the job. It must be past the wait for the cause of a pause. */
 export function showsRun({ fits }: TrackedJob, { node, copy }: LiveAttempt, attempt: NodeAttempt): boolean {
   const fit = fits.get(node);
-  // The node has restarted since the assignment. Only the commit tells whether it has used the copy.
-  if (copy !== undefined && !fits.isCopy(node)) return false;
+  // The node has restarted since the assignment. Only the commit tells whether it has run the part remotely.
+  if (copy !== undefined && !fits.isRemote(node)) return false;
   return attempt.items > 0 || attempt.runningMs > (isHeld(fit) ? provenAfterMs[fit.cause] : 0);
 }
 
@@ -88,9 +88,9 @@ type Run = Pick<CommittedAttempt, 'node' | 'attempt' | 'isOnCopy'>;
 /** Records that an attempt runs or was committed. */
 export function recordRun(state: AssignerState, job: TrackedJob, { node, attempt, isOnCopy }: Run, now: number): void {
   job.fits.recordRun(now);
-  if (isOnCopy === true && mayUseCopies(job)) {
+  if (isOnCopy === true && mayUseRemoteNodes(job)) {
     job.fits.scores.clearStrikes(node);
-    applyFit(state, job, node, { kind: 'committedCopy', epoch: getEpoch(state, node) }, now);
+    applyFit(state, job, node, { kind: 'committedRemotely', epoch: getEpoch(state, node) }, now);
   }
   applyFit(state, job, node, { kind: 'ran', attempt: toAttemptKey(attempt) }, now);
 }
@@ -106,7 +106,7 @@ function addStrike(
     applyFit(state, job, live.node, { kind: 'struckOut', reason: describeStrikes(reason) }, now);
 }
 
-/** Compares the commit of an open part with its failure on a copy. A success is a strike, and the same exit code is a confirmation. */
+/** Compares the commit of an open part with its remote failure. A success is a strike, and the same exit code is a confirmation. */
 export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: CommittedAttempt, now: number): void {
   const { pin: { suspicion } = {}, tries, former } = job.parts.get(commit.attempt.part)!;
   if (suspicion === undefined || commit.isOnCopy === true) return;
@@ -128,7 +128,7 @@ export const hasOtherNode = ({ nodes }: AssignerState, job: TrackedJob, node: No
   });
 
 /** Returns whether a node has ignored the field `copy`. Its return must count, because it could repeat without end. */
-export function ignoresCopyUse({ copy, ref }: LiveAttempt, { code }: Failure): boolean {
+export function ignoresRemoteUse({ copy, ref }: LiveAttempt, { code }: Failure): boolean {
   if (code === 'COPY_NEEDED') return copy !== undefined;
   return (
     copy === 'final' &&
@@ -136,13 +136,13 @@ export function ignoresCopyUse({ copy, ref }: LiveAttempt, { code }: Failure): b
   );
 }
 
-const copyCodes = ['COPY_NEEDED', 'COPY_REFUSED', 'COPY_FAILED', 'FILES_UNAVAILABLE'];
+const remoteCodes = ['COPY_NEEDED', 'COPY_REFUSED', 'COPY_FAILED', 'FILES_UNAVAILABLE'];
 const pauseCauses: Partial<Record<string, 'storage' | 'client'>> = {
   OBJECTS_UNAVAILABLE: 'storage',
   CLIENT_ABSENT: 'client',
 };
 
-/** Handles a part that its node cannot run. Returns a pin if other copies would fail in the same way. */
+/** Handles a part that its node cannot run. Returns a pin if other remote nodes would fail in the same way. */
 export function recordRefusal(
   state: AssignerState,
   job: TrackedJob,
@@ -155,21 +155,21 @@ export function recordRefusal(
   const apply = (event: FitEvent): undefined => void applyFit(state, job, node, event, now);
   if (code === 'WORKSPACE_UNAVAILABLE') {
     apply({ kind: 'lackedWorkspace', reason });
-    return job.fits.isCopy(node) ? {} : undefined;
+    return job.fits.isRemote(node) ? {} : undefined;
   }
-  if (!copyCodes.includes(code)) return apply({ kind: 'blocked', cause: pauseCauses[code] ?? 'refusal', reason });
-  if (!mayUseCopies(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedCopy });
-  apply({ kind: 'neededCopy', epoch: getEpoch(state, node) });
+  if (!remoteCodes.includes(code)) return apply({ kind: 'blocked', cause: pauseCauses[code] ?? 'refusal', reason });
+  if (!mayUseRemoteNodes(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedRemoteNode });
+  apply({ kind: 'neededRemote', epoch: getEpoch(state, node) });
   if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
-  // A final copy returns only conflicts, and the job may have no other node.
+  // A remote node whose results are final returns only conflicts, and the job may have no other node.
   if (code === 'COPY_REFUSED' && live.copy !== 'final') addStrike(state, job, live, reason, now);
   const suspicion = { node, item, exitCode, message: message.slice(0, limits.suspicionChars) };
   return code === 'COPY_FAILED' ? { suspicion } : code === 'COPY_REFUSED' ? {} : undefined;
 }
 
-const mayUseCopies = ({ record: { spec } }: TrackedJob): boolean =>
+const mayUseRemoteNodes = ({ record: { spec } }: TrackedJob): boolean =>
   spec.workspace?.mayCopy === true && (spec.command?.once !== true || namesNodes(spec.options.placement));
 
-/** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays in place, where it finds them. */
-export const mayHaveRunInPlace = (job: TrackedJob, { node, copy }: LiveAttempt): boolean =>
-  mayUseCopies(job) && copy === undefined && !job.fits.isCopy(node) && job.fits.get(node).kind !== 'unable';
+/** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays local, where it finds them. */
+export const mayHaveRunLocally = (job: TrackedJob, { node, copy }: LiveAttempt): boolean =>
+  mayUseRemoteNodes(job) && copy === undefined && !job.fits.isRemote(node) && job.fits.get(node).kind !== 'unable';

@@ -11,7 +11,7 @@ import { defaultAssignerConfig } from '../config.js';
 
 /*
  * Runs the files in testdata with the real scheduler and the store in memory. A file has commands, each followed by `----` and its output.
- * `UPDATE_TRANSCRIPTS=1` rewrites the outputs; review them like code. The node `own` is the submitter's. Nodes named `lab…` need a copy.
+ * `UPDATE_TRANSCRIPTS=1` rewrites the outputs; review them like code. The node `own` is the submitter's. Nodes named `lab…` are remote.
  */
 
 const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayCopy: true };
@@ -20,7 +20,7 @@ const job = spec.job;
 const noBytes = new Uint8Array();
 const toRef = ({ generation, part, attempt }: Assignment) => ({ job, generation, part, attempt });
 const refusals: Record<string, Failure> = {
-  'no-proof': { code: 'WORKSPACE_UNAVAILABLE', message: 'no proof', hint: 'Use --sandbox' },
+  'no-manifest': { code: 'WORKSPACE_UNAVAILABLE', message: 'no manifest', hint: 'Use --sandbox' },
   'private-file': { code: 'COPY_REFUSED', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' },
   'item-failed': { code: 'COPY_FAILED', message: 'SIGILL: illegal instruction' },
   'no-files': { code: 'FILES_UNAVAILABLE', message: 'no answer' },
@@ -177,11 +177,11 @@ class Cluster {
   #receive(name: NodeId, assignments: readonly Assignment[]): void {
     const node = this.#nodes.get(name)!;
     const needsCopy = name.startsWith('lab') && assignments[0]!.copy === undefined;
-    const how = needsCopy ? ', and needs a copy' : assignments[0]!.copy ? ` (${assignments[0]!.copy})` : '';
+    const how = needsCopy ? ', and needs remote execution' : assignments[0]!.copy ? ` (${assignments[0]!.copy})` : '';
     this.output.push(`${name} gets ${assignments.map(({ part }) => part).join(' ')}${how}`);
     if (node.isCut) return;
     if (!needsCopy) return void node.running.push(...assignments);
-    const incompatible = { code: 'COPY_NEEDED', message: 'no proof' };
+    const incompatible = { code: 'COPY_NEEDED', message: 'no manifest' };
     for (const one of assignments) this.#report(name, one, { outcome: 'abandoned', unstarted: true, incompatible });
   }
 }

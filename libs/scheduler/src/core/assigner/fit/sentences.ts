@@ -17,7 +17,7 @@ import { awayMs } from '../config.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isOffLimits, listOwnNodes } from './admission.js';
-import { repeatsMax } from '../tracker/copy-scores.js';
+import { repeatsMax } from '../tracker/remote-scores.js';
 import type { Refusal, Verdict } from '../tracker/job-fits.js';
 import { type Fit, isHeld, returnsMax } from '../tracker/fit-transitions.js';
 
@@ -26,9 +26,9 @@ import { type Fit, isHeld, returnsMax } from '../tracker/fit-transitions.js';
 /** Maximum number of lost nodes in a note. */
 const listedNodesMax = 5;
 
-export const unnamedCopy: Failure = {
+export const unnamedRemoteNode: Failure = {
   code: 'WORKSPACE_UNAVAILABLE',
-  message: 'it has only a copy of your files, which a command uses only if --node names the node',
+  message: 'it does not share your files, and a command runs remotely only if --node names the node',
 };
 
 export const describeDisproof = ({ item, message }: NonNullable<Pin['suspicion']>): Failure => ({
@@ -55,7 +55,7 @@ export const lacksClient = (fit: Fit): boolean => isHeld(fit) && fit.cause === '
 export const describeMissingClient = ({ record }: TrackedJob): string =>
   `It starts no item without contact to its client. If that has ended, run das retry ${record.spec.job} on its machine.`;
 
-/** Returns the note for a pause or a refusal that is about to begin. The account explains the nodes that leave a job. */
+/** Returns the note for a pause or a refusal that is about to begin. The node statistics explain the nodes that leave a job. */
 export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after: Fit): string | undefined {
   if (!isHeld(after)) return undefined;
   const { cause, returns, reason } = after;

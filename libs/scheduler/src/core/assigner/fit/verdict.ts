@@ -15,7 +15,7 @@ const firstHeartbeatsMs = 2_000;
 const newRefusalsMax = 3;
 /** Pause between two checks of a job that waits (ms). No event reports that an allocator has ended or a node is drained. */
 const reviewMs = 1_000;
-/** Pause between two checks of a job with copies (ms). It is short while the age of the first items decides whether a copy starts. */
+/** Pause between two checks of a job with remote nodes (ms). It is short while the age of the first items decides whether a remote node starts. */
 const copyReviewMs = { first: 80, later: 400 };
 
 /** Lets a job that no available node can run wait or fail. Its clients get one note each time it begins to wait. */
@@ -40,8 +40,8 @@ function dropRefusalNotes({ outbox }: AssignerState, { record }: TrackedJob, { r
 /** Decides between waiting and failing. Returns undefined while an available node may run the job. */
 function decideVerdict(state: AssignerState, job: TrackedJob, now: number): Verdict | undefined {
   const { fits } = job;
-  const isInPlace = getMode(job.record.spec) === 'inPlace';
-  if (!isInPlace && !isRestricted(job)) return undefined;
+  const isLocal = getMode(job.record.spec) === 'workspace';
+  if (!isLocal && !isRestricted(job)) return undefined;
   const refusals: Refusal[] = [];
   let isDrained = false;
   let isProbed = false;
@@ -55,8 +55,8 @@ function decideVerdict(state: AssignerState, job: TrackedJob, now: number): Verd
     isProbed ||= isProbing(fit, node);
   }
   if (isProbed) return fits.verdict;
-  // Most nodes never get the environment of a submitter. So a job in place waits for certain nodes without a limit, or fails at once.
-  const awaited = isInPlace ? findAwaited(state, job, now) : undefined;
+  // Most nodes never get the environment of a submitter. So a workspace job waits for certain nodes without a limit, or fails at once.
+  const awaited = isLocal ? findAwaited(state, job, now) : undefined;
   if (awaited !== undefined) return { away: [], ...awaited, refusals };
   const forHosts = awaitHosts(state, job, refusals, now);
   if (forHosts !== undefined) return forHosts;
@@ -128,7 +128,7 @@ const isDown = ({ nodes, detector }: AssignerState, node: NodeId, now: number): 
   (nodes.get(node)?.epoch ?? '') === '' && !detector.hearsSlotless(node, now);
 
 /**
- * Returns a node in place that is down, if a part must wait for it. A copy cannot tell which items of a command have run. It would also
+ * Returns a local node that is down, if a part must wait for it. A remote node cannot tell which items of a command have run. It would also
  * get no files while the machine of the submitter is away.
  */
 export function findAbsentPlace(state: AssignerState, job: TrackedJob, now: number): NodeId | undefined {
@@ -139,13 +139,13 @@ export function findAbsentPlace(state: AssignerState, job: TrackedJob, now: numb
   return own.find((node) => isDown(state, node, now) && parts.some(({ lostOn }) => lostOn === node));
 }
 
-/** Returns whether a node possibly runs the job in place. A node that has not answered yet counts, until it returns its first part. */
-export function hasNodeInPlace(state: AssignerState, job: TrackedJob, now: number): boolean {
+/** Returns whether a node possibly runs the job locally. A node that has not answered yet counts, until it returns its first part. */
+export function hasLocalNode(state: AssignerState, job: TrackedJob, now: number): boolean {
   const { fits, record } = job;
-  // A command that runs once cannot be repeated in place.
+  // A command that runs once cannot be repeated locally.
   if (record.spec.command?.once === true) return false;
   for (const node of state.nodes.values())
-    if (!fits.isCopy(node.node) && !isExcluded(fits.get(node.node)) && takesWork(job, node)) return true;
+    if (!fits.isRemote(node.node) && !isExcluded(fits.get(node.node)) && takesWork(job, node)) return true;
   if (findAbsentPlace(state, job, now) !== undefined) return true;
   const isUnheard = (node: NodeId): boolean => isDown(state, node, now) && !state.detector.lost.has(node);
   return awaitsFirstHeartbeats(state, now) && listOwnNodes(job).some(isUnheard);
@@ -158,7 +158,7 @@ export function findNextFitReview(state: AssignerState, job: TrackedJob, now: nu
   if (verdict !== undefined) times.push(verdict.until ?? now + reviewMs);
   if (isRestricted(job)) times.push(state.detector.graceUntil);
   const isActive = waitingSince !== undefined || job.attempts.count > 0;
-  const isFirst = waitingSince !== undefined && job.times.msPerItem === undefined && !outlook.wantsColdCopy;
+  const isFirst = waitingSince !== undefined && job.times.msPerItem === undefined && !outlook.wantsColdNode;
   if (limited.size > 0 && isActive && job.record.spec.workspace?.mayCopy === true)
     times.push(now + copyReviewMs[isFirst ? 'first' : 'later']);
   return Math.min(...times.filter((at) => at > now));

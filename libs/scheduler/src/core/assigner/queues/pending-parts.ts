@@ -11,7 +11,7 @@ export class PendingParts<
   readonly #others = new RankedQueue<Part>();
   /** Parts in their cooldown, sorted by the end of the cooldown. */
   readonly #cooling = new RankedQueue<Part>();
-  /** The parts of `#others` that may run on a copy. So a part that waits for a node in place blocks no copy. */
+  /** The parts of `#others` that may run remotely. So a part that waits for a local node blocks no remote node. */
   readonly #portable = new RankedQueue<Part>();
 
   #portableItems = 0;
@@ -22,7 +22,7 @@ export class PendingParts<
     return this.#retries.size + this.#others.size + this.#cooling.size;
   }
 
-  /** Number of items in the parts that may start on a copy. */
+  /** Number of items in the parts that may start remotely. */
   get portableItems(): number {
     return this.#portableItems;
   }
@@ -56,7 +56,7 @@ export class PendingParts<
     return this.#retries.peek() ?? (retriesOnly ? undefined : this.#others.peek());
   }
 
-  /** Returns the next part that may start on a copy. */
+  /** Returns the next part that may start remotely. */
   peekPortable(): Part | undefined {
     return this.#portable.peek();
   }

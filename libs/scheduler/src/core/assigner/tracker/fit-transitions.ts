@@ -26,7 +26,7 @@ export type FitEvent =
   | { readonly kind: 'arrived'; readonly epoch: string }
   | { readonly kind: 'assigned'; readonly attempt: string }
   | { readonly kind: 'ran'; readonly attempt: string }
-  | { readonly kind: 'neededCopy' | 'committedCopy'; readonly epoch: string }
+  | { readonly kind: 'neededRemote' | 'committedRemotely'; readonly epoch: string }
   /** The node has returned a part, and cannot run any part of the job at the moment. */
   | { readonly kind: 'blocked'; readonly cause: 'files' | 'storage' | 'client' | 'refusal'; readonly reason: Failure }
   /** The node has returned a part without a result, for example because its disk is full. */
@@ -53,14 +53,14 @@ function hold({ cause, reason, before, probe, returns }: Omit<Held, 'kind' | 'un
 const leave = (_: Fit, { reason }: EventOf<'lackedWorkspace' | 'struckOut'>): Fit => ({ kind: 'left', reason });
 
 const usable: Rules<Usable> = {
-  committedCopy: (_, { epoch }) => ({ kind: 'warmCopy', epoch }),
+  committedRemotely: (_, { epoch }) => ({ kind: 'warmCopy', epoch }),
   blocked: (before, { cause, reason }, now) => hold({ cause, reason, before, returns: 0 }, now),
   returned: (before, { reason }, now) => hold({ cause: 'returns', reason, before, returns: 1 }, now),
   struckOut: leave,
 };
 const direct: Rules<Usable> = {
   ...usable,
-  neededCopy: (_, { epoch }) => ({ kind: 'needsCopy', epoch }),
+  neededRemote: (_, { epoch }) => ({ kind: 'needsCopy', epoch }),
   lackedWorkspace: (_, { reason }) => ({ kind: 'unable', reason }),
 };
 const copy: Rules<Extract<Usable, { epoch: string }>> = {
@@ -83,8 +83,8 @@ const held: Rules<Held> = {
   returned: (fit, { attempt, reason }, now) =>
     fit.cause === 'returns' && attempt === fit.probe ? hold({ ...fit, reason, returns: fit.returns + 1 }, now) : fit,
   blocked: (fit, { cause, reason }, now) => hold({ ...fit, cause, reason, returns: 0 }, now),
-  neededCopy: keepHeld,
-  committedCopy: keepHeld,
+  neededRemote: keepHeld,
+  committedRemotely: keepHeld,
   lackedWorkspace: release,
   struckOut: leave,
 };
@@ -95,16 +95,16 @@ const transitions: { readonly [Kind in Fit['kind']]: Rules<Fit & { readonly kind
   untried: { ...direct, ran: () => ({ kind: 'inPlace' }) },
   /** The node runs the job on the real files. */
   inPlace: direct,
-  /** The node can run the job only on a copy, and has had no part on it. */
+  /** The node can run the job only remotely, and has had no remote part yet. */
   needsCopy: { ...copy, assigned: ({ epoch }) => ({ kind: 'coldCopy', epoch }) },
-  /** The copy has committed no part, so its items still wait for files. */
+  /** The remote node has committed no part, so its items still wait for files. */
   coldCopy: copy,
   warmCopy: copy,
   paused: held,
   refusing: held,
   /** The node lacks the environment of the submitter. */
   unable: { arrived: () => untried },
-  /** The copy cannot run the job exactly. A restart does not help, because the cause is not on the node. */
+  /** The remote node cannot run the job exactly. A restart does not help, because the cause is not on the node. */
   left: {},
 };
 

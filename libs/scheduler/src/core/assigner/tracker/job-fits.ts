@@ -1,6 +1,6 @@
 import type { Assignment, Cause } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { CopyScores } from './copy-scores.js';
+import { RemoteScores } from './remote-scores.js';
 import { type Fit, toStoredFit, untried } from './fit-transitions.js';
 
 export type Refusal = { readonly node: NodeId } & Extract<Fit, { reason: unknown }>;
@@ -25,45 +25,45 @@ export interface Verdict {
   readonly until?: number;
 }
 
-/** The expected course of a job without its copies. */
+/** The expected course of a job without its remote nodes. */
 export interface Outlook {
-  /** Time after which the slots in place would have finished the waiting items (ms). */
+  /** Time after which the local slots would have finished the waiting items (ms). */
   readonly leftMs: number;
   /** Limit of `wastedMs`. */
   readonly wasteMsMax: number;
-  /** The job is long enough for a copy that must fetch its software. */
+  /** The job is long enough for a remote node that must fetch its software. */
   readonly hasBacklog: boolean;
-  /** It has a backlog, and earlier copies have not wasted too much. */
-  readonly wantsColdCopy: boolean;
+  /** It has a backlog, and earlier remote nodes have not wasted too much. */
+  readonly wantsColdNode: boolean;
   /** One more node may begin to fetch. */
   readonly admitsColdNode: boolean;
 }
 
 /** The states of the nodes for one job. They survive a reload of the job. */
 export class JobFits {
-  /** The nodes that are in place. They have their own set, so that a plan never walks them. */
+  /** The nodes that are local. They have their own set, so that a plan never walks them. */
   readonly inPlace = new Set<NodeId>();
-  /** The nodes that are neither untried nor in place. */
+  /** The nodes that are neither untried nor local. */
   readonly limited = new Map<NodeId, Fit>();
   /** Why each node has not run items. No decision reads this. */
   readonly causes = new Map<NodeId, readonly Cause[]>();
-  readonly scores = new CopyScores();
+  readonly scores = new RemoteScores();
   verdict: Verdict | undefined;
   /** Last time at which an attempt is known to have run, or at which this leader has loaded a job that has run. */
   ranAt: number | undefined;
   /** Number of nodes of an allocator that have refused the job since `ranAt`. */
   newRefusals = 0;
-  /** True while a node possibly runs the job in place. */
-  hasNodeInPlace = true;
+  /** True while a node possibly runs the job locally. */
+  hasLocalNode = true;
   /** Time since which a part waits for a slot. */
   waitingSince: number | undefined;
-  /** True if all parts that wait must run in place. */
+  /** True if all parts that wait must run locally. */
   hasOnlyPinnedWork = false;
-  /** Time at which a part has last started in place. */
+  /** Time at which a part has last started locally. */
   placedAt = Number.NEGATIVE_INFINITY;
-  /** CPU time that the submitter has spent on cold copies whose parts were taken back (ms). */
+  /** CPU time that the submitter has spent on cold remote nodes whose parts were taken back (ms). */
   wastedMs = 0;
-  outlook: Outlook = { leftMs: 0, wasteMsMax: 0, hasBacklog: false, wantsColdCopy: false, admitsColdNode: true };
+  outlook: Outlook = { leftMs: 0, wasteMsMax: 0, hasBacklog: false, wantsColdNode: false, admitsColdNode: true };
 
   get(node: NodeId): Fit {
     return this.limited.get(node) ?? (this.inPlace.has(node) ? { kind: 'inPlace' } : untried);
@@ -83,24 +83,24 @@ export class JobFits {
   }
 
   /** Returns whether the node is known to have no real files. That stays true during a pause, and after it has left. */
-  isCopy(node: NodeId): boolean {
+  isRemote(node: NodeId): boolean {
     const { kind } = toStoredFit(this.get(node));
     return kind !== 'untried' && kind !== 'inPlace';
   }
 
-  /** Returns whether the node runs the job on a copy, and has not committed a part yet. */
+  /** Returns whether the node runs the job remotely, and has not committed a part yet. */
   isFetching(node: NodeId): boolean {
-    return this.isCopy(node) && toStoredFit(this.get(node)).kind !== 'warmCopy';
+    return this.isRemote(node) && toStoredFit(this.get(node)).kind !== 'warmCopy';
   }
 
-  /** Returns the field of an assignment with the exit codes that need no run in place. */
+  /** Returns the field of an assignment with the exit codes that need no local run. */
   describeTrial(node: NodeId): Pick<Assignment, 'confirmedCodes'> {
     const confirmedCodes = this.scores.listConfirmedCodes(node);
     return confirmedCodes.length === 0 ? {} : { confirmedCodes };
   }
 
-  /** While a node is in place, a copy is on trial: whatever it cannot finish runs in place. Otherwise, its failures count. */
-  getCopyUse(node: NodeId): Assignment['copy'] {
-    return this.isCopy(node) ? (this.hasNodeInPlace ? 'trial' : 'final') : undefined;
+  /** While a node is local, a remote node is on trial: whatever it cannot finish runs locally. Otherwise, its failures count. */
+  getRemoteUse(node: NodeId): Assignment['copy'] {
+    return this.isRemote(node) ? (this.hasLocalNode ? 'trial' : 'final') : undefined;
   }
 }

@@ -15,7 +15,7 @@ export interface TrackedPart {
   /** Number of times that a node returned the part unfinished. */
   returned: number;
   lastAttempt: number;
-  /** The part has had a second attempt, so it gets no further one. */
+  /** The part has had a speculative attempt, so it gets no further one. */
   hadSecond: boolean;
   /** Time before which no attempt of the part may start: the end of the pause before a retry. */
   cooldownUntil: number;

@@ -26,7 +26,7 @@ export class TrackedJob {
 
   readonly input = new JobInput();
   readonly parts = new JobParts();
-  /** Open parts without a live attempt. Steps, retried items and pinned parts run on a copy only if no node is in place. */
+  /** Open parts without a live attempt. Steps, retried items and pinned parts run remotely only if no node is local. */
   readonly pending: PendingParts<TrackedPart> = new PendingParts(
     ({ kind, tries, pin }) =>
       this.record.spec.workspace?.mayCopy === true && kind === 'map' && tries === 0 && pin === undefined,

@@ -1,4 +1,10 @@
-import { type Assignment, type AttemptRef, type CopyProgress, type LabelledNode, toLabelledNode } from '@das/contracts';
+import {
+  type Assignment,
+  type AttemptRef,
+  type RemoteProgress,
+  type LabelledNode,
+  toLabelledNode,
+} from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeReports } from './node-reports.js';
 
@@ -10,13 +16,13 @@ export interface LiveAttempt {
   readonly isSecond: boolean;
   /** The field `copy` of the assignment. */
   readonly copy: Assignment['copy'];
-  /** The attempt is one of the first on its copy. It waits for files, so its duration is not typical of the items. */
+  /** The attempt is one of the first on its remote node. It waits for files, so its duration is not typical of the items. */
   readonly isFetching: boolean;
   /** The measurements of the latest heartbeat. */
-  onCopy?: CopyProgress | undefined;
-  /** The attempt has mostly waited for files since the heartbeat before. The first attempts of a copy begin in this state. */
+  onCopy?: RemoteProgress | undefined;
+  /** The attempt has mostly waited for files since the heartbeat before. The first attempts of a remote node begin in this state. */
   waitsForFiles: boolean;
-  /** The attempt is on a copy, and had no slot at its assignment or at the latest heartbeat. */
+  /** The attempt is on a remote node, and had no slot at its assignment or at the latest heartbeat. */
   isQueued: boolean;
   /** Time of the last request for a take-back. */
   askedBackAt?: number | undefined;

@@ -42,9 +42,9 @@ class Restorable(str):
 class Objects:
     """The objects of one cluster. Nothing is uploaded twice, and no buffer is copied."""
 
-    def __init__(self, connection: Connection, is_in_place: bool) -> None:
+    def __init__(self, connection: Connection, is_workspace_job: bool) -> None:
         # Whether the workers that get these objects have the files and the processes of this machine.
-        self.is_in_place = is_in_place
+        self.is_workspace_job = is_workspace_job
         self._connection = connection
         self._stored: dict[str, float] = {}
         self._arrays: dict[tuple[int, int], Seen] = {}

@@ -1,1 +1,1 @@
-"""Submits jobs, in place or for a sandbox, and shows their notes and output. Start with `modes`."""
+"""Submits workspace jobs and sandbox jobs, and shows their notes and output. Start with `modes`."""

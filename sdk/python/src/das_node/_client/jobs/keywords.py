@@ -26,12 +26,12 @@ class Options(TypedDict, total=False):
             `()` sends none.
         venv: With a sandbox: virtual or conda environment for the script, a folder that the nodes permit for `read`
             (default: none).
-        network: Allow a sandbox job to use the network of the nodes (default: only jobs in place have the network).
+        network: Allow a sandbox job to use the network of the nodes (default: only workspace jobs have the network).
         env: Variables of the job; logs hide their values, and the cluster encrypts them (names with values, or
-            names of variables of this process; default: in place, the variables of your shell).
-        read: Folders or files of the nodes that a sandbox may read (default: none; in place, all that you may
+            names of variables of this process; default: for a workspace job, the variables of your shell).
+        read: Folders or files of the nodes that a sandbox may read (default: none; for a workspace job, all that you may
             read).
-        write: Folders of the nodes that a sandbox may read, write and create (default: none; in place, all that you
+        write: Folders of the nodes that a sandbox may read, write and create (default: none; for a workspace job, all that you
             may write).
         retries: Number of retries of a failed call (0 to 100; default: one retry after a crash or a timeout, and
             none after an exception).
@@ -47,7 +47,7 @@ class Options(TypedDict, total=False):
             `max_workers` (1 to 200; default: 1).
         rate: Maximum number of calls that start in the whole job, retries included, like 100/s, 20/m or 500/h
             (default: no limit).
-        second_attempts: Start an unusually slow call once more if a slot is free; the first result counts (default:
+        speculative_attempts: Start an unusually slow call once more if a slot is free; the first result counts (default:
             on for a sandbox job without `network`, writable folders, `gpus` and `rate`; otherwise off).
         items_per_part: Number of calls in a part (1 to 1000000; default: adjusted to parts of about 1 s).
         memory: Memory limit for a worker and its child processes; the worker occupies the slots for this share of
@@ -87,7 +87,7 @@ class Options(TypedDict, total=False):
     priority: int | None
     items_per_slot: int | None
     rate: str | None
-    second_attempts: bool | None
+    speculative_attempts: bool | None
     items_per_part: int | None
     memory: int | str | None
     cpu_time: float | None
@@ -119,7 +119,7 @@ FIELDS = {
     'max_workers': ('concurrency', 'count'),
     'items_per_slot': ('itemsPerSlot', 'count'),
     'rate': ('rate', 'rate'),
-    'second_attempts': ('secondAttempts', 'toggle'),
+    'speculative_attempts': ('secondAttempts', 'toggle'),
     'items_per_part': ('itemsPerPart', 'count'),
     'memory': ('limits.memoryBytes', 'size'),
     'cpu_time': ('limits.cpuMs', 'duration'),

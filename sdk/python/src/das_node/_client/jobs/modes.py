@@ -1,4 +1,4 @@
-"""The two ways in which a job runs: in place, as if this process ran it, or in a sandbox. The choice is made once."""
+"""The two ways in which a job runs: in the workspace, as if this process ran it, or in a sandbox. The choice is made once."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from das_node._client.api.models import Node
 from das_node._transfer.bundle import Bundle
 from das_node.errors import Refused
 
-from .in_place import InPlace
+from .workspace import WorkspaceMode
 from .options import to_job_options
 from .sandbox import Sandbox
 from .submission import Accepted, Part
 from .surroundings import Surroundings
 
-# The keywords that have no meaning in place, with the reasons.
+# The keywords that have no meaning for a workspace job, with the reasons.
 SANDBOX_KEYWORDS = {
     'modules': 'calls import all that this process can import',
     'venv': 'calls use the interpreter of this process',
@@ -77,7 +77,7 @@ def select_mode(connection: Connection, keywords: Mapping[str, Any]) -> Mode:
     for path in include if is_sandbox else ():
         if not os.path.exists(path):
             raise FileNotFoundError(f'include= names {path}, which does not exist')
-    return Sandbox(connection, options, include, modules) if is_sandbox else InPlace(connection, options, include)
+    return Sandbox(connection, options, include, modules) if is_sandbox else WorkspaceMode(connection, options, include)
 
 
 def _wants_sandbox(connection: Connection, given: bool | None) -> bool:

@@ -15,7 +15,7 @@ from das_node.errors import DasError, publish
 
 from .modes import Mode
 from .notes import NOTES_PAUSE, Notes
-from .proofs import Proof
+from .manifests import Manifest
 from .submission import Part, list_texts
 
 POLL_PAUSE_MAX = 0.5
@@ -23,13 +23,15 @@ POLL_PAUSE_MAX = 0.5
 
 @publish
 class Job:
-    """A job of the cluster. In place, it ends with this program. `Cluster.job(id)` finds it again."""
+    """A job of the cluster. A workspace job ends with this program. `Cluster.job(id)` finds it again."""
 
-    def __init__(self, connection: Connection, view: JobView, *, is_own: bool, proof: Proof | None = None) -> None:
+    def __init__(
+        self, connection: Connection, view: JobView, *, is_own: bool, manifest: Manifest | None = None
+    ) -> None:
         self.id = view['id']
         self._connection = connection
         self._is_own = is_own
-        self._proof = proof
+        self._manifest = manifest
         self._notes = Notes(connection, view)
         self._update(view)
         if is_own:
@@ -37,8 +39,8 @@ class Job:
 
     def _update(self, view: JobView) -> None:
         self._view = view
-        if view['state'] in ENDED and self._proof:
-            self._proof.end()
+        if view['state'] in ENDED and self._manifest:
+            self._manifest.end()
 
     @property
     def state(self) -> str:
@@ -118,4 +120,4 @@ def run_script(connection: Connection, mode: Mode, script: Path, entry: str | No
         text = ''.join(json.dumps(item, allow_nan=False) + '\n' for item in listed).encode()
         parts.append(('input', 'items.ndjson', [text[at : at + 2**20] for at in range(0, len(text), 2**20)]))
     accepted = mode.submit_script(spec, script, entry, parts, list_texts(listed))
-    return Job(connection, accepted.view, is_own=True, proof=accepted.proof)
+    return Job(connection, accepted.view, is_own=True, manifest=accepted.manifest)

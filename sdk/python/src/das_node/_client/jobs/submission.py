@@ -18,7 +18,7 @@ from das_node._client.api.models import JobView
 from das_node._transfer.bundle import Bundle
 from das_node.errors import Refused
 
-from .proofs import Proof
+from .manifests import Manifest
 
 # A part of a multipart request: its name, its file name, and its content.
 Part = tuple[str, str, Sequence[bytes]]
@@ -33,10 +33,10 @@ ELEMENTS_MAX = 1_000
 
 
 class Accepted(NamedTuple):
-    """A job that the cluster has accepted. Only a job in place has a proof."""
+    """A job that the cluster has accepted. Only a workspace job has a manifest."""
 
     view: JobView
-    proof: Proof | None = None
+    manifest: Manifest | None = None
 
 
 def submit_job(

@@ -1,4 +1,4 @@
-"""The state that a call in place inherits from the process that makes it."""
+"""The state that a call in a workspace job inherits from the process that makes it."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def read_surroundings(known: Surroundings | None = None) -> Surroundings:
 
 
 def describe_surroundings(surroundings: Surroundings, added: Mapping[str, str]) -> dict[str, Any]:
-    """Returns the fields of a proof that describe this process. `added` are further variables."""
+    """Returns the fields of a manifest that describe this process. `added` are further variables."""
     interpreter, folder, module_path, variables = surroundings
     paths = [os.fspath(path) for path in module_path if isinstance(path, (str, os.PathLike))]
     return {

@@ -15,7 +15,7 @@ class Inbox:
 
     def __init__(self, objects: Objects) -> None:
         self._objects = objects
-        self._arena = create_arena() if objects.is_in_place else None
+        self._arena = create_arena() if objects.is_workspace_job else None
         # The parameters of the job with which its workers find the arena.
         self.params = {'inbox': self._arena.name} if self._arena else {}
 

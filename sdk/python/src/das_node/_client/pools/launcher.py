@@ -41,8 +41,8 @@ class Launcher:
         self.connection = connection
         self.objects = objects
         self.mode = mode
-        # Only a worker in place can open the memory of this process.
-        self.may_share = objects.is_in_place
+        # Only a local worker can open the memory of this process.
+        self.may_share = objects.is_workspace_job
         # The keywords that the caller has given. `mode` adds them to each job.
         self.keywords = keywords
         self.max_workers: int | None = keywords.get('max_workers')

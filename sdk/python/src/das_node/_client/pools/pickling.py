@@ -66,7 +66,7 @@ def encode(
 
     def dumps(value: object, protocol: int, buffer_callback: Callable[[pickle.PickleBuffer], bool]) -> bytes:
         file = io.BytesIO()
-        picklers.append(kind(file, buffer_callback, variables, store.is_in_place))
+        picklers.append(kind(file, buffer_callback, variables, store.is_workspace_job))
         picklers[0].dump(value)
         return file.getvalue()
 

@@ -60,8 +60,8 @@ class Session:
         self._inbox = inbox
         self._on_change = on_change
         self._put_back = put_back
-        self._proof = job.proof
-        self._headers = {'Content-Type': 'application/x-ndjson', **(job.proof.headers if job.proof else {})}
+        self._manifest = job.manifest
+        self._headers = {'Content-Type': 'application/x-ndjson', **(job.manifest.headers if job.manifest else {})}
         self._count = 0
         self._count_at_notes = 0
         self._began = time.monotonic()
@@ -84,8 +84,8 @@ class Session:
         """Adds calls to the job. If this raises, the session must not get further calls."""
         # This comes first, so that `take_unconfirmed` finds the calls after any error.
         self.calls.update(enumerate(calls, self._count))
-        if self._proof:
-            self._proof.grant(text for call in calls if call.item for text in call.item.texts)
+        if self._manifest:
+            self._manifest.grant(text for call in calls if call.item for text in call.item.texts)
         for call in calls if self._objects.shared is None else ():
             call.item = call.item and store_shared(call.item, self._objects)
         items = [call.item for call in calls if call.item]
@@ -120,8 +120,8 @@ class Session:
                 self._is_closed = True
                 self._watcher.stop(0 if self.has_orphans else CLOSE_PATIENCE)
                 self._end_job()
-                if self._proof:
-                    self._proof.remove()
+                if self._manifest:
+                    self._manifest.remove()
 
     def _was_active(self) -> bool:
         """Returns whether the session has had calls since the last time that this was asked."""
@@ -130,7 +130,7 @@ class Session:
 
     def _end_job(self) -> None:
         path = f'/v1/jobs/{self.job}/cancel' if self.has_orphans else f'/v1/jobs/{self.job}/seal?items={self._count}'
-        self._connection.try_request('POST', path, self._proof.headers if self._proof else {}, CLOSE_PATIENCE)
+        self._connection.try_request('POST', path, self._manifest.headers if self._manifest else {}, CLOSE_PATIENCE)
         with suppress(OSError):
             if sock := self._socket:
                 # The method of a TLS socket would also remove the state that the reading thread uses.

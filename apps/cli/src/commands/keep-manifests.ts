@@ -1,0 +1,183 @@
+/* A program in another language writes no workspace manifest itself. It starts `das keep-manifests`, and sends one request per line (ADR 87). */
+import { createInterface } from 'node:readline';
+import { abandonJob } from '@das/api-client';
+import { isJobEnded } from '@das/contracts';
+import { resolveEndpoint } from '@das/cluster-home';
+import { type Cancel, getErrorMessage, succeeds, tryOr } from '@das/kernel';
+import { sleep } from '@das/platform/basics';
+import {
+  ItemPaths,
+  type WorkspaceManifest,
+  ManifestFolder,
+  type ManifestRequest,
+  createWorkspaceKey,
+  endManifest,
+  manifestRequestSchema,
+  readPlace,
+  readSavedIncludes,
+  toWorkspaceId,
+} from '@das/remote-execution';
+import { CliClient } from '../client/cli-client.js';
+import type { Context } from '../context.js';
+import { findJob } from '../modes/series/abandoned-jobs.js';
+import { LateChangeError, checkLateChanges } from '../modes/series/late-changes.js';
+import { tidyJobs } from '../modes/tidy.js';
+
+/** Time after the submission at which the file service of a job starts (ms). A shorter job pays nothing for it. */
+const serveAfterMs = 500;
+
+/** Time for which the end of the program waits for the cancellation of its jobs (ms). */
+const cancelMs = 5_000;
+
+/** A manifest of the program. Nothing remains of the manifest of a session. */
+interface Kept {
+  readonly manifest: WorkspaceManifest;
+  readonly isSession: boolean;
+  readonly paths: ItemPaths;
+  readonly stop: AbortController;
+  /** After this call, this process is no longer the client of the job. */
+  readonly release: Cancel;
+  job?: string;
+  /** The file service, and the check of the user's other manifests. Both start when the manifest gets its job. */
+  work?: Promise<unknown>;
+}
+
+/** `das keep-manifests`: writes the workspace manifests of a program, serves the files of its jobs, and cancels them when the program ends. */
+export async function keepManifests(context: Context): Promise<void> {
+  const { io } = context;
+  const writer = new ManifestWriter(context);
+  const lines = createInterface({ input: io.stdin });
+  // Slurm and systemd signal all processes. The program can survive that, and its end closes the input.
+  const removeListener = io.onInterrupt(() => undefined);
+  const answering = new Set<Promise<unknown>>();
+  for await (const line of lines) {
+    if (line === '') continue;
+    const answer = answerLine(writer, line)
+      .then((reply) => succeeds(io.out(`${JSON.stringify(reply)}\n`)))
+      .finally(() => answering.delete(answer));
+    answering.add(answer);
+  }
+  await Promise.all(answering);
+  await writer.leave();
+  removeListener();
+}
+
+async function answerLine(writer: ManifestWriter, line: string): Promise<object> {
+  // The message of a syntax error would quote the line, which contains secrets.
+  const sent = tryOr(() => JSON.parse(line) as { readonly number?: unknown } | undefined, undefined);
+  try {
+    return { number: sent?.number, ...(await writer.answer(manifestRequestSchema.parse(sent))) };
+  } catch (error) {
+    const hint =
+      error instanceof LateChangeError ? 'no item has started; list the items again, and repeat the call' : undefined;
+    return { number: sent?.number, error: getErrorMessage(error), hint };
+  }
+}
+
+class ManifestWriter {
+  readonly #manifests: ManifestFolder;
+  /** The manifests by their keys. */
+  readonly #kept = new Map<string, Kept>();
+  /** The latest write of a manifest. */
+  #writing: Promise<unknown> = Promise.resolve();
+  /** The time of the last check of each folder (ms since 1970). A program that lives on can repeat a refused call. */
+  readonly #checkedAt = new Map<string, number>();
+
+  constructor(private readonly context: Context) {
+    this.#manifests = new ManifestFolder(context.io.env);
+  }
+
+  /** Returns the fields of the reply. @throws file system errors. */
+  answer(request: ManifestRequest): Promise<object | void> {
+    // After Ctrl-C, a program cleans up without waiting for its last reply. The clean-up must not overtake a write.
+    const answer = this.#writing.then(() => this.#perform(request));
+    if (request.action === 'create' || request.action === 'bind') this.#writing = succeeds(answer);
+    return answer;
+  }
+
+  /** Must be called when the program has ended. */
+  async leave(): Promise<void> {
+    await Promise.allSettled([...this.#kept.values()].map((kept) => this.#abandon(kept)));
+  }
+
+  async #perform(request: ManifestRequest): Promise<object | void> {
+    if (request.action === 'create') return this.#create(request);
+    const kept = this.#kept.get(request.key);
+    if (kept === undefined) return;
+    if (request.action === 'grant') return kept.paths.addWords(request.texts);
+    return request.action === 'bind' ? this.#bind(kept, request.job) : this.#release(kept, request.action);
+  }
+
+  async #create({
+    fields,
+    isSession,
+    startedAt,
+  }: Extract<ManifestRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
+    // Only the file service uses these paths, but a wrong line must stop the submission.
+    readSavedIncludes(this.#manifests.home);
+    const { folder } = fields;
+    await checkLateChanges(this.context, folder, this.#checkedAt.get(folder) ?? startedAt).finally(() =>
+      this.#checkedAt.set(folder, this.context.clock.now()),
+    );
+    const manifest = { ...fields, key: createWorkspaceKey(), place: await readPlace(fields.folder) };
+    const release = await this.#manifests.create(manifest, this.context.clock);
+    const paths = new ItemPaths(manifest, this.#manifests.getGrants(toWorkspaceId(manifest.key)));
+    this.#kept.set(manifest.key, { manifest, isSession, paths, release, stop: new AbortController() });
+    return { key: manifest.key };
+  }
+
+  async #bind(kept: Kept, job: string): Promise<void> {
+    await this.#manifests.replace({ ...kept.manifest, job });
+    kept.job = job;
+    kept.work = Promise.all([this.#serve(kept, job), succeeds(this.#tidyOthers(kept.manifest))]);
+  }
+
+  async #tidyOthers(manifest: WorkspaceManifest): Promise<void> {
+    await tidyJobs(await this.#createClient(), this.#manifests, manifest, toWorkspaceId(manifest.key));
+  }
+
+  async #serve({ manifest, stop }: Kept, job: string): Promise<void> {
+    await sleep(this.context.clock, serveAfterMs, stop.signal);
+    if (stop.signal.aborted) return;
+    try {
+      const { serveManifest, adviseProgram } = await import('./serve-files.js');
+      const client = await this.#createClient();
+      const served = [this.context, client, { ...manifest, job }, stop.signal] as const;
+      await Promise.all([serveManifest(...served), adviseProgram(...served)]);
+    } catch (error) {
+      if (stop.signal.aborted) return;
+      const remedy = `To serve them again, run \`das job resume ${job}\``;
+      this.context.note(`other machines get no more files: ${getErrorMessage(error)}. ${remedy}`);
+    }
+  }
+
+  /** The service first completes the changes that it has begun, because they need the manifest. */
+  async #release({ manifest, stop, work, release }: Kept, action: 'end' | 'remove' | 'keep'): Promise<void> {
+    const id = toWorkspaceId(manifest.key);
+    stop.abort();
+    await work;
+    if (action !== 'keep') await (action === 'end' ? endManifest(this.#manifests, id) : this.#manifests.remove(id));
+    release();
+    this.#kept.delete(manifest.key);
+  }
+
+  /** If the cluster does not end the job in time, its manifest stays for the next `das`. A manifest has no job if Ctrl-C came before its key. */
+  async #abandon(kept: Kept): Promise<void> {
+    const { job, isSession } = kept;
+    const client = job === undefined ? undefined : await this.#createClient().catch(() => undefined);
+    if (job === undefined || client === undefined)
+      return this.#release(kept, job === undefined || isSession ? 'remove' : 'keep');
+    await abandonJob(client, job, cancelMs);
+    if (isSession) return this.#release(kept, 'remove');
+    const view = await findJob({ client, signal: AbortSignal.timeout(cancelMs / 2) }, job).catch(() => undefined);
+    if (view?.state === 'cancelled')
+      this.context.note(`job ${job} has ended with its program; das retry ${job} continues it`);
+    await this.#release(kept, view !== undefined && isJobEnded(view.state) ? 'end' : 'keep');
+  }
+
+  /** The program reports outages itself, so this client has no notes. */
+  async #createClient(): Promise<CliClient> {
+    const { options, io, clock } = this.context;
+    return new CliClient(await resolveEndpoint(options, io), clock);
+  }
+}

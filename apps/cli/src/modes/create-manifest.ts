@@ -1,0 +1,154 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { decodeExactly, decodeSource } from '@das/bundles';
+import { type CommandSpec, type Language, type Variables, withUnixLines } from '@das/contracts';
+import { toPlainJson } from '@das/input';
+import { findShellProgram, getUserFolder } from '@das/platform/basics';
+import {
+  type NodeStatisticsPrinter,
+  type JobNote,
+  type WorkspaceManifest,
+  type ManifestCode,
+  createWorkspaceKey,
+  describeSeries,
+  readPlace,
+  readProcessSettings,
+  readSavedIncludes,
+} from '@das/remote-execution';
+import { glob } from 'tinyglobby';
+import { UsageError } from '../core/parse.js';
+import { resolveNodePath } from '../input/node-paths.js';
+import type { Program } from '../input/program.js';
+import type { ProcessIo } from '../process-io.js';
+import type { Draft } from './mode.js';
+import { toSeriesKey } from './series/other-series.js';
+
+/** All that a workspace manifest needs besides the job. */
+export interface ManifestSource extends NodeStatisticsPrinter {
+  readonly io: ProcessIo;
+  /** The values of `--include`. */
+  readonly include: readonly string[];
+  readonly isDetached?: boolean | undefined;
+  /** `--yes`. */
+  readonly acceptsChanges?: boolean | undefined;
+  /** For a retry: the note of the old job. Nothing in a manifest comes from the cluster, which could otherwise choose what runs. */
+  readonly earlier?: (JobNote & { readonly id: string }) | undefined;
+}
+
+const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };
+
+/** Describes a job and the environment of this process, under a new key. @throws UsageError. */
+export async function createManifest(
+  { spec, program, joblog }: Draft,
+  source: ManifestSource,
+): Promise<WorkspaceManifest> {
+  const { io, earlier, cluster, user } = source;
+  const folder = earlier?.folder ?? io.cwd;
+  const given = (spec['env'] ?? {}) as Variables;
+  const variables = { ...readShellVariables(io), ...given };
+  const { code, codeFolder, shellText } = describeProgram(program, earlier);
+  // Only the file service uses these paths, but a wrong line must stop the submission.
+  readSavedIncludes(getUserFolder(io.env));
+  const included = await Promise.all(source.include.map((path) => expandInclude(path, io)));
+  const include = [...(earlier?.grants.include ?? []), ...included.flat()];
+  const names = [...(earlier?.grants.variables ?? []), ...Object.keys(given)];
+  checkRecalledVariables(names, variables);
+  const manifest = {
+    key: createWorkspaceKey(),
+    cluster,
+    database: source.database,
+    user,
+    folder,
+    codeFolder,
+    code,
+    params: { ...earlier?.params, ...toPlainJson((spec['params'] ?? {}) as JobNote['params']) },
+    shellText,
+    isDetached: source.isDetached,
+    grants: { include: [...new Set(include)], variables: [...new Set(names)] },
+    place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
+      throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
+    }),
+    interpreter: findInterpreter(code.language, folder, variables),
+    variables,
+    ...readProcessSettings(),
+  };
+  return { ...manifest, series: code.command?.once === true ? undefined : findSeries(manifest, earlier, joblog?.path) };
+}
+
+/** A retry stays in the series of its job, even with other code. A job of Python has none, so its retries form one. */
+function findSeries(
+  manifest: WorkspaceManifest,
+  earlier: ManifestSource['earlier'],
+  log: string | undefined,
+): WorkspaceManifest['series'] {
+  if (earlier !== undefined) return { key: earlier.series?.key ?? earlier.id, log: earlier.series?.log };
+  return { key: toSeriesKey(describeSeries(manifest, log)), log };
+}
+
+/** Returns the variables that a program would get if the user had started it instead of `das`. */
+function readShellVariables({ env, callerVariables }: ProcessIo): Variables {
+  const entries =
+    callerVariables === undefined
+      ? Object.entries(env)
+      : decodeExactly(callerVariables)
+          .split('\0')
+          .map((entry) => entry.split(/=(.*)/s));
+  return Object.fromEntries(entries.flatMap(([name, value]) => (name && value !== undefined ? [[name, value]] : [])));
+}
+
+function describeProgram(
+  program: Program | undefined,
+  earlier: JobNote | undefined,
+): Pick<JobNote, 'code' | 'codeFolder' | 'shellText'> {
+  if (program === undefined && earlier !== undefined) return earlier;
+  if (program === undefined) throw new TypeError('a new job needs a program');
+  const { language } = program.spec['code'] as { readonly language: Language };
+  const { filename, bytes = Buffer.of() } = program.code;
+  const text = decodeSource(Buffer.from(bytes), filename, language);
+  const digest = createHash('sha256')
+    .update(language === 'command' ? withUnixLines(text) : text)
+    .digest('hex');
+  const command = language === 'command' ? describeCommand(program.spec['command'], earlier?.code.command) : undefined;
+  const shellText = command?.run === 'shell' ? text : undefined;
+  return { code: { language, filename, digest, command }, codeFolder: program.folder, shellText };
+}
+
+/** As in the cluster, a corrected program keeps the arguments of the old one. */
+function describeCommand(given: unknown, old: ManifestCode['command']): ManifestCode['command'] {
+  const { run, words, once, stdin, values } = {
+    ...old,
+    words: undefined,
+    ...(given as Pick<CommandSpec, 'run'> & Partial<CommandSpec>),
+  };
+  return { run, words: words ?? (run === old?.run ? old.words : []), once, stdin, values };
+}
+
+/** A pattern stands for its current matches, as in a shell. Any other path need not exist yet. */
+async function expandInclude(given: string, io: ProcessIo): Promise<string[]> {
+  const [, typed = '', ending = ''] = /^(.*?)(:rw)?$/s.exec(given)!;
+  if (typed === '') throw new UsageError('--include needs a path', { field: '--include' });
+  const path = resolveNodePath(typed, io);
+  const isPattern = /[*?[{]/.test(typed) && !existsSync(path);
+  const options = { cwd: io.cwd, absolute: true, onlyFiles: false, expandDirectories: false };
+  const matches = isPattern ? await glob(typed.startsWith('~') ? path : typed, options) : [];
+  return (matches.length > 0 ? matches : [path]).map((one) => resolveNodePath(one, io) + ending);
+}
+
+/** The values of the old job were erased when it ended. */
+function checkRecalledVariables(names: readonly string[], variables: Variables): void {
+  const missing = names.find((name) => !Object.hasOwn(variables, name));
+  if (missing === undefined) return;
+  throw new UsageError(`the old job has --env ${missing}, but its value is not stored`, {
+    field: '--env',
+    hint: `add --env ${missing}=VALUE`,
+  });
+}
+
+function findInterpreter(language: Language, folder: string, variables: Variables): string | undefined {
+  const name = interpreters[language];
+  const path = name && findShellProgram(name, folder, variables['PATH']);
+  if (name === undefined || path !== undefined) return path;
+  throw new UsageError(`the script needs ${name}, which is not in your PATH`, {
+    hint: 'install it, or use the interpreter of the nodes with --sandbox',
+  });
+}

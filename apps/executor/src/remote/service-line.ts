@@ -1,0 +1,126 @@
+import type {
+  Assignment,
+  AttemptRef,
+  RemoteRefusal,
+  RemoteSettings,
+  FileReply,
+  FileRequest,
+  RefusalTopic,
+} from '@das/contracts';
+import type { Cancel } from '@das/kernel';
+import { StoppedError } from '@das/store-client';
+import { NodeIncompatibleError } from '@das/workers';
+import { explainRefusal } from '@das/remote-execution';
+import { RefusedError } from '../output/output.js';
+import type { RemoteJob } from './remote-job.js';
+import { RequestRefusedError } from './fact-batcher.js';
+import { createInvalidError } from './file-link.js';
+
+type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
+
+/** A remote node cannot run a part exactly, so the part falls back. */
+export class RemoteRefusedError extends NodeIncompatibleError {
+  override readonly topic: RefusalTopic;
+
+  constructor(
+    readonly refusal: RemoteRefusal,
+    settings: RemoteSettings,
+  ) {
+    const { message, hint, topic } = explainRefusal(refusal, settings);
+    super('COPY_REFUSED', message, hint);
+    this.topic = topic;
+  }
+}
+
+/** The share of one attempt in the stream of its job. After its first refusal or error, the attempt must not commit. */
+export class ServiceLine {
+  /** The reason why the attempt is returned to the leader. */
+  failure: Error | undefined;
+  /** From then on, the changes of the part can appear at any time. */
+  hasAskedForReplay = false;
+  readonly #waiting = new Set<(error: Error) => void>();
+  #attempt: AttemptRef | undefined;
+  #detach: Cancel | undefined;
+  #isClosed = false;
+
+  constructor(
+    private readonly job: RemoteJob,
+    private readonly onFailure: () => void,
+  ) {}
+
+  get isOpen(): boolean {
+    return !this.#isClosed;
+  }
+
+  /** Sends the requests in the name of an attempt, until `signal` aborts. A line without an attempt can only read, and only while another one has. */
+  attach({ job, generation, part, attempt, copy }: Assignment, signal: AbortSignal): void {
+    this.#attempt = { job, generation, part, attempt };
+    const onStale = (error: Error): void => void this.fail(error);
+    this.#detach = this.job.link.attach({ attempt: this.#attempt, isFinal: copy === 'final', onStale });
+    if (signal.aborted) this.close();
+    else signal.addEventListener('abort', () => this.close(), { once: true });
+  }
+
+  /** Rejects each open wait, and detaches the attempt. */
+  close(): void {
+    this.#isClosed = true;
+    for (const reject of this.#waiting) reject(this.failure ?? new StoppedError());
+    this.#waiting.clear();
+    this.#detach?.();
+  }
+
+  /** Waits for work that the parts of a job can share. @throws {@link failure}, which an error of the work sets. */
+  guard<T>(work: Promise<T>): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      work
+        .then(resolve, reject)
+        .finally(() => this.#waiting.delete(reject))
+        .catch(() => undefined);
+      if (this.#isClosed) reject(new StoppedError());
+      else this.#waiting.add(reject);
+    }).catch((error: Error) => {
+      throw error instanceof RequestRefusedError ? this.refuse(error.refusal) : this.fail(error);
+    });
+  }
+
+  /** Returns a reply of an expected kind. @throws {@link failure}, which any other reply sets. */
+  async ask<Answer extends FileReply['answer']>(request: FileRequest, ...expected: Answer[]): Promise<Reply<Answer>> {
+    if (this.#isClosed) throw this.fail(new StoppedError());
+    this.hasAskedForReplay ||= request.ask === 'end';
+    return this.expect(await this.guard(this.job.link.ask(request, this.#attempt)), ...expected);
+  }
+
+  /** Returns the reply if it has an expected kind. @throws {@link failure}, which any other reply sets. */
+  expect<Answer extends FileReply['answer']>(reply: FileReply, ...expected: Answer[]): Reply<Answer> {
+    if (expected.some((answer) => answer === reply.answer)) return reply as Reply<Answer>;
+    if (reply.answer === 'stale') throw this.fail(new RefusedError('staleAttempt'));
+    if (reply.answer === 'fenced') throw this.fail(new Error('another attempt has taken the part over'));
+    throw reply.answer === 'refused' ? this.refuse(reply.refusal) : this.rejectReply();
+  }
+
+  /** Stops the attempt because of a refusal, so that its part falls back. Returns {@link failure}. */
+  refuse(refusal: RemoteRefusal): Error {
+    const { settings } = this.job;
+    if (settings !== undefined) return this.fail(new RemoteRefusedError(refusal, settings));
+    // Without the settings, the refusal concerns the node and not an item.
+    const { message, hint } = explainRefusal(refusal);
+    return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint));
+  }
+
+  /** Stops the attempt because a reply does not fit its request. Returns {@link failure}. */
+  rejectReply(): Error {
+    return this.fail(createInvalidError());
+  }
+
+  /** Stops the attempt. Returns the first reason. */
+  fail(error: Error): Error {
+    this.failure ??= error;
+    this.onFailure();
+    this.close();
+    return this.failure;
+  }
+
+  check(): void {
+    if (this.failure !== undefined) throw this.failure;
+  }
+}

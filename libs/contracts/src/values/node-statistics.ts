@@ -1,0 +1,54 @@
+/* The node statistics of a job say what each machine has done, and why it has not done more (ADR 123). All clients show this one record. */
+import { z } from 'zod';
+import { count, nodeIdSchema } from './ids.js';
+
+/** The limits of node statistics: the listed machines, the causes of one kind, and the characters of a text. */
+export const nodeStatisticsLimits = { machinesMax: 100, causesPerKindMax: 5, textChars: 600 } as const;
+
+/** Remote execution starts if the waiting items would keep the local slots busy for longer than this (ms). So a short job sends no files. */
+export const backlogMsMin = 2_000;
+
+const causeKindSchema = z
+  .enum(['clash', 'access', 'refused', 'slow', 'lost', 'unused', 'unasked'])
+  .describe(
+    '`clash`: two writers have used one file, so results can be wrong. `access`: an item needs a private path. `refused`: the machine cannot run an item. The machine itself writes these three texts. `slow`: items that it had begun were taken back. `lost`: its node was lost. `unused`: it was too late, or not needed. `unasked`: it has never answered for this job',
+  );
+
+/** A reason why a node has not run an item. */
+export const causeSchema = z.object({
+  kind: causeKindSchema,
+  topic: z.string().max(nodeStatisticsLimits.textChars).describe('is equal for all causes with the same remedy'),
+  message: z.string().max(nodeStatisticsLimits.textChars).describe('completes "The machine ran no item, because"'),
+  hint: z.string().max(nodeStatisticsLimits.textChars).optional(),
+});
+export type Cause = z.infer<typeof causeSchema>;
+
+/** How a remote node classifies its own refusal. */
+export const refusalTopicSchema = causeSchema
+  .pick({ topic: true })
+  .extend({ kind: causeKindSchema.extract(['clash', 'access', 'refused']) });
+export type RefusalTopic = z.infer<typeof refusalTopicSchema>;
+
+const machineShareSchema = z.object({
+  name: nodeIdSchema.describe('the name of its first node'),
+  isSubmitter: z.boolean().optional().describe('the job was submitted from this machine; all its nodes count as one'),
+  items: count('number of items that have succeeded there'),
+  fetchedBytes: count('number of bytes that it has fetched from the submitter').optional(),
+});
+export type MachineShare = z.infer<typeof machineShareSchema>;
+
+export const nodeStatisticsSchema = z.object({
+  machines: z.array(machineShareSchema).describe("the submitter's machine, and then the others by their items"),
+  unlisted: z
+    .object({ machines: z.int(), items: z.int() })
+    .optional()
+    .describe(`the sum of the machines beyond the first ${nodeStatisticsLimits.machinesMax}`),
+  causes: z
+    .array(
+      causeSchema
+        .omit({ topic: true })
+        .extend({ machines: z.array(nodeIdSchema).describe('the text comes from the first one') }),
+    )
+    .describe('why machines have not run items, the most urgent cause first'),
+});
+export type NodeStatistics = z.infer<typeof nodeStatisticsSchema>;

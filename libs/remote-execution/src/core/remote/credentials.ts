@@ -1,0 +1,71 @@
+/* The one list and the one test for credentials. Remote execution and uploads to a sandbox share them (ADR 122). */
+import { containsToken, isSecretSetting, secretBackupMark } from '@das/kernel';
+import { getName } from '../path-names.js';
+import { parsePlaces } from './home-places.js';
+
+/** A file up to this size is searched whole (bytes). */
+export const searchedBytesMax = 128 * 1024;
+
+/** The places in the home with keys, tokens, browsers, mail and keyrings, and the start files of shells. */
+export const credentialPlaces =
+  parsePlaces(`.ssh .gnupg .pki .aws .azure .oci .kube .docker .minikube .mc .s3cfg .boto .gsutil .terraform.d .pulumi .ansible .globus .kaggle
+  .netrc .authinfo .git-credentials .pgpass .my.cnf .mylogin.cnf .pypirc .vault-token .Xauthority .ICEauthority .password-store
+  .subversion/auth .m2/settings-security.xml .local/share/{keyrings,kwalletd,pki,fish,atuin,evolution,python_keyring,jupyter/runtime}
+  .config/{kaggle,containers/auth.json,pypoetry/auth.toml,gcloud,gh,hub,glab-cli,github-copilot,rclone,doctl,op,sops,age,Bitwarden,keepassxc,syncthing,filezilla,Signal,Slack,discord}
+  .config/{google-chrome,chromium,BraveSoftware,microsoft-edge,vivaldi,opera,mozilla,Code,evolution,fish} .var/app snap/{firefox,chromium}
+  .cache/{mozilla,google-chrome,chromium,thunderbird} .mozilla .librewolf .thunderbird .mutt .muttrc .msmtprc .mbsyncrc Mail Maildir mbox
+  .profile .bashrc .bash_{profile,login,logout,aliases} .zshrc .zshenv .zprofile .zlogin .cshrc .tcshrc .kshrc .viminfo .lesshst .ipython`);
+
+const secretName =
+  /^(\.?(\w+[_-])?tokens?|\.?(git-)?credentials.*|\.(\w*[_-])?[zR]?history|krb5cc_.*|x509up_.*)$|\.(tfstate(\.backup)?|kdbx|p12|pfx|keytab)$/;
+const codeName = /\.([cm]?[jt]sx?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$/;
+const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|config|properties|tfvars|xml)$/;
+const packageFolder =
+  /^\/(usr(?!\/(src|local\/etc))|nix)\/|\/((site|dist)-packages|node_modules|pkgs|pkg\/mod|registry|R|texmf-dist)\//;
+/** A header without a body occurs in source code. */
+const privateKey =
+  /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY[^]{0,200}?[A-Za-z\d+/]{60}|PuTTY-User-Key-File-\d: \w|AGE-SECRET-KEY-1[A-Z\d]{58}/;
+const secretValue = /^(export )?[A-Z\d_]+_(KEY|PASS|PAT|DSN)=["']?[^\s"'$]|<(password|passphrase)>[^<$]/m;
+/** The settings of tools travel without an option, and have many languages. So a weak sign counts, even in a comment. */
+const secretInSetting =
+  /(pass(word|wd|phrase)?|secret|token|auth(orization)?|cookie|_pat|_pwd?|(api|access|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S|^(--)?(pass|cookie) |bearer |:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
+/** Matches the start of a value that is empty, a reference, an object or a version, and the special tokens of language models. */
+const harmless =
+  /[=:](?=[ \t]*(["']?(\$[{(\w]|[~^]?\d+\.\d+\.)|null\b|true\b|false\b|""|''|\{))|(bos|eos|unk|pad|sep|cls|mask)_token/g;
+
+/** A file for {@link isCredential}. */
+export interface TestedFile {
+  readonly bytes: number;
+  /** The known tokens of the cluster. */
+  readonly tokens?: readonly string[];
+  /** Returns the beginning of the file. Without it, only the name counts. */
+  readonly readHead: (() => string) | undefined;
+}
+
+/** Returns whether a file contains a private key or a secret of `das`. Outside installed packages, secret names and settings count too. */
+export function isCredential(
+  path: string,
+  { bytes, readHead, tokens = [] }: TestedFile,
+  use: 'software' | 'setting' | 'data' = 'data',
+): boolean {
+  const isSoftware = use === 'software';
+  const name = getName(path);
+  const isPackage = isSoftware && packageFolder.test(path);
+  if (!isPackage && secretName.test(name) && !codeName.test(name)) return true;
+  const head = readHead?.() ?? '';
+  if (head.startsWith(secretBackupMark)) return true;
+  // Cryptographic libraries contain keys for their self-tests.
+  if (head.includes('\0')) return false;
+  if (privateKey.test(head) || containsToken(head, tokens)) return true;
+  if (
+    use === 'setting' &&
+    head !== '' &&
+    (bytes > searchedBytesMax || secretInSetting.test(head.replace(harmless, '\n')))
+  )
+    return true;
+  // People keep their own scripts among the installed ones.
+  const isSearched =
+    path.includes('/.local/bin/') || (settingName.test(name) && !(isSoftware && head.startsWith('#!')));
+  if (isPackage || !isSearched) return false;
+  return secretValue.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n'));
+}

@@ -1,0 +1,136 @@
+import type { RemoteRefusal, RemoteSettings, RefusalTopic } from '@das/contracts';
+import { formatShellWords, toOneLine } from '@das/kernel';
+import { contains, listAncestors, shortenPath } from '../path-names.js';
+import { sharedInHome } from './home-places.js';
+import { isNeverWritable, temporaryFolders } from './zones.js';
+
+/** The file in the home with the paths that a person permits for all jobs. */
+export const includeFile = '.config/das/include';
+
+/** `message` completes "The node cannot run the item, because". `hint` is empty if the node knows no remedy. */
+export interface RefusalText {
+  readonly message: string;
+  readonly hint: string;
+  readonly topic: RefusalTopic;
+}
+
+type Folders = Pick<RemoteSettings, 'folder' | 'home'>;
+
+/** Writes a path as the submitter would type it. */
+function abbreviate(path: string, { folder, home }: Folders): string {
+  if (folder !== home && path.startsWith(`${folder}/`)) return path.slice(folder.length + 1);
+  return shortenPath(path, home);
+}
+
+const quotePath = (path: string): string =>
+  path.startsWith('~/') ? `~/${formatShellWords([path.slice(2)])}` : formatShellWords([path]);
+
+type Text = readonly [message: string, hint: string];
+
+const noRemedy = '';
+const gitHint = 'Run Git once before or after the job, and not in its items';
+const lockHint = 'Give each item its own build folder or file, for example with the number of the item in its name';
+const clashHint =
+  'If several items write this file, results can be wrong: give each its own file, and run all again. An edit of your own does no harm';
+const editHint =
+  'Either another item writes it, or you or a program changed it. In the first case, give each item its own file';
+
+/** Returns the folder that a program needs if it uses a path. Returns undefined if that would be a folder of all programs. */
+function findNeededPlace(path: string, isFolder: boolean, home: string): string | undefined {
+  const shared = [...sharedInHome.map((name) => `${home}/${name}`), ...temporaryFolders];
+  const isNarrow = (one: string): boolean => !contains(one, home) && !shared.includes(one);
+  const narrow = listAncestors(path).filter(isNarrow);
+  // A program keeps its state below one folder, and uses several folders of its installation.
+  if (path.startsWith(`${home}/.`)) return narrow.at(-1);
+  const installation = /^(.+?)\/(s?bin|lib\w*|share)\/./.exec(path)?.[1] ?? '';
+  return narrow.includes(installation) ? installation : ((isFolder ? undefined : narrow[1]) ?? narrow[0]);
+}
+
+/** Returns why no option permits a read or a write, with another remedy. `detail` is `folder`, or the detail in `PathFacts.secret`. */
+function findBar({ kind, path = '/', detail }: RemoteRefusal, { folder, home }: Folders): Text | undefined {
+  if (detail === 'hidden') return ['which never leaves your machine', noRemedy];
+  if (kind !== 'write') return undefined;
+  if (isNeverWritable(path))
+    return ['which only your machine may change', /\/\.git(\/|$)/.test(path) ? gitHint : noRemedy];
+  // The names of temporary files differ each time, so no option could permit them.
+  return detail === undefined && folder === home && /^~\/[^./][^/]*$/.test(shortenPath(path, home))
+    ? ['and your home is no project', 'Move the files into a folder, and run the job there']
+    : undefined;
+}
+
+/** An access that an item has needed, and the value of `--include` that permits it. */
+export interface Include {
+  /** For example `reads ~/styles/report.css`. */
+  readonly access: string;
+  /** The path, quoted for a shell. It is valid in every folder. */
+  readonly place: string;
+  readonly isWritten: boolean;
+  /** `hidden`: the place belongs to a program, which can keep secrets there. */
+  readonly risk?: 'credential' | 'hidden' | undefined;
+}
+
+/** Returns how the submitter can permit a refused read or write. Returns undefined if no flag does that. */
+export function findInclude(refusal: RemoteRefusal, folders: Folders): Include | undefined {
+  const { kind, path = '/', detail } = refusal;
+  const { home } = folders;
+  if ((kind !== 'read' && kind !== 'write') || findBar(refusal, folders) !== undefined) return undefined;
+  const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', home);
+  // A node chooses the name. It must neither control the terminal, nor become a pattern that permits other paths.
+  // The file service checks that an ordinary file to read exists, and an existing path is never a pattern.
+  const forbidden = kind === 'read' && detail !== 'credential' ? /:rw$/ : /[*?[{]|:rw$/;
+  if (place === undefined || toOneLine(place) !== place || forbidden.test(place)) return undefined;
+  return {
+    access: `${kind}s ${toOneLine(quotePath(abbreviate(path, folders)))}`,
+    place: quotePath(shortenPath(place, home)),
+    isWritten: kind === 'write',
+    risk: detail === 'credential' ? detail : path.startsWith(`${home}/.`) ? 'hidden' : undefined,
+  };
+}
+
+/** The text has no `--include`, because only the submitter's own machine may give that advice. */
+function explainAccess(refusal: RemoteRefusal, folders: Folders): Text {
+  const { kind, path = '/', detail } = refusal;
+  const rule =
+    detail === 'credential'
+      ? 'can contain credentials'
+      : `other machines may not ${kind === 'write' ? 'change' : 'read'}`;
+  const [reason, hint] = findBar(refusal, folders) ?? [`which ${rule}`, noRemedy];
+  return [`an item ${kind}s ${abbreviate(path, folders)}, ${reason}`, hint];
+}
+
+function classify(refusal: RemoteRefusal, folders: Folders, hint: string): RefusalTopic {
+  const { kind, detail = '' } = refusal;
+  if (hint === clashHint) return { kind: 'clash', topic: '' };
+  if (findInclude(refusal, folders) !== undefined) return { kind: 'access', topic: kind };
+  return { kind: 'refused', topic: `${kind} ${detail} ${hint}` };
+}
+
+/** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */
+export function explainRefusal(refusal: RemoteRefusal, folders: Folders = { folder: '/', home: '/' }): RefusalText {
+  const { kind, path = '/', detail = '' } = refusal;
+  const shown = abbreviate(path, folders);
+  const texts: Record<RemoteRefusal['kind'], Text> = {
+    read: explainAccess(refusal, folders),
+    write: explainAccess(refusal, folders),
+    changed:
+      detail === 'written'
+        ? [`an item writes ${shown}, which another item or program has changed at the same time`, clashHint]
+        : [`${shown} has changed while an item used it`, editHint],
+    shared:
+      detail === 'open'
+        ? [`an item overwrites ${shown}, which another process has open`, clashHint]
+        : [`an item locks ${shown}, and other machines cannot see that lock`, lockHint],
+    leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
+    unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, noRemedy],
+    untrusted: ['you have not run das login --trust for this cluster', 'Run it, or use --sandbox'],
+    submitterDisk: /^E(ACCES|PERM|ROFS)$/.test(detail)
+      ? [`you lack the right to change ${shown} (${detail})`, 'Check its mode and its owner, and those of its folder']
+      : [
+          `your machine cannot store ${shown} (${detail})`,
+          /^E(NOSPC|DQUOT)$/.test(detail) ? 'Make room on your disk' : noRemedy,
+        ],
+    nodeDisk: ['its disk is full', 'Make room on its disk'],
+  };
+  const [message, hint] = texts[kind];
+  return { message, hint, topic: classify(refusal, folders, hint) };
+}

@@ -1,0 +1,78 @@
+import { commandSchema, digestSchema, languageSchema } from '@das/contracts';
+import { z } from 'zod';
+import type { JobNote, WorkspaceManifest } from '../core/manifest.js';
+
+const path = z.string().startsWith('/');
+const inode = z.object({ device: z.string(), inode: z.string() });
+const limit = z.number().min(0).nullable();
+const { run, words, once, stdin, values } = commandSchema.shape;
+
+/** Parsing a manifest with this schema removes its key and its variables. */
+export const jobNoteSchema = z.object({
+  cluster: z.string(),
+  database: z.string().optional(),
+  user: z.string().optional(),
+  job: z.string().optional(),
+  folder: path,
+  codeFolder: path.optional(),
+  code: z.object({
+    language: languageSchema,
+    filename: z.string(),
+    digest: z.string(),
+    command: z.object({ run, words, once, stdin, values }).optional(),
+  }),
+  params: z.record(z.string(), z.unknown()),
+  shellText: z.string().optional(),
+  series: z
+    .object({
+      key: digestSchema,
+      number: z.int().optional(),
+      log: path.optional(),
+      isFirst: z.boolean().optional(),
+      continuesLog: z.boolean().optional(),
+      others: z.array(z.object({ key: digestSchema, number: z.int() })).optional(),
+    })
+    .optional(),
+  isDetached: z.boolean().optional(),
+  ending: z
+    .object({
+      at: z.number(),
+      isComplete: z.boolean(),
+      log: z.object({ bytes: z.int(), head: z.string(), lacksLines: z.boolean().optional() }).optional(),
+    })
+    .optional(),
+  grants: z.object({ include: z.array(path), variables: z.array(z.string()) }),
+  environment: z
+    .object({
+      digests: z.record(z.string(), z.string()),
+      umask: z.int(),
+      interpreter: path.optional(),
+      folderInode: z.string(),
+    })
+    .optional(),
+}) satisfies z.ZodType<JobNote>;
+
+export const manifestSchema = jobNoteSchema.extend({
+  key: z.string(),
+  place: z.object({ boot: z.string(), host: z.string(), root: inode, usr: inode, folder: inode }),
+  interpreter: path.optional(),
+  modulePath: z.array(z.string()).optional(),
+  variables: z.record(z.string(), z.string()),
+  umask: z.int().min(0).max(0o777),
+  limits: z.record(z.string(), z.tuple([limit, limit])),
+}) satisfies z.ZodType<WorkspaceManifest>;
+
+/** The requests of a program to `das keep-manifests`. `end` keeps the note of a manifest, and `remove` keeps nothing. */
+export const manifestRequestSchema = z.discriminatedUnion('action', [
+  z.object({
+    action: z.literal('create'),
+    fields: manifestSchema.omit({ key: true, place: true }),
+    isSession: z.boolean(),
+    /** The time at which the program has loaded its client (ms since 1970). */
+    startedAt: z.number().optional(),
+  }),
+  z.object({ action: z.literal('grant'), key: z.string(), texts: z.array(z.string()) }),
+  z.object({ action: z.literal('bind'), key: z.string(), job: z.string() }),
+  z.object({ action: z.enum(['end', 'remove']), key: z.string() }),
+]);
+export type ManifestRequest = z.infer<typeof manifestRequestSchema>;

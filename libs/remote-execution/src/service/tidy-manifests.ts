@@ -1,0 +1,49 @@
+import { type Ending, type NodeStatisticsPrinter, canAskFor, isAbandoned } from '../core/manifest.js';
+import type { ManifestFolder, Shelf } from '../manifests/manifest-folder.js';
+import { removeStagedLeftovers } from '../manifests/staging-journal.js';
+import { endManifest } from './returns.js';
+
+/** The cluster with which a client works. */
+export interface JobSource extends NodeStatisticsPrinter {
+  readonly findState: (job: string) => Promise<'open' | 'deleted' | Ending>;
+}
+
+/**
+ * One call looks at `filesMax` files, skips those that were touched within `restMs`, and asks for `questionsMax` jobs. A run adds one note and
+ * checks several, so the notes of deleted jobs cannot pile up. An open manifest contains variables, so it never rests.
+ */
+const efforts: Readonly<Record<Shelf, { filesMax: number; restMs: number; questionsMax: number }>> = {
+  open: { filesMax: Infinity, restMs: -Infinity, questionsMax: 32 },
+  ended: { filesMax: 8, restMs: 3_600_000, questionsMax: 3 },
+};
+
+/**
+ * Erases the variables of jobs that have ended without their client. Deletes the notes of deleted jobs, and the files of killed file services.
+ * Begins with the manifests that were checked least recently. `now` is in ms since 1970, and `except` is the workspace of the caller's own job.
+ * @throws file system errors, and the errors of `findState`. A later call continues the work.
+ */
+export async function tidyManifests(
+  manifests: ManifestFolder,
+  source: JobSource,
+  now: number,
+  except?: string,
+): Promise<void> {
+  removeStagedLeftovers(manifests);
+  for (const shelf of ['ended', 'open'] as const) {
+    const { filesMax, restMs, questionsMax } = efforts[shelf];
+    let questions = questionsMax;
+    for (const { id, touchedAt } of await manifests.list(shelf, filesMax)) {
+      if (id === except || questions === 0 || now - touchedAt < restMs) continue;
+      const note = await manifests.readNote(id);
+      if (note !== undefined && canAskFor(note, source)) {
+        questions -= 1;
+        const state = await source.findState(note.job);
+        if (state === 'deleted') await manifests.remove(id);
+        else
+          await (state !== 'open' && shelf === 'open'
+            ? endManifest(manifests, id, state)
+            : manifests.touch(shelf, id, now));
+      } else if (isAbandoned(note, now - touchedAt)) await manifests.remove(id);
+    }
+  }
+}

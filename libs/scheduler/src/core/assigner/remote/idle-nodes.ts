@@ -1,0 +1,25 @@
+import { countWaitingItems, listRemoteNodes } from '../conditions/outlook.js';
+import { getAttemptsMax } from '../conditions/usable-slots.js';
+import { type Delay, recordCause, toDelay } from '../fit/causes.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedNode } from '../tracker/tracked-node.js';
+
+/** Records why a remote node has not begun, although the job has enough work for it. Must be called after the plan has assigned all work. */
+export function explainIdleRemoteNodes(state: AssignerState, job: TrackedJob): void {
+  if (!job.fits.outlook.hasBacklog) return;
+  for (const copy of listRemoteNodes(state, job)) {
+    const delay = job.fits.get(copy.node).kind === 'needsCopy' ? findDelay(job, copy) : undefined;
+    if (delay !== undefined) recordCause(state, job, copy.node, toDelay(delay));
+  }
+}
+
+function findDelay(job: TrackedJob, { node, live }: TrackedNode): Delay | undefined {
+  const { outlook, hasOnlyPinnedWork } = job.fits;
+  if (hasOnlyPinnedWork) return 'pinned';
+  if (countWaitingItems(job) === 0) return undefined;
+  if (job.attempts.count >= getAttemptsMax(job)) return 'limit';
+  if (!outlook.wantsColdNode) return 'costly';
+  if (!outlook.admitsColdNode) return 'turn';
+  return live.size > job.attempts.countOn(node) ? 'busy' : undefined;
+}

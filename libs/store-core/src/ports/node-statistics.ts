@@ -1,0 +1,90 @@
+import {
+  type NodeStatistics,
+  type Cause,
+  type JobRecord,
+  type MachineShare,
+  nodeStatisticsLimits,
+  backlogMsMin,
+  causeSchema,
+  fitsAnySlot,
+  listWantedHosts,
+} from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { JobNode } from './job-nodes.js';
+
+/** Returns what each machine has done for a job, and why it has not done more. A host appears even if it has never connected. */
+export function createNodeStatistics(job: JobRecord, stored: readonly JobNode[]): NodeStatistics {
+  const { workspace, contact, options } = job.spec;
+  // Only the cluster of the submitter's machine has hosts, so its node has received a sandbox job.
+  const ownNodes = workspace === undefined ? [contact] : (workspace.ownNodes ?? []);
+  const hosts = listWantedHosts(options).map((node): JobNode => ({ node: node as NodeId }));
+  const rows = [...new Map([...hosts, ...stored].map((row) => [row.node, row])).values()];
+  const own = rows.filter(({ node }) => ownNodes.includes(node));
+  const others = rows.filter(({ node }) => !ownNodes.includes(node)).sort(compareShares);
+  const rest = others.slice(nodeStatisticsLimits.machinesMax);
+  return {
+    machines: [
+      ...ownNodes.slice(0, 1).map((name) => ({ name, isSubmitter: true, items: sumItems(own) })),
+      ...others.slice(0, nodeStatisticsLimits.machinesMax).map(toShare),
+    ],
+    ...(rest.length > 0 && { unlisted: { machines: rest.length, items: sumItems(rest) } }),
+    causes: groupCauses([
+      ...own.map((row) => [row.node, listReturns(row)] as const),
+      ...others.map((row) => [row.node, listCauses(job, row)] as const),
+    ]),
+  };
+}
+
+const countItems = ({ work }: JobNode): number => work?.items ?? 0;
+const sumItems = (rows: readonly JobNode[]): number => rows.reduce((sum, row) => sum + countItems(row), 0);
+
+/** `lab2` precedes `lab10`. */
+const compareShares = (one: JobNode, other: JobNode): number =>
+  countItems(other) - countItems(one) || one.node.length - other.node.length || (one.node < other.node ? -1 : 1);
+
+const toShare = ({ node: name, work }: JobNode): MachineShare => ({
+  name,
+  items: work?.items ?? 0,
+  ...(work?.fetchedBytes !== undefined && { fetchedBytes: work.fetchedBytes }),
+});
+
+/** Returns the causes for which a node has returned items. */
+const listReturns = ({ saved }: JobNode): Cause[] =>
+  (saved?.causes ?? []).filter(({ kind }) => kind !== 'unused' && kind !== 'lost');
+
+/** A delay matters only if the machine has done nothing until the end. Unless it was then lost, its first delay is the cause. */
+function listCauses(job: JobRecord, row: JobNode): readonly Cause[] {
+  const returns = listReturns(row);
+  const { work, saved } = row;
+  if (returns.length > 0 || work !== undefined || job.state !== 'succeeded') return returns;
+  const message = explainIdleness(job, row);
+  const delay = saved?.causes?.at(saved.causes.at(-1)?.kind === 'lost' ? -1 : 0);
+  return [delay ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: message, message }];
+}
+
+/** The leader records each other reason for which it leaves a remote node without a part. */
+function explainIdleness({ spec, createdAt, finishedAt = Infinity }: JobRecord, { saved }: JobNode): string {
+  const rule = `another machine starts only if more than ${backlogMsMin / 1_000} s of work wait for a free slot`;
+  if (spec.workspace !== undefined && finishedAt - createdAt < backlogMsMin) return `the job was too short: ${rule}`;
+  if (saved?.fit.kind === 'needsCopy') return `too little work was left: ${rule}`;
+  if (saved !== undefined) return 'all items ended elsewhere first';
+  const fitsAll = spec.options.placement === undefined && fitsAnySlot(spec.options);
+  return fitsAll
+    ? 'all items found a slot elsewhere first'
+    : 'none was sent there; compare das nodes with the labels and sizes that the job needs';
+}
+
+/** Names each cause once, with the first text that a machine has given for it. One machine can neither replace the hint of another, nor displace its cause. */
+function groupCauses(nodes: readonly (readonly [NodeId, readonly Cause[]])[]): NodeStatistics['causes'] {
+  const groups = new Map<string, NodeStatistics['causes'][number]>();
+  for (const [node, causes] of nodes)
+    for (const { topic, ...cause } of causes) {
+      const key = `${cause.kind} ${topic} ${cause.hint}`;
+      if (!groups.has(key)) groups.set(key, { ...cause, machines: [] });
+      const { machines } = groups.get(key)!;
+      if (machines.length < nodeStatisticsLimits.machinesMax) machines.push(node);
+    }
+  return causeSchema.shape.kind.options.flatMap((kind) =>
+    [...groups.values()].filter((group) => group.kind === kind).slice(0, 2 * nodeStatisticsLimits.causesPerKindMax),
+  );
+}

@@ -1,0 +1,84 @@
+"""The worker of a workspace job runs in the folder of the submitter, with the submitter's variables. `head['workspace']` describes
+them. The worker prepares its own files first, and enters that folder just before the code of the job runs."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from importlib.machinery import FileFinder, ModuleSpec, all_suffixes
+from importlib.util import spec_from_file_location
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from .heads import ScriptHead
+
+# The node has set these variables when it started the worker.
+OF_THE_NODE = ('DAS_WORKER', 'DAS_WORKER_FOLDER', 'CUDA_VISIBLE_DEVICES')
+# The kernel splits this line into a program and at most one argument (execve(2), "Interpreter scripts").
+SHEBANG = re.compile(r'#![ \t]*(\S+)[ \t]*(.*?)[ \t\r]*$', re.M)
+FIRST_LINE_BYTES_MAX = 4096
+
+
+def adopt_variables(head: ScriptHead) -> None:
+    """Replaces the environment of a worker that was started before its job was known."""
+    variables = head.get('workspace', {}).get('variables')
+    if variables is None:
+        return
+    kept = {name: os.environ[name] for name in OF_THE_NODE if name in os.environ}
+    os.environ.clear()
+    os.environ.update({**variables, **kept})
+
+
+def enter_folder(head: ScriptHead) -> None:
+    """Changes to the folder of the submitter. Does nothing for a sandbox job. Raises OSError."""
+    if 'workspace' in head:
+        os.chdir(head['workspace']['folder'])
+
+
+def find_code_folder(head: ScriptHead) -> str | None:
+    """Returns the real folder of the script or program, or None if the worker has only a copy."""
+    return head.get('workspace', {}).get('codeFolder')
+
+
+def read_first_line(path: str) -> str:
+    """Returns the line with which a program can name its interpreter. No workspace manifest covers the text that the cluster has
+    stored, so it must not choose what runs. An unreadable program has no such line, and fails when it starts."""
+    try:
+        with open(path, 'rb') as file:
+            return os.fsdecode(file.readline(FIRST_LINE_BYTES_MAX))
+    except OSError:
+        return ''
+
+
+def read_shebang(text: str) -> list[str]:
+    """Returns the interpreter that a program names in its first line, with its argument."""
+    found = SHEBANG.match(text)
+    return [word for word in found.groups() if word] if found else []
+
+
+class ProbingFinder(FileFinder):
+    """Finds the same modules as its base class. That class lets `pkgutil` recognize the finder of a folder.
+
+    Python lists each folder of `sys.path` at the first import. A remote worker may not list the home, so a script that lies there
+    could import nothing. A remote worker may ask whether a name exists, and this finder needs no more."""
+
+    def find_spec(self, fullname: str, target: object = None) -> ModuleSpec | None:
+        base = os.path.join(self.path, fullname.rpartition('.')[2])
+        is_folder = os.path.isdir(base)
+        stems = [os.path.join(base, '__init__'), base] if is_folder else [base]
+        for path in (stem + suffix for stem in stems for suffix in all_suffixes()):
+            if os.path.isfile(path):
+                return spec_from_file_location(fullname, path)
+        if not is_folder:
+            return None
+        namespace = ModuleSpec(fullname, None)
+        namespace.submodule_search_locations = [base]
+        return namespace
+
+
+def avoid_listing_home() -> None:
+    """Gives the home a `ProbingFinder`, if it is on the module search path."""
+    home = os.path.normpath(os.environ.get('HOME', '/'))
+    if home in sys.path:
+        sys.path_importer_cache[home] = ProbingFinder(home)

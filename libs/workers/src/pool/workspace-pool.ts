@@ -1,0 +1,73 @@
+import type { Language } from '@das/contracts';
+import { DirectLauncher, type Launcher } from '@das/sandbox';
+import type { WorkspaceRuntimes, OwnInterpreter } from './workspace-runtimes.js';
+import { NodeIncompatibleError } from '../ports/errors.js';
+import type { Runtime } from '../ports/runtime.js';
+import type { Inspection, ScriptText } from '../ports/script.js';
+import type { OwnStart, PoolOptions } from './fresh-workers.js';
+import type { PooledWorker } from './pooled-worker.js';
+import { isPermanentStartFailure } from './probe-worker.js';
+import { type Binding, WorkerPool } from './worker-pool.js';
+
+/** A job in the environment of its submitter. A command has no interpreter. */
+export interface WorkspaceBinding extends Omit<Binding, 'own'>, Pick<OwnStart, 'isWaiting'> {
+  readonly language: Language;
+  readonly interpreter?: OwnInterpreter | undefined;
+  /** For remote execution: starts the worker in a FUSE mount. The workers of root then have their own accounts. */
+  readonly launcher?: Launcher | undefined;
+}
+
+/** Time for the start of an interpreter and for parsing a script (ms). */
+const inspectMs = 20_000;
+
+/** The workers of jobs with a workspace. Without a launcher, they have all rights of the node, so callers must check the workspace manifest first. */
+export class WorkspacePool extends WorkerPool {
+  /** `start.launcher` starts the workers of local commands. */
+  constructor(
+    private readonly start: Omit<PoolOptions, 'runtime'>,
+    private readonly runtimes: WorkspaceRuntimes,
+  ) {
+    const runtime = runtimes.createForCommands();
+    super({ ...start, runtime, hasOwnAccount: false, atRest: 0 });
+  }
+
+  /** @throws also NodeIncompatibleError if the interpreter of the submitter cannot run a worker. */
+  override async acquire({
+    language,
+    interpreter,
+    launcher,
+    isWaiting,
+    ...binding
+  }: WorkspaceBinding): Promise<PooledWorker> {
+    const runtime = interpreter
+      ? this.#createRuntime(language, interpreter)
+      : launcher && this.runtimes.createForRemoteCommands();
+    const own = runtime && {
+      runtime,
+      ...(launcher ? { launcher, isWaiting, hasOwnAccount: true } : { launcher: new DirectLauncher() }),
+    };
+    // A remote worker returns no change after its last part, and its temporary files end with it.
+    const runsExitHandlers = interpreter !== undefined && launcher === undefined;
+    return super.acquire({ ...binding, own, runsExitHandlers }).catch((error: unknown) => {
+      if (interpreter === undefined || !isPermanentStartFailure(error)) throw error;
+      const message = `your ${interpreter.path} cannot run the script: ${error.reason}`;
+      throw new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Put another interpreter first in your PATH');
+    });
+  }
+
+  /** Parses a script with the interpreter of its submitter. @throws the errors of {@link acquire}; WorkerExitedError. */
+  async inspectWith(interpreter: OwnInterpreter, code: ScriptText): Promise<Inspection> {
+    const { clock, createId } = this.start;
+    const worker = await this.acquire({ job: createId(), generation: 1, language: code.language, interpreter });
+    const cancel = clock.callAfter(inspectMs, () => worker.kill());
+    return worker.runtime.inspect(code).finally(() => {
+      cancel();
+      worker.kill();
+    });
+  }
+
+  #createRuntime(language: Language, interpreter: OwnInterpreter): Runtime {
+    const { runtimes } = this;
+    return language === 'python' ? runtimes.createForPython(interpreter) : runtimes.createForJavaScript(interpreter);
+  }
+}

@@ -1,0 +1,127 @@
+"""Workspace jobs. They run with the folder, the interpreter, the variables and the rights of this process."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+from collections.abc import Container, Iterable, Mapping, Sequence
+from hashlib import sha256
+from pathlib import Path
+from types import CodeType
+from typing import Any
+
+from das_node._client.api.connection import Connection
+from das_node._client.api.models import Node, to_error
+from das_node._transfer.bundle import ENTRY, ORIGINS, Bundle, to_frozen_name
+from das_node._transfer.handles import describe_key
+from das_node._transfer.modules import Project
+from das_node.errors import DasError, Refused
+
+from .options import merge_options
+from .manifests import Manifest
+from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
+from .surroundings import Surroundings, describe_surroundings, read_surroundings
+
+ENTRY_TEXT = b"""from das_node._worker.imports import install_finder
+from das_node._worker.job import run_call
+
+install_finder()
+
+
+def map(item):
+    return run_call(item)
+"""
+
+
+class WorkspaceMode:
+    """The `Mode` for workspace jobs. The variables go only into the manifest, and never into a request."""
+
+    def __init__(self, connection: Connection, options: Mapping[str, Any], include: Sequence[Path]) -> None:
+        self._connection = connection
+        self._options = dict(options)
+        self.hosts: Container[str] = options.get('hosts') or ()
+        self._variables: dict[str, str] = dict(self._options.pop('env', {}))
+        if not all(isinstance(text, str) for pair in self._variables.items() for text in pair):
+            raise TypeError('the names and values of env= must be strings')
+        self._grants = {'include': list(map(str, include)), 'variables': list(self._variables)}
+        self._project = Project('auto', _arrange)
+        self._known: Surroundings | None = None
+
+    def capture(self) -> Surroundings:
+        known = self._known = read_surroundings(self._known)
+        return known
+
+    def select_nodes(self, nodes: Sequence[Node]) -> Sequence[Node]:
+        return nodes
+
+    def check_nodes(self, nodes: Sequence[Node]) -> None:
+        """Only a node itself can find out whether it sees the files of this process."""
+
+    def get_bundle(self, code: Iterable[CodeType]) -> Bundle:
+        return self._project.get_bundle(code)
+
+    def submit_session(
+        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
+    ) -> Accepted:
+        fields = describe_surroundings(surroundings or self.capture(), {**self._variables, **describe_key()})
+        fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
+        code, parts = attach_bundle(self._connection, bundle)
+        whole = {**merge_options(spec, self._options), 'code': code}
+        return self._submit(whole, parts, fields, trace, (), is_session=True)
+
+    def submit_script(
+        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
+    ) -> Accepted:
+        folder, filename, language, text = read_script(script, entry)
+        fields = describe_surroundings(self.capture(), self._variables)
+        fields['code'] = {'language': language, 'filename': filename, 'digest': sha256(text.encode()).hexdigest()}
+        fields['codeFolder'] = str(folder)
+        if language == 'python':
+            fields['modulePath'].insert(0, str(folder))
+        else:
+            fields['interpreter'] = _find_node(fields['variables'].get('PATH'))
+            del fields['modulePath']
+        whole = {**self._options, **spec, 'code': {'language': language, 'filename': filename, 'text': text}}
+        return self._submit(whole, parts, fields, get_trace_headers(), texts, is_session=False)
+
+    def _submit(
+        self,
+        spec: dict[str, Any],
+        parts: Sequence[Part],
+        fields: Mapping[str, Any],
+        trace: Mapping[str, str],
+        texts: Iterable[str],
+        *,
+        is_session: bool,
+    ) -> Accepted:
+        connection = self._connection
+        defaults = connection.call('GET', '/v1/job-defaults')
+        owner = {name: defaults[name] for name in ('cluster', 'database', 'user') if name in defaults}
+        if own_nodes := list(connection.endpoint.own_nodes[:64]):
+            spec = {**spec, 'ownNodes': own_nodes}
+        content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}
+        manifest = Manifest(connection.endpoint, content, is_session=is_session)
+        try:
+            manifest.grant(texts)
+            view = submit_job(connection, spec, fields['folder'], parts, {**trace, **manifest.headers})
+            manifest.bind(view['id'])
+        except BaseException as error:
+            manifest.remove()
+            if isinstance(error, Refused) and error.code == 'WORKSPACE_UNAVAILABLE':
+                raise to_error({'code': error.code, 'message': error.args[0]}) from None
+            raise
+        return Accepted(view, manifest)
+
+
+def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:
+    sources = {name: path for name, path in files.items() if name.endswith('.py')}
+    origins = json.dumps({name: os.path.abspath(path) for name, path in sorted(sources.items())}).encode()
+    return ENTRY_TEXT, {ORIGINS: origins, **{to_frozen_name(name): path.read_bytes() for name, path in sources.items()}}
+
+
+def _find_node(search_path: str | None) -> str:
+    program = shutil.which('node', path=search_path)
+    if program is None:
+        raise DasError('the script needs `node`, which is not on the PATH', hint='install it, or use sandbox=True')
+    return os.path.abspath(program)
