@@ -9,7 +9,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { service as store } from '../apps/results-store/dist/index.js';
 import { Scheduler } from '../apps/job-splitter/dist/leader/scheduler.js';
-import { Metrics } from '../libs/api/dist/index.js';
+import { MetricsService } from '../libs/api/dist/index.js';
 import { cancelJob, claimTerm, createJob, jobDefaults, loadParts, savePlan } from '../libs/contracts/dist/index.js';
 import { defaultAssignerConfig } from '../libs/scheduler/dist/index.js';
 import { formatPartId } from '../libs/contracts/dist/index.js';
@@ -159,7 +159,7 @@ async function recover(bus, term) {
   /** @type {TypedServiceBus} */
   const counting = Object.assign(Object.create(bus), { request });
   const log = { debug() {}, info() {}, warn: console.warn, error: console.error };
-  const context = { bus: counting, clock, node, log, events: new MemoryEventLog(), metrics: new Metrics() };
+  const context = { bus: counting, clock, node, log, events: new MemoryEventLog(), metrics: new MetricsService() };
   const before = heap();
   const scheduler = new Scheduler(context, term, defaultAssignerConfig, Infinity, () => undefined);
   const from = performance.now();

@@ -27,7 +27,7 @@ export const projects = {
   // This library also runs in browsers.
   'libs/api-client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
   // The package @das-node/client. Its entry point for browsers must not reach `home`.
-  'libs/public-client': {
+  'sdk/typescript': {
     das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home'],
     npm: ['@nestjs/common'],
     node: false,

@@ -127,7 +127,7 @@ test('the sources use nothing that the bundle lacks', () => {
   assert.equal(find(String.raw`import\.meta|__dirname`, 'apps', 'libs'), 'libs/kernel/src/installation.ts\n');
   // Clients get only the routes of `api` (vite.config.mjs).
   assert.equal(
-    find(String.raw`(?<!typeof )\bapi\.\w+\.(?!http\b)`, 'apps/cli', 'libs/api-client', 'libs/public-client'),
+    find(String.raw`(?<!typeof )\bapi\.\w+\.(?!http\b)`, 'apps/cli', 'libs/api-client', 'sdk/typescript'),
     '',
   );
 });

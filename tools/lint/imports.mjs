@@ -15,8 +15,10 @@ const options = {
 };
 const resolution = { exportsFields: ['exports'], conditionNames: ['import', 'require', 'node', 'default'] };
 
-const files = globSync('{apps,bench,e2e,libs,tools}/**/*.{ts,tsx,mjs,cjs}', { ignore: '**/{dist,node_modules}/**' });
-const isProduct = (file) => /^(?:apps|libs|tools)\/[^/]+\/src\//.test(file) && !new RegExp(testPath).test(file);
+const files = globSync('{apps,bench,e2e,libs,sdk,tools}/**/*.{ts,tsx,mjs,cjs}', {
+  ignore: '**/{dist,node_modules}/**',
+});
+const isProduct = (file) => /^(?:apps|libs|sdk|tools)\/[^/]+\/src\//.test(file) && !new RegExp(testPath).test(file);
 
 async function check(entries, forbidden) {
   const { output, exitCode } = await cruise(entries, { ...options, ruleSet: { forbidden } }, resolution);

@@ -13,7 +13,7 @@ const { declareType } = await import('./declare-type.mjs');
 const { provideRoutes } = await import('./vite.config.mjs');
 
 const root = resolve(import.meta.dirname, '../..');
-const compiled = join(root, 'libs/public-client/dist');
+const compiled = join(root, 'sdk/typescript/dist');
 
 /** The public types of `@das/contracts`. */
 const schemas = {
@@ -96,6 +96,6 @@ await packFolder(process.argv[2], async (folder) => {
   await bundle(join(folder, 'browser'), ['browser']);
   await writeTypes(join(folder, 'types'));
   cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
-  cpSync(join(root, 'libs/public-client/README.md'), join(folder, 'README.md'));
+  cpSync(join(root, 'sdk/typescript/README.md'), join(folder, 'README.md'));
   return createManifest();
 });

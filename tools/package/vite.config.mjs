@@ -27,7 +27,7 @@ export const provideRoutes = {
   name: 'provide-routes',
   enforce: 'pre',
   resolveId(source, importer = root) {
-    const isClient = /^(apps\/cli|libs\/(api|public)-client)\//.test(posix.relative(root, importer));
+    const isClient = /^(apps\/cli|libs\/api-client|sdk\/typescript)\//.test(posix.relative(root, importer));
     if (source === '@das/contracts' && isClient) return { id: clientContracts, moduleSideEffects: false };
     return source === clientRoutes ? { id: source, moduleSideEffects: false } : undefined;
   },

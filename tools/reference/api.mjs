@@ -16,7 +16,7 @@ const headings = {
   locks: 'Locks',
   cluster: 'Cluster',
   policies: 'Policies',
-  page: 'Web page',
+  dashboard: 'Web page',
 };
 const modules = await Promise.all(
   Object.keys(headings).map((name) => import(`../../libs/contracts/dist/api/${name}.js`)),

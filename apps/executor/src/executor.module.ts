@@ -15,8 +15,8 @@ import {
 } from '@das/platform';
 import { LockClient, StoreClient, findPageServer } from '@das/store-client';
 import { Module } from '@nestjs/common';
-import { AttemptResources } from './attempts/attempt-resources.js';
-import { JobLogs } from './attempts/job-logs.js';
+import { AttemptResourcesService } from './attempts/attempt-resources.service.js';
+import { JobLogsService } from './attempts/job-logs.service.js';
 import { TermFile, TermGuard } from './term-guard.js';
 import { ExecutorSettings, getNodeRecordFile, getScratchFolder, getSpoolFolder } from './config.js';
 import { ExecutorController } from './executor.controller.js';
@@ -97,8 +97,8 @@ function createReadiness(service: ExecutorService): Readiness {
     },
     { provide: TermGuard, useFactory: createTermGuard, inject: [ExecutorSettings, NODE_ID, CLOCK, BUS, LOGGER] },
     { provide: NodeRecord, useFactory: openNodeRecord, inject: [ExecutorSettings, NODE_ID, LOGGER] },
-    JobLogs,
-    AttemptResources,
+    JobLogsService,
+    AttemptResourcesService,
     ExecutorService,
     { provide: READINESS, useFactory: createReadiness, inject: [ExecutorService] },
   ],

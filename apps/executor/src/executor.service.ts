@@ -20,7 +20,7 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
 import { countCores } from '@das/platform/basics';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
-import { AttemptResources } from './attempts/attempt-resources.js';
+import { AttemptResourcesService } from './attempts/attempt-resources.service.js';
 import { ExecutorSettings, getSpoolFolder } from './config.js';
 import { RetirementWatch, SupervisorReports, describeNodeRequests } from './supervisor-link.js';
 import { EPOCH, NodeRecord } from './node-record.js';
@@ -60,7 +60,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     @Inject(DESCRIBE_NODE) private readonly describe: ServiceContext['describe'],
     @Inject(EPOCH) private readonly epoch: string,
     private readonly settings: ExecutorSettings,
-    private readonly resources: AttemptResources,
+    private readonly resources: AttemptResourcesService,
     private readonly outbox: Outbox,
     private readonly terms: TermGuard,
     private readonly record: NodeRecord,

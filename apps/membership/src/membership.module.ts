@@ -1,11 +1,11 @@
 import { type DynamicModule, Module } from '@nestjs/common';
 import { MembershipSettings } from './config.js';
 import type { GossipNetwork } from './gossip/gossip-network.js';
-import { GOSSIP_NETWORK, GossipPort } from './gossip/gossip-port.js';
-import { GossipNotes } from './gossip-notes.js';
-import { CredentialRenewer } from './keys/credential-renewer.js';
-import { Registration } from './keys/registration.js';
-import { KeySource } from './keys/key-source.js';
+import { GOSSIP_NETWORK, GossipPortService } from './gossip/gossip-port.service.js';
+import { GossipNotesService } from './gossip-notes.service.js';
+import { CredentialRenewerService } from './keys/credential-renewer.service.js';
+import { RegistrationService } from './keys/registration.service.js';
+import { KeySourceService } from './keys/key-source.service.js';
 import { MembershipController } from './membership.controller.js';
 import { MembershipService } from './membership.service.js';
 
@@ -13,11 +13,11 @@ import { MembershipService } from './membership.service.js';
   controllers: [MembershipController],
   providers: [
     MembershipSettings,
-    CredentialRenewer,
-    Registration,
-    GossipNotes,
-    GossipPort,
-    KeySource,
+    CredentialRenewerService,
+    RegistrationService,
+    GossipNotesService,
+    GossipPortService,
+    KeySourceService,
     MembershipService,
   ],
 })

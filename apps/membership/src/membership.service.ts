@@ -24,13 +24,13 @@ import { MembershipSettings } from './config.js';
 import { membershipLimits } from './limits.js';
 import { Discovery } from './discovery/discovery.js';
 import { GossipMembers } from './gossip/gossip-members.js';
-import { GossipPort } from './gossip/gossip-port.js';
+import { GossipPortService } from './gossip/gossip-port.service.js';
 import { chooseProfile, type Profile } from './gossip/gossip-options.js';
 import type { KeyRing } from './core/key-ring.js';
-import { KeySource } from './keys/key-source.js';
+import { KeySourceService } from './keys/key-source.service.js';
 import { GossipKeys } from './keys/keys.js';
-import { Registration } from './keys/registration.js';
-import { GossipNotes } from './gossip-notes.js';
+import { RegistrationService } from './keys/registration.service.js';
+import { GossipNotesService } from './gossip-notes.service.js';
 import type { MemberEventKind } from './gossip/member-events.js';
 
 const announcements = {
@@ -62,11 +62,11 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(LOGGER) private readonly log: Logger,
     private readonly settings: MembershipSettings,
-    private readonly notes: GossipNotes,
-    private readonly keySource: KeySource,
-    private readonly port: GossipPort,
+    private readonly notes: GossipNotesService,
+    private readonly keySource: KeySourceService,
+    private readonly port: GossipPortService,
     private readonly credential: CredentialFile,
-    private readonly registration: Registration,
+    private readonly registration: RegistrationService,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {

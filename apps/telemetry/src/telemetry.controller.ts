@@ -22,13 +22,13 @@ import { type CallContext, HandlesRequest, HandlesAnnouncement } from '@das/mess
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { Controller, Inject } from '@nestjs/common';
-import { AlertMonitor } from './alerts/alert-monitor.js';
-import { Examiner } from './alerts/examiner.js';
-import { Collector } from './collector.js';
+import { AlertMonitorService } from './alerts/alert-monitor.service.js';
+import { ExaminerService } from './alerts/examiner.service.js';
+import { CollectorService } from './collector.service.js';
 import { listFindings } from './core/alerts/cluster-checks.js';
 import { withoutPrimary } from './core/alerts/survival.js';
 import { TelemetryView } from './core/view.js';
-import { Reporter } from './reporter.js';
+import { ReporterService } from './reporter.service.js';
 import { TelemetryService } from './telemetry.service.js';
 
 /** Maximum number of alerts in a reply. Active alerts come first. */
@@ -41,10 +41,10 @@ export class TelemetryController {
     @Inject(CLOCK) private readonly clock: Clock,
     private readonly view: TelemetryView,
     private readonly telemetry: TelemetryService,
-    private readonly alerts: AlertMonitor,
-    private readonly reporter: Reporter,
-    private readonly collector: Collector,
-    private readonly examiner: Examiner,
+    private readonly alerts: AlertMonitorService,
+    private readonly reporter: ReporterService,
+    private readonly collector: CollectorService,
+    private readonly examiner: ExaminerService,
   ) {}
 
   @HandlesAnnouncement(membershipMetrics)

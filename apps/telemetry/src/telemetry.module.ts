@@ -1,15 +1,15 @@
 import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';
 import { Module } from '@nestjs/common';
-import { AlertMonitor } from './alerts/alert-monitor.js';
-import { Examiner } from './alerts/examiner.js';
-import { Collector } from './collector.js';
+import { AlertMonitorService } from './alerts/alert-monitor.service.js';
+import { ExaminerService } from './alerts/examiner.service.js';
+import { CollectorService } from './collector.service.js';
 import { TelemetrySettings } from './config.js';
 import { TelemetryView } from './core/view.js';
-import { Reporter } from './reporter.js';
+import { ReporterService } from './reporter.service.js';
 import { TelemetryController } from './telemetry.controller.js';
 import { TelemetryService } from './telemetry.service.js';
-import { JobTracer } from './traces/job-tracer.js';
+import { JobTracerService } from './traces/job-tracer.service.js';
 
 @Module({
   controllers: [TelemetryController],
@@ -17,11 +17,11 @@ import { JobTracer } from './traces/job-tracer.js';
     TelemetrySettings,
     { provide: TelemetryView, useFactory: (node: NodeId) => new TelemetryView(node), inject: [NODE_ID] },
     TelemetryService,
-    Reporter,
-    AlertMonitor,
-    Collector,
-    Examiner,
-    JobTracer,
+    ReporterService,
+    AlertMonitorService,
+    CollectorService,
+    ExaminerService,
+    JobTracerService,
   ],
 })
 export class TelemetryModule {}

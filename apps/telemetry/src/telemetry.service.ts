@@ -18,7 +18,7 @@ import { TelemetrySettings } from './config.js';
 import { TelemetryView } from './core/view.js';
 import { type MetricsListener, listenForMetrics } from './metrics-listener.js';
 import { observeMetrics } from './observe-metrics.js';
-import { Reporter } from './reporter.js';
+import { ReporterService } from './reporter.service.js';
 
 /**
  * Interval at which the use of the slots is recorded (ms). The shortest step of the history lasts 2 s, so each step contains at least one
@@ -41,7 +41,7 @@ export class TelemetryService implements OnApplicationBootstrap, OnApplicationSh
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly settings: TelemetrySettings,
     private readonly view: TelemetryView,
-    private readonly reporter: Reporter,
+    private readonly reporter: ReporterService,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {

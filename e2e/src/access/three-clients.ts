@@ -7,7 +7,7 @@ import { addDasToPath } from '../support/das-on-path.js';
 import { dasProgram, repository } from '../support/harness.js';
 
 const typescript = `
-const { connect } = await import(${JSON.stringify(join(repository, 'libs/public-client/dist/index.js'))});
+const { connect } = await import(${JSON.stringify(join(repository, 'sdk/typescript/dist/index.js'))});
 await connect().then((das) => das.close(), (error) => {
   console.error(error.message, error.hint ?? error.details?.hint ?? error.problem?.hint ?? '');
   process.exitCode = 1;

@@ -56,7 +56,7 @@ describe('the package @das-node/client, installed in an empty folder', () => {
 
   it('runs its README, and the NestJS example over REST and over NATS', async () => {
     cpSync(join(repository, 'examples/nest-client'), project.folder, { recursive: true });
-    await writeFiles(project.folder, { 'src/readme.ts': readProgram('libs/public-client/README.md') });
+    await writeFiles(project.folder, { 'src/readme.ts': readProgram('sdk/typescript/README.md') });
     await project.compile();
     expect(await project.run(['node', 'dist/readme.js'], getAccess())).toBe('1\n4\n9\n');
     const service = project.start(['node', 'dist/main.js'], {

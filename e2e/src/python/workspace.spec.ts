@@ -12,7 +12,7 @@ describe('das_node with workspace jobs', () => {
     slots,
     env: { DAS_SANDBOX: 'landlock' },
   });
-  it('gives the same results as local pools', () => runPytest(listTests('in_place')));
+  it('gives the same results as local pools', () => runPytest(listTests('workspace')));
   it('runs the corpus', () => compareCorpus(getEnv(), '{}'));
 });
 

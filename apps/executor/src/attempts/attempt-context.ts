@@ -11,7 +11,7 @@ import type { ObjectClient, OutputStorage, WritePage } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
 import type { StartTimes } from './start-times.js';
 import type { FolderAccess } from '../folders/folder-access.js';
-import type { JobLogs } from './job-logs.js';
+import type { JobLogsService } from './job-logs.service.js';
 import type { RemoteEnvironments } from '../environments/remote-environments.js';
 import type { Environments } from '../environments/environment.js';
 import type { Workspaces } from '../environments/workspaces.js';
@@ -36,7 +36,7 @@ export interface AttemptContext {
   readonly code: JobCode;
   readonly fileSpool: FileSpool;
   readonly ledger: OutputBudget;
-  readonly logs: JobLogs;
+  readonly logs: JobLogsService;
   /** Chooses between a sandbox and the workspace of a job. */
   readonly environments: Environments;
   readonly workspaces: Workspaces;

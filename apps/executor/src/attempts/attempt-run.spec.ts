@@ -15,7 +15,7 @@ import { AttemptRun } from './attempt-run.js';
 import { noMask } from '../script-variables.js';
 import type { AttemptContext } from './attempt-context.js';
 import { sendCommit } from '../output/commit-sender.js';
-import { JobLogs, endMs } from './job-logs.js';
+import { JobLogsService, endMs } from './job-logs.service.js';
 
 const job = parseJobId('j');
 
@@ -76,7 +76,7 @@ function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<Attempt
     store: confirming,
     pools: { acquire: async () => worker, release: quiet },
     ledger: new OutputBudget(1, quiet),
-    logs: new JobLogs(new MemoryEventLog(), clock, quietLog),
+    logs: new JobLogsService(new MemoryEventLog(), clock, quietLog),
     ...more,
   } as unknown as AttemptContext;
 }
@@ -351,7 +351,7 @@ describe('an attempt', () => {
       did.push(name);
       return { body: { outcome: 'committed', children: [], failed: [] }, raw: new Uint8Array() };
     };
-    const logs = new JobLogs(events, clock, quietLog);
+    const logs = new JobLogsService(events, clock, quietLog);
     const tools = toolsWith(clock, printing(), { logs });
     const commitRun = async (one: AttemptRun, commit: Commit): Promise<unknown> => {
       const { read, staging } = await one.finish(commit);

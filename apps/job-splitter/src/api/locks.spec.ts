@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { type Caller, Locks, LocksController, createHttpCall } from '@das/api';
+import { type Caller, LocksService, LocksController, createHttpCall } from '@das/api';
 import { Fault, type LockView, type Problem, acquireLock, lockReleased, releaseLock, renewLock } from '@das/contracts';
 import { hashToken } from '@das/platform';
 import { MemoryResultStore } from '@das/store-core/testing';
@@ -155,7 +155,7 @@ describe('a lock with a lost reply', () => {
       return { body: { outcome: 'released' }, raw: new Uint8Array() };
     };
     const bus = { request: call } as unknown as ServiceBus;
-    const refused = new Locks(new FakeClock(), bus, () => 'made').acquire(
+    const refused = new LocksService(new FakeClock(), bus, () => 'made').acquire(
       'stock',
       {
         ttl: 3_600,
@@ -187,7 +187,7 @@ describe('a client that waits for a lock', () => {
     const clock = new FakeClock();
     const asked: string[] = [];
     const call = async ({ name }: { name: string }) => ({ body: (asked.push(name), held), raw: new Uint8Array() });
-    const locks = new Locks(
+    const locks = new LocksService(
       clock,
       { request: call, subscribe: async () => undefined } as unknown as ServiceBus,
       () => 'token',

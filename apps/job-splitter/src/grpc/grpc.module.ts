@@ -1,4 +1,4 @@
-import { ApiModule, Cluster } from '@das/api';
+import { ApiModule, ClusterService } from '@das/api';
 import { formatAddress } from '@das/kernel';
 import { CommonSettings, CredentialFile, type ServiceContext } from '@das/platform';
 import { type INestApplication, Module } from '@nestjs/common';
@@ -17,7 +17,7 @@ export class GrpcModule {}
  * @throws ConfigError if a certificate or the key is not usable.
  */
 export function connectGrpc(app: INestApplication, config: GrpcConfig, context: ServiceContext): void {
-  const cluster = app.get(Cluster);
+  const cluster = app.get(ClusterService);
   const address = formatAddress(app.get(CommonSettings).DAS_BIND, config.DAS_GRPC_PORT);
   const credentials = createGrpcCredentials(config, app.get(CredentialFile), context.clock.now());
   const strategy = new GrpcServer(address, credentials, context, () => cluster.checkReadiness());

@@ -1,5 +1,5 @@
 import { Writable } from 'node:stream';
-import type { CommandOutput } from '@das/api';
+import type { CommandOutputService } from '@das/api';
 import { EMPTY } from 'rxjs';
 import { JobServiceController } from './job-service.controller.js';
 
@@ -9,7 +9,7 @@ const pages = 32;
 /** Streams 32 MiB to `onMessage`, which must call `done` to receive the next message. `count.read` is the output read from the store. */
 function stream(onMessage: (message: { offset: number; data: Uint8Array }, done: () => void) => void) {
   const count = { read: 0 };
-  const output: Pick<CommandOutput, 'readJob' | 'read'> = {
+  const output: Pick<CommandOutputService, 'readJob' | 'read'> = {
     readJob: () => Promise.resolve({} as never),
     async *read(_record, _query, _follow, gone) {
       while (count.read < pages * pageBytes && !gone()) {
@@ -21,7 +21,7 @@ function stream(onMessage: (message: { offset: number; data: Uint8Array }, done:
   // A call of grpc-js is such a stream.
   const call = new Writable({ objectMode: true, write: (message, _, done) => onMessage(message as never, done) });
   const unused = undefined as never;
-  const controller = new JobServiceController(output as CommandOutput, unused, unused, unused);
+  const controller = new JobServiceController(output as CommandOutputService, unused, unused, unused);
   return { count, call, ended: controller.stream({ id: 'last', offset: 0 }, undefined, call) };
 }
 

@@ -1,5 +1,13 @@
 import type { Writable } from 'node:stream';
-import { CommandOutput, Jobs, Nodes, getCaller, toJobView, waitForDrain, Submitter } from '@das/api';
+import {
+  CommandOutputService,
+  JobsService,
+  NodesService,
+  getCaller,
+  toJobView,
+  waitForDrain,
+  SubmitterService,
+} from '@das/api';
 import { type JobView, api, isJobEnded, parseValid } from '@das/contracts';
 import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
@@ -26,10 +34,10 @@ const messageBytesMax = 64 * 1024;
 @Controller()
 export class JobServiceController {
   constructor(
-    private readonly output: CommandOutput,
-    private readonly nodes: Nodes,
-    private readonly submitter: Submitter,
-    private readonly jobs: Jobs,
+    private readonly output: CommandOutputService,
+    private readonly nodes: NodesService,
+    private readonly submitter: SubmitterService,
+    private readonly jobs: JobsService,
   ) {}
 
   @ServesGrpc('JobService', 'Start', api.submitJob)

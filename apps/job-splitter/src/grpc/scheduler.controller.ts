@@ -1,4 +1,4 @@
-import { Cluster, Nodes, getCaller } from '@das/api';
+import { ClusterService, NodesService, getCaller } from '@das/api';
 import { type NodeView, api, parseValid } from '@das/contracts';
 import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
@@ -11,8 +11,8 @@ const workerRef = z.object({ worker: api.drainNode.request.shape.node });
 @Controller()
 export class SchedulerController {
   constructor(
-    private readonly cluster: Cluster,
-    private readonly nodes: Nodes,
+    private readonly cluster: ClusterService,
+    private readonly nodes: NodesService,
   ) {}
 
   @ServesGrpc('Scheduler', 'RegisterWorker', api.resumeNode)

@@ -1,8 +1,8 @@
 import { ApiModule } from '@das/api';
 import { Module } from '@nestjs/common';
 import { LeaderSettings } from './leader.config.js';
-import { LeaderShell } from './leader.service.js';
+import { LeaderService } from './leader.service.js';
 
 /** Runs the scheduler while this node is the leader. */
-@Module({ imports: [ApiModule], providers: [LeaderSettings, LeaderShell] })
+@Module({ imports: [ApiModule], providers: [LeaderSettings, LeaderService] })
 export class LeaderModule {}

@@ -1,4 +1,4 @@
-import { Metrics } from '@das/api';
+import { MetricsService } from '@das/api';
 import {
   coordinator,
   executorHeartbeat,
@@ -16,7 +16,7 @@ import { TypedServiceBus } from '@das/messaging';
 import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { FakeClock } from '@das/testing';
 import { LeaderSettings } from './leader.config.js';
-import { LeaderShell } from './leader.service.js';
+import { LeaderService } from './leader.service.js';
 
 type Acts = RequestOf<typeof savePlan>;
 const own = parseNodeId('node-1');
@@ -50,10 +50,10 @@ const part = { part: 'map:0-16', kind: 'map', from: 0, to: 16, tries: 0, state: 
 describe('a new leader after its predecessor has failed', () => {
   let clock: FakeClock;
   let bus: TypedServiceBus;
-  let shell: LeaderShell;
+  let shell: LeaderService;
   let state: Member['state'];
   let saved: Acts[];
-  let metrics: Metrics;
+  let metrics: MetricsService;
   /** The fake membership service replies to `listMembers` only after this promise has resolved. */
   let gate: Promise<void>;
 
@@ -83,9 +83,9 @@ describe('a new leader after its predecessor has failed', () => {
     const quiet = (): void => undefined;
     const log = { debug: quiet, info: quiet, warn: quiet, error: quiet };
     const events = new MemoryEventLog();
-    metrics = new Metrics();
+    metrics = new MetricsService();
     const settings = new LeaderSettings({});
-    shell = new LeaderShell(own, clock, createBus('job-splitter'), events, log, createId, settings, metrics);
+    shell = new LeaderService(own, clock, createBus('job-splitter'), events, log, createId, settings, metrics);
     await shell.onApplicationBootstrap();
   });
   afterEach(async () => {

@@ -1,4 +1,4 @@
-import { Metrics, readNodeRows } from '@das/api';
+import { MetricsService, readNodeRows } from '@das/api';
 import {
   attemptFinished,
   coordinator,
@@ -50,7 +50,7 @@ const rollCallMs = 5_000;
  * term has ended, or the leader's lease has expired. Subscribes to the messages for the scheduler only during a term.
  */
 @Injectable()
-export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdown {
+export class LeaderService implements OnApplicationBootstrap, OnApplicationShutdown {
   #leadership: Leadership;
   #scheduler: Scheduler | undefined;
   readonly #config: AssignerConfig;
@@ -65,7 +65,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(NEW_ID) createId: () => string,
     settings: LeaderSettings,
-    private readonly metrics: Metrics,
+    private readonly metrics: MetricsService,
   ) {
     this.#leadership = createLeadership(node, createId());
     this.#config = { ...defaultAssignerConfig, lostMs: settings.DAS_HEARTBEAT_TIMEOUT_MS };

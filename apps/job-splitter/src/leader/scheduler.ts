@@ -1,4 +1,4 @@
-import type { Metrics } from '@das/api';
+import type { MetricsService } from '@das/api';
 import {
   type Failure,
   type Operation,
@@ -57,7 +57,7 @@ export class Scheduler {
 
   constructor(
     private readonly context: Pick<ServiceContext, 'node' | 'clock' | 'bus' | 'events' | 'log'> & {
-      readonly metrics: Metrics;
+      readonly metrics: MetricsService;
     },
     readonly term: number,
     config: AssignerConfig,

@@ -8,7 +8,7 @@ import { type FoundNode, JoinQueue } from './join-queue.js';
 import { KeyAdoption } from '../keys/key-adoption.js';
 import type { GossipKeys } from '../keys/keys.js';
 import { membershipLimits } from '../limits.js';
-import type { GossipNotes } from '../gossip-notes.js';
+import type { GossipNotesService } from '../gossip-notes.service.js';
 
 /**
  * Finds other nodes over NATS. A new node joins any control node, and announces the address of its gossip once. The first five members by
@@ -33,7 +33,7 @@ export class Discovery {
     private readonly gossip: GossipMembers,
     private readonly dependencies: {
       readonly keys: GossipKeys;
-      readonly notes: GossipNotes;
+      readonly notes: GossipNotesService;
       readonly rng: Rng;
       readonly label: string;
     },

@@ -1,7 +1,7 @@
 import type { Clock } from '@das/kernel';
 import { type Delegates, type Member, formatAddress } from '@das/memberlist';
 import { decodeMeta } from '../core/meta.js';
-import type { GossipNotes } from '../gossip-notes.js';
+import type { GossipNotesService } from '../gossip-notes.service.js';
 import type { MemberEventKind } from './member-events.js';
 
 /**
@@ -14,7 +14,7 @@ interface DelegateOptions {
   readonly self: string;
   readonly startedAt: number;
   readonly clock: Clock;
-  readonly notes: GossipNotes;
+  readonly notes: GossipNotesService;
   readonly encodeMeta: (limit: number) => Uint8Array;
   readonly onMemberChanged: (kind: MemberEventKind, member: Member) => void;
   readonly onProbed: (name: string, rttMs: number) => void;

@@ -16,7 +16,7 @@ import { describeAddress } from './bus-address.js';
 import { createDelegates } from './gossip-delegates.js';
 import { toMemberlistOptions } from './gossip-options.js';
 import { toMember } from './member-view.js';
-import type { GossipNotes } from '../gossip-notes.js';
+import type { GossipNotesService } from '../gossip-notes.service.js';
 import { PublishedAttributes } from './published-attributes.js';
 import type { MemberEventKind, MemberListener } from './member-events.js';
 
@@ -36,7 +36,7 @@ export class GossipMembers {
     config: MembershipConfig,
     private readonly ports: MemberlistPorts,
     private readonly options: {
-      readonly notes: GossipNotes;
+      readonly notes: GossipNotesService;
       readonly keys: readonly string[];
       readonly role?: Member['role'];
       readonly listener: MemberListener;

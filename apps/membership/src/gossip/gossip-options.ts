@@ -2,7 +2,7 @@ import { bootstrapGossip } from '@das/contracts';
 import { type MemberlistOptions, clusterConfig, lanConfig, localConfig, wanConfig } from '@das/memberlist';
 import type { ServiceContext } from '@das/platform';
 import type { MembershipConfig } from '../config.js';
-import type { GossipNotes } from '../gossip-notes.js';
+import type { GossipNotesService } from '../gossip-notes.service.js';
 import { membershipLimits } from '../limits.js';
 import { isBusAddress } from './bus-address.js';
 import { toKeyBytes } from '../keys/key-text.js';
@@ -32,7 +32,11 @@ type Context = Pick<ServiceContext, 'node' | 'bus' | 'clock'>;
  * Returns the configured profile. Without one, a node that gossips over a slow bus gets `wan`, because it would suspect healthy members
  * with `cluster`. Configured times of probes may not fit `wan`, so they keep the default.
  */
-export async function chooseProfile(config: MembershipConfig, context: Context, notes: GossipNotes): Promise<Profile> {
+export async function chooseProfile(
+  config: MembershipConfig,
+  context: Context,
+  notes: GossipNotesService,
+): Promise<Profile> {
   if (config.DAS_GOSSIP_PROFILE !== undefined) return config.DAS_GOSSIP_PROFILE;
   if (config.DAS_GOSSIP_NETWORK !== 'bus' || config.DAS_GOSSIP_TIMINGS?.probePeriodMs || !(await isBusSlow(context)))
     return 'cluster';

@@ -13,7 +13,7 @@ import { type ServiceContext, attributesEveryMs } from '@das/platform';
 import { membershipLimits } from '../limits.js';
 import { type MemberFacts, encodeMeta } from '../core/meta.js';
 import { LocalServices } from '../core/local-services.js';
-import type { GossipNotes } from '../gossip-notes.js';
+import type { GossipNotesService } from '../gossip-notes.service.js';
 
 const readEveryMs = 1_000;
 
@@ -45,7 +45,7 @@ export class PublishedAttributes {
   constructor(
     private readonly context: Pick<ServiceContext, 'bus' | 'clock'>,
     private readonly labels: Labels,
-    private readonly notes: GossipNotes,
+    private readonly notes: GossipNotesService,
     private readonly role?: NodeRole,
   ) {
     this.startedAt = context.clock.now();

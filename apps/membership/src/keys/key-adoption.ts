@@ -5,7 +5,7 @@ import { BackOff } from '../core/back-off.js';
 import { isNewer } from '../core/key-ring.js';
 import type { Adoption, GossipKeys } from './keys.js';
 import { membershipLimits } from '../limits.js';
-import type { GossipNotes } from '../gossip-notes.js';
+import type { GossipNotesService } from '../gossip-notes.service.js';
 
 type Offer = Pick<BodyOf<typeof memberPresence>, 'node' | 'revision'>;
 
@@ -32,7 +32,7 @@ export class KeyAdoption {
     private readonly context: Pick<ServiceContext, 'bus' | 'clock' | 'node'>,
     private readonly dependencies: {
       readonly keys: GossipKeys;
-      readonly notes: GossipNotes;
+      readonly notes: GossipNotesService;
       readonly rng: Rng;
       readonly label: string;
       readonly countOthers: () => number;

@@ -5,11 +5,11 @@ import { CLOCK, CommonSettings, CredentialFile, LOGGER, type Logger, writeAudit 
 import type { Request, Response } from 'express';
 import { Reflector } from '@nestjs/core';
 import { readSession } from './session-cookie.js';
-import { type Session, Sessions } from './sessions.js';
+import { type Session, SessionsService } from './sessions.service.js';
 import { type Identity, requireScope, setCaller } from '../shared/caller.js';
-import { Logins } from '../shared/logins.js';
-import { Owners } from '../shared/owners.js';
-import { Tokens } from './tokens.js';
+import { LoginsService } from '../shared/logins.service.js';
+import { OwnersService } from '../shared/owners.service.js';
+import { TokensService } from './tokens.service.js';
 import { OPERATION } from '../operations/serves.js';
 
 /** Interval at which the credential of a response that is still open is checked again (ms). */
@@ -54,10 +54,10 @@ export class AuthGuard implements CanActivate {
     private readonly reflector: Reflector,
     private readonly credential: CredentialFile,
     private readonly common: CommonSettings,
-    private readonly tokens: Tokens,
-    private readonly logins: Logins,
-    private readonly sessions: Sessions,
-    private readonly owners: Owners,
+    private readonly tokens: TokensService,
+    private readonly logins: LoginsService,
+    private readonly sessions: SessionsService,
+    private readonly owners: OwnersService,
   ) {}
 
   /**

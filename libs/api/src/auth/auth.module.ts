@@ -4,15 +4,15 @@ import { APP_GUARD } from '@nestjs/core';
 import { SharedModule } from '../shared/shared.module.js';
 import { AuthGuard } from './auth.guard.js';
 import { SessionController } from './session.controller.js';
-import { Sessions } from './sessions.js';
+import { SessionsService } from './sessions.service.js';
 import { TokensController } from './tokens.controller.js';
-import { Tokens } from './tokens.js';
+import { TokensService } from './tokens.service.js';
 
 /** Checks tokens and their scopes, and keeps the sessions of browsers. */
 @Module({
   imports: [SharedModule],
   controllers: [SessionController, TokensController],
-  providers: [Sessions, Tokens, { provide: APP_GUARD, useClass: AuthGuard }],
+  providers: [SessionsService, TokensService, { provide: APP_GUARD, useClass: AuthGuard }],
 })
 export class AuthModule {
   /** @throws ConfigError if the node has neither the credential of a control node nor the token of the cluster. */

@@ -1,7 +1,7 @@
 import { sessionLimits } from '@das/contracts';
 import { hashToken } from '@das/platform';
 import type { Request, Response } from 'express';
-import type { Session } from './sessions.js';
+import type { Session } from './sessions.service.js';
 
 /** Name of the header and of the query parameter that contain the secret of a session. */
 const secretName = 'das-session';

@@ -4,11 +4,11 @@ import type { NodeId } from '@das/kernel';
 import { LOGGER, type Logger, NODE_ID, writeAudit } from '@das/platform';
 import type { Response } from 'express';
 import { clearCookie, setCookie } from './session-cookie.js';
-import { Sessions } from './sessions.js';
+import { SessionsService } from './sessions.service.js';
 import type { SessionResponse } from './auth.guard.js';
 import { getCaller, requireTokenHash, requireScope } from '../shared/caller.js';
-import { Logins } from '../shared/logins.js';
-import { Tokens } from './tokens.js';
+import { LoginsService } from '../shared/logins.service.js';
+import { TokensService } from './tokens.service.js';
 import { Serves } from '../operations/serves.js';
 import { routes } from '../operations/openapi.js';
 
@@ -18,9 +18,9 @@ export class SessionController {
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(LOGGER) private readonly log: Logger,
-    private readonly tokens: Tokens,
-    private readonly logins: Logins,
-    private readonly sessions: Sessions,
+    private readonly tokens: TokensService,
+    private readonly logins: LoginsService,
+    private readonly sessions: SessionsService,
   ) {}
 
   @Serves(api.signIn)

@@ -7,7 +7,7 @@ import type { Request } from 'express';
 import { Serves } from '../operations/serves.js';
 import { askAuthority } from '../shared/ask-authority.js';
 import { getCaller, requireTokenHash } from '../shared/caller.js';
-import { Tokens } from './tokens.js';
+import { TokensService } from './tokens.service.js';
 
 /** Creates, lists and revokes the tokens of users. */
 @Controller()
@@ -15,7 +15,7 @@ export class TokensController {
   constructor(
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
-    private readonly tokens: Tokens,
+    private readonly tokens: TokensService,
     private readonly credential: CredentialFile,
   ) {}
 

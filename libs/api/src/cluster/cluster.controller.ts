@@ -1,19 +1,19 @@
 import { type RequestOf, type NodeQuery, api, selectNodes } from '@das/contracts';
 import { Controller } from '@nestjs/common';
 import { type Call, Serves } from '../operations/serves.js';
-import { Cluster } from './cluster.js';
-import { GossipKeyRotation } from './gossip-key-rotation.js';
-import { Nodes } from './nodes.js';
-import { Owners } from '../shared/owners.js';
+import { ClusterService } from './cluster.service.js';
+import { GossipKeyRotationService } from './gossip-key-rotation.service.js';
+import { NodesService } from './nodes.service.js';
+import { OwnersService } from '../shared/owners.service.js';
 
 /** The nodes and their maintenance, the members of the gossip protocol, and its encryption keys. */
 @Controller()
 export class ClusterController {
   constructor(
-    private readonly owners: Owners,
-    private readonly cluster: Cluster,
-    private readonly nodes: Nodes,
-    private readonly rotation: GossipKeyRotation,
+    private readonly owners: OwnersService,
+    private readonly cluster: ClusterService,
+    private readonly nodes: NodesService,
+    private readonly rotation: GossipKeyRotationService,
   ) {}
 
   @Serves(api.listNodes)

@@ -2,30 +2,30 @@ import { Module } from '@nestjs/common';
 import { READINESS, type Readiness } from '@das/platform';
 import { SharedModule } from '../shared/shared.module.js';
 import { ClusterController } from './cluster.controller.js';
-import { Cluster } from './cluster.js';
-import { GossipKeyRotation } from './gossip-key-rotation.js';
+import { ClusterService } from './cluster.service.js';
+import { GossipKeyRotationService } from './gossip-key-rotation.service.js';
 import { JoiningController } from './joining.controller.js';
 import { ServersController } from './servers.controller.js';
 import { PoliciesController } from './policies.controller.js';
 import { ProcessController } from './process.controller.js';
-import { Nodes } from './nodes.js';
-import { RestAddress } from './rest-address.js';
+import { NodesService } from './nodes.service.js';
+import { RestAddressService } from './rest-address.service.js';
 
 /** Nodes, members, gossip keys, and the health of this process. */
 @Module({
   imports: [SharedModule],
   controllers: [ClusterController, JoiningController, PoliciesController, ProcessController, ServersController],
   providers: [
-    Cluster,
-    Nodes,
-    GossipKeyRotation,
-    RestAddress,
-    { provide: READINESS, useFactory: createReadiness, inject: [Cluster] },
+    ClusterService,
+    NodesService,
+    GossipKeyRotationService,
+    RestAddressService,
+    { provide: READINESS, useFactory: createReadiness, inject: [ClusterService] },
   ],
-  exports: [Cluster, Nodes, RestAddress],
+  exports: [ClusterService, NodesService, RestAddressService],
 })
 export class ClusterModule {}
 
-function createReadiness(cluster: Cluster): Readiness {
+function createReadiness(cluster: ClusterService): Readiness {
   return () => cluster.checkReadiness();
 }

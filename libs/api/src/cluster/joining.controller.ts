@@ -35,10 +35,10 @@ import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { askAuthority } from '../shared/ask-authority.js';
 import { type Caller, getCaller, requireTokenHash } from '../shared/caller.js';
-import { Logins } from '../shared/logins.js';
+import { LoginsService } from '../shared/logins.service.js';
 import { Serves } from '../operations/serves.js';
-import { Cluster } from './cluster.js';
-import { GossipKeyRotation } from './gossip-key-rotation.js';
+import { ClusterService } from './cluster.service.js';
+import { GossipKeyRotationService } from './gossip-key-rotation.service.js';
 import { checkFreePlace, readServers } from './servers.controller.js';
 
 type Listed = Pick<NodeView, 'name' | 'state' | 'role' | 'invitation'>;
@@ -84,9 +84,9 @@ export class JoiningController {
     @Inject(LOGGER) private readonly log: Logger,
     private readonly credential: CredentialFile,
     private readonly common: CommonSettings,
-    private readonly rotation: GossipKeyRotation,
-    private readonly logins: Logins,
-    private readonly cluster: Cluster,
+    private readonly rotation: GossipKeyRotationService,
+    private readonly logins: LoginsService,
+    private readonly cluster: ClusterService,
   ) {}
 
   @Serves(api.inviteNode)

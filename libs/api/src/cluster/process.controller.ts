@@ -5,8 +5,8 @@ import { Controller, Header, Inject, Res } from '@nestjs/common';
 import type { Response } from 'express';
 import { openApiDocument } from '../operations/openapi.js';
 import { Serves } from '../operations/serves.js';
-import { Metrics } from '../shared/metrics.js';
-import { Cluster } from './cluster.js';
+import { MetricsService } from '../shared/metrics.service.js';
+import { ClusterService } from './cluster.service.js';
 
 const keptMs = 1_000;
 
@@ -44,8 +44,8 @@ export class ProcessController {
 
   constructor(
     @Inject(CLOCK) clock: Clock,
-    private readonly cluster: Cluster,
-    private readonly metrics: Metrics,
+    private readonly cluster: ClusterService,
+    private readonly metrics: MetricsService,
     private readonly credential: CredentialFile,
   ) {
     this.#readiness = new ReadinessCache(clock, () => cluster.checkReadiness());

@@ -19,7 +19,7 @@ import { isSignedToken } from '@das/platform/basics';
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { Serves } from '../operations/serves.js';
-import { Logins } from '../shared/logins.js';
+import { LoginsService } from '../shared/logins.service.js';
 
 type Servers = ServerSecrets['servers'];
 
@@ -48,7 +48,7 @@ export class ServersController {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
     private readonly common: CommonSettings,
-    private readonly logins: Logins,
+    private readonly logins: LoginsService,
   ) {}
 
   @Serves(api.joinServer)

@@ -2,7 +2,7 @@ import { Controller, Inject, Res } from '@nestjs/common';
 import { Fault, type RequestOf, api } from '@das/contracts';
 import { NEW_ID } from '@das/platform';
 import type { Response } from 'express';
-import { DashboardFiles } from './dashboard-files.js';
+import { DashboardFilesService } from './dashboard-files.service.js';
 import { Serves } from '../operations/serves.js';
 
 /** The content security policy of the page. The page can load only its own files, and send requests only to its own node. */
@@ -18,7 +18,7 @@ const noncePlaceholder = '{nonce}';
 export class DashboardController {
   constructor(
     @Inject(NEW_ID) private readonly createId: () => string,
-    private readonly files: DashboardFiles,
+    private readonly files: DashboardFilesService,
   ) {}
 
   @Serves(api.getPage)

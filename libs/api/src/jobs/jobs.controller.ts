@@ -1,11 +1,11 @@
 import { type RequestOf, api, endlessGraceMs, stopGraceMs } from '@das/contracts';
 import { Controller } from '@nestjs/common';
 import { StoreClient } from '@das/store-client';
-import { Pages } from '../operations/pages.js';
+import { Pages } from '../operations/pages.interceptor.js';
 import { type Call, Serves } from '../operations/serves.js';
-import { Failures } from './failures.js';
+import { FailuresService } from './failures.service.js';
 import { readItemPage } from './item-texts.js';
-import { Jobs } from './jobs.js';
+import { JobsService } from './jobs.service.js';
 import { chooseOwner, permitPriority } from '../shared/caller.js';
 
 /** Existing jobs, with their parts, items and failures. */
@@ -13,8 +13,8 @@ import { chooseOwner, permitPriority } from '../shared/caller.js';
 export class JobsController {
   constructor(
     private readonly store: StoreClient,
-    private readonly jobs: Jobs,
-    private readonly failures: Failures,
+    private readonly jobs: JobsService,
+    private readonly failures: FailuresService,
   ) {}
 
   @Serves(api.listJobs)

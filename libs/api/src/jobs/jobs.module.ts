@@ -1,37 +1,37 @@
 import { Module } from '@nestjs/common';
 import { ObjectsModule } from '../objects/objects.module.js';
 import { SharedModule } from '../shared/shared.module.js';
-import { Failures } from './failures.js';
-import { JobSignals } from './job-end-signals.js';
-import { JobLeases } from './job-leases.js';
-import { Jobs } from './jobs.js';
+import { FailuresService } from './failures.service.js';
+import { JobSignalsService } from './job-signals.service.js';
+import { JobLeasesService } from './job-leases.service.js';
+import { JobsService } from './jobs.service.js';
 import { FilesController } from './results/files.controller.js';
-import { FollowResults } from './results/follow-results.js';
-import { ItemOutputs } from './results/item-outputs.js';
-import { JobFiles } from './results/job-files.js';
-import { PartialResults } from './results/partial-results.js';
-import { Results } from './results/results.js';
-import { UnorderedResults } from './results/unordered-results.js';
-import { CommandOutput } from './streams/command-output.js';
+import { FollowResultsService } from './results/follow-results.service.js';
+import { ItemOutputsService } from './results/item-outputs.service.js';
+import { JobFilesService } from './results/job-files.service.js';
+import { PartialResultsService } from './results/partial-results.service.js';
+import { ResultsService } from './results/results.service.js';
+import { UnorderedResultsService } from './results/unordered-results.service.js';
+import { CommandOutputService } from './streams/command-output.service.js';
 import { EventsController } from './streams/events.controller.js';
-import { JobStream } from './streams/job-stream.js';
+import { JobStreamService } from './streams/job-stream.service.js';
 import { OutputController } from './streams/output.controller.js';
-import { WaitingReasons } from './waiting-reasons.js';
+import { WaitingReasonsService } from './waiting-reasons.service.js';
 import { JobsController } from './jobs.controller.js';
 import { ResultsController } from './results/results.controller.js';
 import { RowsController } from './results/rows.controller.js';
 import { RunningController } from './running/running.controller.js';
 
 const services = [
-  Jobs,
-  JobLeases,
-  JobSignals,
-  WaitingReasons,
-  Results,
-  PartialResults,
-  JobFiles,
-  CommandOutput,
-  ItemOutputs,
+  JobsService,
+  JobLeasesService,
+  JobSignalsService,
+  WaitingReasonsService,
+  ResultsService,
+  PartialResultsService,
+  JobFilesService,
+  CommandOutputService,
+  ItemOutputsService,
 ];
 
 /** Existing jobs: their state, results, files, events and logs. */
@@ -46,7 +46,7 @@ const services = [
     OutputController,
     RunningController,
   ],
-  providers: [...services, FollowResults, UnorderedResults, Failures, JobStream],
+  providers: [...services, FollowResultsService, UnorderedResultsService, FailuresService, JobStreamService],
   exports: services,
 })
 export class JobsModule {}

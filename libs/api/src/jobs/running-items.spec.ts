@@ -1,5 +1,5 @@
 import { parseJobId, parseNodeId } from '@das/kernel';
-import type { KnownHeartbeat } from '../shared/heartbeats.js';
+import type { KnownHeartbeat } from '../shared/heartbeats.service.js';
 import { listRunningItems } from './running-items.js';
 
 const job = parseJobId('j-1');

@@ -1,6 +1,6 @@
 import { type NodeAttempt, type RunningDetail, type RunningItem, parsePartId } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import type { KnownHeartbeat } from '../shared/heartbeats.js';
+import type { KnownHeartbeat } from '../shared/heartbeats.service.js';
 
 /** Maximum length of the list. Clients poll jobs, and a large cluster has thousands of slots. */
 export const itemsMax = 10;

@@ -3,12 +3,12 @@ import type { CallContext } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { getCaller } from '../shared/caller.js';
 import { type Call, Serves } from '../operations/serves.js';
-import { Locks } from './locks.js';
+import { LocksService } from './locks.service.js';
 
 /** The locks for the programs of users. */
 @Controller()
 export class LocksController {
-  constructor(private readonly locks: Locks) {}
+  constructor(private readonly locks: LocksService) {}
 
   @Serves(api.acquireLock)
   acquire({ name, ...request }: RequestOf<typeof api.acquireLock>, { caller, signal }: Call) {

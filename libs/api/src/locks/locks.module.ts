@@ -1,7 +1,7 @@
 import { Module } from '@nestjs/common';
 import { LocksController } from './locks.controller.js';
-import { Locks } from './locks.js';
+import { LocksService } from './locks.service.js';
 
 /** Locks for the programs of users. */
-@Module({ controllers: [LocksController], providers: [Locks] })
+@Module({ controllers: [LocksController], providers: [LocksService] })
 export class LocksModule {}

@@ -17,7 +17,7 @@ import {
 } from '@nestjs/common';
 import type { Request, Response } from 'express';
 import type { Observable } from 'rxjs';
-import { type Pages, PagesInterceptor } from './pages.js';
+import { type Pages, PagesInterceptor } from './pages.interceptor.js';
 import { type RawRequest, RequestPipe } from './request.pipe.js';
 import { type Caller, getCaller } from '../shared/caller.js';
 

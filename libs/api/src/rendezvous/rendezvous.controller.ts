@@ -3,13 +3,13 @@ import { parseJobId } from '@das/kernel';
 import { Controller, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { Serves, createHttpCall } from '../operations/serves.js';
-import { Rendezvous } from './rendezvous.js';
+import { RendezvousService } from './rendezvous.service.js';
 import { readWorkspaceId } from '../submission/workspace-header.js';
 
 /** The routes of the file service. */
 @Controller()
 export class RendezvousController {
-  constructor(private readonly rendezvous: Rendezvous) {}
+  constructor(private readonly rendezvous: RendezvousService) {}
 
   @Serves(api.pollFileStreams)
   poll({ job, ...poll }: RequestOf<typeof api.pollFileStreams>, @Req() request: Request) {

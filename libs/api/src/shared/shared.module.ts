@@ -4,25 +4,25 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { ApiSettings, apiLimits } from './config.js';
-import { Heartbeats } from './heartbeats.js';
-import { Metrics } from './metrics.js';
-import { Logins } from './logins.js';
-import { Owners } from './owners.js';
+import { HeartbeatsService } from './heartbeats.service.js';
+import { MetricsService } from './metrics.service.js';
+import { LoginsService } from './logins.service.js';
+import { OwnersService } from './owners.service.js';
 
 /** The services that several features use. */
 @Module({
   providers: [
     ApiSettings,
-    Heartbeats,
-    Logins,
-    Metrics,
-    Owners,
+    HeartbeatsService,
+    LoginsService,
+    MetricsService,
+    OwnersService,
     {
       provide: StoreClient,
       useFactory: (bus: ServiceBus, clock: Clock) => new StoreClient(bus, clock, apiLimits.storeTimeoutMs),
       inject: [BUS, CLOCK],
     },
   ],
-  exports: [ApiSettings, StoreClient, Heartbeats, Logins, Metrics, Owners],
+  exports: [ApiSettings, StoreClient, HeartbeatsService, LoginsService, MetricsService, OwnersService],
 })
 export class SharedModule {}

@@ -10,7 +10,7 @@ import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
 import { createFieldTest } from './input/fields.js';
 import { parseGrid } from './input/grid.js';
-import type { InputBlocks } from './input/uploads.js';
+import type { InputBlocks } from './input/uploads.service.js';
 
 /** The input that arrives next to a submission. */
 export interface UploadedInput {

@@ -6,10 +6,10 @@ import type { CallContext } from '@das/messaging';
 import { CLOCK } from '@das/platform';
 import type { Request } from 'express';
 import { parseJson, readBytes } from '../body/body.js';
-import { JobLeases } from '../jobs/job-leases.js';
+import { JobLeasesService } from '../jobs/job-leases.service.js';
 import { Serves } from '../operations/serves.js';
 import { getCaller } from '../shared/caller.js';
-import { OpenJobs, divideHint } from './input/open-jobs.js';
+import { OpenJobsService, divideHint } from './input/open-jobs.service.js';
 import { readWorkspaceId } from './workspace-header.js';
 
 /** The requests of a client whose job accepts items while it runs. */
@@ -17,8 +17,8 @@ import { readWorkspaceId } from './workspace-header.js';
 export class OpenJobsController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
-    private readonly jobs: OpenJobs,
-    private readonly leases: JobLeases,
+    private readonly jobs: OpenJobsService,
+    private readonly leases: JobLeasesService,
   ) {}
 
   @Serves(api.addItems)

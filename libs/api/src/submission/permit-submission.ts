@@ -1,13 +1,17 @@
 import type { Submission } from '@das/contracts';
 import { type Caller, permitPriority, requireScope } from '../shared/caller.js';
-import type { Owners } from '../shared/owners.js';
+import type { OwnersService } from '../shared/owners.service.js';
 import { listNeededScopes } from './submission-scopes.js';
 
 /**
  * Checks that the caller may use the options of a submission and the jobs that it names. Replaces `last` by the caller's newest job.
  * @throws Fault SCOPE_MISSING; JOB_NOT_FOUND.
  */
-export async function permitSubmission<S extends Submission>(given: S, caller: Caller, owners: Owners): Promise<S> {
+export async function permitSubmission<S extends Submission>(
+  given: S,
+  caller: Caller,
+  owners: OwnersService,
+): Promise<S> {
   const { input, env = {}, reuse } = given;
   for (const { scope, what } of listNeededScopes(given)) requireScope(caller, scope, what);
   permitPriority(caller, given.priority);

@@ -5,17 +5,17 @@ import { getErrorMessage } from '@das/kernel';
 import type { Response } from 'express';
 import { type Call, Serves } from '../operations/serves.js';
 import { toParamsSchema } from './params.js';
-import { Scripts } from './scripts.js';
-import { StoredSubmissions } from './retrier.js';
-import { CodeBundles } from './code-bundles.js';
+import { ScriptsService } from './scripts.service.js';
+import { StoredSubmissionsService } from './retrier.service.js';
+import { CodeBundlesService } from './code-bundles.service.js';
 
 /** Requests that help to write a script: its functions, the options of a job, and the code of earlier jobs. */
 @Controller()
 export class ScriptsController {
   constructor(
-    private readonly scripts: Scripts,
-    private readonly stored: StoredSubmissions,
-    private readonly bundles: CodeBundles,
+    private readonly scripts: ScriptsService,
+    private readonly stored: StoredSubmissionsService,
+    private readonly bundles: CodeBundlesService,
   ) {}
 
   /** Parses a script without running it. A syntax error is part of the response. */

@@ -3,20 +3,20 @@ import { ClusterModule } from '../cluster/cluster.module.js';
 import { JobsModule } from '../jobs/jobs.module.js';
 import { ObjectsModule } from '../objects/objects.module.js';
 import { SharedModule } from '../shared/shared.module.js';
-import { CodeBundles } from './code-bundles.js';
-import { CodeInspector } from './code-inspector.js';
-import { OpenJobs } from './input/open-jobs.js';
-import { RunningUploads } from './input/running-uploads.js';
-import { Uploads } from './input/uploads.js';
-import { JobCreator } from './job-creator.js';
-import { EarlierResults } from './reuse/earlier-results.js';
-import { Reuser } from './reuse/reuser.js';
-import { SeriesPlanner } from './series/series-planner.js';
-import { JobVariables } from './job-variables.js';
-import { Retrier, StoredSubmissions } from './retrier.js';
-import { Scripts } from './scripts.js';
-import { Submitter } from './submitter.js';
-import { WorkerPrewarmer } from './worker-prewarmer.js';
+import { CodeBundlesService } from './code-bundles.service.js';
+import { CodeInspectorService } from './code-inspector.service.js';
+import { OpenJobsService } from './input/open-jobs.service.js';
+import { RunningUploadsService } from './input/running-uploads.service.js';
+import { UploadsService } from './input/uploads.service.js';
+import { JobCreatorService } from './job-creator.service.js';
+import { EarlierResultsService } from './reuse/earlier-results.service.js';
+import { ReuserService } from './reuse/reuser.service.js';
+import { SeriesPlannerService } from './series/series-planner.service.js';
+import { JobVariablesService } from './job-variables.service.js';
+import { RetrierService, StoredSubmissionsService } from './retrier.service.js';
+import { ScriptsService } from './scripts.service.js';
+import { SubmitterService } from './submitter.service.js';
+import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
 import { OpenJobsController } from './open-jobs.controller.js';
 import { SubmitController } from './submit.controller.js';
 import { ScriptsController } from './scripts.controller.js';
@@ -26,22 +26,22 @@ import { ScriptsController } from './scripts.controller.js';
   imports: [SharedModule, ClusterModule, JobsModule, ObjectsModule],
   controllers: [OpenJobsController, ScriptsController, SubmitController],
   providers: [
-    Scripts,
-    CodeBundles,
-    CodeInspector,
-    RunningUploads,
-    JobCreator,
-    JobVariables,
-    Uploads,
-    OpenJobs,
-    Submitter,
-    StoredSubmissions,
-    Retrier,
-    EarlierResults,
-    Reuser,
-    SeriesPlanner,
-    WorkerPrewarmer,
+    ScriptsService,
+    CodeBundlesService,
+    CodeInspectorService,
+    RunningUploadsService,
+    JobCreatorService,
+    JobVariablesService,
+    UploadsService,
+    OpenJobsService,
+    SubmitterService,
+    StoredSubmissionsService,
+    RetrierService,
+    EarlierResultsService,
+    ReuserService,
+    SeriesPlannerService,
+    WorkerPrewarmerService,
   ],
-  exports: [Submitter],
+  exports: [SubmitterService],
 })
 export class SubmissionModule {}

@@ -8,22 +8,22 @@ import { type CallContext, HandlesRequest } from '@das/messaging';
 import type { JobWithCounts } from '@das/store-client';
 import { parseJson, manyItemsHint, readJson } from '../body/body.js';
 import { readMultipart } from '../body/multipart.js';
-import { type JobEndSignal, JobSignals } from '../jobs/job-end-signals.js';
-import { Jobs } from '../jobs/jobs.js';
+import { type JobEndSignal, JobSignalsService } from '../jobs/job-signals.service.js';
+import { JobsService } from '../jobs/jobs.service.js';
 import { parseWait } from '../jobs/parse-wait.js';
-import { ItemOutputs } from '../jobs/results/item-outputs.js';
-import { Results, withResult } from '../jobs/results/results.js';
+import { ItemOutputsService } from '../jobs/results/item-outputs.service.js';
+import { ResultsService, withResult } from '../jobs/results/results.service.js';
 import { toJobView } from '../jobs/view.js';
 import { Serves } from '../operations/serves.js';
 import { getCaller } from '../shared/caller.js';
-import { Metrics } from '../shared/metrics.js';
+import { MetricsService } from '../shared/metrics.service.js';
 import { prefersText, sendLines } from '../shared/streaming.js';
-import { CodeBundles } from './code-bundles.js';
+import { CodeBundlesService } from './code-bundles.service.js';
 import { parseKey } from './idempotency-key.js';
 import { jsonBodyBytesMax } from './submission.js';
-import { Retrier } from './retrier.js';
-import { type SubmitOptions, Submitter } from './submitter.js';
-import { RunningUploads } from './input/running-uploads.js';
+import { RetrierService } from './retrier.service.js';
+import { type SubmitOptions, SubmitterService } from './submitter.service.js';
+import { RunningUploadsService } from './input/running-uploads.service.js';
 import { readWorkspaceId } from './workspace-header.js';
 
 const ndjson = 'application/x-ndjson';
@@ -47,15 +47,15 @@ type Submit = (body: unknown, options: SubmitOptions) => Promise<JobRecord>;
 export class SubmitController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
-    private readonly submitter: Submitter,
-    private readonly retrier: Retrier,
-    private readonly signals: JobSignals,
-    private readonly jobs: Jobs,
-    private readonly results: Results,
-    private readonly output: ItemOutputs,
-    private readonly bundles: CodeBundles,
-    private readonly metrics: Metrics,
-    private readonly running: RunningUploads,
+    private readonly submitter: SubmitterService,
+    private readonly retrier: RetrierService,
+    private readonly signals: JobSignalsService,
+    private readonly jobs: JobsService,
+    private readonly results: ResultsService,
+    private readonly output: ItemOutputsService,
+    private readonly bundles: CodeBundlesService,
+    private readonly metrics: MetricsService,
+    private readonly running: RunningUploadsService,
   ) {}
 
   @Serves(api.submitJob)

@@ -1,6 +1,6 @@
 /**
  * Where the items of a job run (ADR 82).
- * - `inPlace`: in the environment of the submitter. A node uses the real files, or fetches them for remote execution.
+ * - `workspace`: in the environment of the submitter. A node uses the real files, or fetches them for remote execution.
  * - `sandbox`: with the programs of the node, and only with the files that were sent.
  */
 export type ModeName = 'workspace' | 'sandbox';

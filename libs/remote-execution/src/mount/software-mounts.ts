@@ -21,7 +21,7 @@ export interface SoftwareJob {
   readonly settings: Pick<RemoteSettings, 'profile' | 'sharedFolders'>;
 }
 
-interface JobViews {
+interface JobMounts {
   readonly mounts: Set<SoftwareMount>;
   isSharing: boolean;
   /** The workers choose their mounts one after the other. */
@@ -30,7 +30,7 @@ interface JobViews {
 
 /** The software mounts of one node. A mount outlives its job, and can serve the next job of the same user and profile (ADR 109). */
 export class SoftwareMounts {
-  readonly #jobs = new Map<string, JobViews>();
+  readonly #jobs = new Map<string, JobMounts>();
   /** The key of each mount. It contains all that the mount depends on, apart from its answers. */
   readonly #keys = new Map<SoftwareMount, string>();
   /** The mounts without a job, the oldest first. */
@@ -92,7 +92,7 @@ export class SoftwareMounts {
     await Promise.all(mounts.map(({ ended }) => ended));
   }
 
-  #findOpen({ mounts }: JobViews, key: string): SoftwareMount | undefined {
+  #findOpen({ mounts }: JobMounts, key: string): SoftwareMount | undefined {
     return [...mounts].find((mount) => this.#fits(mount, key) && mount.userCount < softwareUsersMax);
   }
 
@@ -100,7 +100,7 @@ export class SoftwareMounts {
     return mount.isUsable && this.#keys.get(mount) === key;
   }
 
-  async #adopt(state: JobViews, key: string, user: SoftwareUser): Promise<SoftwareMount | undefined> {
+  async #adopt(state: JobMounts, key: string, user: SoftwareUser): Promise<SoftwareMount | undefined> {
     const mount = [...this.#kept].findLast((one) => this.#fits(one, key));
     if (mount === undefined) return undefined;
     this.#kept.delete(mount);
@@ -110,7 +110,7 @@ export class SoftwareMounts {
   }
 
   #create(
-    state: JobViews,
+    state: JobMounts,
     key: string,
     start: { user: SoftwareUser; plan: MountPlan; folders: string[] },
   ): SoftwareMount {
@@ -137,7 +137,7 @@ export class SoftwareMounts {
 }
 
 /** The cause would probably recur, and a mount of its own lets each worker handle it exactly. */
-function stopSharing(state: JobViews): void {
+function stopSharing(state: JobMounts): void {
   state.isSharing = false;
   for (const mount of state.mounts) mount.retire();
 }

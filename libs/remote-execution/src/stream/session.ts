@@ -30,7 +30,7 @@ export async function acceptSession(stream: Stream, locate: (name: string) => st
     server.listen(locate(socketName));
   }).finally(() => server.close());
   session?.write(ofNode);
-  return session && expectManifest(stream, session, ofService);
+  return session && expectProof(stream, session, ofService);
 }
 
 /** The end of the file service. `dial` connects to a socket of the node. Resolves with undefined unless that node has answered. */
@@ -40,22 +40,22 @@ export async function offerSession(
 ): Promise<Duplex | undefined> {
   const { socketName, ofNode, ofService } = exportSecrets(stream);
   const dialed = await dial(socketName);
-  const session = dialed && (await expectManifest(stream, dialed, ofNode));
+  const session = dialed && (await expectProof(stream, dialed, ofNode));
   session?.write(ofService);
   return session;
 }
 
 /** Resolves with the session, paused just behind the proof. The session ends with the stream at the latest. */
-function expectManifest(stream: Stream, session: Duplex, manifest: Buffer): Promise<Duplex | undefined> {
+function expectProof(stream: Stream, session: Duplex, proof: Buffer): Promise<Duplex | undefined> {
   return new Promise((resolve) => {
     let tail = Buffer.alloc(0);
     let bytes = 0;
     const read = (chunk: Buffer): void => {
-      tail = Buffer.concat([tail.subarray(-manifest.length), chunk]);
-      const at = tail.indexOf(manifest);
+      tail = Buffer.concat([tail.subarray(-proof.length), chunk]);
+      const at = tail.indexOf(proof);
       if (at < 0) return void ((bytes += chunk.length) > preambleBytesMax && session.destroy());
       session.off('data', read).pause();
-      session.unshift(tail.subarray(at + manifest.length));
+      session.unshift(tail.subarray(at + proof.length));
       resolve(session);
     };
     session.on('error', () => undefined).once('close', () => resolve(undefined));

@@ -89,7 +89,7 @@ describe('a session', () => {
     const [near] = await openStream();
     const path = join(createTestFolder(), 'socket');
     const accepting = acceptSession(near, () => path);
-    const stranger = connect(path).once('data', (manifest) => stranger.end(manifest));
+    const stranger = connect(path).once('data', (proof) => stranger.end(proof));
 
     expect(await accepting).toBeUndefined();
   });

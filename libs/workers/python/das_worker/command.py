@@ -13,13 +13,13 @@ from das_sandbox.limits import adopt_orphans
 from . import failures
 from .failures import Limit
 from .files import open_files
-from .workspace import enter_folder
 from .journal import Journal
 from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, Program, environment, explain_noexec, part_environment
 from .stderr import FAILURE_LINES, choose_headline, split_lines, write_all
 from .temp_folders import TempFolders
+from .workspace import enter_folder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

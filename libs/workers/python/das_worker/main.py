@@ -20,7 +20,6 @@ from .batches import map_command
 from .channel import U32, Channel, Closed, Message
 from .command import Command
 from .encode import limit_results, numbers, report_replaced
-from .workspace import adopt_variables
 from .inspecting import inspect
 from .loading import load
 from .locks import Locks
@@ -33,6 +32,7 @@ from .splitting import Differs, split
 from .state import State
 from .steps import gather, main_step, reduce_bucket, step_failure
 from .watcher import Watcher
+from .workspace import adopt_variables
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -12,9 +12,9 @@ import signal
 from das_sandbox.limits import format_cpu_limit
 
 from .encode import format_typed, parse_typed
-from .workspace import find_code_folder, read_first_line, read_shebang
 from .item_values import ITEM_BYTES_MAX, BadItem, ItemValues
 from .plain_command import expand_plain, parse_plain
+from .workspace import find_code_folder, read_first_line, read_shebang
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

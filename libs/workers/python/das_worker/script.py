@@ -12,8 +12,8 @@ import types
 from . import child_imports, failures, objects, retrying
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
-from .workspace import avoid_listing_home, enter_folder, find_code_folder
 from .output_folder import find_output_dir
+from .workspace import avoid_listing_home, enter_folder, find_code_folder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -3,7 +3,7 @@ import { nodeCapacity } from '../workload.js';
 import type { Mutation } from './mutation.js';
 
 /** How a node can run the jobs of the submitter: with the same files, remotely, or not at all. */
-export type NodeKind = 'inPlace' | 'copy' | 'unable';
+export type NodeKind = 'local' | 'remote' | 'unable';
 
 /** Options of one simulated run. The seed determines everything else. */
 export interface SimulationOptions {

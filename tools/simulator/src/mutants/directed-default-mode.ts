@@ -35,7 +35,7 @@ function pause(cluster: Cluster, node: SimNode, ms: number): void {
 
 /** A node that shares the files loses its parts during a pause, and then continues them. Parts of a fixed size have no time slice that ends them. */
 export const localNodePauses: DirectedScenario = (mutation) => {
-  const cluster = startCommand({ nodes: 3, kind: 'inPlace', mutation }, 900, 100, 40);
+  const cluster = startCommand({ nodes: 3, kind: 'local', mutation }, 900, 100, 40);
   const node = cluster.getNode('n2');
   // Otherwise, the request to stop would wait for the node.
   node.connect(false);
@@ -47,7 +47,7 @@ export const localNodePauses: DirectedScenario = (mutation) => {
 
 /** Items run on the submitter's machine, and only remote nodes are left to take them. */
 export const submitterPauses: DirectedScenario = (mutation) => {
-  const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 3, 30_000);
+  const cluster = startCommand({ nodes: 3, kind: 'remote', mutation }, 3, 30_000);
   pause(cluster, cluster.getNode(submitterNode), 10_000);
   settle(cluster);
 };
@@ -64,7 +64,7 @@ export const submitterLosesPower: DirectedScenario = (mutation) => {
 
 /** The parts of all remote nodes end, and the leader dies before it assigns them again. Its successor must not keep them local. */
 export const leaderDiesAfterRemoteParts: DirectedScenario = (mutation) => {
-  const cluster = startCommand({ nodes: 7, kind: 'copy', mutation }, 28, 12_000);
+  const cluster = startCommand({ nodes: 7, kind: 'remote', mutation }, 28, 12_000);
   const remoteNodes = cluster.nodes.filter(({ name }) => name !== submitterNode);
   for (const node of remoteNodes) node.crash();
   wait(cluster, 12_000);
@@ -76,7 +76,7 @@ export const leaderDiesAfterRemoteParts: DirectedScenario = (mutation) => {
 
 /** The changes of a part have reached the submitter, and its remote node dies before the commit. */
 export const remoteNodeDiesBeforeCommit: DirectedScenario = (mutation) => {
-  const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 180, 1_000, 1);
+  const cluster = startCommand({ nodes: 3, kind: 'remote', mutation }, 180, 1_000, 1);
   const copy = cluster.getNode('n2');
   const { records } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
   const hasReturned = (): boolean =>
@@ -93,7 +93,7 @@ export const remoteNodeDiesBeforeCommit: DirectedScenario = (mutation) => {
 
 /** Item 7 has large files, and a remote node gets it. The local node becomes idle before they have arrived. */
 function startSlowRemotePart(mutation: Mutation): Cluster {
-  const cluster = new Cluster(parseSimulationOptions(1, { loss: 0, nodes: 3, slots: 2, kind: 'copy', mutation }));
+  const cluster = new Cluster(parseSimulationOptions(1, { loss: 0, nodes: 3, slots: 2, kind: 'remote', mutation }));
   for (const node of cluster.nodes) node.start();
   const { spec, ...plan } = createCommand('j1', submitterNode, 10_000, 10, 700);
   cluster.users.submit({ ...plan, spec: { ...spec, options: { ...spec.options, itemsPerPart: 1 } } });
@@ -110,7 +110,7 @@ export const slowPartIsTakenBack: DirectedScenario = (mutation) => {
 
 /** The request for a take-back arrives when the changes of the part have just been made. */
 export const takeBackIsLate: DirectedScenario = (mutation) => {
-  const cluster = startCommand({ nodes: 3, kind: 'copy', mutation }, 180, 1_000, 1);
+  const cluster = startCommand({ nodes: 3, kind: 'remote', mutation }, 180, 1_000, 1);
   const copy = cluster.getNode('n2');
   const { records } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
   const findReturned = () => [...(copy.executor?.runs.values() ?? [])].find((run) => records.has(run.assignment));
@@ -122,7 +122,7 @@ export const takeBackIsLate: DirectedScenario = (mutation) => {
 
 /** A node gets no reply of the store for longer than a request waits. */
 export const commitRepliesAreLost: DirectedScenario = (mutation) => {
-  const cluster = startCommand({ nodes: 3, kind: 'inPlace', mutation }, 180, 1_000, 1);
+  const cluster = startCommand({ nodes: 3, kind: 'local', mutation }, 180, 1_000, 1);
   cluster.bus.links.cutOneWay('store', cluster.getNode('n2').name);
   wait(cluster, 15_000);
   cluster.bus.links.heal();
@@ -131,7 +131,7 @@ export const commitRepliesAreLost: DirectedScenario = (mutation) => {
 
 /** A remote node is cut off while it runs an item. */
 export function cutLink(ms: number): void {
-  const cluster = startCommand({ nodes: 3, kind: 'copy' }, 6, 20_000);
+  const cluster = startCommand({ nodes: 3, kind: 'remote' }, 6, 20_000);
   const copy = cluster.getNode('n2');
   expectThat((copy.executor?.runs.size ?? 0) > 0, 'the remote worker runs no item');
   copy.connect(false);

@@ -33,7 +33,7 @@ export class IdleWatch {
     const { bound, suspects } = site.openWorkspace(plan);
     const kind = site.findKind(name);
     if (kind === 'unable' || suspects.has(name)) return false;
-    return listWaitingItems(job).some((item) => kind === 'inPlace' || !bound.has(item));
+    return listWaitingItems(job).some((item) => kind === 'local' || !bound.has(item));
   }
 }
 

@@ -15,13 +15,13 @@ import type { JournalFolder } from '@das/remote-execution';
 import { createRefusal } from '../../environments/manifest-checker.js';
 import type { JournalPlace } from '../../environments/workspaces.js';
 import { RefusedError } from '../../output/output.js';
-import type { JobLogs } from '../job-logs.js';
+import type { JobLogsService } from '../job-logs.service.js';
 
 export interface JournalContext {
   readonly node: NodeId;
   readonly createId: () => string;
   readonly store: Pick<StoreClient, 'askUntilReply'>;
-  readonly logs: Pick<JobLogs, 'noteRepeat'>;
+  readonly logs: Pick<JobLogsService, 'noteRepeat'>;
 }
 
 interface Opened {

@@ -1,7 +1,7 @@
 import type { Change, LiveJob, JobsEvent, NodeView } from '@das/contracts';
 import { toEpochMs, parseNodeId } from '@das/kernel';
 import { flushPromises } from '@das/testing';
-import type { ClusterState } from './live-state.js';
+import type { ClusterState } from './live-state.service.js';
 import { LiveStream, parseSubjects } from './live-stream.js';
 import type { RecentAttempts } from '../timeline/running-spans.js';
 

@@ -1,10 +1,10 @@
 import { type Change, Fault, jobIdSchema } from '@das/contracts';
 import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import type { TextSink } from '../../shared/streaming.js';
-import type { ClusterState, LiveState } from './live-state.js';
+import type { ClusterState, LiveStateService } from './live-state.service.js';
 import { type RecentAttempts, findSpansEvent } from '../timeline/running-spans.js';
 import { convertOnce } from '../shared-result.js';
-import type { Timelines } from '../timeline/timelines.js';
+import type { TimelinesService } from '../timeline/timelines.service.js';
 
 /** The subjects that a web page watches. */
 interface Subjects {
@@ -51,10 +51,10 @@ export class LiveStream {
   readonly #busy = new Set<string>();
 
   constructor(
-    private readonly state: Pick<LiveState, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>,
+    private readonly state: Pick<LiveStateService, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>,
     private readonly subjects: Subjects,
     private readonly sink: Pick<TextSink, 'pending' | 'write'>,
-    private readonly timelines: Pick<Timelines, 'readRecent'>,
+    private readonly timelines: Pick<TimelinesService, 'readRecent'>,
     private readonly clock: Pick<Clock, 'now'>,
   ) {}
 

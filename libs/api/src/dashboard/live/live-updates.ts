@@ -1,5 +1,5 @@
 import type { Cancel, Clock } from '@das/kernel';
-import type { LiveState } from './live-state.js';
+import type { LiveStateService } from './live-state.service.js';
 import type { LiveStream } from './live-stream.js';
 
 const updateMs = 1_000;
@@ -18,7 +18,7 @@ export class LiveUpdates {
 
   constructor(
     private readonly clock: Pick<Clock, 'callEvery'>,
-    private readonly state: Pick<LiveState, 'isFull'>,
+    private readonly state: Pick<LiveStateService, 'isFull'>,
   ) {}
 
   /** Updates a stream now, and then together with all others. Returns a function that stops these updates. */

@@ -4,14 +4,14 @@ import type { Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { Response } from 'express';
-import { History } from './history.js';
-import { LiveState } from './live-state.js';
+import { HistoryService } from './history.service.js';
+import { LiveStateService } from './live-state.service.js';
 import { LiveStream, parseSubjects } from './live-stream.js';
 import { LiveUpdates } from './live-updates.js';
-import { Timelines } from '../timeline/timelines.js';
+import { TimelinesService } from '../timeline/timelines.service.js';
 import { createSink, startStream } from '../../shared/streaming.js';
 import { type Call, Serves } from '../../operations/serves.js';
-import { Owners } from '../../shared/owners.js';
+import { OwnersService } from '../../shared/owners.service.js';
 import { type Identity, getCaller, getVisibleOwner } from '../../shared/caller.js';
 
 /**
@@ -26,11 +26,11 @@ export class LiveController {
   readonly #updates: LiveUpdates;
 
   constructor(
-    private readonly owners: Owners,
+    private readonly owners: OwnersService,
     @Inject(CLOCK) private readonly clock: Clock,
-    private readonly state: LiveState,
-    private readonly history: History,
-    private readonly timelines: Timelines,
+    private readonly state: LiveStateService,
+    private readonly history: HistoryService,
+    private readonly timelines: TimelinesService,
     @Inject(BUS) private readonly bus: ServiceBus,
   ) {
     this.#updates = new LiveUpdates(clock, state);
@@ -100,10 +100,10 @@ export class LiveController {
   }
 }
 
-type WatchedState = Pick<LiveState, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>;
+type WatchedState = Pick<LiveStateService, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>;
 
 /** Returns the shared state without the rows, alerts and changes of jobs that the caller cannot see. */
-function restrictState(state: LiveState, owners: Owners, caller: Identity): WatchedState {
+function restrictState(state: LiveStateService, owners: OwnersService, caller: Identity): WatchedState {
   const owner = getVisibleOwner(caller);
   if (owner === undefined) return state;
   return {

@@ -2,7 +2,7 @@ import { formatPartId, limits, readTimeline, type NodeAttempt, type ReplyOf, typ
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { createBinnedTimeline, createTimeline, divideTime, planLanes, type SlotAttempt } from '@das/store-core';
 import { type RecentAttempts, addRunning, findSpansEvent } from './running-spans.js';
-import { Timelines } from './timelines.js';
+import { TimelinesService } from './timelines.service.js';
 
 const job = parseJobId('j');
 const node = parseNodeId('node-1');
@@ -85,7 +85,7 @@ function createTimelines(read: (request: RequestOf<typeof readTimeline>) => Repl
   const request = async (operation: unknown, body: never) => ({
     body: operation === readTimeline ? read(body) : { changes: [] },
   });
-  return new Timelines(
+  return new TimelinesService(
     { monotonic: () => 0, callAfter: () => undefined } as never,
     { request, subscribe: async () => undefined } as never,
     { resolve: async (id: string) => parseJobId(id) } as never,

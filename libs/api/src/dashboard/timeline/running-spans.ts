@@ -1,7 +1,7 @@
 import { type Spans, type SpansEvent, parsePartId, timelineLimits, updateAwayPeriods } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { createEmptyUse, type StoredTimeline } from '@das/store-core';
-import type { RunningAttempts } from '../../shared/heartbeats.js';
+import type { RunningAttempts } from '../../shared/heartbeats.service.js';
 
 const listLoads = ({ loads, nodes }: RunningAttempts): NonNullable<RunningAttempts['loads']> =>
   loads ??

@@ -1,7 +1,7 @@
 import { type ReadPosition, takeContiguousRows } from '@das/store-core';
 import { apiLimits } from '../../shared/config.js';
-import type { StoredResults } from '../job-end-signals.js';
-import type { RowsPage } from './results.js';
+import type { StoredResults } from '../job-signals.service.js';
+import type { RowsPage } from './results.service.js';
 
 /** The rows that follow the earlier ones, and the position after them. */
 export interface OrderedPage {

@@ -1,5 +1,5 @@
 import type { JobId } from '@das/kernel';
-import type { StoredResults } from '../job-end-signals.js';
+import type { StoredResults } from '../job-signals.service.js';
 import {
   createFirstPosition,
   formatCommitCursor,

@@ -1,7 +1,7 @@
 import { Fault, type ReplyOf, type readOutput } from '@das/contracts';
 import type { RowPosition } from '@das/store-core';
 import { type LinePosition, labelLines } from '../item-lines.js';
-import type { StoredResults } from '../job-end-signals.js';
+import type { StoredResults } from '../job-signals.service.js';
 
 /** Position among the results of a job in the order of their commits. It depends only on stored data, so it is valid on every node. */
 export interface CommitPosition {

@@ -6,7 +6,7 @@ import { toDate } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
 import { Header, Pax } from 'tar';
-import { JobFiles } from './job-files.js';
+import { JobFilesService } from './job-files.service.js';
 import { sendContent, sendObject } from '../../objects/send-object.js';
 import { UserObjects } from '../../objects/user-objects.js';
 import { getCaller } from '../../shared/caller.js';
@@ -46,7 +46,7 @@ function toHead({ path, bytes: size, executable }: OutputFile, mtime: Date): Buf
 export class FilesController {
   constructor(
     private readonly store: StoreClient,
-    private readonly files: JobFiles,
+    private readonly files: JobFilesService,
     private readonly objects: UserObjects,
   ) {}
 

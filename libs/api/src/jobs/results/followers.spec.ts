@@ -3,11 +3,11 @@ import type { ServiceBus } from '@das/messaging';
 import type { StoreClient } from '@das/store-client';
 import { FakeClock, flushPromises } from '@das/testing';
 import { apiLimits } from '../../shared/config.js';
-import { JobSignals } from '../job-end-signals.js';
-import type { JobLeases } from '../job-leases.js';
-import { FollowResults } from './follow-results.js';
-import { Results } from './results.js';
-import { UnorderedResults } from './unordered-results.js';
+import { JobSignalsService } from '../job-signals.service.js';
+import type { JobLeasesService } from '../job-leases.service.js';
+import { FollowResultsService } from './follow-results.service.js';
+import { ResultsService } from './results.service.js';
+import { UnorderedResultsService } from './unordered-results.service.js';
 
 const record = { spec: { job: 'j-1', functions: { map: true } }, generation: 1 } as JobRecord;
 
@@ -17,17 +17,17 @@ async function startFollower(isOrdered: boolean) {
   const handlers = new Map<unknown, (body: object) => void>();
   const subscribe = async (announced: unknown, handler: (body: object) => void) =>
     void handlers.set(announced, handler);
-  const signals = new JobSignals(clock, { subscribe } as unknown as ServiceBus);
+  const signals = new JobSignalsService(clock, { subscribe } as unknown as ServiceBus);
   const seen = { reads: 0, leases: 0, text: '' };
   const ask = async () => (
     seen.reads++,
     { body: { rows: [], more: false, state: 'running', generation: 1 }, raw: Buffer.alloc(0) }
   );
   const store = { ask, retry: (_: number, act: () => unknown) => act() } as unknown as StoreClient;
-  const leases = { hold: () => (seen.leases++, () => seen.leases--) } as unknown as JobLeases;
-  const unordered = new UnorderedResults(clock, store, signals, leases);
+  const leases = { hold: () => (seen.leases++, () => seen.leases--) } as unknown as JobLeasesService;
+  const unordered = new UnorderedResultsService(clock, store, signals, leases);
   const pages = isOrdered
-    ? new FollowResults(clock, store, signals, leases, new Results(store)).follow(record, () => false)
+    ? new FollowResultsService(clock, store, signals, leases, new ResultsService(store)).follow(record, () => false)
     : unordered.follow(record, unordered.findStart(record, undefined));
   const readNext = async (): Promise<void> => {
     void pages.next().then(({ value }) => (seen.text = Buffer.from(value ?? []).toString()));

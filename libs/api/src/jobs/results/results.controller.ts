@@ -2,32 +2,32 @@ import { Fault, type JobRecord, type RequestOf, api, isJobEnded } from '@das/con
 import { Controller, Res } from '@nestjs/common';
 import { StoreClient } from '@das/store-client';
 import type { Response } from 'express';
-import { Pages } from '../../operations/pages.js';
+import { Pages } from '../../operations/pages.interceptor.js';
 import { Serves } from '../../operations/serves.js';
-import { Metrics } from '../../shared/metrics.js';
+import { MetricsService } from '../../shared/metrics.service.js';
 import { sendLines } from '../../shared/streaming.js';
-import { JobSignals } from '../job-end-signals.js';
-import { Jobs } from '../jobs.js';
+import { JobSignalsService } from '../job-signals.service.js';
+import { JobsService } from '../jobs.service.js';
 import { parseItemCursor } from './cursor.js';
-import { FollowResults } from './follow-results.js';
-import { ItemOutputs } from './item-outputs.js';
-import { PartialResults, checkItemResults } from './partial-results.js';
-import { Results, withResult } from './results.js';
-import { UnorderedResults } from './unordered-results.js';
+import { FollowResultsService } from './follow-results.service.js';
+import { ItemOutputsService } from './item-outputs.service.js';
+import { PartialResultsService, checkItemResults } from './partial-results.service.js';
+import { ResultsService, withResult } from './results.service.js';
+import { UnorderedResultsService } from './unordered-results.service.js';
 
 /** The results of jobs. */
 @Controller()
 export class ResultsController {
   constructor(
     private readonly store: StoreClient,
-    private readonly signals: JobSignals,
-    private readonly jobs: Jobs,
-    private readonly results: Results,
-    private readonly following: FollowResults,
-    private readonly unordered: UnorderedResults,
-    private readonly partial: PartialResults,
-    private readonly output: ItemOutputs,
-    private readonly metrics: Metrics,
+    private readonly signals: JobSignalsService,
+    private readonly jobs: JobsService,
+    private readonly results: ResultsService,
+    private readonly following: FollowResultsService,
+    private readonly unordered: UnorderedResultsService,
+    private readonly partial: PartialResultsService,
+    private readonly output: ItemOutputsService,
+    private readonly metrics: MetricsService,
   ) {}
 
   @Serves(api.followResults)

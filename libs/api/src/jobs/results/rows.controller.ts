@@ -20,10 +20,10 @@ import { apiLimits } from '../../shared/config.js';
 import { endAtRestart } from '../../shared/restarts.js';
 import { sendLines, sendPages } from '../../shared/streaming.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
-import { FollowResults } from './follow-results.js';
-import { ItemOutputs } from './item-outputs.js';
-import { type ItemResult, PartialResults } from './partial-results.js';
-import { Results, withResult } from './results.js';
+import { FollowResultsService } from './follow-results.service.js';
+import { ItemOutputsService } from './item-outputs.service.js';
+import { type ItemResult, PartialResultsService } from './partial-results.service.js';
+import { ResultsService, withResult } from './results.service.js';
 
 type Request = RequestOf<typeof api.getRows>;
 type Pages = AsyncIterable<ItemResult[]>;
@@ -40,10 +40,10 @@ const refusalWaitMs = 10_000;
 export class RowsController {
   constructor(
     private readonly store: StoreClient,
-    private readonly results: Results,
-    private readonly following: FollowResults,
-    private readonly partial: PartialResults,
-    private readonly output: ItemOutputs,
+    private readonly results: ResultsService,
+    private readonly following: FollowResultsService,
+    private readonly partial: PartialResultsService,
+    private readonly output: ItemOutputsService,
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 

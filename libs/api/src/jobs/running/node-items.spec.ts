@@ -1,6 +1,6 @@
 import type { RunningDetail } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import type { KnownHeartbeat } from '../../shared/heartbeats.js';
+import type { KnownHeartbeat } from '../../shared/heartbeats.service.js';
 import { collectRunning } from './node-items.js';
 
 const job = parseJobId('j-1');

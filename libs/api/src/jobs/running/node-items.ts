@@ -1,6 +1,6 @@
 import type { ReplyOf, RequestOf, RunningDetail, RunningList, listNodeItems } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import type { KnownHeartbeat } from '../../shared/heartbeats.js';
+import type { KnownHeartbeat } from '../../shared/heartbeats.service.js';
 import { listReportedItems } from '../running-items.js';
 
 /** Selects running items. An omitted field matches all. */

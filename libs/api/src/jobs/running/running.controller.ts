@@ -5,10 +5,10 @@ import { BUS, CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { Controller, Inject } from '@nestjs/common';
 import { type Call, Serves } from '../../operations/serves.js';
-import { Heartbeats } from '../../shared/heartbeats.js';
+import { HeartbeatsService } from '../../shared/heartbeats.service.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
 import { collectRunning } from './node-items.js';
-import { Owners } from '../../shared/owners.js';
+import { OwnersService } from '../../shared/owners.service.js';
 
 /** Time after which a list is sent without the reply of a node, or without the inputs (ms). */
 const listMs = 1_500;
@@ -18,11 +18,11 @@ const inputChars = 200;
 @Controller()
 export class RunningController {
   constructor(
-    private readonly owners: Owners,
+    private readonly owners: OwnersService,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
-    private readonly heartbeats: Heartbeats,
+    private readonly heartbeats: HeartbeatsService,
   ) {}
 
   @Serves(api.listRunning)

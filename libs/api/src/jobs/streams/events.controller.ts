@@ -16,7 +16,7 @@ import type { Clock } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
 import { apiLimits } from '../../shared/config.js';
-import { type FollowOutcome, JobStream } from './job-stream.js';
+import { type FollowOutcome, JobStreamService } from './job-stream.service.js';
 import { collectLines } from './log-lines.js';
 import { createSink, sendPages, startStream } from '../../shared/streaming.js';
 import { Serves } from '../../operations/serves.js';
@@ -31,7 +31,7 @@ export class EventsController {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
-    private readonly stream: JobStream,
+    private readonly stream: JobStreamService,
   ) {}
 
   /**

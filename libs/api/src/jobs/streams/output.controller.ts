@@ -1,8 +1,8 @@
 import { Controller, Req, Res } from '@nestjs/common';
 import { type OutputFrame, type RequestOf, api, formatFrameHeader, hasOutput, outputFramesType } from '@das/contracts';
 import type { Request, Response } from 'express';
-import { ItemOutputs } from '../results/item-outputs.js';
-import { CommandOutput } from './command-output.js';
+import { ItemOutputsService } from '../results/item-outputs.service.js';
+import { CommandOutputService } from './command-output.service.js';
 import { sendPages, startStream } from '../../shared/streaming.js';
 import { Serves } from '../../operations/serves.js';
 
@@ -10,8 +10,8 @@ import { Serves } from '../../operations/serves.js';
 @Controller()
 export class OutputController {
   constructor(
-    private readonly output: CommandOutput,
-    private readonly items: ItemOutputs,
+    private readonly output: CommandOutputService,
+    private readonly items: ItemOutputsService,
   ) {}
 
   /**

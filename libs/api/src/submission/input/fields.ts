@@ -3,7 +3,7 @@ import { type CommandSpec, Fault, type FieldUse, findField, findPlaceholders } f
 import { listMembers } from '@das/input';
 import { isSimilar } from '@das/kernel';
 import type { Block } from './block-builder.js';
-import type { InputBlocks } from './uploads.js';
+import type { InputBlocks } from './uploads.service.js';
 
 /** Maximum number of fields that an error lists. */
 const shownMax = 40;

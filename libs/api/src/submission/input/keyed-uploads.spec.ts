@@ -10,9 +10,9 @@ import { apiLimits } from '../../shared/config.js';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
-import { JobCreator, type NewJob } from '../job-creator.js';
-import { RunningUploads } from './running-uploads.js';
-import { Uploads } from './uploads.js';
+import { JobCreatorService, type NewJob } from '../job-creator.service.js';
+import { RunningUploadsService } from './running-uploads.service.js';
+import { UploadsService } from './uploads.service.js';
 import type { CheckedSubmission } from '../checked-submission.js';
 import { KeyedBody } from '../idempotency-key.js';
 
@@ -28,7 +28,7 @@ const node1 = parseNodeId('node-1');
 const node2 = parseNodeId('node-2');
 
 interface TestNode {
-  readonly uploads: Uploads;
+  readonly uploads: UploadsService;
   /** Closes the node's connection to the bus, so that the node receives no more replies. */
   readonly die: () => Promise<void>;
 }
@@ -60,10 +60,10 @@ describe('submissions with the same key', () => {
     const bus = createBus(node, 'job-splitter');
     const log = { warn: () => undefined } as unknown as Logger;
     const front = new StoreClient(bus, clock, apiLimits.storeTimeoutMs);
-    const running = new RunningUploads(node, bus);
+    const running = new RunningUploadsService(node, bus);
     await bus.handle(jobsUploading, async ({ job }) => ({ uploading: running.has(job) }));
     return {
-      uploads: new Uploads(clock, front, new JobCreator(node, bus, log, front, running), running),
+      uploads: new UploadsService(clock, front, new JobCreatorService(node, bus, log, front, running), running),
       die: () => bus.close(),
     };
   }

@@ -5,8 +5,8 @@ import type { StoreClient } from '@das/store-client';
 import { createUploadIdleFault } from '../../body/upload-body.js';
 import { apiLimits } from '../../shared/config.js';
 import type { Block } from './block-builder.js';
-import type { JobCreator, NewJob } from '../job-creator.js';
-import { sha256Hex } from '../scripts.js';
+import type { JobCreatorService, NewJob } from '../job-creator.service.js';
+import { sha256Hex } from '../scripts.service.js';
 import { createKeyReusedFault } from '../idempotency-key.js';
 
 /** Time for which a running upload waits for an unavailable store (ms). */
@@ -45,7 +45,7 @@ export class Upload {
   constructor(
     private readonly store: StoreClient,
     private readonly clock: Clock,
-    private readonly creation: JobCreator,
+    private readonly creation: JobCreatorService,
     private readonly job: NewJob,
   ) {
     this.#items = job.items ?? 0;

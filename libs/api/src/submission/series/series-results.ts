@@ -13,14 +13,14 @@ import type { Clock } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { type ItemMatch, NumberMatch, type SeriesMatch } from '@das/store-core';
 import type { StoredItems } from '../../jobs/item-texts.js';
-import { type EarlierResults, checkSize } from '../reuse/earlier-results.js';
+import { type EarlierResultsService, checkSize } from '../reuse/earlier-results.service.js';
 import { createSeriesKeys } from '../reuse/item-keys.js';
 import { reuseItemsMax } from '../reuse/reuse-rules.js';
 import { createMixedFault, describeKept, formatSkipped, numberedItemsMax } from './series-rules.js';
 import type { SeriesSearch, Source } from './series-search.js';
 
 interface ResultsContext {
-  readonly earlier: EarlierResults;
+  readonly earlier: EarlierResultsService;
   readonly clock: Clock;
   readonly events: EventLog;
   readonly search: SeriesSearch;

@@ -16,10 +16,14 @@ import type { ObjectClient } from '@das/objects';
 import { type EarlierFacts, type ItemMatch, SeriesMatch, decideSearch, isRival } from '@das/store-core';
 import type { StoreClient } from '@das/store-client';
 import type { StoredItems } from '../../jobs/item-texts.js';
-import { type ItemResult, type PartialResults, parseResultLine } from '../../jobs/results/partial-results.js';
-import type { NewJob } from '../job-creator.js';
+import {
+  type ItemResult,
+  type PartialResultsService,
+  parseResultLine,
+} from '../../jobs/results/partial-results.service.js';
+import type { NewJob } from '../job-creator.service.js';
 import { checkUpToDate } from '../retry-rules.js';
-import { type EarlierResults, checkSize } from '../reuse/earlier-results.js';
+import { type EarlierResultsService, checkSize } from '../reuse/earlier-results.service.js';
 import { createSeriesKeys, usesPosition } from '../reuse/item-keys.js';
 import {
   checkFormat,
@@ -44,8 +48,8 @@ export interface Source extends EarlierFacts {
 
 export interface SearchContext {
   readonly store: StoreClient;
-  readonly results: PartialResults;
-  readonly earlier: EarlierResults;
+  readonly results: PartialResultsService;
+  readonly earlier: EarlierResultsService;
   /** The objects of the caller. */
   readonly objects: ObjectClient;
   /** Returns whether the caller may see the jobs of this user. */

@@ -33,7 +33,7 @@ const large = { gap: 7, factor: 25 };
 
 const refusals = {
   unable: { code: 'WORKSPACE_UNAVAILABLE', message: 'it cannot mount your files' },
-  copy: { code: 'COPY_NEEDED', message: 'it does not share your files' },
+  remote: { code: 'COPY_NEEDED', message: 'it does not share your files' },
   home: { code: 'COPY_REFUSED', message: 'an item reads a private file' },
 } as const;
 /** One of this many items of a command makes its part fall back. */
@@ -42,12 +42,12 @@ const privateItemGap = 97;
 /** Returns the reason for which the node of an attempt returns it at once. */
 export function findRefusal({ cluster, executor, spec, assignment }: RemoteAttempt): Failure | undefined {
   const kind = cluster.site.findKind(executor.process.name);
-  if (getMode(spec) === 'sandbox' || kind === 'inPlace') return undefined;
+  if (getMode(spec) === 'sandbox' || kind === 'local') return undefined;
   return kind === 'unable' || assignment.copy === undefined ? refusals[kind] : undefined;
 }
 
 export const runsRemotely = ({ cluster, executor, spec }: RemoteAttempt): boolean =>
-  getMode(spec) === 'workspace' && cluster.site.findKind(executor.process.name) === 'copy';
+  getMode(spec) === 'workspace' && cluster.site.findKind(executor.process.name) === 'remote';
 
 /** Returns the results that an earlier attempt has recorded for a part. */
 export function takeOver({ cluster, plan, assignment }: RemoteAttempt): Worked | undefined {

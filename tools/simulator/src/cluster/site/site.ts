@@ -11,7 +11,7 @@ import type { SimStore } from '../store.js';
 import { Workspace } from './workspace.js';
 
 /** The kinds of the other nodes, in turn. Most machines that people add are remote nodes. */
-const otherKinds: readonly NodeKind[] = ['copy', 'copy', 'inPlace', 'copy', 'unable'];
+const otherKinds: readonly NodeKind[] = ['remote', 'remote', 'local', 'remote', 'unable'];
 const callOptions = { timeoutMs: 10_000, tryMs: 1_000 };
 
 /** The parts of the cluster that the site uses. */
@@ -61,7 +61,7 @@ export class Site {
 
   findKind(node: NodeId): NodeKind {
     const { names, options } = this.cluster;
-    if (node === submitterNode) return 'inPlace';
+    if (node === submitterNode) return 'local';
     return options.kind ?? (otherKinds[(options.seed + names.indexOf(node)) % otherKinds.length] as NodeKind);
   }
 

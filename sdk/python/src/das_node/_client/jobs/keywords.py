@@ -26,13 +26,14 @@ class Options(TypedDict, total=False):
             `()` sends none.
         venv: With a sandbox: virtual or conda environment for the script, a folder that the nodes permit for `read`
             (default: none).
-        network: Allow a sandbox job to use the network of the nodes (default: only workspace jobs have the network).
+        network: Allow a sandbox job to use the network of the nodes (default: only workspace jobs have the
+            network).
         env: Variables of the job; logs hide their values, and the cluster encrypts them (names with values, or
-            names of variables of this process; default: for a workspace job, the variables of your shell).
-        read: Folders or files of the nodes that a sandbox may read (default: none; for a workspace job, all that you may
-            read).
-        write: Folders of the nodes that a sandbox may read, write and create (default: none; for a workspace job, all that you
-            may write).
+            names of variables of this process; default: outside a sandbox, the variables of your shell).
+        read: Folders or files of the nodes that a sandbox may read (default: none; outside a sandbox, all that you
+            may read).
+        write: Folders of the nodes that a sandbox may read, write and create (default: none; outside a sandbox, all
+            that you may write).
         retries: Number of retries of a failed call (0 to 100; default: one retry after a crash or a timeout, and
             none after an exception).
         retry_delay: Pause before the first retry, which doubles with each retry (seconds; 0 to 10m; default: none,
@@ -47,8 +48,8 @@ class Options(TypedDict, total=False):
             `max_workers` (1 to 200; default: 1).
         rate: Maximum number of calls that start in the whole job, retries included, like 100/s, 20/m or 500/h
             (default: no limit).
-        speculative_attempts: Start an unusually slow call once more if a slot is free; the first result counts (default:
-            on for a sandbox job without `network`, writable folders, `gpus` and `rate`; otherwise off).
+        speculative_attempts: Start an unusually slow call once more if a slot is free; the first result counts
+            (default: on for a sandbox job without `network`, writable folders, `gpus` and `rate`; otherwise off).
         items_per_part: Number of calls in a part (1 to 1000000; default: adjusted to parts of about 1 s).
         memory: Memory limit for a worker and its child processes; the worker occupies the slots for this share of
             its node (bytes, or a size such as '4G'; 32M to 1T; default: the node's limit).

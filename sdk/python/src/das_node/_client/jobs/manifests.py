@@ -92,7 +92,7 @@ class _ManifestWriter:
             raise DasError(answer['error'], hint=answer['hint'])
         if 'error' in answer:
             raise DasError(
-                f'`das` cannot keep the workspace file of the job: {answer["error"]}', hint='use sandbox=True'
+                f'`das` cannot keep the workspace manifest of the job: {answer["error"]}', hint='use sandbox=True'
             )
         return answer
 

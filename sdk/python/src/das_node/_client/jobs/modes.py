@@ -15,11 +15,11 @@ from das_node._client.api.models import Node
 from das_node._transfer.bundle import Bundle
 from das_node.errors import Refused
 
-from .workspace import WorkspaceMode
 from .options import to_job_options
 from .sandbox import Sandbox
 from .submission import Accepted, Part
 from .surroundings import Surroundings
+from .workspace import WorkspaceMode
 
 # The keywords that have no meaning for a workspace job, with the reasons.
 SANDBOX_KEYWORDS = {

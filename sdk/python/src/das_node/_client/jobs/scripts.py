@@ -13,9 +13,9 @@ from das_node._client.api.connection import NETWORK_ERRORS, Connection, read_lin
 from das_node._client.api.models import ENDED, JobView, to_error
 from das_node.errors import DasError, publish
 
+from .manifests import Manifest
 from .modes import Mode
 from .notes import NOTES_PAUSE, Notes
-from .manifests import Manifest
 from .submission import Part, list_texts
 
 POLL_PAUSE_MAX = 0.5

@@ -18,8 +18,8 @@ from das_node._transfer.handles import describe_key
 from das_node._transfer.modules import Project
 from das_node.errors import DasError, Refused
 
-from .options import merge_options
 from .manifests import Manifest
+from .options import merge_options
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
 from .surroundings import Surroundings, describe_surroundings, read_surroundings
 

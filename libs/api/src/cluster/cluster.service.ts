@@ -1,0 +1,206 @@
+import { Inject, Injectable } from '@nestjs/common';
+import {
+  type AlertsView,
+  Fault,
+  type Member,
+  type NodeStatus,
+  type NodeView,
+  type ReplyOf,
+  type Survival,
+  type api,
+  checkSurvival,
+  clusterActivity,
+  clusterStatus,
+  currentTerm,
+  defineHealth,
+  getLeader,
+  listMembers,
+  membershipStats,
+  nodeMetrics,
+  runChecks,
+  limits,
+  selectNodes,
+} from '@das/contracts';
+import { type NodeId, type Clock, getErrorMessage } from '@das/kernel';
+import { NODE_ID, BUS, CLOCK } from '@das/platform';
+import { type ServiceBus, requestPages } from '@das/messaging';
+import { readNodeRows, viewMembers, viewRows, type NodeRows, type Observations } from './node-views.js';
+
+/** Timeout for the reply of one service, in milliseconds. */
+const askMs = 2_000;
+/** Timeout for the checks of the cluster, which take several requests (ms). */
+const checksMs = 12_000;
+const executorHealth = defineHealth('executor');
+/** The nodes of a large cluster are cached for this time per node (ms). So reading them takes the same share of the CPU at any size. */
+const cachedMsPerNode = 1;
+
+export type LeaderView = ReplyOf<typeof getLeader>;
+
+interface ClusterView {
+  readonly nodes: NodeView[];
+  readonly leader: LeaderView | undefined;
+}
+
+/** Reports the nodes, their load and the leader, as this node knows them. */
+@Injectable()
+export class ClusterService {
+  #cached: { readonly until: number; readonly view: ClusterView } | undefined;
+  /** The requests of a large cluster share one read. */
+  #reading: Promise<ClusterView> | undefined;
+  /** The last list that the store has returned. It serves during an outage of the database. */
+  #rows: NodeRows | undefined;
+
+  constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(BUS) private readonly bus: ServiceBus,
+    @Inject(CLOCK) private readonly clock: Pick<Clock, 'monotonic'>,
+  ) {}
+
+  /**
+   * Returns all nodes with their load. The result contains no load if the telemetry service does not reply. No node is marked as the leader
+   * if the election service does not reply.
+   * @throws Fault if the membership service does not reply.
+   */
+  async readNodes(): Promise<{ nodes: NodeView[] }> {
+    return { nodes: (await this.read()).nodes };
+  }
+
+  /**
+   * Returns the result of {@link readNodes}, and the leader with its term. `leader` is undefined if the election service does not reply.
+   * @throws Fault if the membership service does not reply.
+   */
+  async read(): Promise<ClusterView> {
+    if (this.#cached === undefined) return this.#readNow();
+    if (this.clock.monotonic() < this.#cached.until) return this.#cached.view;
+    return (this.#reading ??= this.#readNow().finally(() => (this.#reading = undefined)));
+  }
+
+  async #readNow(): Promise<ClusterView> {
+    const asked = this.readLeader().catch(() => undefined);
+    const [members, leader, loads] = await Promise.all([
+      this.readMembers(),
+      asked,
+      this.readLoads(),
+      this.#updateRows(),
+    ]);
+    const nodes = this.#view({ self: this.node, members, loads, leader: leader?.leader });
+    const view = { nodes: nodes.sort((one, other) => (one.name < other.name ? -1 : 1)), leader };
+    const until = this.clock.monotonic() + cachedMsPerNode * nodes.length;
+    this.#cached = nodes.length > limits.listedNodesMax ? { until, view } : undefined;
+    return view;
+  }
+
+  async #updateRows(): Promise<void> {
+    if (this.bus.role !== undefined) this.#rows = await readNodeRows(this.bus).catch(() => this.#rows);
+  }
+
+  #view(seen: Observations): NodeView[] {
+    if (this.bus.role === undefined) return viewMembers(seen);
+    if (this.#rows !== undefined) return viewRows(this.#rows, seen);
+    // The database has not replied yet. Gossip can be forged, so it gives no node a role or an address.
+    return viewMembers(seen).map(({ role: _, restUrl: __, ...view }) => ({ ...view, isUnlisted: true }));
+  }
+
+  /**
+   * Returns the leader and its term.
+   * @throws Fault if the election service of this node does not reply.
+   */
+  async readLeader(): Promise<LeaderView> {
+    return (await this.bus.request(getLeader, {}, { node: this.node, timeoutMs: askMs })).body;
+  }
+
+  /**
+   * Returns the active alerts, and those that ended in the last 24 hours.
+   * @throws Fault if no telemetry service replies.
+   */
+  async readAlerts(): Promise<AlertsView> {
+    const { body } = await this.bus.request(clusterActivity, {}, { timeoutMs: askMs });
+    return { alerts: body.alerts };
+  }
+
+  /** Runs the checks of the cluster. @throws Fault if no telemetry service replies. */
+  async runChecks(): Promise<ReplyOf<typeof runChecks>> {
+    return (await this.bus.request(runChecks, {}, { timeoutMs: checksMs })).body;
+  }
+
+  /** Returns whether the cluster survives the loss of one machine. @throws Fault if no telemetry service replies. */
+  async readSurvival(): Promise<Survival> {
+    return (await this.bus.request(checkSurvival, {}, { timeoutMs: checksMs })).body;
+  }
+
+  /** Returns the metrics of the other services of this node. They are empty if its telemetry service does not reply. */
+  async readMetrics(): Promise<string> {
+    return this.bus.request(nodeMetrics, {}, { node: this.node, timeoutMs: askMs }).then(
+      ({ body }) => body.text,
+      () => '',
+    );
+  }
+
+  /** Returns the reasons why this node cannot run jobs. Returns an empty list if the node is ready. */
+  async checkReadiness(): Promise<string[]> {
+    if (!this.bus.connected) return ['bus: not connected'];
+    const reasons = await Promise.all([this.checkStore(), this.checkLeader(), this.checkExecutor()]);
+    return reasons.filter((reason) => reason !== undefined);
+  }
+
+  /** A node need not have an executor, so a missing reply is no reason. */
+  private async checkExecutor(): Promise<string | undefined> {
+    const asked = this.bus.request(executorHealth, {}, { node: this.node, timeoutMs: askMs });
+    return asked.then(
+      ({ body }) => (body.ready ? undefined : `executor: ${body.reasons.join('; ')}`),
+      () => undefined,
+    );
+  }
+
+  private async checkStore(): Promise<string | undefined> {
+    const asked = this.bus.request(currentTerm, {}, { timeoutMs: askMs });
+    return asked.then(
+      () => undefined,
+      (error: unknown) => `store: ${getErrorMessage(error)}`,
+    );
+  }
+
+  private async checkLeader(): Promise<string | undefined> {
+    return this.readLeader().then(
+      ({ leader, noLeaderReason }) => (leader === undefined ? `leader: ${noLeaderReason ?? 'unknown'}` : undefined),
+      (error: unknown) => `leader: ${getErrorMessage(error)}`,
+    );
+  }
+
+  /**
+   * Returns the members that this node knows from the gossip protocol.
+   * @throws Fault if the membership service does not reply.
+   */
+  async readMembersView(query: Parameters<typeof selectNodes>[1]): Promise<ReplyOf<typeof api.listMembers>> {
+    if (query.state === 'drained')
+      throw new Fault('REQUEST_INVALID', 'gossip does not know which nodes are drained', {
+        hint: 'run das nodes --state drained',
+      });
+    const by = this.node;
+    const asked = this.bus.request(membershipStats, {}, { node: by, timeoutMs: askMs });
+    const [members, gossip] = await Promise.all([
+      this.readMembers(),
+      asked.then(
+        ({ body }) => body,
+        () => undefined,
+      ),
+    ]);
+    const { nodes, ...page } = selectNodes(
+      members.map((member) => ({ ...member, name: member.node })),
+      query,
+    );
+    return { reportedBy: by, members: nodes.map(({ name: _, ...member }) => member), gossip, ...page };
+  }
+
+  async readMembers(): Promise<readonly Member[]> {
+    const pages = await requestPages(this.bus, listMembers, { node: this.node, timeoutMs: askMs });
+    return pages.flatMap(({ members }) => members);
+  }
+
+  private async readLoads(): Promise<ReadonlyMap<NodeId, NodeStatus>> {
+    return requestPages(this.bus, clusterStatus, { timeoutMs: askMs }).then(
+      (pages) => new Map(pages.flatMap(({ nodes }) => nodes).map((status) => [status.node, status])),
+      () => new Map(),
+    );
+  }
+}

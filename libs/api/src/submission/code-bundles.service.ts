@@ -1,0 +1,116 @@
+import { Inject, Injectable } from '@nestjs/common';
+import {
+  type Bundle,
+  type BundleFile,
+  InvalidBundleError,
+  countBytes,
+  listEncoded,
+  toInvalidCodeFault,
+  encodeBundle,
+  readUploadedArchive,
+} from '@das/bundles';
+import { Fault, type JobSpec, type StoredObject } from '@das/contracts';
+import type { Clock } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
+import { createObjectNotFoundFault } from '@das/objects';
+import { CLOCK } from '@das/platform';
+import { createBundleNotFoundFault } from '@das/store-core';
+import { ArchiveLimiter } from '../body/code-part.js';
+import { UserObjects } from '../objects/user-objects.js';
+import type { Caller } from '../shared/caller.js';
+
+/** A bundle that is stored as an object. */
+export interface StoredBundle {
+  readonly digest: string;
+  readonly encoded: StoredObject;
+  readonly size: NonNullable<JobSpec['bundle']>;
+  /** The files that are separate objects. */
+  readonly objects: readonly BundleFile[];
+}
+
+/** Number of bundles whose list of objects stays in memory. A list has at most a few megabytes. */
+const knownMax = 32;
+
+/** Verifies code bundles and stores each of them once, identified by its digest. */
+@Injectable()
+export class CodeBundlesService {
+  readonly limiter = new ArchiveLimiter();
+  readonly #known = new LRUCache<string, readonly BundleFile[]>({ max: knownMax });
+
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly objects: UserObjects,
+  ) {}
+
+  /** Returns the stored bundle with this digest. @throws Fault CODE_NOT_FOUND. */
+  async find(digest: string, caller: Caller): Promise<StoredBundle> {
+    const bundle = await this.#find(digest, caller);
+    if (bundle === undefined) throw createBundleNotFoundFault(digest);
+    return bundle;
+  }
+
+  /**
+   * Stores the content of an archive unless the caller has stored it before.
+   * @throws Fault CODE_INVALID if the archive is not valid; the store's faults.
+   */
+  async accept(archive: Uint8Array, caller: Caller): Promise<StoredBundle> {
+    const bundle = await openArchive(archive, this.clock);
+    const { digest, files } = bundle;
+    const stored = await this.#find(digest, caller);
+    if (stored !== undefined) return stored;
+    const objects = this.objects.open(caller);
+    await objects.store(encodeBundle(bundle), { bundle: { digest, files: files.length } });
+    return toStoredBundle(await objects.get(digest), files.length, this.#remember(digest, files));
+  }
+
+  /** @throws Fault OBJECT_NOT_FOUND if an object of the bundle is not stored. */
+  async checkObjects({ objects }: StoredBundle, caller: Caller): Promise<void> {
+    const found = new Set(
+      (await this.objects.open(caller).find(objects.map(({ digest }) => digest))).map(({ sha256 }) => sha256),
+    );
+    const missing = objects.find(({ digest }) => !found.has(digest));
+    if (missing !== undefined)
+      throw createObjectNotFoundFault(missing.digest, `the file ${missing.path} of the bundle`);
+  }
+
+  /** Returns undefined if the bundle is missing or damaged, so that the client sends it again. */
+  async #find(digest: string, caller: Caller): Promise<StoredBundle | undefined> {
+    const [encoded] = await this.objects.open(caller).find([digest]);
+    if (encoded?.files === undefined || encoded.doubted === true) return undefined;
+    try {
+      const objects =
+        this.#known.get(digest) ??
+        this.#remember(digest, await listEncoded(this.objects.open(caller).read(encoded), digest));
+      return toStoredBundle(encoded, encoded.files, objects);
+    } catch (error) {
+      if (!(error instanceof InvalidBundleError || (error instanceof Fault && error.code === 'OBJECT_NOT_FOUND')))
+        throw error;
+      await this.objects.open(caller).doubt(digest);
+      return undefined;
+    }
+  }
+
+  /** Returns the files that are objects, and keeps their list. */
+  #remember(digest: string, files: readonly BundleFile[]): readonly BundleFile[] {
+    const objects = files.filter(({ isObject }) => isObject);
+    this.#known.set(digest, objects);
+    return objects;
+  }
+}
+
+function toStoredBundle(encoded: StoredObject, files: number, objects: readonly BundleFile[]): StoredBundle {
+  const size = {
+    files,
+    bytes: encoded.bytes + countBytes(objects),
+    ...(objects.length > 0 && { objects: objects.length }),
+  };
+  return { digest: encoded.sha256, encoded, size, objects };
+}
+
+async function openArchive(archive: Uint8Array, clock: Clock): Promise<Bundle> {
+  try {
+    return await readUploadedArchive(archive, clock);
+  } catch (error) {
+    throw error instanceof InvalidBundleError ? toInvalidCodeFault(error) : error;
+  }
+}

@@ -1,0 +1,173 @@
+import { Fault, inspectScript } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import type { Logger } from '@das/platform';
+import { FakeClock, flushPromises } from '@das/testing';
+import { apiLimits } from '../shared/config.js';
+import { ScriptsService } from './scripts.service.js';
+import { type CheckedSubmission } from './checked-submission.js';
+import { planJob } from './submission.js';
+
+const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
+const submission = (language: 'python' | 'javascript' = 'python'): CheckedSubmission => ({
+  code: { language, filename: 'job.py', text: 'def map(item): return item' },
+  params: {},
+  venv: '/srv/green',
+  input: { range: [0, 1] },
+});
+const missingVenvFault = (): Fault =>
+  new Fault('VENV_UNAVAILABLE', 'there is no folder /srv/green', { field: 'venv', hint: 'make it' });
+
+describe('a script that requires a virtual environment', () => {
+  /** The reply of each executor, by the name of its node. */
+  let says: Record<string, () => unknown>;
+  let asked: string[];
+  let clock: FakeClock;
+  const inspect = (): Promise<unknown> => {
+    const nodes = { listCodeReaders: async () => Object.keys(says).map(parseNodeId) };
+    const call = async (operation: unknown, request: { venv?: string }, { node }: { node: string }) => {
+      expect(operation === inspectScript).toBe(true);
+      expect(request.venv).toBe('/srv/green');
+      asked.push(node);
+      return { body: await says[node]?.() };
+    };
+    const bus = { request: call } as unknown as ServiceBus;
+    const log = { warn: () => undefined } as unknown as Logger;
+    return new ScriptsService(parseNodeId('node-1'), clock, bus, log, nodes).inspect(submission());
+  };
+  const refuses = (fault: Fault) => () => {
+    throw fault;
+  };
+  beforeEach(() => {
+    asked = [];
+    clock = new FakeClock();
+  });
+
+  it('is parsed on a node that has the environment', async () => {
+    const other = refuses(missingVenvFault());
+    says = { 'node-1': other, 'node-2': other, 'node-3': other, 'node-4': other, 'node-5': () => ({ functions }) };
+    expect(await inspect()).toMatchObject({ functions });
+    expect(asked).toEqual(Object.keys(says));
+  });
+
+  it('is rejected with the messages of all nodes if no node has the environment', async () => {
+    says = {
+      'node-1': refuses(missingVenvFault()),
+      'node-2': refuses(new Fault('VENV_UNAVAILABLE', 'scripts may not read it')),
+    };
+    await expect(inspect()).rejects.toMatchObject({
+      code: 'VENV_UNAVAILABLE',
+      status: 400,
+      details: { field: 'venv', hint: 'make it' },
+      message:
+        'no node can use the virtual environment: node-1: there is no folder /srv/green; node-2: scripts may not read it',
+    });
+  });
+
+  it('may be submitted again if a node did not reply', async () => {
+    says = { 'node-1': refuses(missingVenvFault()), 'node-2': refuses(new Fault('SERVICE_UNAVAILABLE', 'no answer')) };
+    await expect(inspect()).rejects.toMatchObject({ code: 'SERVICE_UNAVAILABLE', retryable: true });
+  });
+
+  /**
+   * Adds nodes that do not reply yet. The result gets a function for each node that is asked. This function sends the reply of the node.
+   */
+  const addSilentNodes = (count: number): Array<() => void> => {
+    const answers: Array<() => void> = [];
+    const late = () => new Promise((_, reject) => answers.push(() => reject(missingVenvFault())));
+    const nodes = Array.from({ length: count }, (_, index) => [`node-${index + 2}`, late]);
+    says = { 'node-1': refuses(missingVenvFault()), ...Object.fromEntries(nodes) };
+    return answers;
+  };
+
+  it('is inspected on a few nodes at a time, and a node without a reply does not delay the others', async () => {
+    const answers = addSilentNodes(6);
+    says['node-8'] = () => ({ functions });
+    const inspected = inspect();
+    await flushPromises();
+    expect(asked).toHaveLength(1 + apiLimits.venvNodesAtOnce);
+    for (let rest = 3; rest > 0; rest -= 1) {
+      answers.pop()?.();
+      await flushPromises();
+    }
+    expect(await inspected).toMatchObject({ functions });
+  });
+
+  it('may be submitted again if not every node was queried in time', async () => {
+    const answers = addSilentNodes(6);
+    const inspected = expect(inspect()).rejects.toMatchObject({ code: 'REQUEST_TIMEOUT', retryable: true });
+    await flushPromises();
+    clock.advance(apiLimits.inspectOthersMs);
+    for (const answer of answers.splice(0)) answer();
+    await inspected;
+    expect(asked).toHaveLength(1 + apiLimits.venvNodesAtOnce);
+  });
+
+  it('must be a Python script', () => {
+    expect(planJob(submission(), functions, 1).functions).toEqual(functions);
+    expect(() => planJob(submission('javascript'), functions, 1)).toThrow(/applies only to Python scripts/);
+  });
+});
+
+describe('a script in a workspace job', () => {
+  const own = 'a'.repeat(64);
+  const other = 'b'.repeat(64);
+  const fault = { line: 1, column: 1, text: '', message: 'invalid syntax' };
+
+  /** Only node-2 has the workspace `own`. `parse` gives the reply of the nodes' own interpreter. */
+  function createCluster(parse: () => object) {
+    const asked: unknown[] = [];
+    const request = async (_: unknown, { workspace }: { workspace?: string }, { node }: { node: string }) => {
+      asked.push(workspace);
+      if (workspace === undefined) return { body: parse() };
+      if (workspace === own && node === 'node-2') return { body: { functions } };
+      throw new Fault('WORKSPACE_UNAVAILABLE', 'no manifest');
+    };
+    const nodes = { listCodeReaders: async () => ['node-1', 'node-2'].map(parseNodeId) };
+    const log = { warn: () => undefined } as unknown as Logger;
+    const scripts = new ScriptsService(
+      parseNodeId('node-1'),
+      new FakeClock(),
+      { request } as unknown as ServiceBus,
+      log,
+      nodes,
+    );
+    const inspect = (id: string, text = '') =>
+      scripts
+        .inspect({ ...submission(), code: { ...submission().code, text }, venv: undefined, workspace: { id } })
+        .then(
+          (found) => found.functions.map,
+          (error: Fault) => error.code,
+        );
+    return { inspect, asked };
+  }
+
+  it('does not start the interpreter of its submitter if a node can parse it', async () => {
+    const { inspect, asked } = createCluster(() => ({ functions }));
+    expect(await inspect(own)).toBe(true);
+    expect(asked).toEqual([undefined]);
+  });
+
+  it.each(['from lib import a, gather', 'from lib import (\n  a,\n  reduce)', 'from .lib import *'])(
+    'is parsed in its folder if it has %j',
+    async (text) => {
+      const { inspect, asked } = createCluster(() => ({ functions }));
+      await inspect(own, text);
+      expect(asked).toContain(own);
+    },
+  );
+
+  const lackRuntime = (): never => {
+    throw new Fault('SERVICE_UNAVAILABLE', 'this node has no workers for python');
+  };
+  it.each([
+    ['a syntax error', () => ({ fault }), 'SCRIPT_SYNTAX'],
+    ['no function', () => ({ functions: { ...functions, map: false } }), false],
+    ['no runtime', lackRuntime, 'SERVICE_UNAVAILABLE'],
+  ])('is parsed again after %s, and the reply counts only for its workspace', async (_, parse, first) => {
+    const { inspect } = createCluster(parse);
+    expect(await inspect(other)).toEqual(first);
+    expect(await inspect(own)).toBe(true);
+    expect(await inspect(other)).toEqual(first);
+  });
+});
