@@ -8,7 +8,7 @@ from concurrent.futures import Executor, Future
 from pathlib import Path
 
 from das_node._client.api.objects import Objects
-from das_node._client.jobs.in_place import InPlace
+from das_node._client.jobs.workspace import WorkspaceMode
 from das_node._client.pools.inbox import Inbox
 from das_node._client.pools.launcher import Launcher
 from das_node._client.pools.outcomes import decode_outcome
@@ -44,7 +44,7 @@ class SubprocessPool(Executor):
     def __init__(self, max_workers=None, initializer=None, initargs=()):
         self._objects, self._worker = FileObjects(None, is_workspace_job=True), None
         self._inbox = Inbox(self._objects)
-        mode = InPlace(None, {}, [])
+        mode = WorkspaceMode(None, {}, [])
         self._launcher = Launcher(NoConnection(), self._objects, mode, {}, initializer and (initializer, initargs))
 
     def submit(self, fn, /, *args, **kwargs):
