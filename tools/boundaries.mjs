@@ -67,7 +67,7 @@ export const projects = {
   },
   'libs/api': {
     das: [...services, 'store-client', 'scheduler', 'store-core', 'bundles', 'objects', 'input'],
-    npm: [...common, '@fastify/busboy', 'express', 'tar'],
+    npm: [...common, ...tracing, '@fastify/busboy', 'express', 'tar'],
     node: true,
   },
   'libs/cluster-home': { das: ['kernel', 'contracts', 'platform', 'authority'], npm: ['zod'], node: true },

@@ -22,11 +22,14 @@ function readPeaks(): Array<{ readonly pid: number; readonly bytes: number; read
     });
 }
 
+async function readMetrics(): Promise<string> {
+  const texts = await Promise.all([1, 2].map((node) => running.node(node).text(api.getMetrics, {})));
+  return texts.join('');
+}
+
 /** Returns the counters of all nodes for ended attempts and for reads of whole jobs, apart from the first read and from speculative attempts. */
 async function readLeaderCounters(): Promise<string[]> {
-  const texts = await Promise.all([1, 2].map((node) => running.node(node).text(api.getMetrics, {})));
-  expect(texts[0]).toContain('# TYPE das_leader_job_reads_total counter');
-  const counters = texts.join('').match(/^das_leader_(attempts_ended|job_reads)_total.*/gm) ?? [];
+  const counters = (await readMetrics()).match(/^das_leader_(attempts_ended|job_reads)_total.*/gm) ?? [];
   return counters.filter((line) => !/"(newState|newJob|gaveWay)"/.test(line));
 }
 
@@ -50,6 +53,7 @@ it('a job with a million items needs only a limited amount of memory, and no rep
   const result = (await running.node(2).results(job.id)).split('\n');
   expect(result).toHaveLength(million + 1);
   for (let i = 0; i < million; i += 1) if (result[i] !== String(i)) throw new Error(`line ${i} is ${result[i]}`);
+  expect(await readMetrics()).toContain('# TYPE das_leader_job_reads_total counter');
   expect(await readLeaderCounters()).toEqual(counters);
   const all = readPeaks();
   expect(all.length).toBeGreaterThan(6);

@@ -11,7 +11,7 @@ import { ObjectsModule } from './objects/objects.module.js';
 import { listSelectors } from './operations/request-parts.js';
 import { DashboardModule } from './dashboard/dashboard.module.js';
 import { ProblemFilter } from './problem.filter.js';
-import { MetricsMiddleware } from './shared/metrics.service.js';
+import { MetricsMiddleware } from './shared/metrics.middleware.js';
 import { SharedModule } from './shared/shared.module.js';
 import { SubmissionModule } from './submission/submission.module.js';
 

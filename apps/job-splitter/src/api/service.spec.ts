@@ -117,7 +117,7 @@ describe('the API', () => {
     expect(headers['content-type']).toContain('text/plain');
     expect(headers).not.toHaveProperty('x-powered-by');
     expect(text).toContain('das_http_requests_total{method="GET",route="/v1/jobs/:id",status="404"}');
-    expect(text).toMatch(/_duration_seconds_bucket\{le="\+Inf"\} ([1-9]\d*)\n.*_sum \S+\n.*_count \1\n/);
+    expect(text).toMatch(/_duration_seconds_count ([1-9]\d*)\n.*_sum \S+\n[^#]*_bucket\{le="\+Inf"\} \1\n/);
     expect(text).not.toContain('j-anything');
     expect(text).toMatch(/process_resident_memory_bytes \d+/);
   });

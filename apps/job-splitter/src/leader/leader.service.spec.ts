@@ -104,7 +104,7 @@ describe('a new leader after its predecessor has failed', () => {
     await clock.advanceAsync(10);
     await elect();
     expect(listEndedAttempts()).toMatchObject([{ part: 'map:0-16', attempt: 1, reason: 'it does not respond' }]);
-    expect(metrics.format().match(/^das_leader.*/gm)).toEqual([
+    expect((await metrics.format()).match(/^das_leader.*/gm)).toEqual([
       'das_leader_attempts_ended_total{cause="nodeLost"} 1',
       'das_leader_job_reads_total{cause="newState"} 1',
     ]);

@@ -101,7 +101,7 @@ export class Scheduler {
 
   #perform(effects: readonly SchedulerEffect[]): void {
     for (const { kind, cause } of this.#state.assigner.incidents.splice(0))
-      this.context.metrics.count(counterNames[kind], 1, `{cause="${cause}"}`);
+      this.context.metrics.count(counterNames[kind], 1, { cause });
     for (const effect of effects) this.#do(effect);
     this.#awaitReview();
   }

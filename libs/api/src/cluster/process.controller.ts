@@ -65,7 +65,7 @@ export class ProcessController {
   @Serves(api.getMetrics)
   @Header('Content-Type', 'text/plain; version=0.0.4; charset=utf-8')
   async getMetrics(): Promise<string> {
-    return this.metrics.format() + (await this.cluster.readMetrics());
+    return (await this.metrics.format()) + (await this.cluster.readMetrics());
   }
 
   @Serves(api.getCa)
