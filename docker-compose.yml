@@ -43,6 +43,8 @@ x-control: &control
   # These variables take precedence over the file that `setup` writes for each node.
   environment:
     <<: *environment
+    # Each of the six services has its own process, and the node restarts one that exits.
+    DAS_NODE_PROCESSES: ${DAS_NODE_PROCESSES:-split}
     DAS_TLS_NAMES: nodes
     # The containers have neither the files nor the programs of a user, so no workspace job could run.
     DAS_INITIAL_CONFIG: sandbox=on ${DAS_INITIAL_CONFIG:-}

@@ -48,3 +48,8 @@ it('lets the sandboxes of all nodes mount /proc, without which `diff <(a) <(b)` 
   for (const name of ['node-1', 'node-2', 'node-3', 'worker'])
     assert.ok(compose.services[name].security_opt.includes('systempaths=unconfined'), name);
 });
+
+it('gives each service of a control node its own process', () => {
+  for (const name of ['node-1', 'node-2', 'node-3'])
+    assert.equal(compose.services[name].environment.DAS_NODE_PROCESSES, 'split', name);
+});

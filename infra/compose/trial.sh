@@ -36,6 +36,15 @@ check_secrets() {
   done
 }
 
+# Kills one service of node-1, and waits until the node has started it again.
+kill_service() {
+  docker compose exec -T node-1 timeout 60 sh -ec '
+    old=$(cat "$1")
+    kill -9 "$old"
+    until new=$(cat "$1" 2> /dev/null) && [ "${new:-$old}" != "$old" ]; do sleep 0.1; done
+  ' sh "/data/pids/node-1-$1.pid" || fail "node-1 has not restarted its $1"
+}
+
 kill_node() { docker kill "$(docker compose ps -q node-1)" > /dev/null; }
 restart_nodes() { for node in node-1 node-2 node-3; do restart $node; done; }
 
@@ -43,6 +52,8 @@ step 'start'
 start
 step 'a job cannot read secrets'
 check_secrets
+step 'kill a service during a job'
+during_job kill_service executor
 if [ -z "$variant" ]; then
   step 'two workers'
   start --scale worker=2
