@@ -65,6 +65,18 @@ it('the README has at most 100 lines, and at most 60 words in a paragraph', () =
   );
 });
 
+it('every package has a description', () => {
+  const undescribed = listFiles('*package.json').filter((file) => !JSON.parse(read(file)).description);
+  assert.deepEqual(undescribed, []);
+});
+
+it('the map in architecture.md links to every project', () => {
+  const page = read('docs/internals/architecture.md');
+  const projects = listFiles(...['apps', 'libs', 'sdk', 'tools'].map((folder) => `:(glob)${folder}/*/package.json`));
+  const missing = projects.map(dirname).filter((project) => !page.includes(`(../../${project}/README.md)`));
+  assert.deepEqual(missing, []);
+});
+
 it('every document and section that a comment names exists', () => {
   const missing = sources.flatMap((file) =>
     (read(file).match(comments) ?? [])

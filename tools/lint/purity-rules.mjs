@@ -91,7 +91,10 @@ export const purityRules = [
     excludeFiles: testFiles,
     rules: {
       'no-restricted-imports': limitValues('^@das/contracts$', coreValues, 'A core must not import schemas.'),
-      'no-restricted-globals': ['error', ...forbidGlobals(allGlobals, 'A core is pure: pass this as an argument.')],
+      'no-restricted-globals': [
+        'error',
+        ...forbidGlobals(allGlobals, 'A core is deterministic and does no I/O: pass this as an argument.'),
+      ],
       'oxc/no-async-await': 'error',
     },
   },

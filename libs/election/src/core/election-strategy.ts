@@ -13,7 +13,7 @@ interface KnownLeader {
 }
 
 /**
- * Role: decides which node campaigns, as a pure state machine. The store decides which node leads.
+ * Role: decides which node campaigns, as a deterministic state machine. The store decides which node leads.
  * A step returns effects, such as messages to send. The caller performs them in order, and passes every reply back as an event, one at a
  * time. Duplicate, late and reordered messages must be harmless.
  * Implementations: `bully`, `raft`, `lease`. Each passes `electionStrategyContract`.

@@ -52,7 +52,9 @@ export function createScheduler(
 }
 
 /**
- * Applies one event and returns the resulting effects. No new plan is made while another one is being saved, so the effects of two plans
+ * Applies one event to `scheduler`, which it changes, and returns the resulting effects.
+ *
+ * No new plan is made while another one is being saved, so the effects of two plans
  * never interleave. A plan is saved before it is sent. If the save fails, the state is discarded and loaded from the store again.
  */
 export function stepScheduler(scheduler: SchedulerState, event: SchedulerEvent, now: number): SchedulerEffect[] {
