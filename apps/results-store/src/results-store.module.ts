@@ -11,15 +11,15 @@ import {
 import { Inject, Module, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { getErrorMessage } from '@das/kernel';
 import { StoreSettings } from './config.js';
-import { openStore } from './operations/open-store.js';
+import { openStore } from './objects/object-storage.module.js';
 import type { PostgresResultStore } from './operations/postgres-result-store.js';
-import { Admission } from './api/admission.js';
-import { ChangeNotifier } from './api/change-notifier.js';
-import { ExamineController } from './api/examine.controller.js';
-import { PoliciesController } from './api/policies.controller.js';
-import { RetentionTimer } from './api/retention-timer.js';
+import { Admission } from './admission/admission.service.js';
+import { ChangeNotifier } from './requests/announcements.service.js';
+import { ExamineController } from './health/health.controller.js';
+import { PoliciesController } from './policies/policies.controller.js';
+import { RetentionTimer } from './retention/retention-timer.service.js';
 import { RESULT_STORE } from './api/tokens.js';
-import { WorkerGuard } from './api/worker-guard.js';
+import { WorkerGuard } from './requests/worker-check.service.js';
 import { StoreController } from './api/store.controller.js';
 
 /** Reports whether the database replies. */

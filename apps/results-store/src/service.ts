@@ -1,6 +1,6 @@
 import { claimTerm, renewTerm } from '@das/contracts';
 import { type ServiceDefinition, loadConfig } from '@das/platform';
-import { PagesController } from './api/pages.controller.js';
+import { PagesController } from './objects/page-server.service.js';
 import { ObjectsController } from './api/store.controller.js';
 import { storeConfig } from './config.js';
 import { ResultsStoreModule } from './results-store.module.js';

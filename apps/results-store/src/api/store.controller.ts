@@ -8,9 +8,9 @@ import {
   listAnnouncements,
 } from '@das/store-core';
 import { Controller, Inject, type Type } from '@nestjs/common';
-import { ChangeNotifier } from './change-notifier.js';
+import { ChangeNotifier } from '../requests/announcements.service.js';
 import { RESULT_STORE } from './tokens.js';
-import { WorkerGuard } from './worker-guard.js';
+import { WorkerGuard } from '../requests/worker-check.service.js';
 
 /** Creates a controller that passes the requests of these operations to the store, and then announces their changes. */
 function createStoreController(names: readonly StoreOperationName[]): Type {

@@ -13,8 +13,8 @@ import {
 import pg, { type Pool, type PoolConfig } from 'pg';
 import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
 import type { StoreConfig } from '../config.js';
-import { entities } from './entities.js';
-import { getErrorCode } from './database.js';
+import { entities } from '../entities.js';
+import { getErrorCode } from './database.service.js';
 import { PrimaryPool } from './primary-pool.js';
 
 /** Maximum duration of one statement in milliseconds, including the time that it waits for locks. */

@@ -11,7 +11,7 @@ import { Scenario, createJobSpec, encodeText, none } from '@das/store-core/testi
 import { ReplicatedPostgres, queryOnce, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { storeConfig } from '../config.js';
-import { openStore } from '../operations/open-store.js';
+import { openStore } from '../objects/object-storage.module.js';
 import type { PostgresResultStore } from '../operations/postgres-result-store.js';
 import { testStore } from '../testing/test-store.js';
 

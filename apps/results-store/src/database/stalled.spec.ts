@@ -5,7 +5,7 @@ import { SystemClock } from '@das/platform';
 import pg from 'pg';
 import { storeDatabasePerTest } from '../testing/test-store.js';
 import { createDataSource } from './connect.js';
-import { Database } from './database.js';
+import { Database } from './database.service.js';
 import { sql } from './sql.js';
 
 const postgres = storeDatabasePerTest();

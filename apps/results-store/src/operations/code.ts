@@ -1,5 +1,5 @@
-import { BlobEntity } from '../database/entities.js';
-import { decompress } from '../tables/compression.js';
+import { BlobEntity } from '../entities.js';
+import { decompress } from '../database/compression.js';
 import type { StoreOperation } from './operation.js';
 
 /** Reads one chunk of a script. */

@@ -1,5 +1,5 @@
 import type { ResultStore } from '@das/store-core';
-import type { Database } from '../database/database.js';
+import type { Database } from '../database/database.service.js';
 
 /** The request of the operation `K` of the store. */
 export type StoreRequest<K extends keyof ResultStore> = Parameters<ResultStore[K]>[0];

@@ -2,9 +2,9 @@ import type { Clock } from '@das/kernel';
 import { SystemClock, loadConfig } from '@das/platform';
 import { databasePerTest } from '@das/testing';
 import { connectDatabase } from '../database/connect.js';
-import { Database } from '../database/database.js';
+import { Database } from '../database/database.service.js';
 import { storeConfig } from '../config.js';
-import { openStore } from '../operations/open-store.js';
+import { openStore } from '../objects/object-storage.module.js';
 import type { PostgresResultStore } from '../operations/postgres-result-store.js';
 
 /** These tests do not repeat a request as the clients of a store do, so a stall must not end the wait for a connection. */

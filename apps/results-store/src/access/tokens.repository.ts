@@ -1,0 +1,105 @@
+import { type NodeRole, type TokenRecord, type TokenScope, clusterToken, listedTokensMax } from '@das/contracts';
+import {
+  type StoredToken,
+  checkRevocable,
+  createClusterToken,
+  createStoredToken,
+  createTokenTakenFault,
+  requireAdmin,
+  toTokenRecord,
+} from '@das/store-core';
+import type { Database, Query } from '../database/database.service.js';
+import type { TokenEntity } from '../database/access-entities.js';
+import { type Sql, inline, nowMs, sql } from '../database/sql.js';
+import type { StoreOperation } from '../operations/operation.js';
+
+type Row = TokenEntity & { readonly now: number };
+
+/** The condition for a token that is neither revoked nor expired. */
+export const isValid = sql`(revoked_at is null and (expires_at is null or expires_at > ${nowMs}))`;
+/** Requests prove a token with its hash. The table has the hash of that hash, so a backup contains no token hash. */
+export const toStored = (hash: string): Sql => sql`sha256(decode(${hash}, 'hex'))`;
+const hasHash = (hash: string): Sql => sql`hash = ${toStored(hash)}`;
+
+const toRecord = (row: Row): TokenRecord =>
+  toTokenRecord(
+    {
+      id: row.id,
+      user: row.user_name,
+      scopes: row.scopes.split(',') as TokenScope[],
+      note: row.note,
+      usesLeft: row.uses_left ?? undefined,
+      nodeRole: (row.node_role ?? undefined) as NodeRole | undefined,
+      natsKey: row.nats_key ?? undefined,
+      createdBy: row.created_by,
+      createdAt: row.created_at,
+      expiresAt: row.expires_at ?? undefined,
+      usedAt: row.used_at ?? undefined,
+      revokedAt: row.revoked_at ?? undefined,
+    },
+    row.now,
+  );
+
+/** Returns the token with this hash, and the time of the database. */
+export const readToken = (query: Query, hash: string) => read(query, hasHash(hash));
+
+async function read(query: Query, condition: Sql): Promise<{ token: TokenRecord | undefined; now: number }> {
+  const [row] = await query<Row>(
+    sql`select tokens.*, now from (select ${nowMs} as now) as clock left join tokens on ${condition}`,
+  );
+  return { token: row?.id ? toRecord(row) : undefined, now: row?.now ?? 0 };
+}
+
+const toInsert = (token: StoredToken, hash: string, createdAt: Sql): Sql =>
+  sql`insert into tokens (id, hash, user_name, scopes, note, uses_left, node_role, created_by, created_at, expires_at, nats_key)
+    values (${token.id}, ${toStored(hash)}, ${token.user}, ${token.scopes.join()}, ${token.note}, ${token.usesLeft ?? null},
+      ${token.nodeRole ?? null}, ${token.createdBy}, ${createdAt}, ${token.expiresAt ?? null}, ${token.natsKey ?? null})`;
+
+/** Stores the hash of the cluster's token, and replaces an earlier one. */
+export async function setClusterToken(db: Database, hash: string): Promise<void> {
+  // Most starts find the same token. They do not write, so they do not wait for a standby.
+  if ((await read(db.query, hasHash(hash))).token !== undefined) return;
+  const insert = toInsert(createClusterToken(0), hash, nowMs);
+  await db.runTransaction(async (query) => {
+    await query(sql`select 1 from tokens where id = ${clusterToken.id} for update`);
+    await query(sql`${insert} on conflict do nothing`);
+    await query(sql`update tokens set hash = ${toStored(hash)} where id = ${clusterToken.id}`);
+  });
+}
+
+export const findToken: StoreOperation<'findToken'> = async (db, key) => {
+  const found = await read(db.query, 'id' in key ? sql`id = ${key.id}` : hasHash(key.hash));
+  // The reply does not wait for this write, so that a missing standby cannot keep users from reading.
+  if (found.token?.state === 'valid')
+    db.query(
+      sql`update tokens set used_at = ${nowMs} where id in (select id from tokens where id = ${found.token.id} for update skip locked)`,
+    ).catch(() => undefined);
+  return found;
+};
+
+export const createToken: StoreOperation<'createToken'> = (db, request) =>
+  db.runTransaction(async (query) => {
+    const { token: proved, now } = await read(query, hasHash(request.tokenHash));
+    const created = createStoredToken(request, requireAdmin(proved), now);
+    await query(sql`${toInsert(created, request.hash, sql`${now}`)} on conflict do nothing`);
+    const { token } = await read(query, hasHash(request.hash));
+    if (token?.id !== request.id) throw createTokenTakenFault(request.id);
+    return { token };
+  });
+
+export const listTokens: StoreOperation<'listTokens'> = async (db) => {
+  const rows = await db.query<Row>(
+    sql`select *, ${nowMs} as now from tokens order by ${isValid} desc, created_at desc limit ${inline(listedTokensMax + 1)}`,
+  );
+  return { tokens: rows.slice(0, listedTokensMax).map(toRecord), more: rows.length > listedTokensMax };
+};
+
+export const revokeToken: StoreOperation<'revokeToken'> = (db, { tokenHash, id }) =>
+  db.runTransaction(async (query) => {
+    requireAdmin((await read(query, hasHash(tokenHash))).token);
+    checkRevocable(id);
+    const revoked = await query(
+      sql`update tokens set revoked_at = ${nowMs} where id = ${id} and revoked_at is null returning id`,
+    );
+    return { token: (await read(query, sql`id = ${id}`)).token, isFirst: revoked.length > 0 };
+  });

@@ -1,0 +1,91 @@
+import { type WeakSandbox, isWeak } from '@das/contracts';
+import { addNodeWork, completesJob, isWholeResult } from '@das/store-core';
+import type { WriteAtCommit, Query } from '../database/database.service.js';
+import type { CommitReply, CommitTask, CommitOutcome } from './commit-task.js';
+import { type FactsRow, recordSandbox, toWeakSandboxes } from '../jobs/job-rows.js';
+import { type JobNodeWork, createWorkUpsert } from '../jobs/job-node-rows.js';
+import { createCommitNumbering } from '../outputs/output-rows.js';
+import { moveJob, countParts } from '../jobs/move-job.js';
+
+/** Ends each job that these commits complete, in the same transaction. Such a job needs no further request of the leader. */
+export async function endJobs(
+  query: Query,
+  writeAtCommit: WriteAtCommit,
+  accepted: readonly CommitOutcome[],
+): Promise<ReadonlyMap<CommitTask | undefined, Pick<CommitReply, 'ended' | 'whole'>>> {
+  const over = new Map<CommitTask, Pick<CommitReply, 'ended' | 'whole'>>();
+  // Check each job once, even if the batch contains several of its commits. The check sees the changes of all these commits.
+  const last = new Map(accepted.filter(({ task }) => task.request.mayEndJob).map((one) => [one.job.no, one])).values();
+  const end = async ({ task, job, found }: CommitOutcome): Promise<void> => {
+    const tally = await countParts(query, job);
+    if (!completesJob(found.part.kind, job, tally)) return;
+    moveJob(writeAtCommit, job, 'succeeded');
+    over.set(task, {
+      ended: true,
+      ...(!found.staged && isWholeResult(found.part, job, task.request.rows) && { whole: true }),
+    });
+  };
+  await Promise.all(Array.from(last, end));
+  return over;
+}
+
+/**
+ * Records which jobs ran parts in a weaker sandbox mode than `bwrap`. Updates the jobs in the order of their numbers, which prevents
+ * deadlocks.
+ */
+export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
+  const news = new Map<string, { readonly job: FactsRow; readonly layer: WeakSandbox }>();
+  for (const { job, task } of accepted) {
+    const layer = task.request.sandbox;
+    if (isWeak(layer) && !toWeakSandboxes(job).includes(layer)) news.set(`${job.no} ${layer}`, { job, layer });
+  }
+  for (const { job, layer } of [...news.values()].sort((a, b) => a.job.no - b.job.no))
+    recordSandbox(writeAtCommit, job, layer);
+}
+
+/** Adds the commits of jobs with node statistics to the sums of their nodes. */
+export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
+  const sums = new Map<string, JobNodeWork>();
+  for (const { job, task } of accepted) {
+    const key = `${job.no} ${task.request.node}`;
+    const work = addNodeWork(sums.get(key), task.request);
+    if (work !== undefined) sums.set(key, { ...work, no: job.no });
+  }
+  if (sums.size > 0) writeAtCommit(createWorkUpsert([...sums.values()]));
+}
+
+/** The numbers of the commits in one transaction that store results of items. */
+export class CommitNumbers {
+  readonly #numbered: readonly CommitOutcome[];
+  #counters: Promise<{ job_no: number; last_no: number }[]> = Promise.resolve([]);
+
+  constructor(accepted: readonly CommitOutcome[]) {
+    this.#numbered = accepted.filter(({ decision }) => decision.hasResults);
+  }
+
+  /** Sends the statement that takes the numbers. It does not wait for the reply, so that no round trip happens while counters are locked. */
+  take(query: Query): void {
+    if (this.#numbered.length === 0) return;
+    this.#counters = query(createCommitNumbering(this.#numbered.map(({ job }) => job.no)));
+    // The transaction fails with the same error.
+    this.#counters.catch(() => undefined);
+  }
+
+  /** Returns how many numbered commits of the same job follow this one. Returns undefined if it gets no number. */
+  countLater(outcome: CommitOutcome): number | undefined {
+    const at = this.#numbered.indexOf(outcome);
+    return at < 0 ? undefined : this.#numbered.slice(at + 1).filter(({ job }) => job.no === outcome.job.no).length;
+  }
+
+  /** Returns the fields for the reply of each numbered commit. Call it after the transaction has succeeded. */
+  async read(): Promise<ReadonlyMap<CommitTask | undefined, Pick<CommitReply, 'commit' | 'hasOtherRows'>>> {
+    const last = new Map((await this.#counters).map((row) => [row.job_no, row.last_no]));
+    return new Map(
+      this.#numbered.map((outcome) => {
+        const { task, job, found, decision } = outcome;
+        const commit = (last.get(job.no) ?? 0) - (this.countLater(outcome) ?? 0);
+        return [task, { commit, hasOtherRows: found.staged || decision.errorLines.length > 0 }];
+      }),
+    );
+  }
+}

@@ -1,0 +1,137 @@
+import {
+  type SaveDecision,
+  type StoredPart,
+  decideAdvance,
+  decideCancel,
+  decideSave,
+  listOmitted,
+} from '@das/store-core';
+import { createCancelFailure } from '@das/contracts';
+import type { JobId, PartId } from '@das/kernel';
+import { encodePartKind } from '../database/codes.js';
+import type { WriteAtCommit, Query } from '../database/database.service.js';
+import { sql, toTable } from '../database/sql.js';
+import { createFitUpsert } from '../jobs/job-node-rows.js';
+import { type FactsRow, findRecord, requireRow, lockJobs } from '../jobs/job-rows.js';
+import { moveJob, countParts, hasDoneItem } from '../jobs/move-job.js';
+import type { StoreOperation, StoreRequest } from '../operations/operation.js';
+import {
+  type FoundPart,
+  type PartKey,
+  findEndedParts,
+  toPartKey,
+  createPartKey,
+  lockOpenParts,
+  openJson,
+  createOpenInsert,
+  createOpenUpdate,
+} from './part-rows.js';
+
+/** Reads the term with a share lock. So the store cannot grant a newer term during a leader's write, only before or after it. */
+async function lockTerm(query: Query): Promise<number> {
+  const [row] = await query<{ term: number }>(sql`select term from leadership_term where id = 1 for share`);
+  return row?.term ?? 0;
+}
+
+export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
+  db.runTransaction(async (query, writeAtCommit) => {
+    const named = groupParts(request);
+    const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [...named.keys()], 'no key update')]);
+    if (term !== request.leaderRef.term) return { outcome: 'staleTerm', term, stale: [] };
+    const parts = await loadParts(query, jobs, named);
+    const decided = [...named.keys()].map((id) => {
+      const job = jobs.get(id);
+      const mine = new Map(parts.get(job?.no ?? 0)?.map(({ part }) => [part.part, part]));
+      return { id, job, decision: decideSave({ id, job, parts: mine, request, now: job?.now ?? 0 }) };
+    });
+    const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
+    writeActs(writeAtCommit, writing);
+    const fits = (request.fits ?? []).flatMap(({ job, ...fit }) => {
+      const no = jobs.get(job)?.no;
+      return no === undefined ? [] : [{ no, ...fit }];
+    });
+    if (fits.length > 0) writeAtCommit(createFitUpsert(fits));
+    return { outcome: 'saved', term, ...listOmitted(decided) };
+  });
+
+/** Returns the parts that the request names, grouped by job. The value of each part is its generation. */
+function groupParts(request: StoreRequest<'savePlan'>): Map<JobId, Map<PartId, number>> {
+  const named = new Map<JobId, Map<PartId, number>>();
+  const addJob = (job: JobId) => named.get(job) ?? named.set(job, new Map()).get(job);
+  for (const { job } of [...request.cuts, ...(request.fits ?? [])]) addJob(job);
+  for (const { job, part, generation } of [...request.parts, ...request.attempts, ...request.ended])
+    addJob(job)?.set(part, generation);
+  return named;
+}
+
+/** Returns the parts by job. Locks the open parts. The ended parts need no lock, because they never change. */
+async function loadParts(
+  query: Query,
+  jobs: ReadonlyMap<JobId, FactsRow>,
+  named: ReadonlyMap<JobId, ReadonlyMap<PartId, number>>,
+): Promise<Map<number, FoundPart[]>> {
+  const keys = [...jobs.values()].flatMap((job) =>
+    [...(named.get(job.id) ?? [])].flatMap(([part, generation]) => {
+      const key = generation === job.generation ? toPartKey(job.no, generation, part) : undefined;
+      // A `map` part that begins at or after `job.cut` does not exist yet, so it needs no query. The lock on the job ensures that no other
+      // transaction creates the part. This is the most frequent case.
+      return key && !(key.k === mapCode && key.f >= job.cut) ? [key] : [];
+    }),
+  );
+  const open = keys.length > 0 ? await lockOpenParts(query, keys) : [];
+  const has = new Set(open.map(({ jobNo, generation, part }) => formatKey(createPartKey(jobNo, generation, part))));
+  const settled = await findEndedParts(
+    query,
+    keys.filter((key) => !has.has(formatKey(key))),
+  );
+  const byJob = new Map<number, FoundPart[]>();
+  for (const found of [...open, ...settled])
+    (byJob.get(found.jobNo) ?? byJob.set(found.jobNo, []).get(found.jobNo))?.push(found);
+  return byJob;
+}
+
+const mapCode = encodePartKind('map');
+const formatKey = ({ j, k, f, t, r }: PartKey): string => `${j} ${k} ${f} ${t} ${r}`;
+
+/** Writes all accepted changes in one statement. */
+function writeActs(writeAtCommit: WriteAtCommit, writing: readonly { job: FactsRow; decision: SaveDecision }[]): void {
+  const collectRows = (pick: (decision: SaveDecision) => readonly StoredPart[]) =>
+    writing.flatMap(({ job, decision }) =>
+      pick(decision).map((part) => openJson(createPartKey(job.no, job.generation, part), part)),
+    );
+  const inserted = collectRows(({ inserted }) => inserted);
+  const updated = collectRows(({ updated }) => updated);
+  const cuts = writing.flatMap(({ job, decision: { cut } }) => (cut === job.cut ? [] : [{ no: job.no, cut }]));
+  if (inserted.length + updated.length + cuts.length === 0) return;
+  writeAtCommit(
+    sql`with made as (${createOpenInsert(inserted)}), changed as (${createOpenUpdate(updated)})
+     update jobs set cut = x.cut from ${toTable(cuts, 'no int, cut bigint')} where jobs.no = x.no`,
+    'changesRows',
+  );
+}
+
+export const advanceJob: StoreOperation<'advanceJob'> = (db, request) =>
+  db.runTransaction(async (query, writeAtCommit) => {
+    const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [request.job], 'update')]);
+    if (term !== request.leaderRef.term) return { outcome: 'staleTerm' };
+    const job = requireRow(request.job, jobs.get(request.job));
+    const done = request.unlessDone === true && (await hasDoneItem(query, job));
+    const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request);
+    if (decided.to) moveJob(writeAtCommit, job, decided.to, decided.failure);
+    const rows = decided.parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
+    if (rows.length > 0) writeAtCommit(createOpenInsert(rows));
+    const record = await findRecord(query, request.job);
+    return { outcome: decided.outcome, ...(record && { job: record }) };
+  });
+
+export const cancelJob: StoreOperation<'cancelJob'> = (db, { job: id, ...request }) =>
+  db.runTransaction(async (query, writeAtCommit) => {
+    const job = (await lockJobs(query, [id], 'update')).get(id);
+    if (job === undefined) return { outcome: 'unknown' };
+    const [before, { open }] = await Promise.all([findRecord(query, id), countParts(query, job)]);
+    const { outcome, spec } = decideCancel(before, open > 0, request);
+    if (spec !== undefined) writeAtCommit(sql`update jobs set spec = ${JSON.stringify(spec)} where no = ${job.no}`);
+    if (outcome === 'cancelled') moveJob(writeAtCommit, job, 'cancelled', createCancelFailure(request.reason));
+    const record = await findRecord(query, id);
+    return { outcome, ...(record && { job: record }) };
+  });

@@ -1,0 +1,162 @@
+import { type JobRecord, eventsAdded, limits } from '@das/contracts';
+import type { ResultStore, StoreOperationName } from '@das/store-core';
+import { parseJobId } from '@das/kernel';
+import type { CallContext, ServiceBus } from '@das/messaging';
+import { hashToken } from '@das/platform/basics';
+import { FakeClock } from '@das/testing';
+import { ChangeNotifier } from './announcements.service.js';
+import { RetentionTimer } from '../retention/retention-timer.service.js';
+import { StoreController } from '../api/store.controller.js';
+import { WorkerGuard } from './worker-check.service.js';
+
+const job = parseJobId('job-1');
+
+type Handlers = Record<StoreOperationName, (request: unknown, call: Pick<CallContext, 'raw'>) => Promise<unknown>>;
+
+/** Returns a controller of a store with these methods, its notifier, and its announcements other than `eventsAdded`. */
+function recordAnnouncements(store = {} as ResultStore) {
+  const published: unknown[] = [];
+  const publish = (what: unknown, body: unknown) => what !== eventsAdded && published.push(body);
+  const bus = { publish } as unknown as ServiceBus;
+  const clock = new FakeClock();
+  const announcer = new ChangeNotifier(bus, clock, store);
+  const guard = new WorkerGuard(bus, clock, {} as never, {} as never, {} as never);
+  return { published, clock, announcer, controller: new StoreController(store, announcer, guard) as Handlers };
+}
+
+describe('the change notifier', () => {
+  it('notifies the leader at once, then at most every 100 ms per job, and never omits the last notification', () => {
+    const { published, clock, announcer } = recordAnnouncements();
+    for (let block = 0; block < 10; block++) announcer.wakeSoon(job);
+    announcer.wakeSoon(parseJobId('job-2'));
+    expect(published).toEqual([{ job }, { job: 'job-2' }]);
+    clock.advance(100);
+    expect(published).toEqual([{ job }, { job: 'job-2' }, { job }]);
+    clock.advance(1_000);
+    expect({ publishedLength: published.length, pending: clock.pending }).toEqual({ publishedLength: 3, pending: 0 });
+  });
+});
+
+describe('the notification of a new job', () => {
+  const spec = { job };
+  const record = (state: string) => ({ spec, state, generation: 1 }) as unknown as JobRecord;
+
+  function setup(reply: { job: JobRecord; existed: boolean }) {
+    const store = { createJob: () => Promise.resolve(reply) } as unknown as ResultStore;
+    const { published, controller } = recordAnnouncements(store);
+    const create = (raw = new Uint8Array()) => controller.createJob({}, { raw });
+    return { published, create };
+  }
+
+  it('contains all data of a new job but only the ID of an existing job, and is not sent for an upload', async () => {
+    for (const [state, existed, expected] of [
+      ['running', false, [{ job, created: record('running') }]],
+      ['splitting', false, [{ job, created: record('splitting') }]],
+      ['running', true, [{ job }]],
+      ['submitted', false, []],
+      ['submitted', true, []],
+    ] as const) {
+      const { published, create } = setup({ job: record(state), existed });
+      await create();
+      expect(published).toEqual(expected);
+    }
+  });
+
+  it('contains the items if they are a small text', async () => {
+    const small = Buffer.from('1\n"é"\n');
+    for (const [raw, lines] of [
+      [small, small.toString()],
+      [Buffer.alloc(limits.inlineCharsMax + 1, '1'), undefined],
+      [Buffer.from([0xff, 0x0a]), undefined],
+    ] as const) {
+      const { published, create } = setup({ job: record('running'), existed: false });
+      await create(raw);
+      expect(published).toEqual([{ job, created: record('running'), lines }]);
+    }
+  });
+});
+
+describe('the end of a job after its last commit', () => {
+  it.each([
+    [
+      'with its result',
+      { ended: true, whole: true },
+      [
+        { job, result: '1\n' },
+        { job, state: 'succeeded' },
+      ],
+    ],
+    ['without its result if the result has more rows', { ended: true }, [{ job, state: 'succeeded' }]],
+    ['only if the job has ended', {}, []],
+  ])('is announced %s', async (_, reply, expected) => {
+    const store = { commitPart: () => Promise.resolve({ outcome: 'committed', ...reply }) } as unknown as ResultStore;
+    const { published, controller } = recordAnnouncements(store);
+    await controller.commitPart({ attempt: { job } }, { raw: Buffer.from('1\n') });
+    expect(published).toEqual(expected);
+  });
+});
+
+describe('a rejected last commit of split', () => {
+  it.each([
+    [2, [{ job, state: 'splitting', belowGeneration: 2 }, { job }]],
+    [1, []],
+  ])('is announced only if the job has a later generation: generation %i', async (generation, expected) => {
+    const store = {
+      commitPart: () => Promise.resolve({ outcome: 'staleAttempt' }),
+      getJob: () => Promise.resolve({ job: { generation } }),
+    } as unknown as ResultStore;
+    const { published, controller } = recordAnnouncements(store);
+    await controller.commitPart({ attempt: { job, generation: 1 }, sealed: { items: 3 } }, { raw: new Uint8Array() });
+    expect(published).toEqual(expected);
+  });
+});
+
+describe('the release of a lock', () => {
+  it('is announced to waiting clients only if the client that released the lock held it', async () => {
+    for (const [outcome, expected] of [
+      ['released', [{ digest: hashToken('stock') }]],
+      ['notHeld', []],
+    ] as const) {
+      const store = { releaseLock: () => Promise.resolve({ outcome }) } as unknown as ResultStore;
+      const { published, controller } = recordAnnouncements(store);
+      const holder = { kind: 'client' as const, token: 'anna' };
+      expect(await controller.releaseLock({ name: 'stock', holder }, { raw: new Uint8Array() })).toEqual({ outcome });
+      expect(published).toEqual(expected);
+    }
+  });
+});
+
+describe('the retention timer', () => {
+  it('runs once a minute with the current policy, never twice at the same time, and continues after a failure', async () => {
+    const clock = new FakeClock();
+    const rounds: ((deleted: string[] | Error) => void)[] = [];
+    const store = {
+      policies: {
+        read: async () => ({ 'job-retention': `${rounds.length + 1}h` }),
+        readIdentity: jest.fn(),
+        set: jest.fn(),
+      },
+      deleteOld: (keptMs: number) =>
+        new Promise<string[]>((resolve, reject) => {
+          expect(keptMs).toBe((rounds.length + 1) * 3_600_000);
+          rounds.push((deleted) => (deleted instanceof Error ? reject(deleted) : resolve(deleted)));
+        }),
+    };
+    const logged: string[] = [];
+    const log = {
+      info: (_: object, message: string) => void logged.push(message),
+      warn: (_: object, message: string) => void logged.push(message),
+    };
+    const timer = new RetentionTimer(store, clock, log);
+    timer.start();
+    await clock.advanceAsync(180_000);
+    expect(rounds).toHaveLength(1);
+    rounds[0]!(new Error('unavailable'));
+    await clock.advanceAsync(60_000);
+    expect(rounds).toHaveLength(2);
+    rounds[1]!([job]);
+    await timer.stop();
+    expect(logged).toEqual(['old jobs could not be deleted; retrying in a minute', 'deleted old jobs']);
+    expect(clock.pending).toBe(0);
+  });
+});

@@ -1,0 +1,167 @@
+import { join } from 'node:path';
+import {
+  type Claim,
+  Fault,
+  type Operation,
+  acquireLock,
+  appendBlock,
+  appendCommandOutput,
+  appendEvents,
+  commitPart,
+  hasRole,
+  putObjectPage,
+  stageOutput,
+} from '@das/contracts';
+import { type Clock, type NodeId, tryOr } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK, CommonSettings, LOGGER, type Logger, writeAudit } from '@das/platform';
+import { readSpareBytes } from '@das/platform/basics';
+import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store-core';
+import { Inject, Injectable } from '@nestjs/common';
+import { RESULT_STORE } from '../api/tokens.js';
+import { toWorkerRequest } from './worker-requests.js';
+
+/** Time for which the guard remembers a role or a true claim (ms). */
+const rememberedMs = 10_000;
+/** The same for the claim `ran`, which never becomes false. Its check can read all parts of a job. */
+const ranRememberedMs = 3_600_000;
+/** Maximum number of remembered roles, and of remembered claims. */
+const rememberedMax = 10_000;
+/** The operations with which a worker adds data. */
+const writes: ReadonlySet<string> = new Set(
+  [acquireLock, appendBlock, appendCommandOutput, appendEvents, commitPart, putObjectPage, stageOutput].map(
+    ({ name }) => name,
+  ),
+);
+
+/**
+ * Checks the claims that an operation declares, if its sender is a worker. A sender that is not in the table of nodes counts as a worker.
+ * A cluster without an authority has no roles, so nothing is checked there.
+ */
+@Injectable()
+export class WorkerGuard {
+  readonly #roles = new LRUCache<string, { readonly isControl: boolean; readonly until: number }>({
+    max: rememberedMax,
+  });
+  readonly #trueUntil = new LRUCache<string, number>({ max: rememberedMax });
+  readonly #running = new Map<string, Promise<unknown>>();
+
+  constructor(
+    @Inject(BUS) private readonly bus: Pick<ServiceBus, 'node' | 'role'>,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly log: Logger,
+    @Inject(RESULT_STORE) private readonly store: Pick<ResultStore, 'findNode'> & ClaimChecker,
+    private readonly settings: CommonSettings,
+  ) {}
+
+  /**
+   * Calls `perform` if the sender may send the request. Every refusal is a line in the audit log, also that of a commit by `perform`.
+   * `perform` gets the request to use: see {@link toWorkerRequest}.
+   * @throws Fault NOT_YOUR_ATTEMPT, or STORE_UNAVAILABLE if the disk is nearly full; the faults of the store.
+   */
+  async run<Request, Reply>(
+    operation: Operation<Request, unknown>,
+    request: Request,
+    sender: string,
+    perform: (request: Request) => Promise<Reply>,
+  ): Promise<Reply> {
+    try {
+      if (this.bus.role === undefined || sender === this.bus.node) return await perform(request);
+      await this.#check(operation, request, sender);
+      if (writes.has(operation.name)) await this.#checkSpace(sender);
+      const ofWorker = toWorkerRequest(operation.name, request, sender);
+      return await perform(ofWorker === undefined || (await this.#isControl(sender)) ? request : ofWorker);
+    } catch (error) {
+      if (error instanceof Fault && error.code === 'NOT_YOUR_ATTEMPT')
+        writeAudit(
+          this.log,
+          { address: sender },
+          { action: operation.name as `${string}.${string}`, outcome: 'refused', detail: { reason: error.message } },
+        );
+      throw error;
+    }
+  }
+
+  /** The worker keeps its results, and tries again. Only a database that `das up` has started has a known folder. */
+  async #checkSpace(sender: string): Promise<void> {
+    const folder = join(this.settings.DAS_HOME, 'postgres');
+    if (tryOr(() => readSpareBytes(folder), Infinity) > 0 || (await this.#isControl(sender))) return;
+    throw new Fault('STORE_UNAVAILABLE', 'the disk of the database is nearly full, so workers cannot store data', {
+      hint: `free some space on ${this.bus.node}`,
+    });
+  }
+
+  /** A node starts many parts at once. Their requests wait for the first check, whose result is then remembered. */
+  async #check<Request>(operation: Operation<Request, unknown>, request: Request, sender: string): Promise<void> {
+    const claims = operation.access.listClaims(request);
+    const needsControl = claims.some((claim) => claim.needsControl === true);
+    const stored = new Map(claims.flatMap(listStoredClaims).map((claim) => [formatClaim(claim), claim]));
+    if (!needsControl && stored.size === 0) return;
+    const check = () => this.#checkClaims(operation.name, sender, needsControl, stored);
+    const running = this.#running.get(sender);
+    if (running !== undefined) return running.then(check, check);
+    const first = check().finally(() => this.#running.delete(sender));
+    this.#running.set(sender, first);
+    return first;
+  }
+
+  /** The role of a known worker is read again only before a refusal, because an outdated `worker` grants nothing. */
+  async #checkClaims(
+    name: string,
+    sender: string,
+    needsControl: boolean,
+    stored: ReadonlyMap<string, StoredClaim>,
+  ): Promise<void> {
+    if (this.#roles.get(sender)?.isControl !== false && (await this.#isControl(sender))) return;
+    const refuse = async (message: string): Promise<void> => {
+      if (!(await this.#isControl(sender))) throw createRefusal(message);
+    };
+    if (needsControl) return refuse(`${sender} is a worker, and only control nodes may send this ${name}`);
+    for (const [text, claim] of stored)
+      if (!(await this.#isTrue(sender, text, claim))) return refuse(`${name}: ${sender} does not have ${text}`);
+  }
+
+  /** An unknown sender is not remembered, because a node that starts may register a moment later. */
+  async #isControl(sender: string): Promise<boolean> {
+    const known = this.#roles.get(sender);
+    if (known !== undefined && this.clock.monotonic() < known.until) return known.isControl;
+    const { node } = await this.store.findNode({ name: sender as NodeId });
+    if (node === undefined) return false;
+    const isControl = hasRole(node.role, 'control');
+    this.#roles.set(sender, { isControl, until: this.clock.monotonic() + rememberedMs });
+    return isControl;
+  }
+
+  async #isTrue(sender: string, text: string, claim: StoredClaim): Promise<boolean> {
+    const key = `${sender} ${text}`;
+    const now = this.clock.monotonic();
+    if (now < (this.#trueUntil.get(key) ?? now)) return true;
+    const verdict = await this.store.checkClaim(sender, claim);
+    if (verdict === 'true') this.#trueUntil.set(key, now + ('ran' in claim ? ranRememberedMs : rememberedMs));
+    return verdict !== 'false';
+  }
+}
+
+const listStoredClaims = ({ attempt, runs, item, ran, recent, uses }: Claim): StoredClaim[] => [
+  ...(attempt ? [{ attempt }] : []),
+  ...(runs ? [{ runs, item }] : []),
+  ...(ran ? [{ ran }] : []),
+  ...(recent ? [{ recent }] : []),
+  ...(uses ? [{ uses }] : []),
+];
+
+/** The text identifies the claim. */
+function formatClaim(claim: StoredClaim): string {
+  if ('runs' in claim) return `a live attempt of job ${claim.runs}`;
+  if ('ran' in claim) return `any attempt of job ${claim.ran}`;
+  if ('recent' in claim) return `an open job ${claim.recent}`;
+  if ('uses' in claim) return `an attempt of a job that uses ${claim.uses}`;
+  const { job, generation, part, attempt } = claim.attempt;
+  return `attempt ${attempt} of ${part} in generation ${generation} of job ${job}`;
+}
+
+const createRefusal = (message: string): Fault =>
+  new Fault('NOT_YOUR_ATTEMPT', message, {
+    hint: 'this is expected shortly after an attempt has ended; otherwise, remove the node with `das node remove`',
+  });

@@ -1,0 +1,218 @@
+import { limits } from '@das/contracts';
+import type { JobId } from '@das/kernel';
+import { pages } from '@das/store-core';
+import { Any, type EntityManager, type EntityTarget, type FindOptionsWhere, IsNull, type ObjectLiteral } from 'typeorm';
+import type { Database, Query } from '../database/database.service.js';
+import {
+  BlobEntity,
+  DeletedJobEntity,
+  JobEntity,
+  JobObjectEntity,
+  IdempotencyKeyEntity,
+  jobTables,
+} from '../entities.js';
+import { isOlderThan, nowMs, raw, sql } from '../database/sql.js';
+import { expireObjects } from '../objects/objects.repository.js';
+import type { StoreOperation } from '../operations/operation.js';
+import { lockReferences } from '../jobs/retries.js';
+
+/** Time in milliseconds for which an ended sample is kept. */
+const sampleKeptMs = 3_600_000;
+/** Maximum number of jobs, uploads or code digests per statement. */
+const batchMax = 20;
+/** Maximum number of rows that one statement deletes. A small number keeps the locks short. */
+const rowsPerStatementMax = 5_000;
+/**
+ * Time in milliseconds for which code is kept after its last use. Otherwise a new submission of the same script could find code that is
+ * partly deleted.
+ */
+const blobGraceMs = 3_600_000;
+/**
+ * Time in milliseconds after which an upload counts as abandoned. The API reports an active upload to the store only every `uploadTouchMs`,
+ * so this interval is added to the allowed pause.
+ */
+const uploadDropMs = limits.uploadIdleMs + limits.uploadTouchMs;
+
+type JobKey = Pick<JobEntity, 'no' | 'id'>;
+
+/** Matches the jobs `retry` that refer to the input or the results of the job with the number `no`, which is an SQL expression. */
+const refersTo = (no: string): string =>
+  `retry.input_of is not null and (retry.input_of = ${no} or ${no} = any(retry.results_of))`;
+
+/**
+ * Deletes ended jobs older than `keptMs`, abandoned uploads, scripts that no job refers to, and expired idempotency keys. Returns the IDs of
+ * the deleted jobs.
+ * Each transaction deletes a limited number of rows. If `stop` is aborted, the function returns after the current transaction. The next
+ * call continues.
+ */
+export async function deleteExpired(db: Database, keptMs: number, stop?: AbortSignal): Promise<JobId[]> {
+  const deleted: JobId[] = [];
+  const repeat = async (max: number, deleteBatch: () => Promise<number>): Promise<void> => {
+    while (stop?.aborted !== true && (await deleteBatch()) >= max);
+  };
+  await repeat(batchMax, async () => {
+    const old = await hideOld(db, keptMs);
+    deleted.push(...old.map(({ id }) => id));
+    return old.length;
+  });
+  for (const { no } of await db.useEntities((entities) => entities.find(DeletedJobEntity))) {
+    if (stop?.aborted === true) break;
+    await repeat(1, async () => Number(await clearSome(db, no)));
+  }
+  const idle = { finished_at: IsNull(), state: 'submitted', touched_at: isOlderThan(uploadDropMs) };
+  for (const { no, id } of await db.useEntities((all) =>
+    all.find(JobEntity, { select: { no: true, id: true }, where: idle }),
+  )) {
+    if (stop?.aborted === true) break;
+    // Check the age again with a lock on the job, because a block may have arrived since the upload was found.
+    if (await dropUpload(db, { ...idle, no })) deleted.push(id);
+  }
+  await repeat(batchMax, () => db.useEntities(deleteScripts));
+  const old = { created_at: isOlderThan(limits.keyKeptMs) };
+  await repeat(rowsPerStatementMax, () => db.useEntities((all) => deleteSome(all, IdempotencyKeyEntity, old)));
+  return deleted;
+}
+
+/** Returns the number of jobs that {@link deleteExpired} deletes because of `keptMs`. A retry that stays keeps its earlier jobs. */
+export async function countExpiredJobs(query: Query, keptMs: number): Promise<number> {
+  const limit = sql`(select ${nowMs} - ${keptMs})`;
+  const [row] = await query<{ jobs: number }>(
+    sql`select count(*) as jobs from jobs job where finished_at < ${limit} and not exists (
+      select from jobs retry where ${raw(refersTo('job.no'))} and (retry.finished_at < ${limit}) is not true)`,
+  );
+  return row?.jobs ?? 0;
+}
+
+/**
+ * Deletes scripts that no job refers to. The deletion checks the age again, because a new submission may have used a script since it was
+ * found. Pages of objects are in the same table, and have their own retention.
+ */
+async function deleteScripts(entities: EntityManager): Promise<number> {
+  const old = { touched_at: isOlderThan(blobGraceMs) };
+  const unused = await entities
+    .createQueryBuilder(BlobEntity, 'blob')
+    .select(['blob.digest', 'blob.chunk'])
+    .where(old)
+    .andWhere('not exists (select from jobs where code = blob.digest)')
+    .andWhere('not exists (select from objects where key = blob.digest)')
+    .andWhere('not exists (select from gone_objects where key = blob.digest)')
+    .limit(batchMax)
+    .getMany();
+  const { affected } = await entities.delete(BlobEntity, { ...old, digest: Any(unused.map(({ digest }) => digest)) });
+  return affected ?? 0;
+}
+
+/** Deletes a job on request. {@link deleteExpired} later deletes its remaining rows. */
+export const deleteJob: StoreOperation<'deleteJob'> = (db, { job: id }) =>
+  db.changeEntities(async (entities, query) => {
+    await lockReferences(query);
+    const job = await entities.findOne(JobEntity, { where: { id }, lock: { mode: 'pessimistic_write' } });
+    if (job === null) return { outcome: 'unknown' };
+    if (job.finished_at === null) return { outcome: 'unfinished' };
+    const retries = await selectKeys(entities, 'retry')
+      .where(refersTo(':no'), { no: job.no })
+      .orderBy('retry.no', 'DESC')
+      .limit(pages.retriesMax)
+      .getMany();
+    if (retries.length > 0) return { outcome: 'referenced', retries: retries.map(({ id }) => id) };
+    await expireObjects(entities, job);
+    await hideJobs(entities, [job]);
+    return { outcome: 'deleted' };
+  });
+
+const selectKeys = (entities: EntityManager, alias: string) =>
+  entities.createQueryBuilder(JobEntity, alias).select([`${alias}.no`, `${alias}.id`]);
+
+/**
+ * Deletes jobs from `jobs`, before their rows in other tables. So no client can read an incomplete result while the other rows are being
+ * deleted. The caller must hold the lock on the references, so that no other transaction hides the same jobs.
+ */
+async function hideJobs(entities: EntityManager, jobs: readonly JobKey[]): Promise<void> {
+  if (jobs.length === 0) return;
+  await entities.delete(JobEntity, { no: Any(jobs.map(({ no }) => no)) });
+  await entities.insert(
+    DeletedJobEntity,
+    jobs.map(({ no }) => ({ no })),
+  );
+  await entities.delete(IdempotencyKeyEntity, { job: Any(jobs.map(({ id }) => id)) });
+}
+
+/** Matches a `job` that its owner may want to inspect after its end. */
+const hasReport = `(job.rejected > 0 or exists (select from events where events.job = job.id and kind in ('log', 'stderr')))`;
+
+/** Gives a job with `keep: false` the retention of other jobs. Its objects still expire, because they can be large. */
+async function keepWithoutObjects(entities: EntityManager, job: JobEntity): Promise<void> {
+  await expireObjects(entities, job);
+  await entities.delete(JobObjectEntity, { job_no: job.no });
+  await entities.update(JobEntity, { no: job.no }, { is_kept: true });
+}
+
+/** Hides old jobs that no other job refers to. Old jobs, samples and jobs with `keep: false` have separate searches, each with an index. */
+function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
+  return db.changeEntities(async (entities, query) => {
+    const selectOlder = (ms: number) =>
+      selectKeys(entities, 'job')
+        .where({ finished_at: isOlderThan(ms) })
+        .andWhere(`not exists (select from jobs retry where ${refersTo('job.no')})`)
+        .orderBy('job.finished_at')
+        .limit(batchMax);
+    await lockReferences(query);
+    const jobs = await selectOlder(keptMs).getMany();
+    await hideJobs(entities, jobs);
+    const samples = await selectOlder(sampleKeptMs).andWhere('job.is_sample').getMany();
+    await hideJobs(entities, samples);
+    const selectUnkept = (condition: string) =>
+      selectOlder(limits.unkeptJobMs)
+        .addSelect('job.code')
+        .andWhere({ touched_at: isOlderThan(limits.unkeptJobMs) })
+        .andWhere(`not job.is_kept and ${condition}`)
+        .getMany();
+    for (const job of await selectUnkept(hasReport)) await keepWithoutObjects(entities, job);
+    const unkept = await selectUnkept(`not ${hasReport}`);
+    for (const job of unkept) await expireObjects(entities, job);
+    await hideJobs(entities, unkept);
+    return [...jobs, ...samples, ...unkept];
+  });
+}
+
+/**
+ * Deletes some of the remaining rows of a deleted job. Returns true if rows may be left. The caller must then call this function again.
+ * Only one instance at a time deletes the rows of a job.
+ */
+function clearSome(db: Database, no: number): Promise<boolean> {
+  const clear = async (entities: EntityManager): Promise<boolean> => {
+    const lock = { mode: 'pessimistic_write', onLocked: 'skip_locked' } as const;
+    if (!(await entities.findOne(DeletedJobEntity, { where: { no }, lock }))) return false;
+    for (const table of jobTables)
+      if ((await deleteSome(entities, table, { job_no: no })) === rowsPerStatementMax) return true;
+    await entities.delete(DeletedJobEntity, { no });
+    return false;
+  };
+  return db.changeEntities(clear);
+}
+
+/** Deletes at most `rowsPerStatementMax` rows. Returns their number. */
+async function deleteSome(entities: EntityManager, table: EntityTarget<ObjectLiteral>, where: object): Promise<number> {
+  // `delete` has no limit in Postgres, so a subquery selects the rows.
+  const rows = entities.createQueryBuilder(table, 'old').select('ctid').where(where).limit(rowsPerStatementMax);
+  const deletion = entities.createQueryBuilder().delete().from(table);
+  const done = await deletion.where(`ctid = any(array(${rows.getQuery()}))`, rows.getParameters()).execute();
+  return done.affected ?? 0;
+}
+
+export const abandonJob: StoreOperation<'abandonJob'> = async (db, { job }) => {
+  await dropUpload(db, { id: job, state: 'submitted' });
+  return {};
+};
+
+/** Deletes the upload that matches `where`, and frees its idempotency key. Returns whether there was such an upload. */
+function dropUpload(db: Database, where: FindOptionsWhere<JobEntity>): Promise<boolean> {
+  return db.changeEntities(async (entities) => {
+    const job = await entities.findOne(JobEntity, { where, lock: { mode: 'pessimistic_write' } });
+    if (job === null) return false;
+    for (const table of jobTables) await entities.delete(table, { job_no: job.no });
+    await entities.delete(JobEntity, { no: job.no });
+    await entities.delete(IdempotencyKeyEntity, { job: job.id });
+    return true;
+  });
+}
