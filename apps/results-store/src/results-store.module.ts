@@ -1,68 +1,48 @@
-import {
-  CLOCK,
-  CommonSettings,
-  ENVIRONMENT,
-  LOGGER,
-  READINESS,
-  type Readiness,
-  hashToken,
-  loadTokens,
-} from '@das/platform';
-import { Inject, Module, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { getErrorMessage } from '@das/kernel';
-import { StoreSettings } from './config.js';
-import { openStore } from './objects/object-storage.module.js';
-import type { PostgresResultStore } from './operations/postgres-result-store.js';
-import { Admission } from './admission/admission.service.js';
-import { ChangeNotifier } from './requests/announcements.service.js';
-import { ExamineController } from './health/health.controller.js';
-import { PoliciesController } from './policies/policies.controller.js';
-import { RetentionTimer } from './retention/retention-timer.service.js';
-import { RESULT_STORE } from './api/tokens.js';
-import { WorkerGuard } from './requests/worker-check.service.js';
-import { StoreController } from './api/store.controller.js';
+import { type Env, commonConfig, loadConfig } from '@das/platform';
+import { type DynamicModule, Module, type Type } from '@nestjs/common';
+import { AccessModule } from './access/access.module.js';
+import { AdmissionModule } from './admission/admission.module.js';
+import { storeConfig } from './config.js';
+import { DatabaseModule } from './database/database.module.js';
+import { EventsModule } from './events/events.module.js';
+import { HealthModule } from './health/health.module.js';
+import { InputsModule } from './inputs/inputs.module.js';
+import { JobsModule } from './jobs/jobs.module.js';
+import { LocksModule } from './locks/locks.module.js';
+import { NodesModule } from './nodes/nodes.module.js';
+import { ObjectsModule } from './objects/objects.module.js';
+import { OutputsModule } from './outputs/outputs.module.js';
+import { PartsModule } from './parts/parts.module.js';
+import { PoliciesModule } from './policies/policies.module.js';
+import { RequestsModule } from './requests/requests.module.js';
+import { RetentionModule } from './retention/retention.module.js';
+import { TermsModule } from './terms/terms.module.js';
 
-/** Reports whether the database replies. */
-const createReadiness =
-  (store: PostgresResultStore): Readiness =>
-  () =>
-    store.ping().then(
-      () => [],
-      (thrown) => [getErrorMessage(thrown)],
-    );
-
-/**
- * Starts the background tasks, and stops them before the database connections are closed. If Postgres is unavailable, the start fails with
- * a StartError.
- */
+/** The root module. Any number of instances can share one database, because all their state is in it. */
 @Module({
-  controllers: [ExamineController, PoliciesController, StoreController],
-  providers: [
-    StoreSettings,
-    { provide: RESULT_STORE, useFactory: openStore, inject: [StoreSettings, CLOCK, LOGGER, ENVIRONMENT] },
-    { provide: READINESS, useFactory: createReadiness, inject: [RESULT_STORE] },
-    Admission,
-    ChangeNotifier,
-    RetentionTimer,
-    WorkerGuard,
+  imports: [
+    DatabaseModule,
+    RequestsModule,
+    AccessModule,
+    EventsModule,
+    HealthModule,
+    InputsModule,
+    JobsModule,
+    LocksModule,
+    NodesModule,
+    OutputsModule,
+    PartsModule,
+    PoliciesModule,
+    RetentionModule,
+    TermsModule,
   ],
 })
-export class ResultsStoreModule implements OnModuleInit, OnApplicationShutdown {
-  constructor(
-    @Inject(RESULT_STORE) private readonly store: PostgresResultStore,
-    private readonly retention: RetentionTimer,
-    private readonly settings: CommonSettings,
-  ) {}
-
-  /** Nodes without the cluster's token find it in the store. Requests that change tokens also need it there. */
-  async onModuleInit(): Promise<void> {
-    const { rest } = loadTokens(this.settings);
-    if (rest) await this.store.setClusterToken(hashToken(rest));
-    this.retention.start();
-  }
-
-  async onApplicationShutdown(): Promise<void> {
-    await this.retention.stop();
-    await this.store.close();
+export class ResultsStoreModule {
+  /** Adds the features that only some nodes have. Other nodes handle the requests of a missing feature. */
+  static register(env: Env): DynamicModule {
+    const imports: Type[] = [];
+    if (loadConfig(storeConfig, env).DAS_OBJECTS !== 'remote') imports.push(ObjectsModule);
+    if (loadConfig(commonConfig, env).DAS_AUTHORITY !== undefined) imports.push(AdmissionModule);
+    return { module: ResultsStoreModule, imports };
   }
 }

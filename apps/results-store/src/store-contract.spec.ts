@@ -2,13 +2,12 @@ import { resultStoreContract } from '@das/store-core/testing/contract';
 import { type TestDatabase, type TestPostgres, startTestPostgres } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { Client } from 'pg';
-import { testStore } from './testing/test-store.js';
-import type { PostgresResultStore } from './operations/postgres-result-store.js';
+import { type TestStore, testStore } from './testing/test-store.js';
 
 needs('postgres');
 let postgres: TestPostgres;
 let database: TestDatabase;
-let stores: PostgresResultStore[];
+let stores: TestStore[];
 let admin: Client;
 
 beforeAll(async () => {

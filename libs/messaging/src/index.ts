@@ -15,5 +15,5 @@ export { createPriorityBus } from './priority-bus.js';
 export { TypedServiceBus, callTryMs } from './typed/typed-service-bus.js';
 export { continueTrace, getTraceparent, runInSpan, toLinkedContext, toRemoteContext } from './typed/tracing.js';
 export { toProblem } from './rpc.js';
-export { HandlesRequest, HandlesAnnouncement, RequestPattern } from './nest/decorators.js';
+export { HandlesRequest, HandlesAnnouncement, RequestPattern, getHandledOperation } from './nest/decorators.js';
 export { BusStrategy } from './nest/bus-strategy.js';

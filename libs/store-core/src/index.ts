@@ -5,7 +5,6 @@ export {
   type ResultStore,
   type StoreOperationName,
   type WithRaw,
-  StoreAdapter,
   storeOperationNames,
   storeOperations,
 } from './ports/result-store.js';
@@ -85,7 +84,7 @@ export { createEmptyUse } from './core/timeline/slot-use.js';
 export { type JobTimes, type StoredTimeline, createTimeline } from './core/timeline/timeline.js';
 export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside } from './core/timeline/bins.js';
 export * from './ports/admission.js';
-export type { ClaimChecker, ClaimVerdict, StoredClaim } from './ports/claims.js';
+export type { ClaimVerdict, StoredClaim } from './ports/claims.js';
 export * from './ports/token-rules.js';
 export { type EarlierFacts, decideSearch, hasBegun, hasLeftovers, isRival } from './core/series/series-jobs.js';
 export { type ItemMatch, NumberMatch, SeriesMatch } from './core/series/series-match.js';

@@ -1,8 +1,61 @@
-import { sessionLimits } from '@das/contracts';
-import type { Query } from '../database/database.service.js';
+import {
+  type ReplyOf,
+  type RequestOf,
+  type endSessions,
+  type findSession,
+  type redeemTicket,
+  sessionLimits,
+  type startSession,
+} from '@das/contracts';
+import { Injectable } from '@nestjs/common';
+import { Database, type Query } from '../database/database.service.js';
 import { inline, nowMs, sql } from '../database/sql.js';
-import type { StoreOperation } from '../operations/operation.js';
+import { SessionEntity } from './session.entity.js';
 import { isValid, toStored } from './tokens.repository.js';
+
+/** Stores the sessions of browsers, and the tickets that start them. */
+@Injectable()
+export class SessionsRepository {
+  constructor(private readonly db: Database) {}
+
+  findSession({ hash }: RequestOf<typeof findSession>): Promise<ReplyOf<typeof findSession>> {
+    return readSession(this.db.query, hash);
+  }
+
+  /** Also deletes the expired rows. The table has only the sign-ins of 12 hours, so it needs no index for that. */
+  startSession({ hash, tokenHash, validMs }: RequestOf<typeof startSession>): Promise<ReplyOf<typeof startSession>> {
+    return this.db.runTransaction(async (query) => {
+      await query(
+        sql`delete from sessions where ends_at <= ${nowMs} or hash in (
+        select hash from sessions where token_hash = ${toStored(tokenHash)} and hash <> ${toStored(hash)}
+        order by ends_at desc offset ${inline(sessionLimits.perTokenMax - 1)})`,
+      );
+      await query(
+        sql`insert into sessions (hash, token_hash, ends_at)
+        select ${toStored(hash)}::bytea, hash, ${nowMs} + ${validMs} from tokens where hash = ${toStored(tokenHash)} on conflict do nothing`,
+      );
+      return readSession(query, hash);
+    });
+  }
+
+  redeemTicket({ ticket, hash }: RequestOf<typeof redeemTicket>): Promise<ReplyOf<typeof redeemTicket>> {
+    return this.db.runTransaction(async (query) => {
+      await query(
+        sql`update sessions set hash = ${toStored(hash)}, ends_at = ${nowMs} + ${inline(sessionLimits.sessionMs)}
+        where hash = ${toStored(ticket)} and ends_at > ${nowMs}`,
+      );
+      return readSession(query, hash);
+    });
+  }
+
+  endSessions({ hash }: RequestOf<typeof endSessions>): Promise<ReplyOf<typeof endSessions>> {
+    return this.db.changeEntities(async (entities) => {
+      if (hash === 'all') await entities.deleteAll(SessionEntity);
+      else await entities.delete(SessionEntity, { hash: toStored(hash) });
+      return {};
+    });
+  }
+}
 
 /** A session names its token by the hash. The cluster's token keeps its ID when it is replaced, and its sessions must end then. */
 async function readSession(query: Query, hash: string) {
@@ -12,35 +65,3 @@ async function readSession(query: Query, hash: string) {
   );
   return { session };
 }
-
-export const findSession: StoreOperation<'findSession'> = (db, { hash }) => readSession(db.query, hash);
-
-/** Also deletes the expired rows. The table has only the sign-ins of 12 hours, so it needs no index for that. */
-export const startSession: StoreOperation<'startSession'> = (db, { hash, tokenHash, validMs }) =>
-  db.runTransaction(async (query) => {
-    await query(
-      sql`delete from sessions where ends_at <= ${nowMs} or hash in (
-        select hash from sessions where token_hash = ${toStored(tokenHash)} and hash <> ${toStored(hash)}
-        order by ends_at desc offset ${inline(sessionLimits.perTokenMax - 1)})`,
-    );
-    await query(
-      sql`insert into sessions (hash, token_hash, ends_at)
-        select ${toStored(hash)}, hash, ${nowMs} + ${validMs} from tokens where hash = ${toStored(tokenHash)} on conflict do nothing`,
-    );
-    return readSession(query, hash);
-  });
-
-export const redeemTicket: StoreOperation<'redeemTicket'> = (db, { ticket, hash }) =>
-  db.runTransaction(async (query) => {
-    await query(
-      sql`update sessions set hash = ${toStored(hash)}, ends_at = ${nowMs} + ${inline(sessionLimits.sessionMs)}
-        where hash = ${toStored(ticket)} and ends_at > ${nowMs}`,
-    );
-    return readSession(query, hash);
-  });
-
-export const endSessions: StoreOperation<'endSessions'> = (db, { hash }) =>
-  db.runTransaction(async (query) => {
-    await query(hash === 'all' ? sql`delete from sessions` : sql`delete from sessions where hash = ${toStored(hash)}`);
-    return {};
-  });

@@ -1,8 +1,9 @@
 // @isolated It replaces a module.
 import { readRevokedKeys, renewNodeCredential, revokeNatsKeys } from '@das/authority';
-import { forwardRenewal, issueCredential, softwareVersion } from '@das/contracts';
+import { softwareVersion } from '@das/contracts';
 import { FakeClock } from '@das/testing';
-import { Admission, startRetirement } from './admission.service.js';
+import { AdmissionController } from './admission.controller.js';
+import { AdmissionService, startRetirement } from './admission.service.js';
 
 jest.mock('@das/authority', () => ({
   toNatsKey: jest.fn(),
@@ -16,9 +17,8 @@ jest.mock('@das/authority', () => ({
 
 async function startAdmission(methods: object, DAS_LOOPBACK = 'false') {
   const clock = new FakeClock();
-  const handlers = new Map<unknown, (request: object) => Promise<unknown>>();
   const store = { registerNode: jest.fn(), ...methods } as never;
-  const bus = { handle: handlers.set.bind(handlers), publish: jest.fn() } as never;
+  const bus = { publish: jest.fn() } as never;
   const settings = {
     DAS_LOOPBACK,
     DAS_AUTHORITY: 'authority.json',
@@ -26,8 +26,9 @@ async function startAdmission(methods: object, DAS_LOOPBACK = 'false') {
     DAS_NATS_URL: 'nats://127.0.0.1',
   } as never;
   const credential = { current: { natsJwt: 'jwt' } } as never;
-  await new Admission(bus, clock, undefined as never, store, settings, credential).onApplicationBootstrap();
-  return { clock, handlers };
+  const admission = new AdmissionService(bus, clock, undefined as never, store, store, store, settings, credential);
+  await admission.onApplicationBootstrap();
+  return { clock, controller: new AdmissionController(admission) };
 }
 
 it('gives the name of a temporary node to a successor only after the old key is revoked', async () => {
@@ -35,9 +36,9 @@ it('gives the name of a temporary node to a successor only after the old key is 
     admitNode: jest.fn().mockResolvedValue({ role: 'worker' }),
     retireNodes: async ({ name }: { name?: string }) => ({ keys: [`old key of ${name}`] }),
   };
-  const { clock, handlers } = await startAdmission(store);
+  const { clock, controller } = await startAdmission(store);
   const request = { name: 'pod', invitation: 'text', permit: {}, clock: clock.now(), version: softwareVersion };
-  const join = () => handlers.get(issueCredential)!(request);
+  const join = () => controller.issueCredential(request as never);
 
   const revoke = jest.mocked(revokeNatsKeys).mockRejectedValueOnce(new Error('no broker'));
   await expect(join()).rejects.toThrow('no broker');
@@ -48,10 +49,10 @@ it('gives the name of a temporary node to a successor only after the old key is 
 
 it('treats a node as removed if a restored backup lists its revoked key', async () => {
   const node = { name: 'w', role: 'worker', natsKey: 'key of w' };
-  const { handlers } = await startAdmission({ findNode: async () => ({ node }) });
+  const { controller } = await startAdmission({ findNode: async () => ({ node }) });
   const findKnown = async (revoked: string[]) => {
     jest.mocked(readRevokedKeys).mockResolvedValueOnce(revoked);
-    await handlers.get(forwardRenewal)!({ node: 'w' });
+    await controller.forwardRenewal({ node: 'w' } as never);
     return jest.mocked(renewNodeCredential).mock.lastCall?.[2];
   };
   expect(await findKnown(['other key'])).toEqual(node);
@@ -67,12 +68,12 @@ it.each([
     findNode: async () => ({ node: { role } }),
     retireNodes: async () => ({ keys: [] }),
   };
-  const { clock, handlers } = await startAdmission(store, 'true');
+  const { clock, controller } = await startAdmission(store, 'true');
   jest.mocked(readRevokedKeys).mockResolvedValueOnce([]);
   const request = { name: 'n', invitation: 'text', permit: {}, clock: clock.now(), version: softwareVersion };
-  for (const operation of [issueCredential, forwardRenewal])
+  for (const operation of ['issueCredential', 'forwardRenewal'] as const)
     expect(
-      await handlers.get(operation)!(request).then(
+      await controller[operation](request as never).then(
         () => 'accepted',
         (error: Error) => error.message,
       ),
@@ -84,7 +85,7 @@ function start() {
   const bus = { connected: true };
   const revoke = jest.fn();
   const retireNodes = jest.fn().mockResolvedValue({ keys: [] });
-  startRetirement({ bus, clock, revoke, log: { warn: jest.fn() }, store: { retireNodes } });
+  startRetirement({ bus, clock, revoke, log: { warn: jest.fn() }, nodes: { retireNodes } });
   const passRounds = async (rounds: number): Promise<unknown> => {
     for (let round = 0; round < rounds; round += 1) await clock.advanceAsync(15_000);
     return retireNodes.mock.lastCall[0];

@@ -1,20 +1,19 @@
 import { join } from 'node:path';
 import {
   Fault,
-  checkFit,
-  expelNode,
-  forwardRenewal,
-  invitedRoleSchema,
-  issueCredential,
-  nodeAdmitted,
-  renewCredential,
-  reportEveryMs,
-  revokeTokenKey,
   type JoinRequest,
   type ReplyOf,
   type RequestOf,
+  checkFit,
+  type expelNode,
+  invitedRoleSchema,
+  type issueCredential,
+  nodeAdmitted,
+  type renewCredential,
+  reportEveryMs,
+  type revokeTokenKey,
 } from '@das/contracts';
-import { getErrorMessage, type Cancel, type Clock } from '@das/kernel';
+import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import {
   BUS,
@@ -22,13 +21,14 @@ import {
   CommonSettings,
   CredentialFile,
   LOGGER,
+  type Logger,
   hashToken,
   readNatsOptions,
-  type Logger,
 } from '@das/platform';
-import type { ResultStore } from '@das/store-core';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
-import { RESULT_STORE } from '../api/tokens.js';
+import { SessionsRepository } from '../access/sessions.repository.js';
+import { TokensRepository } from '../access/tokens.repository.js';
+import { NodesRepository } from '../nodes/nodes.repository.js';
 
 /** A key is revoked one round after the end of its node, whose executor needs up to 12 s to stop (ms). */
 const roundMs = 15_000;
@@ -39,12 +39,12 @@ interface RetirementPorts {
   readonly bus: Pick<ServiceBus, 'connected'>;
   readonly clock: Clock;
   readonly log: Pick<Logger, 'warn'>;
-  readonly store: Pick<ResultStore, 'retireNodes'>;
+  readonly nodes: Pick<NodesRepository, 'retireNodes'>;
   revoke(this: void, keys: readonly string[]): Promise<unknown>;
 }
 
 /** Removes the temporary nodes that have ended, and revokes their keys, until the result is called. */
-export function startRetirement({ bus, clock, log, store, revoke }: RetirementPorts): Cancel {
+export function startRetirement({ bus, clock, log, nodes, revoke }: RetirementPorts): Cancel {
   let keys: string[] = [];
   let running: Promise<void> | undefined;
   // Silence counts only while the nodes could report. Otherwise an outage of the cluster would remove all of them.
@@ -52,7 +52,7 @@ export function startRetirement({ bus, clock, log, store, revoke }: RetirementPo
   async function runRound(): Promise<void> {
     try {
       if (keys.length > 0) await revoke(keys);
-      ({ keys } = await store.retireNodes({ revoked: keys, ...(healthyMs >= silentMs && { silentMs }) }));
+      ({ keys } = await nodes.retireNodes({ revoked: keys, ...(healthyMs >= silentMs && { silentMs }) }));
       healthyMs = bus.connected ? healthyMs + roundMs : 0;
     } catch (error) {
       if (healthyMs > 0)
@@ -65,48 +65,39 @@ export function startRetirement({ bus, clock, log, store, revoke }: RetirementPo
   });
 }
 
-/** Registers this node, and admits, renews and removes others. Only a node that reads the authority handles these requests. */
+/** Registers this node, and admits, renews and removes others. Only a node with DAS_AUTHORITY has this service. */
 @Injectable()
-export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
+export class AdmissionService implements OnApplicationBootstrap, OnModuleDestroy {
   #stopRetirement: Cancel | undefined;
 
   constructor(
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
-    @Inject(RESULT_STORE) private readonly store: ResultStore,
+    private readonly nodes: NodesRepository,
+    private readonly tokens: TokensRepository,
+    private readonly sessions: SessionsRepository,
     private readonly settings: CommonSettings,
     private readonly credential: CredentialFile,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
-    const path = this.settings.DAS_AUTHORITY;
-    if (path === undefined) return;
     const { toNatsKey } = await import('@das/authority');
     const natsKey = toNatsKey(this.credential.current!.natsSeed);
-    await this.store.registerNode({ name: this.settings.DAS_NODE, role: 'authority', natsKey });
-    await this.bus.handle(issueCredential, (request) => this.#admit(path, request));
-    await this.bus.handle(renewCredential, (request) => this.#renew(path, request));
-    await this.bus.handle(forwardRenewal, (request) => this.#renew(path, request));
-    await this.bus.handle(expelNode, (request) => this.#expel(path, request));
-    await this.bus.handle(revokeTokenKey, async ({ id }) => {
-      const { token } = await this.store.findToken({ id });
-      if (token?.state === 'revoked' && token.natsKey !== undefined) await this.#revoke(path, [token.natsKey]);
-      return {};
-    });
-    const { bus, clock, log, store, settings } = this;
-    const revoke = (keys: readonly string[]) => this.#revoke(path, keys, settings.DAS_CREDENTIAL_LIFETIME_MS);
-    this.#stopRetirement = startRetirement({ bus, clock, log, store, revoke });
+    await this.nodes.registerNode({ name: this.settings.DAS_NODE, role: 'authority', natsKey });
+    const { bus, clock, log, nodes, settings } = this;
+    const revoke = (keys: readonly string[]) => this.#revoke(keys, settings.DAS_CREDENTIAL_LIFETIME_MS);
+    this.#stopRetirement = startRetirement({ bus, clock, log, nodes, revoke });
   }
 
   onModuleDestroy(): void {
     this.#stopRetirement?.();
   }
 
-  async #admit(path: string, request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
+  async admit(request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
     const { name, natsKey, permit, certificateRequest } = request;
     const admission = { name, natsKey, permit, hash: hashToken(request.invitation) };
-    const role = invitedRoleSchema.parse((await this.store.admitNode({ ...admission, isDryRun: true })).role);
+    const role = invitedRoleSchema.parse((await this.nodes.admitNode({ ...admission, isDryRun: true })).role);
     this.#checkRole(role);
     if (permit.isReserved === true && role !== 'worker')
       throw new Fault('REQUEST_INVALID', 'only a worker can be reserved, because a control node sees all jobs', {
@@ -115,26 +106,31 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
     checkFit(request, this.clock.now());
     const { issueNodeCredential, loadAuthority } = await import('@das/authority');
     const issued = await issueNodeCredential(
-      await loadAuthority(path),
+      await loadAuthority(this.settings.DAS_AUTHORITY!),
       { name, role, natsKey, certificateRequest },
       this.#createTerms(),
     );
     // NATS identifies a sender by its name. So a temporary node that has just ended could speak for its successor.
-    const { keys } = await this.store.retireNodes({ revoked: [], name });
-    if (keys.length > 0) await this.#revoke(path, keys, this.settings.DAS_CREDENTIAL_LIFETIME_MS);
+    const { keys } = await this.nodes.retireNodes({ revoked: [], name });
+    if (keys.length > 0) await this.#revoke(keys, this.settings.DAS_CREDENTIAL_LIFETIME_MS);
     // Only a request that gets its credential uses up the invitation.
-    await this.store.admitNode(admission);
+    await this.nodes.admitNode(admission);
     this.bus.publish(nodeAdmitted, { node: name, isReserved: permit.isReserved === true });
     return { ...issued, role };
   }
 
-  async #renew(path: string, request: RequestOf<typeof renewCredential>): Promise<ReplyOf<typeof renewCredential>> {
+  async renew(request: RequestOf<typeof renewCredential>): Promise<ReplyOf<typeof renewCredential>> {
     const { loadAuthority, readRevokedKeys, renewNodeCredential } = await import('@das/authority');
-    const { node } = await this.store.findNode({ name: request.node });
+    const { node } = await this.nodes.findNode({ name: request.node });
     // A backup from before a removal brings the row back.
     const revoked = await readRevokedKeys(join(this.settings.DAS_HOME, 'nats'));
     const known = node && revoked.includes(node.natsKey) ? undefined : node;
-    const renewed = await renewNodeCredential(await loadAuthority(path), request, known, this.#createTerms());
+    const renewed = await renewNodeCredential(
+      await loadAuthority(this.settings.DAS_AUTHORITY!),
+      request,
+      known,
+      this.#createTerms(),
+    );
     // Only a request with a valid signature learns the role.
     this.#checkRole(known?.role);
     return renewed;
@@ -153,21 +149,28 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
     return { now: this.clock.now(), lifetimeMs, like: this.credential.current! };
   }
 
-  async #expel(path: string, request: RequestOf<typeof expelNode>): Promise<ReplyOf<typeof expelNode>> {
-    const { role, revokedKeys, wasRemoved } = await this.store.removeNode(request);
-    const isRevoked = await this.#revoke(path, revokedKeys);
+  async expel(request: RequestOf<typeof expelNode>): Promise<ReplyOf<typeof expelNode>> {
+    const { role, revokedKeys, wasRemoved } = await this.nodes.removeNode(request);
+    const isRevoked = await this.#revoke(revokedKeys);
     // A control node has seen the sessions of its browsers.
-    if (role !== 'worker') await this.store.endSessions({ hash: 'all' });
+    if (role !== 'worker') await this.sessions.endSessions({ hash: 'all' });
     return { role, isRevoked, wasRemoved };
   }
 
+  /** Ends the access of a revoked token to the broker. */
+  async revokeTokenKey({ id }: RequestOf<typeof revokeTokenKey>): Promise<ReplyOf<typeof revokeTokenKey>> {
+    const { token } = await this.tokens.findToken({ id });
+    if (token?.state === 'revoked' && token.natsKey !== undefined) await this.#revoke([token.natsKey]);
+    return {};
+  }
+
   /** Returns false if the broker does not know the keys, because it has a shared password. */
-  async #revoke(path: string, keys: readonly string[], forMs?: number): Promise<boolean> {
+  async #revoke(keys: readonly string[], forMs?: number): Promise<boolean> {
     if (this.credential.current?.natsJwt === undefined) return false;
     const { loadAuthority, recordRevokedKeys, revokeNatsKeys } = await import('@das/authority');
     const server = readNatsOptions(this.settings, this.credential);
     // Neither step waits for the other, so the access ends even if the disk is full. The record has only revocations without an end.
-    const authority = await loadAuthority(path);
+    const authority = await loadAuthority(this.settings.DAS_AUTHORITY!);
     await Promise.all([
       recordRevokedKeys(join(this.settings.DAS_HOME, 'nats'), forMs === undefined ? keys : []),
       revokeNatsKeys(authority, keys, server, this.clock.now(), forMs),

@@ -1,22 +1,21 @@
 // @tier ci
-import { formatFrameHeader, limits } from '@das/contracts';
-import { Scenario, createLines, none, createJobSpec } from '@das/store-core/testing/contract';
-import type { PartId } from '@das/kernel';
 import { createHash } from 'node:crypto';
-import type { Database } from './database.service.js';
-import { sql as statement } from './sql.js';
-import { openTestDatabase, storeDatabasePerTest, testStore } from '../testing/test-store.js';
+import { formatFrameHeader, limits } from '@das/contracts';
+import type { PartId } from '@das/kernel';
+import { Scenario, createJobSpec, createLines, none } from '@das/store-core/testing/contract';
 import pg from 'pg';
 import type { DataSource } from 'typeorm';
-import { readCommandOutput } from '../outputs/command-output.repository.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { CommandOutputRepository } from '../outputs/command-output.repository.js';
+import { type TestStore, openTestDatabase, storeDatabasePerTest, testStore } from '../testing/test-store.js';
+import type { Database } from './database.service.js';
+import { sql as statement } from './sql.js';
 
 const postgres = storeDatabasePerTest();
 const { sql } = postgres;
 
 describe('the store in Postgres', () => {
-  let store: PostgresResultStore;
-  let other: PostgresResultStore;
+  let store: TestStore;
+  let other: TestStore;
   let s: Scenario;
 
   beforeEach(async () => {
@@ -64,7 +63,7 @@ describe('the store in Postgres', () => {
       await store.appendCommandOutput({ job, from: n * 700_000, stdoutBytes: n * 700_000 }, raw);
     await runWithDatabase(async (db) => {
       const query = jest.spyOn(db, 'query');
-      const { body } = await readCommandOutput(db, { job, from: 0 });
+      const { body } = await new CommandOutputRepository(db).readCommandOutput({ job, from: 0 });
       expect(body).toMatchObject({ from: 0, more: true });
       expect(((await query.mock.results[0]!.value) as unknown[]).length).toBe(2);
     });

@@ -2,8 +2,7 @@
 import { Scenario, createLines } from '@das/store-core/testing/contract';
 import { Client } from 'pg';
 import { withRivalTransaction as commitBehind, hasBlockedQuery } from '../testing/concurrent-transaction.js';
-import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const postgres = storeDatabasePerTest();
 
@@ -12,7 +11,7 @@ const postgres = storeDatabasePerTest();
  * them, and then commits.
  */
 describe('the locks of the store', () => {
-  let store: PostgresResultStore;
+  let store: TestStore;
   let s: Scenario;
   let rival: Client;
   let observer: Client;

@@ -1,7 +1,7 @@
 import { parseNodeId } from '@das/kernel';
 import { SystemClock } from '@das/platform';
 import pg from 'pg';
-import { renewTerm } from '../terms/terms.repository.js';
+import { TermsRepository } from '../terms/terms.repository.js';
 import { storeDatabasePerTest } from '../testing/test-store.js';
 import { createDataSource } from './connect.js';
 import { Database } from './database.service.js';
@@ -28,7 +28,7 @@ describe('a transaction with pipelined statements', () => {
     await pool.query(`update leadership_term set leader = 'a'`);
     const ended: string[] = [];
     const writes = [1, 2, 3].map((n) => db.runTransaction((query) => query(insert(n))).then(() => ended.push(`${n}`)));
-    await renewTerm(db, { node: parseNodeId('a'), term: 0 }).then(() => ended.push('renewal'));
+    await new TermsRepository(db).renewTerm({ node: parseNodeId('a'), term: 0 }).then(() => ended.push('renewal'));
     await Promise.all(writes);
     expect(ended).toEqual(['renewal', '1', '2', '3']);
   });

@@ -6,14 +6,11 @@ import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type JobId, type PartId, parseNodeId } from '@das/kernel';
-import { SystemClock, loadConfig } from '@das/platform';
 import { Scenario, createJobSpec, encodeText, none } from '@das/store-core/testing/contract';
 import { ReplicatedPostgres, queryOnce, until } from '@das/testing';
 import { needs } from '@das/testing/run';
-import { storeConfig } from '../config.js';
-import { openStore } from '../objects/object-storage.module.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
-import { testStore } from '../testing/test-store.js';
+import { HealthRepository } from '../health/health.repository.js';
+import { type TestStore, openTestStore, testStore } from '../testing/test-store.js';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 const node = parseNodeId('node-2');
@@ -21,7 +18,7 @@ const unavailable = { code: 'STORE_UNAVAILABLE' };
 
 needs('postgres');
 let postgres: ReplicatedPostgres;
-let store: PostgresResultStore;
+let store: TestStore;
 let s: Scenario;
 beforeAll(async () => {
   postgres = await ReplicatedPostgres.start();
@@ -35,7 +32,7 @@ afterAll(async () => {
 });
 
 it('the store reports the standby', async () => {
-  expect((await store.examineReplication()).standbys).toMatchObject([{ name: 'standby' }]);
+  expect((await store.get(HealthRepository).readReplicationFacts()).standbys).toMatchObject([{ name: 'standby' }]);
 });
 
 describe('while the synchronous standby is unavailable', () => {
@@ -101,7 +98,11 @@ describe('while the synchronous standby is unavailable', () => {
     // Some of the commits wait for a lock of another one.
     const text = `select from pg_stat_activity where wait_event = 'SyncRep' or wait_event_type = 'Lock'`;
     await until(async () => (await queryOnce(postgres.primary.adminUrl, text)).length >= 4);
-    expect(await store.examineReplication()).toEqual({ primary: '127.0.0.1', synchronousNames: '*', standbys: [] });
+    expect(await store.get(HealthRepository).readReplicationFacts()).toEqual({
+      primary: '127.0.0.1',
+      synchronousNames: '*',
+      standbys: [],
+    });
     await interrupt(waiting, 'terminate');
   });
 
@@ -167,8 +168,7 @@ describe('after the standby was promoted', () => {
     const folder = await mkdtemp(join(tmpdir(), 'das-url-'));
     const file = join(folder, 'url');
     await writeFile(file, postgres.url.replace(`:${postgres.standby.port}/`, `:${postgres.primary.port}/`));
-    const config = loadConfig(storeConfig, { DAS_DATABASE_URL_FILE: file });
-    const following = await openStore(config, new SystemClock(), { warn: () => undefined });
+    const following = await openTestStore({ DAS_DATABASE_URL_FILE: file });
     const isOnNewPrimary = async (): Promise<boolean> => {
       const { job } = await following.getJob({ job: known }).catch(() => ({ job: undefined }));
       return job !== undefined;

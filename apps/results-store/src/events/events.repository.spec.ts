@@ -1,8 +1,8 @@
 import { type JobId, parseJobId } from '@das/kernel';
 import { sql } from '../database/sql.js';
-import { createEventInsert } from './event-rows.js';
 import { openTestDatabase, storeDatabasePerTest } from '../testing/test-store.js';
-import { appendEvents, deleteOldEvents, eventLimits, readEvents } from './events.repository.js';
+import { createEventInsert } from './event-rows.js';
+import { EventsRepository, eventLimits } from './events.repository.js';
 
 describe('the table of events', () => {
   const database = storeDatabasePerTest();
@@ -15,7 +15,7 @@ describe('the table of events', () => {
   afterEach(() => opened.dataSource.destroy());
 
   const append = (of: JobId, ...keys: string[]) =>
-    appendEvents(opened.db, {
+    new EventsRepository(opened.db).appendEvents({
       events: keys.map((key) => ({ key, event: { event: 'note', job: of, at: 1, message: key } })),
     });
   const readKeys = async () =>
@@ -30,7 +30,7 @@ describe('the table of events', () => {
     const writing = Promise.all([0, 1, 2, 3, 4, 5, 6, 7].map(write)).finally(() => (state.isWriting = false));
     for (let after = 0, more = true; more;) {
       const { isWriting } = state;
-      const page = await readEvents(opened.db, { job, after, limit: 1_000 });
+      const page = await new EventsRepository(opened.db).readEvents({ job, after, limit: 1_000 });
       seen.push(...page.events.map(({ event }) => (event.event === 'note' ? event.message : '')));
       after = page.events.at(-1)?.seq ?? after;
       more = page.more || isWriting;
@@ -57,11 +57,11 @@ describe('the table of events', () => {
     await append(other, 'old', 'kept');
     await append(job, ...Array.from({ length: 1_500 }, (_, n) => String(n)));
     await opened.db.query(sql`update events set stored_at = stored_at - ${eventLimits.keptMs + 1} where key = 'old'`);
-    await deleteOldEvents(opened.db);
+    await new EventsRepository(opened.db).deleteOldEvents();
     expect(await readKeys()).toHaveLength(1_501);
-    await deleteOldEvents(opened.db, undefined, { ...eventLimits, perKindMax: 3 });
+    await new EventsRepository(opened.db).deleteOldEvents(undefined, { ...eventLimits, perKindMax: 3 });
     expect(await readKeys()).toEqual(['kept', '1497', '1498', '1499']);
-    await deleteOldEvents(opened.db, undefined, { ...eventLimits, bytesMax: 150 });
+    await new EventsRepository(opened.db).deleteOldEvents(undefined, { ...eventLimits, bytesMax: 150 });
     expect(await readKeys()).toEqual(['1498', '1499']);
   });
 });

@@ -1,8 +1,19 @@
-import { type EventKind, type JobEvent, limits } from '@das/contracts';
-import type { Database } from '../database/database.service.js';
-import { inline, nowMs, sql, type Sql } from '../database/sql.js';
+import {
+  type EventKind,
+  type JobEvent,
+  type ReplyOf,
+  type RequestOf,
+  type appendEvents,
+  type findNewestEvent,
+  limits,
+  type readEvents,
+} from '@das/contracts';
+import { Injectable } from '@nestjs/common';
+import { Any } from 'typeorm';
+import { Database } from '../database/database.service.js';
+import { type Sql, inline, nowMs, sql } from '../database/sql.js';
 import { createEventInsert } from './event-rows.js';
-import type { StoreOperation } from '../operations/operation.js';
+import { EventEntity } from './event.entity.js';
 
 /** Size of the JSON around each event of a page (bytes). */
 const framingBytes = inline(40);
@@ -10,67 +21,74 @@ const framingBytes = inline(40);
 /** A row has only the most specific kind of its event. */
 const toRowKinds = (kind: EventKind): EventKind[] => (kind === 'log' ? ['log', 'stderr'] : [kind]);
 
-/** Uses one transaction for each job. A transaction with the locks of several jobs could deadlock with a group commit. */
-export const appendEvents: StoreOperation<'appendEvents'> = async (db, { events }) => {
-  for (const job of new Set(events.map(({ event }) => event.job))) {
-    const own = events.filter(({ event }) => event.job === job);
-    const insert = createEventInsert(
-      job,
-      own.map(({ event }) => event),
-      own.map(({ key }) => key),
-    );
-    await db.query(sql`${insert} returning set_config('synchronous_commit', 'off', true)`);
-  }
-  return {};
-};
-
-/** The database sends only the events that fit into the page. The first event always fits. */
-export const readEvents: StoreOperation<'readEvents'> = async (db, { job, after, kinds, limit }) => {
-  const rows = await db.query<{ seq: number; event: string | null }>(
-    sql`select seq, case when row_number() over earlier = 1
-        or sum(octet_length(event) + ${framingBytes}) over earlier <= ${inline(limits.pageBytesMax)} then event end as event
-      from (select seq, event from events where job = ${job} and seq > ${after} and coalesce(kind = any(${kinds?.flatMap(toRowKinds) ?? null}::text[]), true)
-        order by seq limit ${limit + 1}) as found
-      window earlier as (order by seq) order by seq`,
-  );
-  const events = rows
-    .slice(0, limit)
-    .flatMap(({ seq, event }) => (event === null ? [] : [{ seq, event: JSON.parse(event) as JobEvent }]));
-  return { events, more: events.length < rows.length };
-};
-
-export const findNewestEvent: StoreOperation<'findNewestEvent'> = async (db, { job, kind }) => {
-  const [newest] = await db.query<{ seq: number }>(
-    sql`select seq from events where job = ${job} and kind = any(${toRowKinds(kind)}::text[]) order by seq desc limit 1`,
-  );
-  return newest ?? { seq: 0 };
-};
-
 /** Maximum age (ms), number for each job and kind, and total size (bytes, after compression) of the stored events. */
 export const eventLimits = { keptMs: 86_400_000, perKindMax: 4_096, bytesMax: 2 ** 30 };
 /** Maximum number of rows that one statement deletes. Log events can be large, and a statement must not time out. */
 const rowsMax = 1_000;
 
-/** Deletes the oldest events that exceed a limit. If `stop` is aborted, returns after the current statement. */
-export async function deleteOldEvents(db: Database, stop?: AbortSignal, limits = eventLimits): Promise<void> {
-  const deleteAll = async (where: Sql): Promise<void> => {
-    const some = sql`select ctid from events where ${where} limit ${rowsMax} for update skip locked`;
-    const deletion = sql`delete from events where ctid = any(array(${some})) returning 1`;
-    while (stop?.aborted !== true && (await db.query(deletion)).length === rowsMax);
-  };
-  await deleteAll(sql`stored_at < (select ${nowMs} - ${limits.keptMs})`);
-  const crowded = await db.query<{ job: string; kind: string; seq: number }>(
-    sql`select job, kind, (select seq from events where job = e.job and kind = e.kind
+/** Stores the event log of each job. */
+@Injectable()
+export class EventsRepository {
+  constructor(private readonly db: Database) {}
+
+  /** Uses one transaction for each job. A transaction with the locks of several jobs could deadlock with a group commit. */
+  async appendEvents({ events }: RequestOf<typeof appendEvents>): Promise<ReplyOf<typeof appendEvents>> {
+    for (const job of new Set(events.map(({ event }) => event.job))) {
+      const own = events.filter(({ event }) => event.job === job);
+      const insert = createEventInsert(
+        job,
+        own.map(({ event }) => event),
+        own.map(({ key }) => key),
+      );
+      await this.db.query(sql`${insert} returning set_config('synchronous_commit', 'off', true)`);
+    }
+    return {};
+  }
+
+  /** The database sends only the events that fit into the page. The first event always fits. */
+  async readEvents({ job, after, kinds, limit }: RequestOf<typeof readEvents>): Promise<ReplyOf<typeof readEvents>> {
+    const rows = await this.db.query<{ seq: number; event: string | null }>(
+      sql`select seq, case when row_number() over earlier = 1
+        or sum(octet_length(event) + ${framingBytes}) over earlier <= ${inline(limits.pageBytesMax)} then event end as event
+      from (select seq, event from events where job = ${job} and seq > ${after} and coalesce(kind = any(${kinds?.flatMap(toRowKinds) ?? null}::text[]), true)
+        order by seq limit ${limit + 1}) as found
+      window earlier as (order by seq) order by seq`,
+    );
+    const events = rows
+      .slice(0, limit)
+      .flatMap(({ seq, event }) => (event === null ? [] : [{ seq, event: JSON.parse(event) as JobEvent }]));
+    return { events, more: events.length < rows.length };
+  }
+
+  async findNewestEvent({ job, kind }: RequestOf<typeof findNewestEvent>): Promise<ReplyOf<typeof findNewestEvent>> {
+    const where = { job, kind: Any(toRowKinds(kind)) };
+    const newest = await this.db.useEntities((entities) =>
+      entities.findOne(EventEntity, { select: { job: true, seq: true }, where, order: { seq: 'DESC' } }),
+    );
+    return { seq: newest?.seq ?? 0 };
+  }
+
+  /** Deletes the oldest events that exceed a limit. If `stop` is aborted, returns after the current statement. */
+  async deleteOldEvents(stop?: AbortSignal, limits = eventLimits): Promise<void> {
+    const deleteAll = async (where: Sql): Promise<void> => {
+      const some = sql`select ctid from events where ${where} limit ${rowsMax} for update skip locked`;
+      const deletion = sql`delete from events where ctid = any(array(${some})) returning 1`;
+      while (stop?.aborted !== true && (await this.db.query(deletion)).length === rowsMax);
+    };
+    await deleteAll(sql`stored_at < (select ${nowMs} - ${limits.keptMs})`);
+    const crowded = await this.db.query<{ job: string; kind: string; seq: number }>(
+      sql`select job, kind, (select seq from events where job = e.job and kind = e.kind
         order by seq desc offset ${limits.perKindMax} limit 1) as seq
       from events e group by job, kind having count(*) > ${limits.perKindMax}`,
-  );
-  for (const { job, kind, seq } of crowded) await deleteAll(sql`job = ${job} and kind = ${kind} and seq <= ${seq}`);
-  // The size of the files is known at once. So the events are added up only if they can exceed the limit.
-  const [excess] = await db.query<{ stored_at: number; seq: number }>(
-    sql`select stored_at, seq from (
+    );
+    for (const { job, kind, seq } of crowded) await deleteAll(sql`job = ${job} and kind = ${kind} and seq <= ${seq}`);
+    // The size of the files is known at once. So the events are added up only if they can exceed the limit.
+    const [excess] = await this.db.query<{ stored_at: number; seq: number }>(
+      sql`select stored_at, seq from (
         select stored_at, seq, sum(pg_column_size(event)) over (order by stored_at desc, seq desc) as bytes from events
         where (select pg_table_size('events')) > ${limits.bytesMax}) as newest
       where bytes > ${limits.bytesMax} order by stored_at desc, seq desc limit 1`,
-  );
-  if (excess) await deleteAll(sql`(stored_at, seq) <= (${excess.stored_at}, ${excess.seq})`);
+    );
+    if (excess) await deleteAll(sql`(stored_at, seq) <= (${excess.stored_at}, ${excess.seq})`);
+  }
 }

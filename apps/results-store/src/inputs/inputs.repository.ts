@@ -1,76 +1,135 @@
-import { type BlockHead, requireReadable } from '@das/contracts';
+import {
+  type BlockHead,
+  type ReplyOf,
+  type RequestOf,
+  type appendBlock,
+  type keepResults,
+  requireReadable,
+  type restartSplit,
+  type sealJob,
+} from '@das/contracts';
 import {
   checkBlock,
   checkKeptResults,
   createPart,
-  sliceRows,
   decideAppend,
-  decideRestart,
   decideSeal,
-  formatRestartNote,
   mayStartBlock,
+  sliceRows,
   startOnlyPart,
   toOpenPart,
 } from '@das/store-core';
-import type { Query, WriteAtCommit } from '../database/database.service.js';
-import { nowMs, raw, sql } from '../database/sql.js';
-import { createOutputInsert } from '../outputs/output-rows.js';
+import { Injectable } from '@nestjs/common';
 import { compress } from '../database/compression.js';
+import { Database, type Query, type WriteAtCommit } from '../database/database.service.js';
+import { nowMs, sql } from '../database/sql.js';
+import { sealKey } from '../jobs/idempotency-keys.js';
 import {
   type FactsRow,
   type RecordRow,
   findRecord,
   lockJob,
-  requireRow,
-  createStateEvent,
   recordColumns,
+  requireRow,
   toJobRecord,
 } from '../jobs/job-rows.js';
-import { createEventInsert } from '../events/event-rows.js';
-import type { StoreOperation, StoreReply, StoreRequest } from '../operations/operation.js';
-import { currentTerm } from '../jobs/job-insert.js';
-import { createPartKey, openJson, openPartOfAttempt, createOpenInsert } from '../parts/part-rows.js';
-import { sealKey } from '../jobs/idempotency-keys.js';
+import { seal } from '../jobs/move-job.js';
+import { createOutputInsert } from '../outputs/output-rows.js';
+import { createOpenInsert, createPartKey, openJson, openPartOfAttempt } from '../parts/part-rows.js';
+import { restart } from '../parts/restart-split.js';
+import { currentTermSql } from '../terms/term-rows.js';
 
 const headColumns = sql`no, from_item as "from", to_item as "to", digest`;
 
-export const appendBlock: StoreOperation<'appendBlock'> = async (db, request, lines) => {
-  const { block, attempt } = request;
-  checkBlock(block, lines);
-  const stored = await compress(lines);
-  return db.runTransaction(async (query, writeAtCommit) => {
-    // Both statements share a round trip. The second one runs after the lock is granted, so it sees all earlier changes.
-    const [job, row] = await Promise.all([lockJob(query, request.job, 'no key update'), readStartRow(query, request)]);
-    // Most blocks of an open job follow the last one. They need no stored block for the decision.
-    const isNext = request.isOpen === true && block.from === job.items;
-    const heads = isNext ? [] : await readHeads(query, job, request);
-    const outcome = decideAppend({
-      job,
-      request,
-      stored: heads.find((head) => head.no === block.no),
-      blocks: Math.max(-1, ...heads.map((head) => head.no)) + 1,
-      part: attempt && (await openPartOfAttempt(query, job.no, attempt)),
-    });
-    if (outcome === 'stored')
-      writeAtCommit(
-        sql`
+/** Stores the items of jobs in blocks, until the input is complete. */
+@Injectable()
+export class InputsRepository {
+  constructor(private readonly db: Database) {}
+
+  async appendBlock(request: RequestOf<typeof appendBlock>, lines: Uint8Array): Promise<ReplyOf<typeof appendBlock>> {
+    const { block, attempt } = request;
+    checkBlock(block, lines);
+    const stored = await compress(lines);
+    return this.db.runTransaction(async (query, writeAtCommit) => {
+      // Both statements share a round trip. The second one runs after the lock is granted, so it sees all earlier changes.
+      const [job, row] = await Promise.all([
+        lockJob(query, request.job, 'no key update'),
+        readStartRow(query, request),
+      ]);
+      // Most blocks of an open job follow the last one. They need no stored block for the decision.
+      const isNext = request.isOpen === true && block.from === job.items;
+      const heads = isNext ? [] : await readHeads(query, job, request);
+      const outcome = decideAppend({
+        job,
+        request,
+        stored: heads.find((head) => head.no === block.no),
+        blocks: Math.max(-1, ...heads.map((head) => head.no)) + 1,
+        part: attempt && (await openPartOfAttempt(query, job.no, attempt)),
+      });
+      if (outcome === 'stored')
+        writeAtCommit(
+          sql`
         with moved as (update jobs set items = ${block.to}, touched_at = ${nowMs}, added_at = ${nowMs} where no = ${job.no})
         insert into blocks (job_no, generation, no, from_item, to_item, bytes, compressed, digest, data)
         values (${job.no}, ${job.generation}, ${block.no}, ${block.from}, ${block.to}, ${lines.length}, ${stored.compressed},
           ${block.digest}, ${Buffer.from(stored.data)})`,
-        'changesRows',
-      );
-    if (outcome === 'stored') await referToObjects(query, job, request.objects);
-    // A repeated block shows that the client is still active, so its job must not be deleted or cancelled as abandoned.
-    if (outcome === 'same') writeAtCommit(sql`update jobs set touched_at = ${nowMs} where no = ${job.no}`);
-    if (request.isOpen !== true) return { outcome };
-    if (outcome !== 'stored') return { outcome, items: job.items };
-    return { outcome, items: block.to, ...(row && startBlock(writeAtCommit, job, row, request)) };
-  });
-};
+          'changesRows',
+        );
+      if (outcome === 'stored') await referToObjects(query, job, request.objects);
+      // A repeated block shows that the client is still active, so its job must not be deleted or cancelled as abandoned.
+      if (outcome === 'same') writeAtCommit(sql`update jobs set touched_at = ${nowMs} where no = ${job.no}`);
+      if (request.isOpen !== true) return { outcome };
+      if (outcome !== 'stored') return { outcome, items: job.items };
+      return { outcome, items: block.to, ...(row && startBlock(writeAtCommit, job, row, request)) };
+    });
+  }
+
+  async keepResults(request: RequestOf<typeof keepResults>, bytes: Uint8Array): Promise<ReplyOf<typeof keepResults>> {
+    const { rows = [], gaps = [], totals, inDoubt } = request;
+    const data = await Promise.all(sliceRows(rows, bytes).map(compress));
+    return this.db.runTransaction(async (query) => {
+      const job = await lockJob(query, request.job, 'no key update');
+      checkKeptResults(job);
+      const outputs = rows.flatMap((row, i) => (data[i] ? { job, row, failed: false, data: data[i] } : []));
+      if (outputs.length > 0) await query(sql`${createOutputInsert(outputs)} on conflict do nothing`);
+      const parts = gaps.map(({ from, to }) => createPart('map', from, to, 0));
+      const open = parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
+      if (open.length > 0) await query(createOpenInsert(open));
+      await referToObjects(query, job, request.objects);
+      if (inDoubt !== undefined) {
+        const { spec } = requireRow(request.job, await findRecord(query, request.job));
+        await query(sql`update jobs set spec = ${JSON.stringify({ ...spec, inDoubt })} where no = ${job.no}`);
+      }
+      const { cut, kept } = totals ?? job;
+      await query(sql`update jobs set cut = ${cut}, kept = ${kept}, touched_at = ${nowMs} where no = ${job.no}`);
+      return {};
+    });
+  }
+
+  sealJob(request: RequestOf<typeof sealJob>): Promise<ReplyOf<typeof sealJob>> {
+    return this.db.runTransaction(async (query) => {
+      const job = await lockJob(query, request.job, 'update');
+      const decision = decideSeal(job, request);
+      if (decision === 'seal') {
+        await seal(query, job);
+        await query(sql`update jobs set touched_at = ${nowMs} where no = ${job.no}`);
+        if (request.digest !== undefined) await sealKey(query, request.job, request.digest);
+      }
+      const record = await findRecord(query, request.job);
+      return { outcome: decision === 'seal' ? 'sealed' : decision, ...(record && { job: record }) };
+    });
+  }
+
+  restartSplit({ attempt, reason }: RequestOf<typeof restartSplit>): Promise<ReplyOf<typeof restartSplit>> {
+    return this.db.runTransaction(async (query) => {
+      const job = await lockJob(query, attempt.job, 'update');
+      return restart(query, job, attempt, reason);
+    });
+  }
+}
 
 /** Returns the stored block with the number of the new one, and the last stored block. */
-function readHeads(query: Query, job: FactsRow, { generation, block }: StoreRequest<'appendBlock'>) {
+function readHeads(query: Query, job: FactsRow, { generation, block }: RequestOf<typeof appendBlock>) {
   const blocks = sql`select ${headColumns} from blocks where job_no = ${job.no} and generation = ${generation}`;
   return query<BlockHead>(sql`(${blocks} and no = ${block.no}) union all (${blocks} order by no desc limit 1)`);
 }
@@ -80,11 +139,11 @@ type StartRow = RecordRow & { readonly term: number; readonly hasOpenPart: boole
 /** Reads what {@link startBlock} needs, if the request names a node. */
 async function readStartRow(
   query: Query,
-  { job, startOn }: StoreRequest<'appendBlock'>,
+  { job, startOn }: RequestOf<typeof appendBlock>,
 ): Promise<StartRow | undefined> {
   if (startOn === undefined) return undefined;
   const [row] = await query<StartRow>(
-    sql`select ${recordColumns}, ${currentTerm} as term,
+    sql`select ${recordColumns}, ${currentTermSql} as term,
        exists (select from open_parts where job_no = jobs.no and generation = jobs.generation) as "hasOpenPart"
      from jobs where id = ${job}`,
   );
@@ -96,8 +155,8 @@ function startBlock(
   writeAtCommit: WriteAtCommit,
   { no, generation, cut }: FactsRow,
   row: StartRow,
-  { block, startOn }: StoreRequest<'appendBlock'>,
-): Pick<Awaited<StoreReply<'appendBlock'>>, 'job' | 'started'> {
+  { block, startOn }: RequestOf<typeof appendBlock>,
+): Pick<ReplyOf<typeof appendBlock>, 'job' | 'started'> {
   if (startOn === undefined || cut !== block.from) return {};
   const job = { ...requireReadable(toJobRecord(row)), items: block.to };
   if (!mayStartBlock({ ...job, hasOpenPart: row.hasOpenPart }, block)) return {};
@@ -112,77 +171,4 @@ async function referToObjects(query: Query, { no }: FactsRow, objects: readonly 
     await query(
       sql`insert into job_objects (job_no, sha256) select ${no}, unnest(${objects}::text[]) on conflict do nothing`,
     );
-}
-
-export const keepResults: StoreOperation<'keepResults'> = async (db, request, bytes) => {
-  const { rows = [], gaps = [], totals, inDoubt } = request;
-  const data = await Promise.all(sliceRows(rows, bytes).map(compress));
-  return db.runTransaction(async (query) => {
-    const job = await lockJob(query, request.job, 'no key update');
-    checkKeptResults(job);
-    const outputs = rows.flatMap((row, i) => (data[i] ? { job, row, failed: false, data: data[i] } : []));
-    if (outputs.length > 0) await query(sql`${createOutputInsert(outputs)} on conflict do nothing`);
-    const parts = gaps.map(({ from, to }) => createPart('map', from, to, 0));
-    const open = parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
-    if (open.length > 0) await query(createOpenInsert(open));
-    await referToObjects(query, job, request.objects);
-    if (inDoubt !== undefined) {
-      const { spec } = requireRow(request.job, await findRecord(query, request.job));
-      await query(sql`update jobs set spec = ${JSON.stringify({ ...spec, inDoubt })} where no = ${job.no}`);
-    }
-    const { cut, kept } = totals ?? job;
-    await query(sql`update jobs set cut = ${cut}, kept = ${kept}, touched_at = ${nowMs} where no = ${job.no}`);
-    return {};
-  });
-};
-
-export const sealJob: StoreOperation<'sealJob'> = (db, request) =>
-  db.runTransaction(async (query) => {
-    const job = await lockJob(query, request.job, 'update');
-    const decision = decideSeal(job, request);
-    if (decision === 'seal') {
-      await seal(query, job);
-      await query(sql`update jobs set touched_at = ${nowMs} where no = ${job.no}`);
-      if (request.digest !== undefined) await sealKey(query, request.job, request.digest);
-    }
-    const record = await findRecord(query, request.job);
-    return { outcome: decision === 'seal' ? 'sealed' : decision, ...(record && { job: record }) };
-  });
-
-/** Makes the items final and starts the job. The caller must hold the lock on the job's row. */
-export async function seal(query: Query, job: FactsRow): Promise<void> {
-  await query(sql`update jobs set sealed = true, state = 'running' where no = ${job.no}`);
-  await query(createEventInsert(job.id, [createStateEvent(job.id, job.now, 'running', job.generation)]));
-}
-
-export const restartSplit: StoreOperation<'restartSplit'> = (db, { attempt, reason }) =>
-  db.runTransaction(async (query) => {
-    const job = await lockJob(query, attempt.job, 'update');
-    return restart(query, job, attempt, reason);
-  });
-
-/**
- * Starts a new generation of a job's items. Deletes the items, parts and output of the job, and creates a new `split` part. The caller must
- * have locked the job's row for update.
- */
-export async function restart(
-  query: Query,
-  job: FactsRow,
-  attempt: StoreRequest<'restartSplit'>['attempt'],
-  reason: string,
-): StoreReply<'restartSplit'> {
-  const part = await openPartOfAttempt(query, job.no, attempt);
-  const decision = decideRestart(job, part, attempt.attempt, attempt.generation);
-  if (decision.outcome !== 'restarted') return { outcome: decision.outcome };
-  const { generation, part: split } = decision;
-  for (const table of ['open_parts', 'parts', 'outputs', 'staged_outputs', 'blocks'])
-    await query(sql`delete from ${raw(table)} where job_no = ${job.no}`);
-  await query(
-    sql`update jobs set generation = ${generation}, state = 'splitting', sealed = false, items = 0, cut = 0 where no = ${job.no}`,
-  );
-  await query(createOpenInsert([openJson(createPartKey(job.no, generation, split), split)]));
-  const restarted = createStateEvent(job.id, job.now, 'splitting', generation);
-  const note = { event: 'note' as const, job: job.id, at: job.now, message: formatRestartNote(generation, reason) };
-  await query(createEventInsert(job.id, [note, restarted]));
-  return { outcome: 'restarted', generation };
 }

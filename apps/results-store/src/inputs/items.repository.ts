@@ -1,14 +1,15 @@
-import { limits } from '@das/contracts';
-import { type ItemBlock, pages, takeItemsPage } from '@das/store-core';
+import { type ReplyOf, type RequestOf, limits, type listBlocks, type readBlob, type readItems } from '@das/contracts';
+import { type ItemBlock, type WithRaw, pages, takeItemsPage } from '@das/store-core';
+import { Injectable } from '@nestjs/common';
 import { MoreThan } from 'typeorm';
-import type { Database } from '../database/database.service.js';
-import { BlockEntity } from '../entities.js';
-import { inline, sql } from '../database/sql.js';
-import { BlockCache } from './block-cache.js';
-import { findJob } from '../jobs/job-rows.js';
 import { decompress } from '../database/compression.js';
-import type { StoreOperation, StoreReply, StoreRequest } from '../operations/operation.js';
+import { Database } from '../database/database.service.js';
+import { inline, sql } from '../database/sql.js';
+import { findJob } from '../jobs/job-rows.js';
 import { findInput } from '../jobs/retries.js';
+import { BlobEntity } from '../objects/blob.entity.js';
+import { BlockCache } from './block-cache.js';
+import { BlockEntity } from './block.entity.js';
 
 /** Maximum number of blocks that are read for one page of items. Each block of an open job may contain only one small item. */
 const blocksPerReadMax = 500;
@@ -23,25 +24,61 @@ interface HeadRow {
   readonly bytes: number;
 }
 
-/** Returns a handler for `readItems`, with a cache of its own. */
-export function createItemReader(): StoreOperation<'readItems'> {
-  const cache = new BlockCache();
-  const searches = new Map<string, Promise<HeadRow[]>>();
-  // Small parts that start together usually lie in one block, so one search finds it for all.
-  const search = async (db: Database, request: StoreRequest<'readItems'>): Promise<HeadRow[]> => {
+/** Reads the items and the script of a job. */
+@Injectable()
+export class ItemsRepository {
+  readonly #cache = new BlockCache();
+  readonly #searches = new Map<string, Promise<HeadRow[]>>();
+
+  constructor(private readonly db: Database) {}
+
+  /** Reads one chunk of a script. */
+  async readBlob({ digest, chunk }: RequestOf<typeof readBlob>): Promise<WithRaw<ReplyOf<typeof readBlob>>> {
+    const [chunks, blob] = await this.db.useEntities(async (entities) => [
+      await entities.countBy(BlobEntity, { digest }),
+      await entities.findOneBy(BlobEntity, { digest, chunk }),
+    ]);
+    return { body: { found: blob !== null, chunks }, raw: blob === null ? new Uint8Array() : await decompress(blob) };
+  }
+
+  async listBlocks({ job: id, generation, after }: RequestOf<typeof listBlocks>): Promise<ReplyOf<typeof listBlocks>> {
+    const job = await findJob(this.db.query, id);
+    const input = await findInput(this.db.query, job);
+    const rows = await this.db.useEntities((entities) =>
+      entities.find(BlockEntity, {
+        select: { no: true, from_item: true, to_item: true, digest: true, bytes: true },
+        where: {
+          job_no: input.no,
+          generation: generation === job.generation ? input.generation : 0,
+          no: MoreThan(after),
+        },
+        order: { no: 'ASC' },
+        take: pages.blocksMax + 1,
+      }),
+    );
+    const blocks = rows.map(({ no, from_item: from, to_item: to, digest, bytes }) => ({ no, from, to, digest, bytes }));
+    return { blocks: blocks.slice(0, pages.blocksMax), more: blocks.length > pages.blocksMax };
+  }
+
+  async readItems(request: RequestOf<typeof readItems>): Promise<WithRaw<ReplyOf<typeof readItems>>> {
+    return readPage(this.db, this.#cache, request, await this.#search(request));
+  }
+
+  /** Small parts that start together usually lie in one block, so one search finds it for all. */
+  async #search(request: RequestOf<typeof readItems>): Promise<HeadRow[]> {
     const key = `${request.job} ${request.generation}`;
-    const running = searches.get(key);
+    const running = this.#searches.get(key);
     if (running === undefined) {
-      searches.set(key, findHeads(db, request));
-      return searches.get(key)!.finally(() => searches.delete(key));
+      const search = findHeads(this.db, request);
+      this.#searches.set(key, search);
+      return search.finally(() => this.#searches.delete(key));
     }
     const found = (await running.catch(() => [])).find(({ from, to }) => from <= request.from && request.to <= to);
-    return found ? [found] : findHeads(db, request);
-  };
-  return async (db, request) => readPage(db, cache, request, await search(db, request));
+    return found ? [found] : findHeads(this.db, request);
+  }
 }
 
-function findHeads(db: Database, request: StoreRequest<'readItems'>): Promise<HeadRow[]> {
+function findHeads(db: Database, request: RequestOf<typeof readItems>): Promise<HeadRow[]> {
   const { from, to, generation } = request;
   const ofInput = sql`job_no = input.no and generation = input.generation`;
   return db.query<HeadRow>(
@@ -57,9 +94,9 @@ function findHeads(db: Database, request: StoreRequest<'readItems'>): Promise<He
 async function readPage(
   db: Database,
   cache: BlockCache,
-  { job, from, to }: StoreRequest<'readItems'>,
+  { job, from, to }: RequestOf<typeof readItems>,
   heads: readonly HeadRow[],
-): StoreReply<'readItems'> {
+): Promise<WithRaw<ReplyOf<typeof readItems>>> {
   if (heads.length === 0) await findJob(db.query, job);
   // The first block does not count, because most of its items may come before `from`.
   let bytes = -(heads[0]?.bytes ?? 0);
@@ -91,22 +128,3 @@ async function withBytes(db: Database, cache: BlockCache, heads: readonly HeadRo
     return bytes ? [{ from, to, bytes }] : [];
   });
 }
-
-export const listBlocks: StoreOperation<'listBlocks'> = async (db, { job: id, generation, after }) => {
-  const job = await findJob(db.query, id);
-  const input = await findInput(db.query, job);
-  const rows = await db.useEntities((entities) =>
-    entities.find(BlockEntity, {
-      select: { no: true, from_item: true, to_item: true, digest: true, bytes: true },
-      where: {
-        job_no: input.no,
-        generation: generation === job.generation ? input.generation : 0,
-        no: MoreThan(after),
-      },
-      order: { no: 'ASC' },
-      take: pages.blocksMax + 1,
-    }),
-  );
-  const blocks = rows.map(({ no, from_item: from, to_item: to, digest, bytes }) => ({ no, from, to, digest, bytes }));
-  return { blocks: blocks.slice(0, pages.blocksMax), more: blocks.length > pages.blocksMax };
-};

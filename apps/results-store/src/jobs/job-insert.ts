@@ -1,19 +1,13 @@
-import { type BlockHead, type JobSpec, getOwner, limits } from '@das/contracts';
+import { type BlockHead, type JobSpec, type RequestOf, type createJob, getOwner, limits } from '@das/contracts';
 import { findOnlyPart, type getFirstState, getOpenFacts } from '@das/store-core';
-import { type Sql, empty, inline, sql } from '../database/sql.js';
 import { encodePartKind } from '../database/codes.js';
-import { toColumnText, toFolderDigest } from './job-rows.js';
 import { compress } from '../database/compression.js';
-import type { StoreRequest } from '../operations/operation.js';
+import { type Sql, empty, inline, sql } from '../database/sql.js';
+import { currentTermSql } from '../terms/term-rows.js';
+import { toColumnText, toFolderDigest } from './job-rows.js';
 
-type Request = StoreRequest<'createJob'>;
+type Request = RequestOf<typeof createJob>;
 type First = ReturnType<typeof getFirstState>;
-
-/**
- * SQL expression for the current term. A leader's writes read the term with a lock. This statement needs no lock, because no leader knows
- * the new job before the statement has ended.
- */
-export const currentTerm = sql`(select term from leadership_term where id = 1)`;
 const chunkBytes = inline(limits.pageBytesMax);
 
 /**
@@ -34,7 +28,7 @@ export async function createJobInsert(request: Request, first: First, raw: Uint8
     sql`part as (
     insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
     select no, 1, ${encodePartKind(only)}, 0, 1, 0,
-      json_build_array(json_build_array(1, ${startOn}::text, ${currentTerm}, created_at))::text, '' from job),`;
+      json_build_array(json_build_array(1, ${startOn}::text, ${currentTermSql}, created_at))::text, '' from job),`;
   return sql`with ${takeKey ?? empty}
     job as (${insertJob(spec, first, only ? first.items : 0)} ${key ? sql`from key` : empty}
       on conflict (id) do nothing returning no, id, state, code, items, created_at),
@@ -42,7 +36,7 @@ export async function createJobInsert(request: Request, first: First, raw: Uint8
     objects as (insert into job_objects (job_no, sha256) select distinct no, unnest(${objects}::text[]) from job),
     event as (insert into events (job, kind, event)
       select id, 'state', json_build_object('event', 'state', 'job', id, 'at', created_at, 'state', state, 'generation', 1) from job)
-    select no, created_at, ${currentTerm} as term from job`;
+    select no, created_at, ${currentTermSql} as term from job`;
 }
 
 function insertJob(spec: JobSpec, { state, sealed, items }: First, cut: number): Sql {

@@ -12,13 +12,13 @@ import {
   jobRecordSchema,
   weakSandboxSchema,
 } from '@das/contracts';
+import { type JobId, getErrorMessage } from '@das/kernel';
 import { compileIfHot } from '@das/messaging';
 import { type JobFacts, getAge, getOverdue } from '@das/store-core';
-import { type JobId, getErrorMessage } from '@das/kernel';
-import { encodePartKind, encodeEndedState } from '../database/codes.js';
-import type { WriteAtCommit, Query } from '../database/database.service.js';
-import type { JobEntity } from '../entities.js';
+import { encodeEndedState, encodePartKind } from '../database/codes.js';
+import type { Query, WriteAtCommit } from '../database/database.service.js';
 import { type Sql, inline, nowMs, raw, sql } from '../database/sql.js';
+import type { JobEntity } from './job.entity.js';
 import { toUnreadableRecord } from './unreadable-job.js';
 
 /** Replaces NUL, the only character that a text column cannot contain. */

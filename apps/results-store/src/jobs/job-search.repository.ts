@@ -1,13 +1,22 @@
-import { type StoredRow, formatJobCursor, parseJobCursor, rowLimits } from '@das/contracts';
+import {
+  type ReplyOf,
+  type RequestOf,
+  type StoredRow,
+  formatJobCursor,
+  type listJobRows,
+  parseJobCursor,
+  rowLimits,
+  type summarizeJobs,
+} from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { toShownCounts } from '@das/store-core';
+import { Injectable } from '@nestjs/common';
 import type { ObjectLiteral, SelectQueryBuilder } from 'typeorm';
-import type { Database } from '../database/database.service.js';
-import { JobEntity } from '../entities.js';
-import { type Sql, inline, nowMs, sql, toSubquery } from '../database/sql.js';
 import { encodeEndedState, encodeOutputKind } from '../database/codes.js';
+import { Database } from '../database/database.service.js';
+import { type Sql, inline, nowMs, sql, toSubquery } from '../database/sql.js';
 import { type SumsRow, sumsColumns, sumsJoin, toColumnText, toJobSums } from './job-rows.js';
-import type { StoreOperation, StoreRequest } from '../operations/operation.js';
+import { JobEntity } from './job.entity.js';
 
 /**
  * Number of jobs that one statement searches. After each statement, the search stops if it has taken too long or has searched too many
@@ -44,8 +53,70 @@ interface Position {
 }
 
 type Builder = SelectQueryBuilder<ObjectLiteral>;
-type Request = StoreRequest<'listJobRows'>;
+type Request = RequestOf<typeof listJobRows>;
 type Filter = ReturnType<typeof toFilter>;
+
+/** Searches and counts jobs for the dashboard. */
+@Injectable()
+export class JobSearchRepository {
+  constructor(private readonly db: Database) {}
+
+  /** Lists jobs, newest first. Searches the jobs in chunks, until it has enough rows or reaches a limit of {@link rowLimits}. */
+  async listJobRows(request: RequestOf<typeof listJobRows>): Promise<ReplyOf<typeof listJobRows>> {
+    const { limit } = request;
+    const began = await readClock(this.db);
+    if (request.lastEnded === true) return { rows: (await findLastEnded(this.db, limit)).map(toRow), now: began };
+    const filter = toFilter(request);
+    const rows: Row[] = [];
+    let position: Position | undefined = findStart(request);
+    let isStopped = false;
+    for (let searched = chunkJobs; position && !isStopped; searched += chunkJobs) {
+      const jobs = selectMatching(this.db, position, filter);
+      rows.push(
+        ...(await this.db.query<Row>(selectRows(jobs, limit + 1 - rows.length, sql`j.created_at desc, j.id desc`))),
+      );
+      if (rows.length > limit) break;
+      position = await findChunkEnd(this.db, position, filter);
+      isStopped =
+        position !== undefined &&
+        (searched >= rowLimits.searchedJobsMax || (await readClock(this.db)) - began >= rowLimits.searchMsMax);
+    }
+    const last = rows.length > limit ? toPosition(rows[limit - 1]) : position;
+    return {
+      rows: rows.slice(0, limit).map(toRow),
+      ...(last && { next: formatJobCursor(last.createdAt, last.job as JobId) }),
+      ...(isStopped && last && { searchedBack: last.createdAt }),
+      now: began,
+    };
+  }
+
+  /** Counts the jobs by state, and by the hour of their creation. */
+  async summarizeJobs({ hours, owner }: RequestOf<typeof summarizeJobs>): Promise<ReplyOf<typeof summarizeJobs>> {
+    const rows = await this.db.useEntities((entities) =>
+      entities
+        .createQueryBuilder(JobEntity, 'job')
+        .select(`created_at / ${hourMs}`, 'hour')
+        .addSelect(nowMs.text, 'now')
+        .addSelect('count(*) filter (where finished_at is null)', 'open')
+        .addSelect(endedStates.map((state) => `count(*) filter (where state = '${state}') as ${state}`))
+        .where('not is_sample')
+        .andWhere(owner === undefined ? 'true' : { owner })
+        .groupBy('hour')
+        .getRawMany<Counts & { hour: number; now: number }>(),
+    );
+    const sum = (key: keyof Counts): number => rows.reduce((all, row) => all + row[key], 0);
+    const byHour = new Map(rows.map((row) => [row.hour, row]));
+    const [{ now } = { now: 0 }] = rows;
+    const first = Math.floor(now / hourMs) - hours + 1;
+    return {
+      open: sum('open'),
+      succeeded: sum('succeeded'),
+      failed: sum('failed'),
+      cancelled: sum('cancelled'),
+      hours: rows.length === 0 ? [] : Array.from({ length: hours }, (_, i) => toHour(first + i, byHour.get(first + i))),
+    };
+  }
+}
 
 const newestFirst = { created_at: 'DESC', id: 'DESC' } as const;
 const selectJobs = (db: Database): Builder =>
@@ -93,33 +164,6 @@ function findLastEnded(db: Database, count: number): Promise<Row[]> {
   const jobs = selectJobs(db).andWhere('finished_at is not null').orderBy('finished_at', 'DESC');
   return db.query<Row>(selectRows(jobs, count, sql`j.finished_at desc`));
 }
-
-/** Lists jobs, newest first. Searches the jobs in chunks, until it has enough rows or reaches a limit of {@link rowLimits}. */
-export const listJobRows: StoreOperation<'listJobRows'> = async (db, request) => {
-  const { limit } = request;
-  const began = await readClock(db);
-  if (request.lastEnded === true) return { rows: (await findLastEnded(db, limit)).map(toRow), now: began };
-  const filter = toFilter(request);
-  const rows: Row[] = [];
-  let position: Position | undefined = findStart(request);
-  let isStopped = false;
-  for (let searched = chunkJobs; position && !isStopped; searched += chunkJobs) {
-    const jobs = selectMatching(db, position, filter);
-    rows.push(...(await db.query<Row>(selectRows(jobs, limit + 1 - rows.length, sql`j.created_at desc, j.id desc`))));
-    if (rows.length > limit) break;
-    position = await findChunkEnd(db, position, filter);
-    isStopped =
-      position !== undefined &&
-      (searched >= rowLimits.searchedJobsMax || (await readClock(db)) - began >= rowLimits.searchMsMax);
-  }
-  const last = rows.length > limit ? toPosition(rows[limit - 1]) : position;
-  return {
-    rows: rows.slice(0, limit).map(toRow),
-    ...(last && { next: formatJobCursor(last.createdAt, last.job as JobId) }),
-    ...(isStopped && last && { searchedBack: last.createdAt }),
-    now: began,
-  };
-};
 
 async function readClock(db: Database): Promise<number> {
   const [clock] = await db.query<{ now: number }>(sql`select ${nowMs} as now`);
@@ -186,33 +230,6 @@ interface Counts {
   readonly failed: number;
   readonly cancelled: number;
 }
-
-/** Counts the jobs by state, and by the hour of their creation. */
-export const summarizeJobs: StoreOperation<'summarizeJobs'> = async (db, { hours, owner }) => {
-  const rows = await db.useEntities((entities) =>
-    entities
-      .createQueryBuilder(JobEntity, 'job')
-      .select(`created_at / ${hourMs}`, 'hour')
-      .addSelect(nowMs.text, 'now')
-      .addSelect('count(*) filter (where finished_at is null)', 'open')
-      .addSelect(endedStates.map((state) => `count(*) filter (where state = '${state}') as ${state}`))
-      .where('not is_sample')
-      .andWhere(owner === undefined ? 'true' : { owner })
-      .groupBy('hour')
-      .getRawMany<Counts & { hour: number; now: number }>(),
-  );
-  const sum = (key: keyof Counts): number => rows.reduce((all, row) => all + row[key], 0);
-  const byHour = new Map(rows.map((row) => [row.hour, row]));
-  const [{ now } = { now: 0 }] = rows;
-  const first = Math.floor(now / hourMs) - hours + 1;
-  return {
-    open: sum('open'),
-    succeeded: sum('succeeded'),
-    failed: sum('failed'),
-    cancelled: sum('cancelled'),
-    hours: rows.length === 0 ? [] : Array.from({ length: hours }, (_, i) => toHour(first + i, byHour.get(first + i))),
-  };
-};
 
 const toHour = (hour: number, counts: Counts | undefined) => ({
   at: hour * hourMs,

@@ -1,10 +1,10 @@
 import { type Failure, type JobState, isJobEnded } from '@das/contracts';
 import type { PartTally } from '@das/store-core';
-import { encodePartKind, encodeEndedState } from '../database/codes.js';
-import type { WriteAtCommit, Query } from '../database/database.service.js';
+import { encodeEndedState, encodePartKind } from '../database/codes.js';
+import type { Query, WriteAtCommit } from '../database/database.service.js';
 import { inline, nowMs, sql } from '../database/sql.js';
-import { type FactsRow, failedItems, createStateEvent } from './job-rows.js';
 import { createEventInsert } from '../events/event-rows.js';
+import { type FactsRow, createStateEvent, failedItems } from './job-rows.js';
 
 const mapCode = inline(encodePartKind('map'));
 const failedCode = inline(encodeEndedState('failed'));
@@ -49,4 +49,10 @@ function endOpenParts(writeAtCommit: WriteAtCommit, job: FactsRow): void {
      insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure)
      select job_no, generation, kind, from_item, to_item, tries, attempts, ${cancelledCode}, 0, false, '' from gone`,
   );
+}
+
+/** Makes the items final and starts the job. The caller must hold the lock on the job's row. */
+export async function seal(query: Query, job: FactsRow): Promise<void> {
+  await query(sql`update jobs set sealed = true, state = 'running' where no = ${job.no}`);
+  await query(createEventInsert(job.id, [createStateEvent(job.id, job.now, 'running', job.generation)]));
 }

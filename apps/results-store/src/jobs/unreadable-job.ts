@@ -3,11 +3,11 @@ import {
   jobDefaults,
   jobSpecSchema,
   jobStateSchema,
-  softwareVersion,
   knowsOptions,
   listNewOptions,
+  softwareVersion,
 } from '@das/contracts';
-import type { JobEntity } from '../entities.js';
+import type { JobEntity } from './job.entity.js';
 
 type Columns = Pick<JobEntity, 'id' | 'name' | 'owner' | 'code' | 'created_at' | 'finished_at'> &
   Pick<JobRecord, 'state' | 'generation' | 'sealed' | 'items' | 'cut'>;

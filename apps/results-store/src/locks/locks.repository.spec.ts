@@ -2,16 +2,15 @@ import type { LockHolder } from '@das/contracts';
 import { Scenario } from '@das/store-core/testing/contract';
 import { Client } from 'pg';
 import { withRivalTransaction } from '../testing/concurrent-transaction.js';
-import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const postgres = storeDatabasePerTest();
 const client = (token: string): LockHolder => ({ kind: 'client', token });
 const ttlMs = 30_000;
 
 describe('two transactions that request the same lock', () => {
-  let store: PostgresResultStore;
-  let other: PostgresResultStore;
+  let store: TestStore;
+  let other: TestStore;
   let rival: Client;
   let observer: Client;
   beforeEach(async () => {

@@ -1,21 +1,22 @@
-import type { LockHolder } from '@das/contracts';
+import type { LockHolder, ReplyOf, RequestOf, acquireLock, releaseLock, renewLock } from '@das/contracts';
 import {
   type LockDecision,
   type StoredLock,
-  isAttemptLive,
   decideAcquire,
   decideRelease,
   decideRenew,
   getHolder,
+  isAttemptLive,
   isSameHolder,
 } from '@das/store-core';
+import { Injectable } from '@nestjs/common';
 import { Any, type EntityManager, LessThan } from 'typeorm';
-import type { Database, Query } from '../database/database.service.js';
-import { FenceFloorEntity, UserLockEntity } from '../entities.js';
-import { isOlderThan, nowMs, sql } from '../database/sql.js';
+import { Database, type Query } from '../database/database.service.js';
+import { isOlderThan, nowMs } from '../database/sql.js';
 import { findFacts } from '../jobs/job-rows.js';
-import type { StoreOperation, StoreRequest } from '../operations/operation.js';
+import { JobEntity } from '../jobs/job.entity.js';
 import { openPartOfAttempt } from '../parts/part-rows.js';
+import { FenceFloorEntity, UserLockEntity } from './lock.entity.js';
 
 interface Row extends UserLockEntity {
   /** Time on the clock of the database when the row was read (ms). */
@@ -29,26 +30,60 @@ const columns = `*, ${nowMs.text} as now`;
  */
 const unmade = 0;
 
-/** Acquires a lock for a client or an attempt. If the attempt ends at the same time, the next request takes over its lock. */
-export const acquireLock: StoreOperation<'acquireLock'> = (db, request) =>
-  db.changeEntities(async (entities, query) => {
-    // Check first, so that a rejected request does not create a row.
-    if (!(await isLive(query, request.holder))) return { outcome: 'staleAttempt' };
-    const seen = await readRow(entities, request.name);
-    const refused = seen && (await decide(entities, query, seen, request)).reply;
-    // Most requests come from clients that wait for the lock. These clients get their reply here, before the row is locked. So their
-    // transactions write no row, and cause no disk access on a server without a standby.
-    if (refused?.outcome === 'held') return refused;
-    const row = (await readRow(entities, request.name, 'pessimistic_write')) ?? (await makeRow(entities, request.name));
-    const jobOwner = await readJobOwner(query, request.holder);
-    return writeLock(entities, request.name, await decide(entities, query, row, request, jobOwner));
-  });
+/** Maximum number of lock names that one statement deletes. */
+const locksPerStatementMax = 5_000;
+/** Time after which an unused lock name is deleted (ms). The fencing token of a deleted name stays in the table `fence_floor`. */
+const keptMs = 3_600_000;
+
+/** Stores the locks of scripts and clients, with their fencing tokens. */
+@Injectable()
+export class LocksRepository {
+  constructor(private readonly db: Database) {}
+
+  /** Acquires a lock for a client or an attempt. If the attempt ends at the same time, the next request takes over its lock. */
+  acquireLock(request: RequestOf<typeof acquireLock>): Promise<ReplyOf<typeof acquireLock>> {
+    return this.db.changeEntities(async (entities, query) => {
+      // Check first, so that a rejected request does not create a row.
+      if (!(await isLive(query, request.holder))) return { outcome: 'staleAttempt' };
+      const seen = await readRow(entities, request.name);
+      const refused = seen && (await decide(entities, query, seen, request)).reply;
+      // Most requests come from clients that wait for the lock. These clients get their reply here, before the row is locked. So their
+      // transactions write no row, and cause no disk access on a server without a standby.
+      if (refused?.outcome === 'held') return refused;
+      const row =
+        (await readRow(entities, request.name, 'pessimistic_write')) ?? (await makeRow(entities, request.name));
+      const jobOwner = await readJobOwner(entities, request.holder);
+      return writeLock(entities, request.name, await decide(entities, query, row, request, jobOwner));
+    });
+  }
+
+  renewLock(request: RequestOf<typeof renewLock>): Promise<ReplyOf<typeof renewLock>> {
+    return this.db.changeEntities(async (entities, query) => {
+      const askerLive = await isLive(query, request.holder);
+      const row = await readRow(entities, request.name, 'pessimistic_write');
+      const decision = decideRenew(row && toStoredLock(row), request, askerLive, row?.now ?? 0);
+      return writeLock(entities, request.name, decision);
+    });
+  }
+
+  releaseLock(request: RequestOf<typeof releaseLock>): Promise<ReplyOf<typeof releaseLock>> {
+    return this.db.changeEntities(async (entities) => {
+      const row = await readRow(entities, request.name, 'pessimistic_write');
+      return writeLock(entities, request.name, decideRelease(row && toStoredLock(row), request, row?.now ?? 0));
+    });
+  }
+
+  /** Deletes lock names that were unused for an hour, until none is left or `stop` is aborted. Skips rows that are locked. */
+  async deleteIdleLocks(stop?: AbortSignal): Promise<void> {
+    while (stop?.aborted !== true && (await this.db.changeEntities(deleteSomeLocks)) === locksPerStatementMax);
+  }
+}
 
 async function decide(
   entities: EntityManager,
   query: Query,
   row: Row,
-  request: StoreRequest<'acquireLock'>,
+  request: RequestOf<typeof acquireLock>,
   jobOwner?: string,
 ): Promise<ReturnType<typeof decideAcquire>> {
   const { now } = row;
@@ -58,30 +93,6 @@ async function decide(
   const holderLive = isOther && (await isLive(query, holder));
   const floor = stored === undefined ? await readFenceFloor(entities) : 0;
   return decideAcquire({ stored, floor, request, askerLive: true, holderLive, jobOwner, now });
-}
-
-export const renewLock: StoreOperation<'renewLock'> = (db, request) =>
-  db.changeEntities(async (entities, query) => {
-    const askerLive = await isLive(query, request.holder);
-    const row = await readRow(entities, request.name, 'pessimistic_write');
-    const decision = decideRenew(row && toStoredLock(row), request, askerLive, row?.now ?? 0);
-    return writeLock(entities, request.name, decision);
-  });
-
-export const releaseLock: StoreOperation<'releaseLock'> = (db, request) =>
-  db.changeEntities(async (entities) => {
-    const row = await readRow(entities, request.name, 'pessimistic_write');
-    return writeLock(entities, request.name, decideRelease(row && toStoredLock(row), request, row?.now ?? 0));
-  });
-
-/** Maximum number of lock names that one statement deletes. */
-const locksPerStatementMax = 5_000;
-/** Time after which an unused lock name is deleted (ms). The fencing token of a deleted name stays in the table `fence_floor`. */
-const keptMs = 3_600_000;
-
-/** Deletes lock names that were unused for an hour, until none is left or `stop` is aborted. Skips rows that are locked. */
-export async function deleteIdleLocks(db: Database, stop?: AbortSignal): Promise<void> {
-  while (stop?.aborted !== true && (await db.changeEntities(deleteSomeLocks)) === locksPerStatementMax);
 }
 
 /** Returns the number of deleted names. Needs a transaction, so that others see the deletion and the new value of `fence_floor` together. */
@@ -141,7 +152,7 @@ async function isLive(query: Query, holder: LockHolder): Promise<boolean> {
   return job !== undefined && isAttemptLive(job, await openPartOfAttempt(query, job.no, holder), holder);
 }
 
-async function readJobOwner(query: Query, holder: LockHolder): Promise<string | undefined> {
+async function readJobOwner(entities: EntityManager, holder: LockHolder): Promise<string | undefined> {
   if (holder.kind === 'client') return undefined;
-  return (await query<{ owner: string }>(sql`select owner from jobs where id = ${holder.job}`))[0]?.owner;
+  return (await entities.findOne(JobEntity, { select: { no: true, owner: true }, where: { id: holder.job } }))?.owner;
 }

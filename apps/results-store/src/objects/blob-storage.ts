@@ -1,10 +1,11 @@
 import { Fault, limits } from '@das/contracts';
-import type { ObjectStorage } from '@das/objects';
 import { type Clock, formatBytes } from '@das/kernel';
-import type { Database } from '../database/database.service.js';
-import { BlobEntity, ObjectEntity } from '../entities.js';
-import { sql } from '../database/sql.js';
+import type { ObjectStorage } from '@das/objects';
 import { compress, decompress } from '../database/compression.js';
+import type { Database } from '../database/database.service.js';
+import { sql } from '../database/sql.js';
+import { BlobEntity } from './blob.entity.js';
+import { ObjectEntity } from './object.entity.js';
 
 /**
  * Interval at which the total size of all objects is read from the database (ms). Other instances store objects too, so this instance

@@ -1,8 +1,8 @@
 import type { StoredObject } from '@das/contracts';
 import { type ObjectStorage, isIntact } from '@das/objects';
 import type { Query } from '../database/database.service.js';
-import type { ObjectEntity } from '../entities.js';
 import { sql } from '../database/sql.js';
+import type { ObjectEntity } from './object.entity.js';
 
 /** The running checks. A large copy takes longer than a request, so the repetitions of the request share one check. */
 const checks = new Map<string, Promise<boolean>>();

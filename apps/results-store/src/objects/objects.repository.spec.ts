@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Scenario, encodeText } from '@das/store-core/testing/contract';
 import { Client } from 'pg';
-import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const hourMs = 3_600_000;
 const sha256 = createHash('sha256').update('x').digest('hex');
@@ -11,7 +10,7 @@ const { sql } = postgres;
 const past = `(extract(epoch from now()) * 1000)::bigint - ${25 * hourMs}`;
 
 describe('objects in Postgres', () => {
-  let store: PostgresResultStore;
+  let store: TestStore;
   beforeEach(async () => (store = await testStore(postgres.url)));
   afterEach(() => store.close());
 

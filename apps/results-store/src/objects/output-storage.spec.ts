@@ -7,8 +7,7 @@ import type { JobId } from '@das/kernel';
 import { type AskStore, FolderObjectStorage, ObjectClient, OutputStorage, type WritePage } from '@das/objects';
 import { Scenario } from '@das/store-core/testing/contract';
 import { createTestFolder } from '@das/testing/folder';
-import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const page = limits.pageBytesMax;
 const postgres = storeDatabasePerTest();
@@ -24,7 +23,7 @@ const describeBytes = (bytes: Buffer) => ({
   crc32: crc32(bytes),
 });
 
-let store: PostgresResultStore;
+let store: TestStore;
 let outputs: OutputStorage;
 let folder: string;
 let job: JobId;

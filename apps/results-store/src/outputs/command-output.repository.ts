@@ -1,46 +1,22 @@
-import { type CommandRun, limits } from '@das/contracts';
-import { toCommandRun } from '@das/store-core';
-import type { JobEntity } from '../entities.js';
-import { type Sql, inline, nowMs, sql } from '../database/sql.js';
+import {
+  type CommandRun,
+  type ReplyOf,
+  type RequestOf,
+  type appendCommandOutput,
+  limits,
+  type readCommandOutput,
+} from '@das/contracts';
+import { type WithRaw, toCommandRun } from '@das/store-core';
+import { Injectable } from '@nestjs/common';
 import { encodeOutputKind } from '../database/codes.js';
-import { requireRow } from '../jobs/job-rows.js';
 import { compress, decompress } from '../database/compression.js';
-import type { StoreOperation } from '../operations/operation.js';
+import { Database } from '../database/database.service.js';
+import { type Sql, inline, nowMs, sql } from '../database/sql.js';
+import { requireRow } from '../jobs/job-rows.js';
+import type { JobEntity } from '../jobs/job.entity.js';
 
 const kind = inline(encodeOutputKind('command'));
 const pageBytesMax = inline(limits.pageBytesMax);
-
-/*
- * Output of commands is stored in the table `outputs`. `from_item` is the number of bytes that the command wrote before this row, and
- * `to_item` is the number of those bytes that went to the standard output. So a reader can start at any byte, counted over both streams or
- * within one of them.
- */
-
-export const appendCommandOutput: StoreOperation<'appendCommandOutput'> = async (
-  db,
-  { job, from, stdoutBytes, run },
-  raw,
-) => {
-  const { compressed, data } = await compress(raw);
-  return db.runTransaction(async (query) => {
-    const [found] = await query<{ no: number; generation: number; now: number }>(
-      sql`select no, generation, ${nowMs} as now from jobs where id = ${job} for key share`,
-    );
-    if (found === undefined) return { outcome: 'jobDeleted' };
-    if (raw.length > 0)
-      await query(
-        sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, failed, data)
-         values (${found.no}, ${found.generation}, ${kind}, 0, ${from}, ${stdoutBytes}, 0, ${raw.length}, ${compressed}, false,
-           ${Buffer.from(data.buffer, data.byteOffset, data.length)}) on conflict do nothing`,
-      );
-    // A repeated request can arrive after newer ones. It must not replace the result of the command.
-    if (run !== undefined)
-      await query(
-        sql`update jobs set command = ${toCommandRun(run, found.now)} where no = ${found.no} and command->'endedAt' is null`,
-      );
-    return { outcome: 'stored' };
-  });
-};
 
 interface OutputRow extends Pick<JobEntity, 'state' | 'finished_at'> {
   readonly command: CommandRun | Record<string, never> | null;
@@ -75,20 +51,59 @@ const selectRows = (job: string, position: Sql, from: number): Sql => sql`
     where filled - bytes <= ${pageBytesMax}) as page on true
   where j.id = ${job} order by "from"`;
 
-export const readCommandOutput: StoreOperation<'readCommandOutput'> = async (db, { job, from, stream }) => {
-  const found = await db.query<OutputRow>(selectRows(job, positions[stream ?? 'both'], from));
-  const { state, finished_at: endedAt, command, now } = requireRow(job, found[0]);
-  const rows = found.filter((row) => row.from !== null);
-  const page = rows.slice(0, rowsMax).filter(({ filled }, i) => i === 0 || filled <= limits.pageBytesMax);
-  return {
-    body: {
-      from: page[0]?.from ?? 0,
-      stdoutBytes: page[0]?.stdoutBytes ?? 0,
-      more: page.length < rows.length,
-      state: state as never,
-      ...(command !== null && 'startedAt' in command && { run: command as CommandRun }),
-      ...(endedAt !== null && { endedAgoMs: Math.max(0, now - endedAt) }),
-    },
-    raw: Buffer.concat(await Promise.all(page.map(decompress))),
-  };
-};
+/**
+ * Output of commands is stored in the table `outputs`. `from_item` is the number of bytes that the command wrote before this row, and
+ * `to_item` is the number of those bytes that went to the standard output. So a reader can start at any byte, counted over both streams or
+ * within one of them.
+ */
+@Injectable()
+export class CommandOutputRepository {
+  constructor(private readonly db: Database) {}
+
+  async appendCommandOutput(
+    { job, from, stdoutBytes, run }: RequestOf<typeof appendCommandOutput>,
+    raw: Uint8Array,
+  ): Promise<ReplyOf<typeof appendCommandOutput>> {
+    const { compressed, data } = await compress(raw);
+    return this.db.runTransaction(async (query) => {
+      const [found] = await query<{ no: number; generation: number; now: number }>(
+        sql`select no, generation, ${nowMs} as now from jobs where id = ${job} for key share`,
+      );
+      if (found === undefined) return { outcome: 'jobDeleted' };
+      if (raw.length > 0)
+        await query(
+          sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, failed, data)
+         values (${found.no}, ${found.generation}, ${kind}, 0, ${from}, ${stdoutBytes}, 0, ${raw.length}, ${compressed}, false,
+           ${Buffer.from(data.buffer, data.byteOffset, data.length)}) on conflict do nothing`,
+        );
+      // A repeated request can arrive after newer ones. It must not replace the result of the command.
+      if (run !== undefined)
+        await query(
+          sql`update jobs set command = ${toCommandRun(run, found.now)} where no = ${found.no} and command->'endedAt' is null`,
+        );
+      return { outcome: 'stored' };
+    });
+  }
+
+  async readCommandOutput({
+    job,
+    from,
+    stream,
+  }: RequestOf<typeof readCommandOutput>): Promise<WithRaw<ReplyOf<typeof readCommandOutput>>> {
+    const found = await this.db.query<OutputRow>(selectRows(job, positions[stream ?? 'both'], from));
+    const { state, finished_at: endedAt, command, now } = requireRow(job, found[0]);
+    const rows = found.filter((row) => row.from !== null);
+    const page = rows.slice(0, rowsMax).filter(({ filled }, i) => i === 0 || filled <= limits.pageBytesMax);
+    return {
+      body: {
+        from: page[0]?.from ?? 0,
+        stdoutBytes: page[0]?.stdoutBytes ?? 0,
+        more: page.length < rows.length,
+        state: state as never,
+        ...(command !== null && 'startedAt' in command && { run: command as CommandRun }),
+        ...(endedAt !== null && { endedAgoMs: Math.max(0, now - endedAt) }),
+      },
+      raw: Buffer.concat(await Promise.all(page.map(decompress))),
+    };
+  }
+}

@@ -2,7 +2,7 @@ import { parseJobId } from '@das/kernel';
 import type { Database } from '../database/database.service.js';
 import { type Sql, raw, toPrepared } from '../database/sql.js';
 import { openTestDatabase, storeDatabasePerTest } from '../testing/test-store.js';
-import { readOutput } from './outputs.repository.js';
+import { OutputsRepository } from './outputs.repository.js';
 
 const database = storeDatabasePerTest();
 
@@ -20,7 +20,9 @@ it('finds the next commits with their index, also in the plan for an empty table
       });
     const after = { commit: 2, from: -1, seq: 0 };
     const request = { job: parseJobId('j-1'), kind: 'map' as const, bucket: 0, skipFailed: false, after };
-    await expect(readOutput({ query: explain } as unknown as Database, request)).rejects.toThrow('j-1');
+    await expect(new OutputsRepository({ query: explain } as unknown as Database).readOutput(request)).rejects.toThrow(
+      'j-1',
+    );
     expect(plan).toMatch(/Index Scan using outputs_commits.*Index Cond.*ROW\(commit_no, from_item, seq\) >/);
   } finally {
     await dataSource.destroy();

@@ -1,12 +1,12 @@
-import { isOutputOfItems, limits } from '@das/contracts';
-import { type RowPosition, type StoredOutputRow, takeOutputPage } from '@das/store-core';
-import { encodeOutputKind, outputKinds, decodeCode } from '../database/codes.js';
-import { waitForStandbySql } from '../database/database.service.js';
-import type { JobEntity } from '../entities.js';
-import { type Sql, empty, inline, nowMs, sql } from '../database/sql.js';
+import { type ReplyOf, type RequestOf, isOutputOfItems, limits, type readOutput } from '@das/contracts';
+import { type RowPosition, type StoredOutputRow, type WithRaw, takeOutputPage } from '@das/store-core';
+import { Injectable } from '@nestjs/common';
+import { decodeCode, encodeOutputKind, outputKinds } from '../database/codes.js';
 import { decompress } from '../database/compression.js';
+import { Database, waitForStandbySql } from '../database/database.service.js';
+import { type Sql, empty, inline, nowMs, sql } from '../database/sql.js';
 import { type FactsRow, requireRow } from '../jobs/job-rows.js';
-import type { StoreOperation } from '../operations/operation.js';
+import type { JobEntity } from '../jobs/job.entity.js';
 
 interface OutputRecord {
   readonly kind: number;
@@ -85,49 +85,55 @@ function selectRowsByCommit(commit: number, { from, seq }: RowPosition): Sql {
 }
 const rowColumns = sql`kind, bucket, from_item, to_item, seq, bytes, failed, compressed, data`;
 
-export const readOutput: StoreOperation<'readOutput'> = async (db, request) => {
-  const commit = request.after?.commit;
-  const byCommit = commit !== undefined;
-  // With `contiguousFrom`, the statement must also return the rows of failed items, because a missing row looks like a gap. `takeOutputPage`
-  // removes these rows later.
-  const inSql = request.skipFailed && request.contiguousFrom === undefined;
-  let isContinued = byCommit;
-  let after = request.after ?? { from: -1, seq: 0 };
-  for (;;) {
-    const isWanted = sql`kind = ${encodeOutputKind(request.kind)} and bucket = ${request.bucket} and (from_item, seq) > (${after.from}, ${after.seq})`;
-    const source = byCommit
-      ? selectRowsByCommit(commit, after)
-      : isContinued
-        ? selectAllRows(isWanted)
-        : selectOwnRows(isWanted);
-    const found: FoundOutput[] = await db.query(
-      createOutputSql(request.job, inSql, request.skipFailed && !inSql, source, byCommit),
-    );
-    const { state, generation, results_of: earlier } = requireRow(request.job, found[0]);
-    if (earlier !== null && isOutputOfItems(request) && !isContinued) {
-      isContinued = true;
-      continue;
+/** Reads the committed output of a job in pages. */
+@Injectable()
+export class OutputsRepository {
+  constructor(private readonly db: Database) {}
+
+  async readOutput(request: RequestOf<typeof readOutput>): Promise<WithRaw<ReplyOf<typeof readOutput>>> {
+    const commit = request.after?.commit;
+    const byCommit = commit !== undefined;
+    // With `contiguousFrom`, the statement must also return the rows of failed items, because a missing row looks like a gap. `takeOutputPage`
+    // removes these rows later.
+    const inSql = request.skipFailed && request.contiguousFrom === undefined;
+    let isContinued = byCommit;
+    let after = request.after ?? { from: -1, seq: 0 };
+    for (;;) {
+      const isWanted = sql`kind = ${encodeOutputKind(request.kind)} and bucket = ${request.bucket} and (from_item, seq) > (${after.from}, ${after.seq})`;
+      const source = byCommit
+        ? selectRowsByCommit(commit, after)
+        : isContinued
+          ? selectAllRows(isWanted)
+          : selectOwnRows(isWanted);
+      const found: FoundOutput[] = await this.db.query(
+        createOutputSql(request.job, inSql, request.skipFailed && !inSql, source, byCommit),
+      );
+      const { state, generation, results_of: earlier } = requireRow(request.job, found[0]);
+      if (earlier !== null && isOutputOfItems(request) && !isContinued) {
+        isContinued = true;
+        continue;
+      }
+      const rows = found.filter((row) => row.from !== null);
+      const all = rows.length < rowsPerReadMax && (rows.at(-1)?.filled ?? 0) <= limits.pageBytesMax;
+      const page = takeOutputPage(rows.map(decodeOutput), { ...request, after }, all, limits.pageBytesMax);
+      if (page.rows.length === 0 && page.more && page.scanned) {
+        after = page.scanned;
+        if (request.contiguousFrom !== undefined)
+          request = { ...request, contiguousFrom: Math.max(request.contiguousFrom, page.scanned.to) };
+        continue;
+      }
+      return {
+        body: {
+          rows: page.rows.map((row) => ({ ...toStoredRow(row), ...(byCommit && { commit: row.commit }) })),
+          more: page.more,
+          state,
+          generation,
+        },
+        raw: await decompressRows(page.rows),
+      };
     }
-    const rows = found.filter((row) => row.from !== null);
-    const all = rows.length < rowsPerReadMax && (rows.at(-1)?.filled ?? 0) <= limits.pageBytesMax;
-    const page = takeOutputPage(rows.map(decodeOutput), { ...request, after }, all, limits.pageBytesMax);
-    if (page.rows.length === 0 && page.more && page.scanned) {
-      after = page.scanned;
-      if (request.contiguousFrom !== undefined)
-        request = { ...request, contiguousFrom: Math.max(request.contiguousFrom, page.scanned.to) };
-      continue;
-    }
-    return {
-      body: {
-        rows: page.rows.map((row) => ({ ...toStoredRow(row), ...(byCommit && { commit: row.commit }) })),
-        more: page.more,
-        state,
-        generation,
-      },
-      raw: await decompressRows(page.rows),
-    };
   }
-};
+}
 
 type HeadedOutput = StoredOutputRow & { readonly compressed: boolean; readonly data: Buffer };
 

@@ -1,36 +1,37 @@
 import { type AttemptRef, Fault } from '@das/contracts';
-import {
-  toStoreFault,
-  decideCommit,
-  isSameCommit,
-  type RepeatedCommit,
-  hasEndedJob,
-  toOpenPart,
-  sliceRows,
-} from '@das/store-core';
 import type { JobId, PartId } from '@das/kernel';
-import type { Database, WriteAtCommit, Query } from '../database/database.service.js';
-import { sql } from '../database/sql.js';
-import { type NewOutput, createOutputInsert } from '../outputs/output-rows.js';
+import {
+  type RepeatedCommit,
+  decideCommit,
+  hasEndedJob,
+  isSameCommit,
+  sliceRows,
+  toOpenPart,
+  toStoreFault,
+} from '@das/store-core';
 import { compress } from '../database/compression.js';
-import { restart, seal } from '../inputs/inputs.repository.js';
-import { CommitNumbers, endJobs, recordNodeWork, recordSandboxes } from './commit-jobs.js';
+import type { Database, Query, WriteAtCommit } from '../database/database.service.js';
+import { sql } from '../database/sql.js';
 import { type FactsRow, lockJobs } from '../jobs/job-rows.js';
+import { seal } from '../jobs/move-job.js';
+import { type NewOutput, createOutputInsert } from '../outputs/output-rows.js';
+import { CommitNumbers, endJobs, recordNodeWork, recordSandboxes } from './commit-jobs.js';
+import type { CommitOutcome, CommitReply, CommitRequest, CommitTask } from './commit-task.js';
 import {
   type FoundPart,
-  findOpenParts,
-  findEndedParts,
-  toPartKey,
-  createPartKey,
-  lockPartsOfAttempts,
-  openJson,
-  toEndedPartJson,
   createEndedInsert,
   createOpenDelete,
   createOpenInsert,
+  createPartKey,
+  findEndedParts,
+  findOpenParts,
+  lockPartsOfAttempts,
+  openJson,
+  toEndedPartJson,
+  toPartKey,
 } from './part-rows.js';
+import { restart } from './restart-split.js';
 import { commitStaged } from './staged-output.repository.js';
-import type { CommitRequest, CommitReply, CommitTask, CommitOutcome } from './commit-task.js';
 
 /**
  * Prepares a commit.

@@ -1,11 +1,11 @@
+import type { ReplyOf, RequestOf, commitPart } from '@das/contracts';
 import type { Committed } from '@das/store-core';
 import type { StoredBytes } from '../database/compression.js';
 import type { FactsRow } from '../jobs/job-rows.js';
-import type { StoreReply, StoreRequest } from '../operations/operation.js';
 import type { FoundPart } from './part-rows.js';
 
-export type CommitRequest = StoreRequest<'commitPart'>;
-export type CommitReply = Awaited<StoreReply<'commitPart'>>;
+export type CommitRequest = RequestOf<typeof commitPart>;
+export type CommitReply = ReplyOf<typeof commitPart>;
 
 /** One commit. Its rows are compressed before the transaction starts. */
 export interface CommitTask {

@@ -1,12 +1,11 @@
 import { Scenario, createLines, decodeText } from '@das/store-core/testing/contract';
 import { FakeClock, until } from '@das/testing';
 import pg from 'pg';
-import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const database = storeDatabasePerTest();
 const clock = new FakeClock();
-let store: PostgresResultStore;
+let store: TestStore;
 let scenario: Scenario;
 
 beforeEach(async () => {

@@ -1,8 +1,8 @@
-import { type StoredPart, createPart } from '@das/store-core';
 import { parseNodeId } from '@das/kernel';
-import type { PartEntity } from '../entities.js';
+import { type StoredPart, createPart } from '@das/store-core';
 import { ranMsMax } from '../database/codes.js';
 import { createPartKey, toEndedPart, toEndedPartJson } from './part-rows.js';
+import type { PartEntity } from './part.entity.js';
 
 describe('the times of the only attempt of a part', () => {
   it.each([

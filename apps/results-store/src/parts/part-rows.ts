@@ -1,21 +1,21 @@
 import { type AttemptRef, type Failure, type Pin, parsePartId } from '@das/contracts';
-import { type StoredAttempt, type StoredPart, createPart } from '@das/store-core';
 import type { NodeId, PartId } from '@das/kernel';
+import { type StoredAttempt, type StoredPart, createPart } from '@das/store-core';
 import {
-  parseAttempts,
-  formatAttempts,
-  encodePartKind,
-  partKinds,
+  decodeCode,
   decodeDuration,
   encodeDuration,
   encodeEndedState,
-  ranMsMax,
+  encodePartKind,
   endedPartStates,
-  decodeCode,
+  formatAttempts,
+  parseAttempts,
+  partKinds,
+  ranMsMax,
 } from '../database/codes.js';
 import type { Query } from '../database/database.service.js';
-import type { OpenPartEntity, PartEntity, PartKeyEntity } from '../entities.js';
 import { type Sql, sql, toTable } from '../database/sql.js';
+import type { OpenPartEntity, PartEntity, PartKeyEntity } from './part.entity.js';
 
 /** The primary key of a part's row. The names of the fields are short, because the statements below receive many keys as JSON. */
 export interface PartKey {

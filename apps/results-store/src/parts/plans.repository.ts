@@ -1,61 +1,71 @@
-import {
-  type SaveDecision,
-  type StoredPart,
-  decideAdvance,
-  decideCancel,
-  decideSave,
-  listOmitted,
-} from '@das/store-core';
-import { createCancelFailure } from '@das/contracts';
+import type { ReplyOf, RequestOf, advanceJob, savePlan } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
+import { type SaveDecision, type StoredPart, decideAdvance, decideSave, listOmitted } from '@das/store-core';
+import { Injectable } from '@nestjs/common';
 import { encodePartKind } from '../database/codes.js';
-import type { WriteAtCommit, Query } from '../database/database.service.js';
+import { Database, type Query, type WriteAtCommit } from '../database/database.service.js';
 import { sql, toTable } from '../database/sql.js';
 import { createFitUpsert } from '../jobs/job-node-rows.js';
-import { type FactsRow, findRecord, requireRow, lockJobs } from '../jobs/job-rows.js';
-import { moveJob, countParts, hasDoneItem } from '../jobs/move-job.js';
-import type { StoreOperation, StoreRequest } from '../operations/operation.js';
+import { type FactsRow, findRecord, lockJobs, requireRow } from '../jobs/job-rows.js';
+import { countParts, hasDoneItem, moveJob } from '../jobs/move-job.js';
+import { lockTerm } from '../terms/term-rows.js';
 import {
   type FoundPart,
   type PartKey,
-  findEndedParts,
-  toPartKey,
-  createPartKey,
-  lockOpenParts,
-  openJson,
   createOpenInsert,
   createOpenUpdate,
+  createPartKey,
+  findEndedParts,
+  lockOpenParts,
+  openJson,
+  toPartKey,
 } from './part-rows.js';
 
-/** Reads the term with a share lock. So the store cannot grant a newer term during a leader's write, only before or after it. */
-async function lockTerm(query: Query): Promise<number> {
-  const [row] = await query<{ term: number }>(sql`select term from leadership_term where id = 1 for share`);
-  return row?.term ?? 0;
+/** Stores the decisions of the leader: its parts and attempts, and the next state of a job. */
+@Injectable()
+export class PlansRepository {
+  constructor(private readonly db: Database) {}
+
+  savePlan(request: RequestOf<typeof savePlan>): Promise<ReplyOf<typeof savePlan>> {
+    return this.db.runTransaction(async (query, writeAtCommit) => {
+      const named = groupParts(request);
+      const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [...named.keys()], 'no key update')]);
+      if (term !== request.leaderRef.term) return { outcome: 'staleTerm', term, stale: [] };
+      const parts = await lockNamedParts(query, jobs, named);
+      const decided = [...named.keys()].map((id) => {
+        const job = jobs.get(id);
+        const mine = new Map(parts.get(job?.no ?? 0)?.map(({ part }) => [part.part, part]));
+        return { id, job, decision: decideSave({ id, job, parts: mine, request, now: job?.now ?? 0 }) };
+      });
+      const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
+      writeActs(writeAtCommit, writing);
+      const fits = (request.fits ?? []).flatMap(({ job, ...fit }) => {
+        const no = jobs.get(job)?.no;
+        return no === undefined ? [] : [{ no, ...fit }];
+      });
+      if (fits.length > 0) writeAtCommit(createFitUpsert(fits));
+      return { outcome: 'saved', term, ...listOmitted(decided) };
+    });
+  }
+
+  advanceJob(request: RequestOf<typeof advanceJob>): Promise<ReplyOf<typeof advanceJob>> {
+    return this.db.runTransaction(async (query, writeAtCommit) => {
+      const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [request.job], 'update')]);
+      if (term !== request.leaderRef.term) return { outcome: 'staleTerm' };
+      const job = requireRow(request.job, jobs.get(request.job));
+      const done = request.unlessDone === true && (await hasDoneItem(query, job));
+      const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request);
+      if (decided.to) moveJob(writeAtCommit, job, decided.to, decided.failure);
+      const rows = decided.parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
+      if (rows.length > 0) writeAtCommit(createOpenInsert(rows));
+      const record = await findRecord(query, request.job);
+      return { outcome: decided.outcome, ...(record && { job: record }) };
+    });
+  }
 }
 
-export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
-  db.runTransaction(async (query, writeAtCommit) => {
-    const named = groupParts(request);
-    const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [...named.keys()], 'no key update')]);
-    if (term !== request.leaderRef.term) return { outcome: 'staleTerm', term, stale: [] };
-    const parts = await loadParts(query, jobs, named);
-    const decided = [...named.keys()].map((id) => {
-      const job = jobs.get(id);
-      const mine = new Map(parts.get(job?.no ?? 0)?.map(({ part }) => [part.part, part]));
-      return { id, job, decision: decideSave({ id, job, parts: mine, request, now: job?.now ?? 0 }) };
-    });
-    const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
-    writeActs(writeAtCommit, writing);
-    const fits = (request.fits ?? []).flatMap(({ job, ...fit }) => {
-      const no = jobs.get(job)?.no;
-      return no === undefined ? [] : [{ no, ...fit }];
-    });
-    if (fits.length > 0) writeAtCommit(createFitUpsert(fits));
-    return { outcome: 'saved', term, ...listOmitted(decided) };
-  });
-
 /** Returns the parts that the request names, grouped by job. The value of each part is its generation. */
-function groupParts(request: StoreRequest<'savePlan'>): Map<JobId, Map<PartId, number>> {
+function groupParts(request: RequestOf<typeof savePlan>): Map<JobId, Map<PartId, number>> {
   const named = new Map<JobId, Map<PartId, number>>();
   const addJob = (job: JobId) => named.get(job) ?? named.set(job, new Map()).get(job);
   for (const { job } of [...request.cuts, ...(request.fits ?? [])]) addJob(job);
@@ -65,7 +75,7 @@ function groupParts(request: StoreRequest<'savePlan'>): Map<JobId, Map<PartId, n
 }
 
 /** Returns the parts by job. Locks the open parts. The ended parts need no lock, because they never change. */
-async function loadParts(
+async function lockNamedParts(
   query: Query,
   jobs: ReadonlyMap<JobId, FactsRow>,
   named: ReadonlyMap<JobId, ReadonlyMap<PartId, number>>,
@@ -109,29 +119,3 @@ function writeActs(writeAtCommit: WriteAtCommit, writing: readonly { job: FactsR
     'changesRows',
   );
 }
-
-export const advanceJob: StoreOperation<'advanceJob'> = (db, request) =>
-  db.runTransaction(async (query, writeAtCommit) => {
-    const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [request.job], 'update')]);
-    if (term !== request.leaderRef.term) return { outcome: 'staleTerm' };
-    const job = requireRow(request.job, jobs.get(request.job));
-    const done = request.unlessDone === true && (await hasDoneItem(query, job));
-    const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request);
-    if (decided.to) moveJob(writeAtCommit, job, decided.to, decided.failure);
-    const rows = decided.parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
-    if (rows.length > 0) writeAtCommit(createOpenInsert(rows));
-    const record = await findRecord(query, request.job);
-    return { outcome: decided.outcome, ...(record && { job: record }) };
-  });
-
-export const cancelJob: StoreOperation<'cancelJob'> = (db, { job: id, ...request }) =>
-  db.runTransaction(async (query, writeAtCommit) => {
-    const job = (await lockJobs(query, [id], 'update')).get(id);
-    if (job === undefined) return { outcome: 'unknown' };
-    const [before, { open }] = await Promise.all([findRecord(query, id), countParts(query, job)]);
-    const { outcome, spec } = decideCancel(before, open > 0, request);
-    if (spec !== undefined) writeAtCommit(sql`update jobs set spec = ${JSON.stringify(spec)} where no = ${job.no}`);
-    if (outcome === 'cancelled') moveJob(writeAtCommit, job, 'cancelled', createCancelFailure(request.reason));
-    const record = await findRecord(query, id);
-    return { outcome, ...(record && { job: record }) };
-  });

@@ -1,14 +1,22 @@
-import { type StoredPart, checkRows, mayCommit, pages, sliceRows, createStagedRowsFault } from '@das/store-core';
-import { type OutputRow, parsePartId, isJobEnded } from '@das/contracts';
+import {
+  type OutputRow,
+  type ReplyOf,
+  type RequestOf,
+  type commitPart,
+  isJobEnded,
+  parsePartId,
+  type stageOutput,
+} from '@das/contracts';
+import { type StoredPart, checkRows, createStagedRowsFault, mayCommit, pages, sliceRows } from '@das/store-core';
+import { Injectable } from '@nestjs/common';
 import { encodeOutputKind, encodePartKind } from '../database/codes.js';
-import type { Database, Query, WriteAtCommit } from '../database/database.service.js';
-import type { OpenPartEntity } from '../entities.js';
-import { type Sql, sql } from '../database/sql.js';
-import { selectCommitNumber } from '../outputs/output-rows.js';
 import { type StoredBytes, compress } from '../database/compression.js';
+import { Database, type Query, type WriteAtCommit } from '../database/database.service.js';
+import { type Sql, sql } from '../database/sql.js';
 import { type FactsRow, lockJob } from '../jobs/job-rows.js';
-import type { StoreOperation, StoreRequest } from '../operations/operation.js';
-import { toPartKey, lockOpenParts, openPart } from './part-rows.js';
+import { selectCommitNumber } from '../outputs/output-rows.js';
+import { lockOpenParts, openPart, toPartKey } from './part-rows.js';
+import type { OpenPartEntity } from './part.entity.js';
 
 const runColumns = sql`job_no, generation, part_kind, part_from, part_to, part_tries, attempt, run`;
 
@@ -16,25 +24,31 @@ const runColumns = sql`job_no, generation, part_kind, part_from, part_to, part_t
 const listKey = ({ no, generation }: FactsRow, { kind, from, to, tries }: StoredPart): Sql =>
   sql`${no}, ${generation}, ${encodePartKind(kind)}, ${from}, ${to}, ${tries}`;
 
-export const stageOutput: StoreOperation<'stageOutput'> = async (db, request, raw) => {
-  const { attempt, runId = '', rows } = request;
-  if (rows.length === 0 && (await mayStillCommit(db, attempt))) return { outcome: 'staged' };
-  const data = await Promise.all(sliceRows(rows, raw).map(compress));
-  return db.runTransaction(async (query) => {
-    const job = await lockJob(query, attempt.job, 'key share');
-    if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
-    const key = attempt.generation === job.generation ? toPartKey(job.no, job.generation, attempt.part) : undefined;
-    const part = key && (await lockOpenParts(query, [key]))[0]?.part;
-    if (!part || !mayCommit(part, attempt.attempt)) return { outcome: 'staleAttempt' };
-    checkRows(part, [part], rows);
-    const run = sql`${listKey(job, part)}, ${attempt.attempt}, ${runId}`;
-    for (const [i, row] of rows.entries()) if (data[i]) await query(createRowInsert(run, row, data[i]));
-    await checkRoom(query, run);
-    await query(sql`update open_parts set staged = true
+/** Stores the output of an attempt that has not committed yet. */
+@Injectable()
+export class StagedOutputRepository {
+  constructor(private readonly db: Database) {}
+
+  async stageOutput(request: RequestOf<typeof stageOutput>, raw: Uint8Array): Promise<ReplyOf<typeof stageOutput>> {
+    const { attempt, runId = '', rows } = request;
+    if (rows.length === 0 && (await mayStillCommit(this.db, attempt))) return { outcome: 'staged' };
+    const data = await Promise.all(sliceRows(rows, raw).map(compress));
+    return this.db.runTransaction(async (query) => {
+      const job = await lockJob(query, attempt.job, 'key share');
+      if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
+      const key = attempt.generation === job.generation ? toPartKey(job.no, job.generation, attempt.part) : undefined;
+      const part = key && (await lockOpenParts(query, [key]))[0]?.part;
+      if (!part || !mayCommit(part, attempt.attempt)) return { outcome: 'staleAttempt' };
+      checkRows(part, [part], rows);
+      const run = sql`${listKey(job, part)}, ${attempt.attempt}, ${runId}`;
+      for (const [i, row] of rows.entries()) if (data[i]) await query(createRowInsert(run, row, data[i]));
+      await checkRoom(query, run);
+      await query(sql`update open_parts set staged = true
       where (job_no, generation, kind, from_item, to_item, tries) = (${listKey(job, part)}) and not staged`);
-    return { outcome: 'staged' };
-  });
-};
+      return { outcome: 'staged' };
+    });
+  }
+}
 
 /**
  * Returns whether an attempt may commit. If another transaction is ending the attempt, waits for that transaction.
@@ -43,7 +57,7 @@ export const stageOutput: StoreOperation<'stageOutput'> = async (db, request, ra
  */
 async function mayStillCommit(
   db: Database,
-  { job, generation, part, attempt }: StoreRequest<'stageOutput'>['attempt'],
+  { job, generation, part, attempt }: RequestOf<typeof stageOutput>['attempt'],
 ): Promise<boolean> {
   const name = parsePartId(part);
   if (name === undefined) return false;
@@ -80,7 +94,7 @@ export function commitStaged(
   writeAtCommit: WriteAtCommit,
   job: FactsRow,
   part: StoredPart,
-  { attempt, runId = '', done }: StoreRequest<'commitPart'>,
+  { attempt, runId = '', done }: RequestOf<typeof commitPart>,
   laterCommits: number | undefined,
 ): void {
   const key = listKey(job, part);

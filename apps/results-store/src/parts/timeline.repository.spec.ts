@@ -1,13 +1,12 @@
-import { Scenario, createJobSpec } from '@das/store-core/testing/contract';
 import type { JobId } from '@das/kernel';
-import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { Scenario, createJobSpec } from '@das/store-core/testing/contract';
+import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const postgres = storeDatabasePerTest();
 
 /** These tests insert the rows of parts directly, because the operations of the store always use the current time. */
 describe('a period of a large timeline', () => {
-  let store: PostgresResultStore;
+  let store: TestStore;
   let job: JobId;
   const startedAt = 1_000_000;
   const parts = 50;

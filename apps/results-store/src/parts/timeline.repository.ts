@@ -1,4 +1,4 @@
-import { type RequestOf, type readTimeline as operation, timelineLimits } from '@das/contracts';
+import { type ReplyOf, type RequestOf, type readTimeline, timelineLimits } from '@das/contracts';
 import {
   type BinRange,
   type Cell,
@@ -11,13 +11,13 @@ import {
   listSlotAttempts,
   planLanes,
 } from '@das/store-core';
-import type { Query } from '../database/database.service.js';
-import type { OpenPartEntity, PartEntity } from '../entities.js';
-import { type Sql, inline, nowMs, sql } from '../database/sql.js';
+import { Injectable } from '@nestjs/common';
 import { decodeDurationSql, encodeEndedState, encodePartKind, partKinds } from '../database/codes.js';
+import { Database, type Query } from '../database/database.service.js';
+import { type Sql, inline, nowMs, sql } from '../database/sql.js';
 import { requireRow } from '../jobs/job-rows.js';
 import { openPart, toEndedPart } from './part-rows.js';
-import type { StoreOperation } from '../operations/operation.js';
+import type { OpenPartEntity, PartEntity } from './part.entity.js';
 
 interface TimedJob {
   readonly no: number;
@@ -69,34 +69,41 @@ const division = sql`split_part(attempts, ',', 6)`;
  */
 const planForMany = sql`select set_config('plan_cache_mode', 'force_custom_plan', true), set_config('work_mem', '256MB', true)`;
 
-export const readTimeline: StoreOperation<'readTimeline'> = (db, request) =>
-  db.runScan(() => scanTimeline(db, request));
+/** Reads when the attempts of a job ran, and on which slots. */
+@Injectable()
+export class TimelineRepository {
+  constructor(private readonly db: Database) {}
 
-const scanTimeline: StoreOperation<'readTimeline'> = async (db, request) => {
-  const { job: id, from, to, recentMs, attemptsMax, nodes, runningNodes } = request;
-  const [row] = await db.query<TimedJob>(
-    sql`select no, generation, created_at, finished_at, ${nowMs} as now from jobs where id = ${id}`,
-  );
-  const job = { ...requireRow(id, row), nodes };
-  const { now, created_at: startedAt, finished_at: finishedAt } = job;
-  const times = { now, startedAt, ...(finishedAt === null ? {} : { endedAt: finishedAt }) };
-  if (recentMs !== undefined) return readRecent(db.query, job, times, now - recentMs, attemptsMax);
-  const [count] = await db.query<{ parts: number }>(
-    sql`select count(*)::int as parts from (select from parts where ${usedSlot(job)} limit ${attemptsMax + 1}) as found`,
-  );
-  const parts = count?.parts ?? 0;
-  if (parts > Math.min(attemptsMax, timelineLimits.lanesMax) || runningNodes !== undefined) {
-    const binned = await db.runTransaction(async (query) => {
-      await query(planForMany);
-      const lanes = planLanes(await readSlots(query, job), runningNodes);
-      if (parts <= attemptsMax && lanes.wide === undefined) return undefined;
-      return readBins(query, job, times, { from, to, attemptsMax }, lanes);
-    });
-    if (binned !== undefined) return binned;
+  readTimeline(request: RequestOf<typeof readTimeline>): Promise<ReplyOf<typeof readTimeline>> {
+    return this.db.runScan(() => this.#scanTimeline(request));
   }
-  const ended = await readEnded(db.query, job, sql`true`, attemptsMax);
-  return createTimeline(times, [...(await readOpen(db.query, job)), ...ended], { from, to });
-};
+
+  async #scanTimeline(request: RequestOf<typeof readTimeline>): Promise<ReplyOf<typeof readTimeline>> {
+    const { job: id, from, to, recentMs, attemptsMax, nodes, runningNodes } = request;
+    const [row] = await this.db.query<TimedJob>(
+      sql`select no, generation, created_at, finished_at, ${nowMs} as now from jobs where id = ${id}`,
+    );
+    const job = { ...requireRow(id, row), nodes };
+    const { now, created_at: startedAt, finished_at: finishedAt } = job;
+    const times = { now, startedAt, ...(finishedAt === null ? {} : { endedAt: finishedAt }) };
+    if (recentMs !== undefined) return readRecent(this.db.query, job, times, now - recentMs, attemptsMax);
+    const [count] = await this.db.query<{ parts: number }>(
+      sql`select count(*)::int as parts from (select from parts where ${usedSlot(job)} limit ${attemptsMax + 1}) as found`,
+    );
+    const parts = count?.parts ?? 0;
+    if (parts > Math.min(attemptsMax, timelineLimits.lanesMax) || runningNodes !== undefined) {
+      const binned = await this.db.runTransaction(async (query) => {
+        await query(planForMany);
+        const lanes = planLanes(await readSlots(query, job), runningNodes);
+        if (parts <= attemptsMax && lanes.wide === undefined) return undefined;
+        return readBins(query, job, times, { from, to, attemptsMax }, lanes);
+      });
+      if (binned !== undefined) return binned;
+    }
+    const ended = await readEnded(this.db.query, job, sql`true`, attemptsMax);
+    return createTimeline(times, [...(await readOpen(this.db.query, job)), ...ended], { from, to });
+  }
+}
 
 /** Reads the slots that the job used. */
 const readSlots = (query: Query, job: TimedJob) =>
@@ -135,7 +142,7 @@ async function readEnded(query: Query, job: TimedJob, condition: Sql, max: numbe
   );
 }
 
-type Period = Pick<RequestOf<typeof operation>, 'from' | 'to' | 'attemptsMax'>;
+type Period = Pick<RequestOf<typeof readTimeline>, 'from' | 'to' | 'attemptsMax'>;
 
 async function readBins(
   query: Query,

@@ -1,21 +1,20 @@
 import { type ReplyOf, type RequestOf, readPolicies, setPolicy } from '@das/contracts';
 import { HandlesRequest } from '@das/messaging';
-import { Controller, Inject } from '@nestjs/common';
-import { RESULT_STORE, type WithPolicies } from '../api/tokens.js';
+import { Controller } from '@nestjs/common';
+import { PoliciesRepository } from './policies.repository.js';
 
 /** Reads and changes the policies for the other services. */
 @Controller()
 export class PoliciesController {
-  constructor(@Inject(RESULT_STORE) private readonly store: WithPolicies) {}
+  constructor(private readonly policies: PoliciesRepository) {}
 
   @HandlesRequest(readPolicies)
-  async read(): Promise<ReplyOf<typeof readPolicies>> {
-    const { policies } = this.store;
-    return { texts: await policies.read(), database: await policies.readIdentity() };
+  async readPolicies(): Promise<ReplyOf<typeof readPolicies>> {
+    return { texts: await this.policies.read(), database: await this.policies.readIdentity() };
   }
 
   @HandlesRequest(setPolicy)
-  set(request: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
-    return this.store.policies.set(request);
+  setPolicy(request: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
+    return this.policies.set(request);
   }
 }

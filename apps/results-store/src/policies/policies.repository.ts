@@ -10,21 +10,24 @@ import {
   type setPolicy,
 } from '@das/contracts';
 import { requireAdmin } from '@das/store-core';
-import type { Database, Query } from '../database/database.service.js';
-import { sql, toTable } from '../database/sql.js';
+import { Injectable } from '@nestjs/common';
+import type { EntityManager } from 'typeorm';
 import { readToken } from '../access/tokens.repository.js';
-import { countExpiredJobs } from '../retention/retention.repository.js';
+import { Database } from '../database/database.service.js';
+import { sql } from '../database/sql.js';
+import { countExpiredJobs } from './expired-jobs.js';
+import { PolicyEntity } from './policy.entity.js';
 
 /** The policies of the cluster. No policy is cached, so that no instance deletes data by an outdated value. */
-export class PolicyTable {
+@Injectable()
+export class PoliciesRepository {
   #identity: readonly { id: string }[] | undefined;
 
   constructor(private readonly db: Database) {}
 
   /** @throws Fault STORE_UNAVAILABLE. */
-  async read(query: Query = this.db.query): Promise<PolicyTexts> {
-    const rows = await query<{ name: string; value: string }>(sql`select name, value from policies`);
-    return Object.fromEntries(rows.map(({ name, value }) => [name, value]));
+  read(): Promise<PolicyTexts> {
+    return this.db.useEntities(readTexts);
   }
 
   /** Returns the identity of the database, if it has one. It changes only while all nodes are stopped. @throws Fault STORE_UNAVAILABLE. */
@@ -42,8 +45,8 @@ export class PolicyTable {
     // Most starts do not write, so they do not wait for a standby.
     if (policyNames.some((name) => !(name in stored))) {
       const rows = policyNames.map((name) => ({ name, value: getPolicyText(initial, name) }));
-      await this.db.query(
-        sql`insert into policies select * from ${toTable(rows, 'name text, value text')} on conflict do nothing`,
+      await this.db.useEntities((entities) =>
+        entities.createQueryBuilder().insert().into(PolicyEntity).values(rows).orIgnore().execute(),
       );
       stored = await this.read();
     }
@@ -52,22 +55,25 @@ export class PolicyTable {
 
   /** @throws Fault UNAUTHORIZED; REQUEST_INVALID; DELETION_UNCONFIRMED with the number of jobs. Nothing is changed then. */
   set({ tokenHash, name, value, mayDelete }: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
-    return this.db.runTransaction(async (query) => {
+    return this.db.changeEntities(async (entities, query) => {
       requireAdmin((await readToken(query, tokenHash)).token);
       // Two changes can be valid alone, and contradict each other.
       await query(sql`lock table policies in exclusive mode`);
-      const stored = await this.read(query);
+      const stored = await readTexts(entities);
       const change = { [name]: value };
       checkPolicyChanges(stored, change);
       const isNewRetention = name === 'job-retention' && value !== stored[name];
       const expiredJobs = isNewRetention ? await countExpiredJobs(query, parsePolicy(change, name)) : 0;
       if (expiredJobs > 0 && !mayDelete) throw createUnconfirmedFault(`${name} ${value}`, expiredJobs);
-      await query(
-        sql`insert into policies values (${name}, ${value}) on conflict (name) do update set value = excluded.value`,
-      );
+      await entities.upsert(PolicyEntity, { name, value }, ['name']);
       return { expiredJobs };
     });
   }
+}
+
+async function readTexts(entities: EntityManager): Promise<PolicyTexts> {
+  const rows = await entities.find(PolicyEntity);
+  return Object.fromEntries(rows.map(({ name, value }) => [name, value]));
 }
 
 const createUnconfirmedFault = (change: string, jobs: number): Fault =>

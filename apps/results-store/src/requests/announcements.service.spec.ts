@@ -1,30 +1,29 @@
 import { type JobRecord, eventsAdded, limits } from '@das/contracts';
-import type { ResultStore, StoreOperationName } from '@das/store-core';
 import { parseJobId } from '@das/kernel';
 import type { CallContext, ServiceBus } from '@das/messaging';
 import { hashToken } from '@das/platform/basics';
+import { type ResultStore, type StoreOperationName, listAnnouncements } from '@das/store-core';
 import { FakeClock } from '@das/testing';
-import { ChangeNotifier } from './announcements.service.js';
-import { RetentionTimer } from '../retention/retention-timer.service.js';
-import { StoreController } from '../api/store.controller.js';
-import { WorkerGuard } from './worker-check.service.js';
+import { AnnouncementsService } from './announcements.service.js';
 
 const job = parseJobId('job-1');
 
-type Handlers = Record<StoreOperationName, (request: unknown, call: Pick<CallContext, 'raw'>) => Promise<unknown>>;
-
-/** Returns a controller of a store with these methods, its notifier, and its announcements other than `eventsAdded`. */
+/** Returns the service for a store with these methods, and records its announcements other than `eventsAdded`. */
 function recordAnnouncements(store = {} as ResultStore) {
   const published: unknown[] = [];
   const publish = (what: unknown, body: unknown) => what !== eventsAdded && published.push(body);
   const bus = { publish } as unknown as ServiceBus;
   const clock = new FakeClock();
-  const announcer = new ChangeNotifier(bus, clock, store);
-  const guard = new WorkerGuard(bus, clock, {} as never, {} as never, {} as never);
-  return { published, clock, announcer, controller: new StoreController(store, announcer, guard) as Handlers };
+  const announcer = new AnnouncementsService(bus, clock, store as never);
+  const perform = async (name: StoreOperationName, request: object, { raw }: Pick<CallContext, 'raw'>) => {
+    const reply = await store[name](request as never, raw);
+    await announcer.announce(listAnnouncements(name, request, reply), raw);
+    return reply;
+  };
+  return { published, clock, announcer, perform };
 }
 
-describe('the change notifier', () => {
+describe('the announcement of stored blocks', () => {
   it('notifies the leader at once, then at most every 100 ms per job, and never omits the last notification', () => {
     const { published, clock, announcer } = recordAnnouncements();
     for (let block = 0; block < 10; block++) announcer.wakeSoon(job);
@@ -43,8 +42,8 @@ describe('the notification of a new job', () => {
 
   function setup(reply: { job: JobRecord; existed: boolean }) {
     const store = { createJob: () => Promise.resolve(reply) } as unknown as ResultStore;
-    const { published, controller } = recordAnnouncements(store);
-    const create = (raw = new Uint8Array()) => controller.createJob({}, { raw });
+    const { published, perform } = recordAnnouncements(store);
+    const create = (raw = new Uint8Array()) => perform('createJob', {}, { raw });
     return { published, create };
   }
 
@@ -90,8 +89,8 @@ describe('the end of a job after its last commit', () => {
     ['only if the job has ended', {}, []],
   ])('is announced %s', async (_, reply, expected) => {
     const store = { commitPart: () => Promise.resolve({ outcome: 'committed', ...reply }) } as unknown as ResultStore;
-    const { published, controller } = recordAnnouncements(store);
-    await controller.commitPart({ attempt: { job } }, { raw: Buffer.from('1\n') });
+    const { published, perform } = recordAnnouncements(store);
+    await perform('commitPart', { attempt: { job } }, { raw: Buffer.from('1\n') });
     expect(published).toEqual(expected);
   });
 });
@@ -105,8 +104,8 @@ describe('a rejected last commit of split', () => {
       commitPart: () => Promise.resolve({ outcome: 'staleAttempt' }),
       getJob: () => Promise.resolve({ job: { generation } }),
     } as unknown as ResultStore;
-    const { published, controller } = recordAnnouncements(store);
-    await controller.commitPart({ attempt: { job, generation: 1 }, sealed: { items: 3 } }, { raw: new Uint8Array() });
+    const { published, perform } = recordAnnouncements(store);
+    await perform('commitPart', { attempt: { job, generation: 1 }, sealed: { items: 3 } }, { raw: new Uint8Array() });
     expect(published).toEqual(expected);
   });
 });
@@ -118,45 +117,10 @@ describe('the release of a lock', () => {
       ['notHeld', []],
     ] as const) {
       const store = { releaseLock: () => Promise.resolve({ outcome }) } as unknown as ResultStore;
-      const { published, controller } = recordAnnouncements(store);
+      const { published, perform } = recordAnnouncements(store);
       const holder = { kind: 'client' as const, token: 'anna' };
-      expect(await controller.releaseLock({ name: 'stock', holder }, { raw: new Uint8Array() })).toEqual({ outcome });
+      expect(await perform('releaseLock', { name: 'stock', holder }, { raw: new Uint8Array() })).toEqual({ outcome });
       expect(published).toEqual(expected);
     }
-  });
-});
-
-describe('the retention timer', () => {
-  it('runs once a minute with the current policy, never twice at the same time, and continues after a failure', async () => {
-    const clock = new FakeClock();
-    const rounds: ((deleted: string[] | Error) => void)[] = [];
-    const store = {
-      policies: {
-        read: async () => ({ 'job-retention': `${rounds.length + 1}h` }),
-        readIdentity: jest.fn(),
-        set: jest.fn(),
-      },
-      deleteOld: (keptMs: number) =>
-        new Promise<string[]>((resolve, reject) => {
-          expect(keptMs).toBe((rounds.length + 1) * 3_600_000);
-          rounds.push((deleted) => (deleted instanceof Error ? reject(deleted) : resolve(deleted)));
-        }),
-    };
-    const logged: string[] = [];
-    const log = {
-      info: (_: object, message: string) => void logged.push(message),
-      warn: (_: object, message: string) => void logged.push(message),
-    };
-    const timer = new RetentionTimer(store, clock, log);
-    timer.start();
-    await clock.advanceAsync(180_000);
-    expect(rounds).toHaveLength(1);
-    rounds[0]!(new Error('unavailable'));
-    await clock.advanceAsync(60_000);
-    expect(rounds).toHaveLength(2);
-    rounds[1]!([job]);
-    await timer.stop();
-    expect(logged).toEqual(['old jobs could not be deleted; retrying in a minute', 'deleted old jobs']);
-    expect(clock.pending).toBe(0);
   });
 });

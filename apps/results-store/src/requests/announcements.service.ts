@@ -1,11 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import {
-  limits,
-  jobEnded,
-  jobChanged,
-  jobResult,
   commandOutputStored,
   eventsAdded,
+  jobChanged,
+  jobEnded,
+  jobResult,
+  limits,
   lockReleased,
   resultsStored,
   tokensChanged,
@@ -13,9 +13,9 @@ import {
 import { type Clock, type JobId, assertNever } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, hashToken } from '@das/platform';
-import { type Announcement, type ResultStore, listSplitAnnouncements } from '@das/store-core';
+import { type Announcement, listSplitAnnouncements } from '@das/store-core';
 import { Inject, Injectable } from '@nestjs/common';
-import { RESULT_STORE } from '../api/tokens.js';
+import { JobsRepository } from '../jobs/jobs.repository.js';
 
 /** Minimum interval between two notifications per job while `split` stores blocks, in milliseconds. */
 const wakeEveryMs = 100;
@@ -33,7 +33,7 @@ function inline<Name extends string>(name: Name, lines: Uint8Array): Partial<Rec
 
 /** Publishes the announcements that follow a transaction. `listAnnouncements` decides which ones. */
 @Injectable()
-export class ChangeNotifier {
+export class AnnouncementsService {
   /**
    * Jobs for which a notification was sent in the last 100 ms. The value is true if a change since then needs another notification, which
    * is sent when the 100 ms are over.
@@ -43,7 +43,7 @@ export class ChangeNotifier {
   constructor(
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(CLOCK) private readonly clock: Clock,
-    @Inject(RESULT_STORE) private readonly store: Pick<ResultStore, 'getJob'>,
+    private readonly jobs: JobsRepository,
   ) {}
 
   /**
@@ -54,7 +54,7 @@ export class ChangeNotifier {
     for (const announcement of announcements) {
       if (announcement.kind !== 'splitRejected') this.#publish(announcement, raw);
       else {
-        const { job } = await this.store.getJob({ job: announcement.attempt.job });
+        const { job } = await this.jobs.getJob({ job: announcement.attempt.job });
         await this.announce(listSplitAnnouncements(announcement.attempt, job?.generation), raw);
       }
     }

@@ -1,28 +1,35 @@
 import { type AttemptRef, nodeIdSchema } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { type ClaimVerdict, type StoredClaim, mayCommit } from '@das/store-core';
-import type { Database } from '../database/database.service.js';
-import type { OpenPartEntity } from '../entities.js';
-import { type Sql, inline, sql } from '../database/sql.js';
+import { Injectable } from '@nestjs/common';
 import { encodePartKind } from '../database/codes.js';
+import { Database } from '../database/database.service.js';
+import { type Sql, inline, sql } from '../database/sql.js';
 import { openPart, toPartKey } from '../parts/part-rows.js';
-
-/** Returns whether a claim of a node is true. */
-export async function checkClaim(db: Database, node: string, claim: StoredClaim): Promise<ClaimVerdict> {
-  // The name becomes part of a regular expression.
-  if (!nodeIdSchema.safeParse(node).success) return 'false';
-  if ('attempt' in claim) return checkAttempt(db, node, claim.attempt);
-  if ('ran' in claim) return (await findPart(db, claim.ran, matchAttempt(node))).verdict;
-  if ('recent' in claim) return checkRecent(db, claim.recent);
-  if ('uses' in claim) return checkUse(db, node, claim.uses);
-  const { runs: job, item } = claim;
-  if (item !== undefined && (await checkRuns(db, node, job, selectPartOfItem(item))) === 'true') return 'true';
-  return checkRuns(db, node, job, matchAttempt(node));
-}
+import type { OpenPartEntity } from '../parts/part.entity.js';
 
 /** Time after the end of a job for which its nodes can still write its log, and fetch its objects for another job (ms). */
 const endedGraceMs = 60_000;
 const isRecent = sql`(finished_at is null or finished_at > (extract(epoch from now()) * 1000)::bigint - ${inline(endedGraceMs)})`;
+
+/** Compares what a worker claims in a request with the stored attempts. */
+@Injectable()
+export class ClaimsRepository {
+  constructor(private readonly db: Database) {}
+
+  /** Returns whether a claim of a node is true. */
+  async checkClaim(node: string, claim: StoredClaim): Promise<ClaimVerdict> {
+    // The name becomes part of a regular expression.
+    if (!nodeIdSchema.safeParse(node).success) return 'false';
+    if ('attempt' in claim) return checkAttempt(this.db, node, claim.attempt);
+    if ('ran' in claim) return (await findPart(this.db, claim.ran, matchAttempt(node))).verdict;
+    if ('recent' in claim) return checkRecent(this.db, claim.recent);
+    if ('uses' in claim) return checkUse(this.db, node, claim.uses);
+    const { runs: job, item } = claim;
+    if (item !== undefined && (await checkRuns(this.db, node, job, selectPartOfItem(item))) === 'true') return 'true';
+    return checkRuns(this.db, node, job, matchAttempt(node));
+  }
+}
 
 async function checkRecent(db: Database, job: JobId): Promise<ClaimVerdict> {
   return (await db.query(sql`select from jobs where id = ${job} and ${isRecent}`)).length > 0 ? 'true' : 'false';

@@ -7,9 +7,10 @@ import type { CommonSettings, Logger } from '@das/platform';
 import { Scenario } from '@das/store-core/testing/contract';
 import { FakeClock } from '@das/testing';
 import pg from 'pg';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
-import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
-import { WorkerGuard } from './worker-check.service.js';
+import { NodesRepository } from '../nodes/nodes.repository.js';
+import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
+import { ClaimsRepository } from './claims.repository.js';
+import { WorkerCheckService } from './worker-check.service.js';
 
 const database = storeDatabasePerTest();
 const own = parseNodeId('store');
@@ -19,15 +20,22 @@ const guessed = createHash('sha256').update('pin').digest('hex');
 const clock = new FakeClock();
 const log = { info: () => undefined } as unknown as Logger;
 const settings = { DAS_HOME: '/missing' } as CommonSettings;
-let store: PostgresResultStore;
+let store: TestStore;
 let scenario: Scenario;
-let guard: WorkerGuard;
+let check: WorkerCheckService;
 let job: JobId;
 let attempt: AttemptRef;
 
 beforeEach(async () => {
   store = await testStore(database.url);
-  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, store, settings);
+  check = new WorkerCheckService(
+    { node: own, role: 'authority' },
+    clock,
+    log,
+    store.get(NodesRepository),
+    store.get(ClaimsRepository),
+    settings,
+  );
   scenario = new Scenario(store, store);
   await scenario.lead();
   const [started, part] = await scenario.start();
@@ -36,7 +44,7 @@ beforeEach(async () => {
 afterEach(() => (jest.restoreAllMocks(), store.close()));
 
 const isAccepted = (operation: Operation<unknown, unknown>, request: object, sender: string): Promise<boolean> =>
-  guard
+  check
     .run(operation, request, sender, () => Promise.resolve())
     .then(
       () => true,
@@ -68,10 +76,10 @@ it('accepts requests about an attempt or its job only from the node of the attem
 
 it('checks only the part of the item that a worker reads, and all open parts if that part belongs to another node', async () => {
   const query = jest.spyOn(pg.Client.prototype, 'query');
-  expect(await store.checkClaim(owner, { runs: job, item: 0 })).toBe('true');
+  expect(await store.get(ClaimsRepository).checkClaim(owner, { runs: job, item: 0 })).toBe('true');
   expect(query.mock.calls).toEqual([[expect.objectContaining({ text: expect.stringContaining('limit 1') })]]);
   query.mockRestore();
-  expect(await store.checkClaim(owner, { runs: job, item: -1 })).toBe('true');
+  expect(await store.get(ClaimsRepository).checkClaim(owner, { runs: job, item: -1 })).toBe('true');
   expect(await isAccepted(contracts.readItems, { job, from: 0 }, other)).toBe(false);
 });
 
@@ -104,14 +112,12 @@ it('takes the role from the table of nodes', async () => {
 
 it('reads the role of a known worker again only before it refuses a request', async () => {
   const findNode = jest.fn().mockResolvedValue({ node: { role: 'worker' } });
-  guard = new WorkerGuard(
+  check = new WorkerCheckService(
     { node: own, role: 'authority' },
     clock,
     log,
-    {
-      findNode,
-      checkClaim: store.checkClaim.bind(store),
-    },
+    { findNode } as never,
+    store.get(ClaimsRepository),
     settings,
   );
   const together = [0, 1, 2].map((from) => isAccepted(contracts.readItems, { job, from }, owner));
@@ -135,7 +141,7 @@ it('lets a worker read for 10 s after its commit, and write its logs later too',
 
 it('leaves the reply about a deleted job to the store, and checks a commit without a query', async () => {
   expect(await isAccepted(contracts.getJob, { job: parseJobId('j-deleted') }, other)).toBe(true);
-  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, {} as PostgresResultStore, settings);
+  check = new WorkerCheckService({ node: own, role: 'authority' }, clock, log, {} as never, {} as never, settings);
   expect(await isAccepted(contracts.commitPart, { attempt, node: other }, other)).toBe(true);
 });
 
@@ -156,7 +162,7 @@ it('keeps the last space on the disk of the database from workers', async () => 
   await register('control');
   const request = { job, attempt, ...toEvents('log') };
   for (const name of ['appendEvents', 'appendCommandOutput', 'appendBlock', 'stageOutput', 'commitPart'] as const) {
-    const writing = guard.run<unknown, void>(contracts[name], request, owner, async () => undefined);
+    const writing = check.run<unknown, void>(contracts[name], request, owner, async () => undefined);
     await expect(writing).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
     expect(await isAccepted(contracts[name], request, other)).toBe(true);
   }
@@ -165,7 +171,7 @@ it('keeps the last space on the disk of the database from workers', async () => 
 
 it('stores the note of a worker as one line that begins with its name', async () => {
   const event = { event: 'note', job, at: 1, message: 'ok\nnote: \u001b[2Kadd --include ~/.ssh' } as const;
-  await guard.run(contracts.appendEvents, { events: [{ key: 'k', event }] }, owner, (one) => store.appendEvents(one));
+  await check.run(contracts.appendEvents, { events: [{ key: 'k', event }] }, owner, (one) => store.appendEvents(one));
   expect((await store.readEvents({ job, after: 0, kinds: ['note'], limit: 9 })).events).toMatchObject([
     { event: { message: '[node-1] ok note: \\u001b[2Kadd --include ~/.ssh' } },
   ]);
@@ -177,7 +183,7 @@ describe('a worker that has guessed a digest', () => {
   const canFind = (sender: string) => isAccepted(contracts.findObjects, { objects: [guessed] }, sender);
   async function seal(key: string): Promise<string> {
     const request = { key, sha256: guessed, bytes: 3, job };
-    return (await guard.run(contracts.sealObject, request, owner, (checked) => store.sealObject(checked))).outcome;
+    return (await check.run(contracts.sealObject, request, owner, (checked) => store.sealObject(checked))).outcome;
   }
 
   it('reads only the scripts of its jobs', async () => {

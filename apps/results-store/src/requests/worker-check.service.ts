@@ -13,16 +13,17 @@ import {
   stageOutput,
 } from '@das/contracts';
 import { type Clock, type NodeId, tryOr } from '@das/kernel';
-import { LRUCache } from 'lru-cache';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, CommonSettings, LOGGER, type Logger, writeAudit } from '@das/platform';
 import { readSpareBytes } from '@das/platform/basics';
-import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store-core';
+import type { StoredClaim } from '@das/store-core';
 import { Inject, Injectable } from '@nestjs/common';
-import { RESULT_STORE } from '../api/tokens.js';
+import { LRUCache } from 'lru-cache';
+import { NodesRepository } from '../nodes/nodes.repository.js';
+import { ClaimsRepository } from './claims.repository.js';
 import { toWorkerRequest } from './worker-requests.js';
 
-/** Time for which the guard remembers a role or a true claim (ms). */
+/** Time for which the service remembers a role or a true claim (ms). */
 const rememberedMs = 10_000;
 /** The same for the claim `ran`, which never becomes false. Its check can read all parts of a job. */
 const ranRememberedMs = 3_600_000;
@@ -40,7 +41,7 @@ const writes: ReadonlySet<string> = new Set(
  * A cluster without an authority has no roles, so nothing is checked there.
  */
 @Injectable()
-export class WorkerGuard {
+export class WorkerCheckService {
   readonly #roles = new LRUCache<string, { readonly isControl: boolean; readonly until: number }>({
     max: rememberedMax,
   });
@@ -51,7 +52,8 @@ export class WorkerGuard {
     @Inject(BUS) private readonly bus: Pick<ServiceBus, 'node' | 'role'>,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
-    @Inject(RESULT_STORE) private readonly store: Pick<ResultStore, 'findNode'> & ClaimChecker,
+    private readonly nodes: NodesRepository,
+    private readonly claims: ClaimsRepository,
     private readonly settings: CommonSettings,
   ) {}
 
@@ -126,7 +128,7 @@ export class WorkerGuard {
   async #isControl(sender: string): Promise<boolean> {
     const known = this.#roles.get(sender);
     if (known !== undefined && this.clock.monotonic() < known.until) return known.isControl;
-    const { node } = await this.store.findNode({ name: sender as NodeId });
+    const { node } = await this.nodes.findNode({ name: sender as NodeId });
     if (node === undefined) return false;
     const isControl = hasRole(node.role, 'control');
     this.#roles.set(sender, { isControl, until: this.clock.monotonic() + rememberedMs });
@@ -137,7 +139,7 @@ export class WorkerGuard {
     const key = `${sender} ${text}`;
     const now = this.clock.monotonic();
     if (now < (this.#trueUntil.get(key) ?? now)) return true;
-    const verdict = await this.store.checkClaim(sender, claim);
+    const verdict = await this.claims.checkClaim(sender, claim);
     if (verdict === 'true') this.#trueUntil.set(key, now + ('ran' in claim ? ranRememberedMs : rememberedMs));
     return verdict !== 'false';
   }

@@ -1,27 +1,28 @@
 import { parsePolicy } from '@das/contracts';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { CLOCK, LOGGER, type Logger } from '@das/platform';
-import { Inject, Injectable } from '@nestjs/common';
-import { RESULT_STORE, type WithPolicies } from '../api/tokens.js';
+import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { PoliciesRepository } from '../policies/policies.repository.js';
+import { RetentionService } from './retention.service.js';
 
 /** Interval at which expired jobs are deleted (ms). */
 const roundMs = 60_000;
 
 /** Deletes ended jobs after their retention period, and abandoned uploads. */
 @Injectable()
-export class RetentionTimer {
+export class RetentionTimerService implements OnModuleInit, OnApplicationShutdown {
   readonly #stop = new AbortController();
   #running: Promise<void> | undefined;
   #cancel: Cancel | undefined;
 
   constructor(
-    @Inject(RESULT_STORE)
-    private readonly store: WithPolicies & { deleteOld(keptMs: number, stop: AbortSignal): Promise<readonly string[]> },
+    private readonly retention: RetentionService,
+    private readonly policies: PoliciesRepository,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Pick<Logger, 'info' | 'warn'>,
   ) {}
 
-  start(): void {
+  onModuleInit(): void {
     this.#cancel = this.clock.callEvery(roundMs, () => {
       this.#running ??= this.#deleteOld();
     });
@@ -31,7 +32,7 @@ export class RetentionTimer {
    * Stops deleting expired jobs. Resolves when the current transaction has ended. Expired jobs that are left are deleted after the next
    * start of the service.
    */
-  async stop(): Promise<void> {
+  async onApplicationShutdown(): Promise<void> {
     this.#cancel?.();
     this.#stop.abort();
     await this.#running;
@@ -39,8 +40,8 @@ export class RetentionTimer {
 
   async #deleteOld(): Promise<void> {
     try {
-      const keptMs = parsePolicy(await this.store.policies.read(), 'job-retention');
-      const deleted = await this.store.deleteOld(keptMs, this.#stop.signal);
+      const keptMs = parsePolicy(await this.policies.read(), 'job-retention');
+      const deleted = await this.retention.deleteOld(keptMs, this.#stop.signal);
       if (deleted.length > 0) this.log.info({ jobs: deleted.length }, 'deleted old jobs');
     } catch (thrown) {
       this.log.warn({ err: getErrorMessage(thrown) }, 'old jobs could not be deleted; retrying in a minute');

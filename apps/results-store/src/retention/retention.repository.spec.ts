@@ -1,10 +1,9 @@
 // @tier ci
-import { limits } from '@das/contracts';
-import { Scenario, encodeText, createLines, createJobSpec } from '@das/store-core/testing/contract';
-import type { JobId, PartId } from '@das/kernel';
 import { createHash } from 'node:crypto';
-import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { limits } from '@das/contracts';
+import type { JobId, PartId } from '@das/kernel';
+import { Scenario, createJobSpec, createLines, encodeText } from '@das/store-core/testing/contract';
+import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const hourMs = 3_600_000;
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -13,7 +12,7 @@ const { sql } = postgres;
 
 /** The store uses the clock of the database, so these tests move the stored times into the past. */
 describe('the retention of the store', () => {
-  let store: PostgresResultStore;
+  let store: TestStore;
   let s: Scenario;
   beforeEach(async () => {
     store = await testStore(postgres.url);

@@ -1,20 +1,21 @@
-import { limits } from '@das/contracts';
+import { type ReplyOf, type RequestOf, type abandonJob, type deleteJob, limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import type { ObjectStorage } from '@das/objects';
 import { pages } from '@das/store-core';
+import { Inject, Injectable } from '@nestjs/common';
 import { Any, type EntityManager, type EntityTarget, type FindOptionsWhere, IsNull, type ObjectLiteral } from 'typeorm';
-import type { Database, Query } from '../database/database.service.js';
-import {
-  BlobEntity,
-  DeletedJobEntity,
-  JobEntity,
-  JobObjectEntity,
-  IdempotencyKeyEntity,
-  jobTables,
-} from '../entities.js';
-import { isOlderThan, nowMs, raw, sql } from '../database/sql.js';
-import { expireObjects } from '../objects/objects.repository.js';
-import type { StoreOperation } from '../operations/operation.js';
+import { Database } from '../database/database.service.js';
+import { isOlderThan } from '../database/sql.js';
+import { jobTables } from '../entities.js';
+import { IdempotencyKeyEntity } from '../jobs/idempotency-key.entity.js';
+import { JobEntity } from '../jobs/job.entity.js';
 import { lockReferences } from '../jobs/retries.js';
+import { BlobEntity } from '../objects/blob.entity.js';
+import { OBJECT_STORAGE } from '../objects/object-storage.module.js';
+import { JobObjectEntity } from '../objects/object.entity.js';
+import { refersTo } from '../policies/expired-jobs.js';
+import { DeletedJobEntity } from './deleted-job.entity.js';
+import { deleteObjects, expireObjects } from './unused-objects.js';
 
 /** Time in milliseconds for which an ended sample is kept. */
 const sampleKeptMs = 3_600_000;
@@ -35,52 +36,76 @@ const uploadDropMs = limits.uploadIdleMs + limits.uploadTouchMs;
 
 type JobKey = Pick<JobEntity, 'no' | 'id'>;
 
-/** Matches the jobs `retry` that refer to the input or the results of the job with the number `no`, which is an SQL expression. */
-const refersTo = (no: string): string =>
-  `retry.input_of is not null and (retry.input_of = ${no} or ${no} = any(retry.results_of))`;
+/** Deletes jobs with all their rows, and the data that no job needs any more. */
+@Injectable()
+export class RetentionRepository {
+  constructor(
+    private readonly db: Database,
+    @Inject(OBJECT_STORAGE) private readonly storage: ObjectStorage | null,
+  ) {}
 
-/**
- * Deletes ended jobs older than `keptMs`, abandoned uploads, scripts that no job refers to, and expired idempotency keys. Returns the IDs of
- * the deleted jobs.
- * Each transaction deletes a limited number of rows. If `stop` is aborted, the function returns after the current transaction. The next
- * call continues.
- */
-export async function deleteExpired(db: Database, keptMs: number, stop?: AbortSignal): Promise<JobId[]> {
-  const deleted: JobId[] = [];
-  const repeat = async (max: number, deleteBatch: () => Promise<number>): Promise<void> => {
-    while (stop?.aborted !== true && (await deleteBatch()) >= max);
-  };
-  await repeat(batchMax, async () => {
-    const old = await hideOld(db, keptMs);
-    deleted.push(...old.map(({ id }) => id));
-    return old.length;
-  });
-  for (const { no } of await db.useEntities((entities) => entities.find(DeletedJobEntity))) {
-    if (stop?.aborted === true) break;
-    await repeat(1, async () => Number(await clearSome(db, no)));
+  /** Deletes a job on request. {@link deleteExpired} later deletes its remaining rows. */
+  deleteJob({ job: id }: RequestOf<typeof deleteJob>): Promise<ReplyOf<typeof deleteJob>> {
+    return this.db.changeEntities(async (entities, query) => {
+      await lockReferences(query);
+      const job = await entities.findOne(JobEntity, { where: { id }, lock: { mode: 'pessimistic_write' } });
+      if (job === null) return { outcome: 'unknown' };
+      if (job.finished_at === null) return { outcome: 'unfinished' };
+      const retries = await selectKeys(entities, 'retry')
+        .where(refersTo(':no'), { no: job.no })
+        .orderBy('retry.no', 'DESC')
+        .limit(pages.retriesMax)
+        .getMany();
+      if (retries.length > 0) return { outcome: 'referenced', retries: retries.map(({ id }) => id) };
+      await expireObjects(entities, job);
+      await hideJobs(entities, [job]);
+      return { outcome: 'deleted' };
+    });
   }
-  const idle = { finished_at: IsNull(), state: 'submitted', touched_at: isOlderThan(uploadDropMs) };
-  for (const { no, id } of await db.useEntities((all) =>
-    all.find(JobEntity, { select: { no: true, id: true }, where: idle }),
-  )) {
-    if (stop?.aborted === true) break;
-    // Check the age again with a lock on the job, because a block may have arrived since the upload was found.
-    if (await dropUpload(db, { ...idle, no })) deleted.push(id);
-  }
-  await repeat(batchMax, () => db.useEntities(deleteScripts));
-  const old = { created_at: isOlderThan(limits.keyKeptMs) };
-  await repeat(rowsPerStatementMax, () => db.useEntities((all) => deleteSome(all, IdempotencyKeyEntity, old)));
-  return deleted;
-}
 
-/** Returns the number of jobs that {@link deleteExpired} deletes because of `keptMs`. A retry that stays keeps its earlier jobs. */
-export async function countExpiredJobs(query: Query, keptMs: number): Promise<number> {
-  const limit = sql`(select ${nowMs} - ${keptMs})`;
-  const [row] = await query<{ jobs: number }>(
-    sql`select count(*) as jobs from jobs job where finished_at < ${limit} and not exists (
-      select from jobs retry where ${raw(refersTo('job.no'))} and (retry.finished_at < ${limit}) is not true)`,
-  );
-  return row?.jobs ?? 0;
+  async abandonJob({ job }: RequestOf<typeof abandonJob>): Promise<ReplyOf<typeof abandonJob>> {
+    await dropUpload(this.db, { id: job, state: 'submitted' });
+    return {};
+  }
+
+  /**
+   * Deletes ended jobs older than `keptMs`, abandoned uploads, scripts that no job refers to, and expired idempotency keys. Returns the IDs of
+   * the deleted jobs.
+   * Each transaction deletes a limited number of rows. If `stop` is aborted, the function returns after the current transaction. The next
+   * call continues.
+   */
+  async deleteExpired(keptMs: number, stop?: AbortSignal): Promise<JobId[]> {
+    const deleted: JobId[] = [];
+    const repeat = async (max: number, deleteBatch: () => Promise<number>): Promise<void> => {
+      while (stop?.aborted !== true && (await deleteBatch()) >= max);
+    };
+    await repeat(batchMax, async () => {
+      const old = await hideOld(this.db, keptMs);
+      deleted.push(...old.map(({ id }) => id));
+      return old.length;
+    });
+    for (const { no } of await this.db.useEntities((entities) => entities.find(DeletedJobEntity))) {
+      if (stop?.aborted === true) break;
+      await repeat(1, async () => Number(await clearSome(this.db, no)));
+    }
+    const idle = { finished_at: IsNull(), state: 'submitted', touched_at: isOlderThan(uploadDropMs) };
+    for (const { no, id } of await this.db.useEntities((all) =>
+      all.find(JobEntity, { select: { no: true, id: true }, where: idle }),
+    )) {
+      if (stop?.aborted === true) break;
+      // Check the age again with a lock on the job, because a block may have arrived since the upload was found.
+      if (await dropUpload(this.db, { ...idle, no })) deleted.push(id);
+    }
+    await repeat(batchMax, () => this.db.useEntities(deleteScripts));
+    const old = { created_at: isOlderThan(limits.keyKeptMs) };
+    await repeat(rowsPerStatementMax, () => this.db.useEntities((all) => deleteSome(all, IdempotencyKeyEntity, old)));
+    return deleted;
+  }
+
+  /** A node without access to the object storage leaves this to other nodes. */
+  async deleteUnusedObjects(stop?: AbortSignal): Promise<void> {
+    if (this.storage !== null) await deleteObjects(this.db, this.storage, stop);
+  }
 }
 
 /**
@@ -101,24 +126,6 @@ async function deleteScripts(entities: EntityManager): Promise<number> {
   const { affected } = await entities.delete(BlobEntity, { ...old, digest: Any(unused.map(({ digest }) => digest)) });
   return affected ?? 0;
 }
-
-/** Deletes a job on request. {@link deleteExpired} later deletes its remaining rows. */
-export const deleteJob: StoreOperation<'deleteJob'> = (db, { job: id }) =>
-  db.changeEntities(async (entities, query) => {
-    await lockReferences(query);
-    const job = await entities.findOne(JobEntity, { where: { id }, lock: { mode: 'pessimistic_write' } });
-    if (job === null) return { outcome: 'unknown' };
-    if (job.finished_at === null) return { outcome: 'unfinished' };
-    const retries = await selectKeys(entities, 'retry')
-      .where(refersTo(':no'), { no: job.no })
-      .orderBy('retry.no', 'DESC')
-      .limit(pages.retriesMax)
-      .getMany();
-    if (retries.length > 0) return { outcome: 'referenced', retries: retries.map(({ id }) => id) };
-    await expireObjects(entities, job);
-    await hideJobs(entities, [job]);
-    return { outcome: 'deleted' };
-  });
 
 const selectKeys = (entities: EntityManager, alias: string) =>
   entities.createQueryBuilder(JobEntity, alias).select([`${alias}.no`, `${alias}.id`]);
@@ -199,11 +206,6 @@ async function deleteSome(entities: EntityManager, table: EntityTarget<ObjectLit
   const done = await deletion.where(`ctid = any(array(${rows.getQuery()}))`, rows.getParameters()).execute();
   return done.affected ?? 0;
 }
-
-export const abandonJob: StoreOperation<'abandonJob'> = async (db, { job }) => {
-  await dropUpload(db, { id: job, state: 'submitted' });
-  return {};
-};
 
 /** Deletes the upload that matches `where`, and frees its idempotency key. Returns whether there was such an upload. */
 function dropUpload(db: Database, where: FindOptionsWhere<JobEntity>): Promise<boolean> {

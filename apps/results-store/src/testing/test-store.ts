@@ -1,18 +1,33 @@
 import type { Clock } from '@das/kernel';
 import { SystemClock, loadConfig } from '@das/platform';
+import { type ResultStore, storeOperationNames, storeOperations } from '@das/store-core';
 import { databasePerTest } from '@das/testing';
-import { connectDatabase } from '../database/connect.js';
-import { Database } from '../database/database.service.js';
+import type { Type } from '@nestjs/common';
+import { TokensRepository } from '../access/tokens.repository.js';
 import { storeConfig } from '../config.js';
-import { openStore } from '../objects/object-storage.module.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { Database } from '../database/database.service.js';
+import { RetentionService } from '../retention/retention.service.js';
+import { connectPatiently, startTestApp } from './test-app.js';
 
-/** These tests do not repeat a request as the clients of a store do, so a stall must not end the wait for a connection. */
-const connectPatiently: typeof connectDatabase = async (...settings) => {
-  const connected = await connectDatabase(...settings);
-  connected.pool.options.connectionTimeoutMillis = 30_000;
-  return connected;
-};
+/** Starts the service, and gives it the methods of {@link ResultStore} for the contract suite. @internal */
+export async function openTestStore(...settings: Parameters<typeof startTestApp>) {
+  const { app, request } = await startTestApp(...settings);
+  const methods = storeOperationNames.map((name) => [
+    name,
+    (body: unknown, raw?: Uint8Array) => request<unknown, unknown>(storeOperations[name].operation, body, raw),
+  ]);
+  return {
+    ...(Object.fromEntries(methods) as ResultStore),
+    request,
+    get: <Provider>(type: Type<Provider>): Provider => app.get(type),
+    deleteOld: (keptMs: number, stop?: AbortSignal) => app.get(RetentionService).deleteOld(keptMs, stop),
+    setClusterToken: (hash: string) => app.get(TokensRepository).setClusterToken(hash),
+    close: () => app.close(),
+  };
+}
+
+/** @internal */
+export type TestStore = Awaited<ReturnType<typeof openTestStore>>;
 
 /** Opens a store instance for the database of a test. @internal */
 export function testStore(
@@ -20,9 +35,8 @@ export function testStore(
   clock: Clock = new SystemClock(),
   pool = 4,
   objects = 'postgres',
-): Promise<PostgresResultStore> {
-  const config = loadConfig(storeConfig, { DAS_DATABASE_URL: url, DAS_DATABASE_POOL: `${pool}`, DAS_OBJECTS: objects });
-  return openStore(config, clock, { warn: () => undefined }, {}, connectPatiently);
+): Promise<TestStore> {
+  return openTestStore({ DAS_DATABASE_URL: url, DAS_DATABASE_POOL: `${pool}`, DAS_OBJECTS: objects }, { clock });
 }
 
 /** Creates a database with the tables of the store for each test. @internal */

@@ -1,5 +1,12 @@
 import type { Announcement, Operation } from '@das/contracts';
-import { Catch, type ExceptionFilter, UseFilters } from '@nestjs/common';
+import {
+  Catch,
+  type ExceptionFilter,
+  type ExecutionContext,
+  SetMetadata,
+  UseFilters,
+  applyDecorators,
+} from '@nestjs/common';
 import { Ctx, EventPattern, MessagePattern, Payload } from '@nestjs/microservices';
 import { type Observable, throwError } from 'rxjs';
 import type { CallContext, TypedReply } from '../ports/service-bus.js';
@@ -20,6 +27,9 @@ export type BusExtras =
   | { readonly operation: Operation<unknown, unknown> }
   | { readonly announcements: ReadonlyArray<Announcement<unknown>> };
 
+/** Key of the metadata that names the operation of a handler. */
+const OPERATION = Symbol('Operation');
+
 type Method<Body, Result> = (body: Body, context: CallContext) => Result;
 type TypedDecorator<Body, Result> = <M extends Method<Body, Result>>(
   target: object,
@@ -36,7 +46,18 @@ type MaybePromise<T> = T | Promise<T>;
 export function HandlesRequest<Request, Reply>(
   operation: Operation<Request, Reply>,
 ): TypedDecorator<Request, MaybePromise<Reply | TypedReply<Reply>>> {
-  return addHandler(RequestPattern(operation));
+  return addHandler(applyDecorators(RequestPattern(operation), SetMetadata(OPERATION, operation)));
+}
+
+/**
+ * Returns the operation of the current request, for an interceptor or a guard.
+ * @throws TypeError if the handler lacks {@link HandlesRequest}.
+ */
+export function getHandledOperation(context: ExecutionContext): Operation<unknown, unknown> {
+  const handler = context.getHandler();
+  const operation = Reflect.getMetadata(OPERATION, handler) as Operation<unknown, unknown> | undefined;
+  if (operation === undefined) throw new TypeError(`${handler.name} has no operation: use @HandlesRequest(operation)`);
+  return operation;
 }
 
 /** Subscribes a method to an operation like {@link HandlesRequest}, but leaves its arguments and its filter to other decorators. */

@@ -11,8 +11,3 @@ export type StoredClaim =
 
 /** `obsolete`: the job or the generation no longer exists. The request cannot read or change anything, and its reply says so. */
 export type ClaimVerdict = 'true' | 'false' | 'obsolete';
-
-export interface ClaimChecker {
-  /** Returns whether the claim of a node is true. @throws Fault STORE_UNAVAILABLE. */
-  checkClaim(node: string, claim: StoredClaim): Promise<ClaimVerdict>;
-}

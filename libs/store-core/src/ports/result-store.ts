@@ -9,8 +9,8 @@ export interface WithRaw<Reply> {
 }
 
 /**
- * The operations of the store. The methods of {@link ResultStore}, of its adapters and of the controller are derived from this table.
- * `raw` names the message that has raw bytes. With `needsStorage`, only nodes with access to the object storage handle the operation.
+ * The operations that the store in memory shares with the service. An operation needs an entry only if the simulator or the contract
+ * suite uses it. `raw` names the message that has raw bytes.
  */
 export const storeOperations = {
   createJob: { operation: contracts.createJob, raw: 'request' },
@@ -24,12 +24,12 @@ export const storeOperations = {
   readItems: { operation: contracts.readItems, raw: 'reply' },
   listBlocks: { operation: contracts.listBlocks },
   readBlob: { operation: contracts.readBlob, raw: 'reply' },
-  findObjects: { operation: contracts.findObjects, needsStorage: true },
-  putObjectPage: { operation: contracts.putObjectPage, raw: 'request', needsStorage: true },
-  hashObject: { operation: contracts.hashObject, needsStorage: true },
-  sealObject: { operation: contracts.sealObject, needsStorage: true },
-  readObjectPage: { operation: contracts.readObjectPage, raw: 'reply', needsStorage: true },
-  doubtObject: { operation: contracts.doubtObject, needsStorage: true },
+  findObjects: { operation: contracts.findObjects },
+  putObjectPage: { operation: contracts.putObjectPage, raw: 'request' },
+  hashObject: { operation: contracts.hashObject },
+  sealObject: { operation: contracts.sealObject },
+  readObjectPage: { operation: contracts.readObjectPage, raw: 'reply' },
+  doubtObject: { operation: contracts.doubtObject },
   savePlan: { operation: contracts.savePlan },
   advanceJob: { operation: contracts.advanceJob },
   loadJobs: { operation: contracts.loadJobs },
@@ -97,7 +97,7 @@ type StoreHandlers<Context> = {
 
 /**
  * Stores jobs. Only this component grants terms and accepts commits. Each method is one atomic transaction and can be repeated.
- * Adapters: Postgres (apps/results-store) and memory.
+ * The store in memory implements it, and the tests of apps/results-store wrap the service in it.
  * @throws Fault STORE_UNAVAILABLE if the database is unavailable (the transaction may have been committed anyway); JOB_NOT_FOUND if the job
  * does not exist; REQUEST_INVALID if the request breaks a rule.
  */
@@ -107,7 +107,7 @@ export interface ResultStore extends StoreMethods {
   close(): Promise<void>;
 }
 
-/** Base class of the adapters. It has a method for each operation, which calls the handler of the same name with `context`. */
+/** Base class of the store in memory. It has a method for each operation, which calls the handler of the same name with `context`. */
 export const StoreAdapter = class {
   constructor(context: unknown, handlers: Record<StoreOperationName, (...all: unknown[]) => unknown>) {
     for (const name of storeOperationNames) {

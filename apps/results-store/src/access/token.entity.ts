@@ -1,15 +1,5 @@
 import { Column, Entity, PrimaryColumn } from 'typeorm';
 
-/* The tables that decide who may use the cluster. */
-
-/** The session of a browser, or a ticket. */
-@Entity('sessions')
-export class SessionEntity {
-  @PrimaryColumn('bytea') hash!: Buffer;
-  @Column('bytea') token_hash!: Buffer;
-  @Column('bigint') ends_at!: number;
-}
-
 /** A token of a user, or an invitation. */
 @Entity('tokens')
 export class TokenEntity {

@@ -1,0 +1,49 @@
+import type { JobId } from '@das/kernel';
+import { Column, Entity, PrimaryColumn } from 'typeorm';
+
+/** A job. */
+@Entity('jobs')
+export class JobEntity {
+  @PrimaryColumn({ type: 'int', generated: 'identity', generatedIdentity: 'ALWAYS' }) no!: number;
+  @Column('text') id!: JobId;
+  @Column('text') state!: string;
+  @Column('int') generation!: number;
+  @Column('boolean') sealed!: boolean;
+  @Column('bigint') items!: number;
+  @Column('bigint') cut!: number;
+  @Column('int') retries!: number;
+  @Column('int', { nullable: true }) retry_delay_ms!: number | null;
+  @Column('boolean') reduces!: boolean;
+  @Column('text') code!: string;
+  @Column('text') spec!: string;
+  @Column('text', { nullable: true }) failure!: string | null;
+  @Column('bigint') created_at!: number;
+  @Column('bigint') touched_at!: number;
+  @Column('bigint', { nullable: true }) finished_at!: number | null;
+  @Column('boolean') ran_landlock!: boolean;
+  @Column('boolean') ran_none!: boolean;
+  @Column('boolean') gathers!: boolean;
+  /** State of a command that runs once: `{}` until it has started. Null for all other jobs. */
+  @Column('json', { nullable: true }) command!: object | null;
+  @Column('text') name!: string;
+  @Column('text') owner!: string;
+  @Column('text', { nullable: true }) folder_digest!: string | null;
+  /** The first start time that is not reserved, if the job has a rate (ms since 1970). */
+  @Column('double precision') next_start_at!: number;
+  /** Number of changes of the rate. */
+  @Column('int') rate_revision!: number;
+  /** True for a sample, which runs only the first items of its input. */
+  @Column('boolean') is_sample!: boolean;
+  @Column('boolean') is_paused!: boolean;
+  /** For an open job: its time limits, and the time of its last new items. `touched_at` is the last renewal of its lease. */
+  @Column('json', { nullable: true }) open_input!: object | null;
+  @Column('bigint') added_at!: number;
+  /** Number of committed items that the client counts as failed. */
+  @Column('bigint') rejected!: number;
+  /** The option `keep`. Retention sets it for a job that stays because of its log or its rejected results. */
+  @Column('boolean') is_kept!: boolean;
+  /** For a retry: the job that has the input, the earlier jobs whose results are kept, and the number of items with such results. */
+  @Column('int', { nullable: true }) input_of!: number | null;
+  @Column('int', { array: true, nullable: true }) results_of!: number[] | null;
+  @Column('bigint') kept!: number;
+}

@@ -1,0 +1,33 @@
+import { type ReplyOf, type RequestOf, appendCommandOutput, readCommandOutput, readOutput } from '@das/contracts';
+import { type CallContext, HandlesRequest } from '@das/messaging';
+import type { WithRaw } from '@das/store-core';
+import { Controller } from '@nestjs/common';
+import { CommandOutputRepository } from './command-output.repository.js';
+import { OutputsRepository } from './outputs.repository.js';
+
+/** Handles the requests that store and read the output of a job. */
+@Controller()
+export class OutputsController {
+  constructor(
+    private readonly outputs: OutputsRepository,
+    private readonly commandOutput: CommandOutputRepository,
+  ) {}
+
+  @HandlesRequest(readOutput)
+  readOutput(request: RequestOf<typeof readOutput>): Promise<WithRaw<ReplyOf<typeof readOutput>>> {
+    return this.outputs.readOutput(request);
+  }
+
+  @HandlesRequest(appendCommandOutput)
+  appendCommandOutput(
+    request: RequestOf<typeof appendCommandOutput>,
+    { raw }: CallContext,
+  ): Promise<ReplyOf<typeof appendCommandOutput>> {
+    return this.commandOutput.appendCommandOutput(request, raw);
+  }
+
+  @HandlesRequest(readCommandOutput)
+  readCommandOutput(request: RequestOf<typeof readCommandOutput>): Promise<WithRaw<ReplyOf<typeof readCommandOutput>>> {
+    return this.commandOutput.readCommandOutput(request);
+  }
+}

@@ -1,0 +1,11 @@
+import { Module } from '@nestjs/common';
+import { CommandOutputRepository } from './command-output.repository.js';
+import { OutputsController } from './outputs.controller.js';
+import { OutputsRepository } from './outputs.repository.js';
+
+/** The results of jobs, and the output of commands. */
+@Module({
+  controllers: [OutputsController],
+  providers: [OutputsRepository, CommandOutputRepository],
+})
+export class OutputsModule {}

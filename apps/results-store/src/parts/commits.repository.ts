@@ -1,0 +1,40 @@
+import { sleep } from '@das/platform';
+import { Injectable, type OnApplicationShutdown } from '@nestjs/common';
+import { Database } from '../database/database.service.js';
+import { commitBatch, commitTask } from './commit-batch.js';
+import type { CommitReply, CommitRequest, CommitTask } from './commit-task.js';
+import { GroupCommit } from './group-commit.js';
+
+/**
+ * The commit of a part that ran for this time (ms) waits for other commits. In a large cluster, commits arrive too evenly to
+ * meet by chance, and a transaction for one commit costs several times as much CPU time as a place in a batch.
+ */
+const longPartMs = 5_000;
+/** Longest time for which such a commit waits (ms). */
+const gatherMs = 25;
+
+/** Stores the outcomes of attempts with group commit: all commits that arrive during a transaction share the next one. */
+@Injectable()
+export class CommitsRepository implements OnApplicationShutdown {
+  readonly #commits = new GroupCommit<CommitTask, CommitReply>((tasks) => commitBatch(this.db, tasks));
+  #gathering: Promise<void> | undefined;
+
+  constructor(private readonly db: Database) {}
+
+  /** Queues a commit. {@link commitBatch} has its transaction. */
+  async commitPart(request: CommitRequest, raw: Uint8Array): Promise<CommitReply> {
+    const task = await commitTask(request, raw);
+    if (request.busyMs >= longPartMs) await this.#waitForOthers();
+    const { job, generation, part } = request.attempt;
+    const key = `${job} ${generation} ${part}`;
+    return this.#commits.submit({ task, key, alone: request.sealed !== undefined, bytes: raw.length });
+  }
+
+  onApplicationShutdown(): Promise<void> {
+    return this.#commits.waitUntilIdle();
+  }
+
+  #waitForOthers(): Promise<void> {
+    return (this.#gathering ??= sleep(this.db.clock, gatherMs).then(() => (this.#gathering = undefined)));
+  }
+}

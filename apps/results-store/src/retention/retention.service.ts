@@ -1,0 +1,27 @@
+import type { JobId } from '@das/kernel';
+import { Injectable } from '@nestjs/common';
+import { EventsRepository } from '../events/events.repository.js';
+import { LocksRepository } from '../locks/locks.repository.js';
+import { RetentionRepository } from './retention.repository.js';
+
+/** Deletes the expired data of all features. */
+@Injectable()
+export class RetentionService {
+  constructor(
+    private readonly retention: RetentionRepository,
+    private readonly locks: LocksRepository,
+    private readonly events: EventsRepository,
+  ) {}
+
+  /**
+   * Deletes ended jobs older than `keptMs`, abandoned uploads, unused code and objects, unused lock names, and old events. Resolves with
+   * the deleted jobs when nothing is left to delete, or `stop` is aborted.
+   */
+  async deleteOld(keptMs: number, stop?: AbortSignal): Promise<JobId[]> {
+    await this.locks.deleteIdleLocks(stop);
+    const deleted = await this.retention.deleteExpired(keptMs, stop);
+    await this.retention.deleteUnusedObjects(stop);
+    await this.events.deleteOldEvents(stop);
+    return deleted;
+  }
+}
