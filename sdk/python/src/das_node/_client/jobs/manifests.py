@@ -87,7 +87,7 @@ class _ManifestWriter:
         # The first newline ends a request that Ctrl-C has interrupted.
         line = b'\n%b\n' % json.dumps({'number': number, 'action': action, **fields}, allow_nan=False).encode()
         reply = None if self.failure else self._send(number, line)
-        answer = reply.result(patience) if reply else {'error': self.failure}
+        answer: dict[str, Any] = reply.result(patience) if reply else {'error': self.failure}
         if 'hint' in answer:
             raise DasError(answer['error'], hint=answer['hint'])
         if 'error' in answer:
