@@ -2,9 +2,10 @@
 // Tests the workspace as a user of Nx sees it.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { listSuites } from './test/suites.mjs';
 
 const root = join(import.meta.dirname, '..');
 
@@ -23,13 +24,20 @@ it('each folder in apps/ is an application', () => {
   assert.deepEqual(missing, ['tsconfig.json']);
 });
 
+/** Without these variables, Jest runs as it does for a person. */
+const outsideQueue = { DAS_TEST_RUN: undefined, DAS_TEST_RESULTS: undefined };
+
 it('the target `test` lists the spec files if a person calls it', () => {
-  // Another name for the task keeps the results of the real one.
-  const env = { NX_TASK_TARGET_PROJECT: 'projects-spec', DAS_TEST_REPORTS: undefined, DAS_TEST_COVERAGE: undefined };
-  try {
-    const { stderr } = run(['tools/test/task.mjs', 'libs/kernel', 'format.spec'], env);
-    assert.match(stderr, /PASS.* \S*src\/.*format\.spec\.ts/);
-  } finally {
-    rmSync(join(root, 'coverage/projects-spec'), { recursive: true, force: true });
-  }
+  const options = ['--skip-nx-cache', '--exclude-task-dependencies', '--output-style=static'];
+  const { stdout, stderr } = run(['node_modules/.bin/nx', 'test', 'kernel', ...options], outsideQueue);
+  assert.match(stdout + stderr, /PASS.* \S*src\/.*format\.spec\.ts/);
+});
+
+it('Jest finds each spec file of each tier once', () => {
+  const { stdout } = run(['node_modules/.bin/jest', '--listTests', '--json', '--skipFilter'], outsideQueue);
+  const suites = listSuites().filter(({ name }) => name.endsWith('.ts'));
+  assert.deepEqual(
+    JSON.parse(stdout).sort(),
+    suites.map(({ file }) => join(root, file)),
+  );
 });

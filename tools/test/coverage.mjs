@@ -1,4 +1,4 @@
-// The coverage of the cores. They are deterministic and do no I/O, so nearly all their branches are easy to test.
+// The coverage of the cores. They are deterministic and free of I/O, so nearly all their branches are easy to test.
 import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { formatFailure } from './failures.mjs';

@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import { inspect } from 'node:util';
 import { TestEnvironment } from 'jest-environment-node';
 import { formatFailure } from './failures.mjs';
-import { findMissing, formatReason, otherTitle, root } from './needs.mjs';
+import { findMissing, formatReason, formatSkipNote, otherTitle, parseReason, root } from './needs.mjs';
 import { startTimer, writeResult } from './results.mjs';
 
 /** `jest.setTimeout` stores its value under this key of the sandbox. */
@@ -17,6 +17,19 @@ const listTitles = (node) => (node.parent ? [...listTitles(node.parent), node.na
 /** Jest stores an error alone, or together with one that has the stack of the test. */
 const unwrap = (error) => (Array.isArray(error) ? (error[0] ?? error[1]) : error);
 const formatErrors = (errors) => errors.map((error) => unwrap(error)?.stack ?? inspect(unwrap(error))).join('\n');
+
+function reportToQueue(result) {
+  writeResult(result);
+  const { name, failures, seconds } = result;
+  // Jest itself is silent until the last file has ended.
+  if (name.startsWith('e2e/'))
+    process.stderr.write(`${failures.length > 0 ? 'FAILED' : 'ok'} ${name} (${Math.round(seconds)} s)\n`);
+}
+
+function explainSkips({ name, skips }) {
+  const missing = [...new Set(skips.flatMap(parseReason))];
+  if (missing.length > 0) process.stderr.write(`${formatSkipNote(name, formatReason(missing))}\n`);
+}
 
 export default class Environment extends TestEnvironment {
   /** The state of jest-circus. */
@@ -33,7 +46,7 @@ export default class Environment extends TestEnvironment {
 
   constructor(config, context) {
     super(config, context);
-    this.#defaultTimeout = config.globalConfig.testTimeout;
+    this.#defaultTimeout = config.projectConfig.testTimeout;
     if (!context.testPath.endsWith('entry.cjs')) this.#alone = relative(root, context.testPath);
     this.global.dasTestRun = {
       seed: Number(process.env.DAS_TEST_SEED ?? 1),
@@ -47,6 +60,8 @@ export default class Environment extends TestEnvironment {
 
   async handleTestEvent({ name, describeBlock, test }, state) {
     this.#state = state;
+    // Jest itself would take the timeout of the root configuration for all projects.
+    if (name === 'setup') state.testTimeout = this.#defaultTimeout;
     if (name === 'finish_describe_definition') this.#keepTimeout(state.currentDescribeBlock);
     if (name === 'run_start') this.#markSkipped();
     if (name === 'run_describe_start' && this.#isFile(describeBlock)) this.#startFile(describeBlock);
@@ -118,12 +133,8 @@ export default class Environment extends TestEnvironment {
       ...this.#count(name, block, this.#state.unhandledErrors.slice(file.errors)),
       seconds: file.stop(),
     };
-    writeResult(result);
-    // Jest itself is silent until the last file has ended.
-    if (name.startsWith('e2e/'))
-      process.stderr.write(
-        `${result.failures.length > 0 ? 'FAILED' : 'ok'} ${name} (${Math.round(result.seconds)} s)\n`,
-      );
+    if (process.env.DAS_TEST_RESULTS) reportToQueue(result);
+    else explainSkips(result);
   }
 
   #count(name, block, otherErrors) {

@@ -43,11 +43,12 @@ test('each file of a sandbox has its own result, skips, timeout, explanations an
   const env = {
     PATH: process.env.PATH,
     NODE_PATH: join(root, 'node_modules'),
+    DAS_TEST_PROJECT: 'libs/testing',
     DAS_TEST_SEED: '42',
     DAS_TEST_RESULTS: join(folder, 'results'),
     DAS_TEST_FILES: JSON.stringify(Object.keys(files).map((name) => relative(root, join(folder, name)))),
   };
-  const args = ['-c', 'tools/test/jest.config.mjs', '--rootDir', folder, '--runTestsByPath', 'tools/test/entry.cjs'];
+  const args = ['-c', 'tools/test/queue.config.mjs', '--runTestsByPath', 'tools/test/entry.cjs'];
   const { status, stdout, stderr } = spawnSync('node_modules/.bin/jest', args, { cwd: root, env, encoding: 'utf8' });
   assert.equal(status, 1);
   assert.match(stdout + stderr, /events: hook, after the file, seed 42\n/);

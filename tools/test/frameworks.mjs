@@ -8,21 +8,17 @@ import { findMissing, formatReason, otherTitle, root } from './needs.mjs';
 import { startTimer, writeResult } from './results.mjs';
 import { variants } from './suites.mjs';
 
-/**
- * Runs suites of one kind in one Jest process. `args` are further options of Jest. With `isEachIsolated`, Jest loads and
- * reports each file alone, which is slower.
- */
-export async function runJest(suites, { args, timeout, isEachIsolated }) {
+/** Runs suites of one kind in one Jest process. `args` are further options of Jest. */
+export async function runJest(suites, { args, timeout }) {
   const [{ project, variant }] = suites;
   // Only one shared cluster is alive at a time, and the files with a cluster of their own do not have to run next to it.
   const ordered = suites.toSorted((one, other) => (one.pool ?? '').localeCompare(other.pool ?? ''));
-  const listFiles = (isIsolated) =>
-    ordered.filter((suite) => (isEachIsolated || suite.isIsolated) === isIsolated).map(({ file }) => file);
+  const listFiles = (isIsolated) => ordered.filter((suite) => suite.isIsolated === isIsolated).map(({ file }) => file);
   const paths = [...(listFiles(false).length > 0 ? ['tools/test/entry.cjs'] : []), ...listFiles(true)];
-  const config =
-    project === 'e2e' ? ['-c', 'e2e/jest.config.mjs'] : ['-c', 'tools/test/jest.config.mjs', '--rootDir', project];
+  const config = ['-c', 'tools/test/queue.config.mjs'];
   const env = {
     ...process.env,
+    DAS_TEST_PROJECT: project,
     DAS_TEST_FILES: JSON.stringify(listFiles(false)),
     ...(variant && { ...variants[variant], DAS_TEST_VARIANT: `@${variant}` }),
   };

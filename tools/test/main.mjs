@@ -1,4 +1,4 @@
-// `npm test`: prepares the clone, runs the static checks and then the tests, and prints a summary. See CONTRIBUTING.md.
+// `npm test`: prepares the clone, runs the static checks and then the tests, and prints a summary. See docs/internals/testing.md.
 // Imports no package, because a new clone has none.
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,8 +17,6 @@ import { listNeeds, listSuites, matchSuites } from './suites.mjs';
 import { listMissingPrograms, summarize } from './summary.mjs';
 
 const staticMsMax = 20 * 60_000;
-/** Interrupted tests get this time to clean up (ms). */
-const interruptGraceMs = 5_000;
 /** CI calls `npm test` with this variable, and reads the results and the coverage from that file. */
 const outcomeFile = process.env.DAS_TEST_OUTCOME;
 
@@ -31,7 +29,9 @@ const stopTimer = startTimer();
 const options = readOptions();
 const suites = listSuites();
 const inTiers = suites.filter(({ tier }) => options.tiers.includes(tier));
-const selected = options.files.length > 0 ? matchSuites(inTiers, options.files) : inTiers;
+const inProject = inTiers.filter(({ project }) => project === (options.project ?? project));
+if (inProject.length === 0) exitWith(`"${options.project}" is not the folder of a project with tests`);
+const selected = options.files.length > 0 ? matchSuites(inTiers, options.files) : inProject;
 const unknown = options.files.find((text) => matchSuites(inTiers, [text]).length === 0);
 if (unknown !== undefined) exitWith(`no test file in ${options.tiers.join(', ')} has "${unknown}" in its name`);
 
@@ -54,8 +54,6 @@ function openScratch() {
 }
 
 const scratch = openScratch();
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
-  process.on(signal, () => void scratch.close(interruptGraceMs).then(() => process.exit(130)));
 
 const toCheckResult = (name, problem) =>
   toResult(name, problem === undefined ? [] : [formatFailure(name, `${problem}; see the output above`)]);
@@ -63,14 +61,17 @@ const toCheckResult = (name, problem) =>
 async function checkSources() {
   // The targets of the root cover all projects. One call for each project would cost twice as much.
   const nx = ['node_modules/.bin/nx', 'run-many', '--output-style=static', '--projects=das-node'];
-  const problem = await scratch.run([process.execPath, ...nx, '-t', ...options.checks], { timeout: staticMsMax });
+  const stop = startTimer();
+  const problem = await scratch.runQuietly([process.execPath, ...nx, '-t', ...options.checks], {
+    timeout: staticMsMax,
+  });
+  console.log(`${problem === undefined ? 'ok' : 'FAILED'} ${options.checks.join(', ')} (${Math.round(stop())} s)`);
   return toCheckResult('the static checks', problem);
 }
 
 const runTests = (list) =>
   runQueue(list, {
-    run: scratch.run,
-    reports: scratch.folder,
+    scratch,
     args: options.title === undefined ? [] : ['-t', options.title],
     env: options.isCi || outcomeFile ? { DAS_TEST_COVERAGE: '1' } : {},
   });

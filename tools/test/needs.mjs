@@ -224,6 +224,13 @@ export const otherTitle = 'another title';
 /** Returns the needs that the reason of a skipped test names. */
 export const parseReason = (reason) => /^needs (.+)/.exec(reason)?.[1].split(', ') ?? [];
 
+/** Explains skipped tests to a person who calls Jest, which only counts them. */
+export function formatSkipNote(file, reason) {
+  const canInstall = parseReason(reason).some((name) => Object.hasOwn(table, name) && !table[name].ability);
+  const hint = canInstall ? ` To install the programs, run: npm test -- ${file}` : '';
+  return `Tests were skipped, because ${file} ${reason}.${hint}`;
+}
+
 /** Returns the options for a test of `node:test`. They skip the test if a need is not met. */
 export function needs(...names) {
   const missing = findMissing(names);

@@ -9,6 +9,7 @@ const usage = `usage: npm test [-- OPTIONS]
   --release [FILE…]  only the tier release, or a part of it
   --nightly          all tiers with a new seed, and with random runs that take hours
   FILE… [-t TITLE]   only the test files that have one of these texts in their path; FILE@split and FILE@mqtt select a variant
+  --project FOLDER   the tiers fast and ci of one project, such as e2e
   --stalls           stop all processes of the run for 5 s about once a minute (needs root)
   --record           write the seconds of the tests to tools/test/costs.json`;
 
@@ -20,6 +21,7 @@ const known = {
   stalls: flag,
   record: flag,
   help: flag,
+  project: { type: 'string' },
   title: { type: 'string', short: 't' },
 };
 
@@ -37,11 +39,12 @@ const nightlyCounts = {
 };
 
 /** `checks` are the static checks, as targets of Nx. In a strict run, a missing program is a failure. */
-function toRun({ ci, release, nightly, title }, files) {
+function toRun({ ci, release, nightly, project, title }, files) {
   const checks = ['format', 'lint', 'typecheck'];
   if (nightly) return { tiers, checks: [...checks, 'audit'], isStrict: true };
   if (release) return { tiers: ['release'], checks: [], isStrict: true };
   if (ci) return { tiers: ['fast', 'ci'], checks: ['audit'], isStrict: true, isCi: true };
+  if (project) return { tiers: ['fast', 'ci'], checks: [], isStrict: false, project };
   if (files.length > 0) return { tiers, checks: [], isStrict: title === undefined };
   return { tiers: ['fast'], checks, isStrict: false };
 }
@@ -52,9 +55,9 @@ function toRun({ ci, release, nightly, title }, files) {
  */
 export function parseOptions(args, { DAS_TEST_SEED: chosenSeed }) {
   const { values, positionals: files } = parseArgs({ args, options: known, allowPositionals: true });
-  const { ci, release, nightly, stalls, record, title, help } = values;
-  if ([ci, nightly, release ?? files[0]].filter(Boolean).length > 1)
-    throw new Error('choose one of --ci, --nightly, and --release or files');
+  const { ci, release, nightly, project, stalls, record, title, help } = values;
+  if ([ci, nightly, project, release ?? files[0]].filter(Boolean).length > 1)
+    throw new Error('choose one of --ci, --nightly, --project, and --release or files');
   if (title !== undefined && files.length === 0) throw new Error('-t needs a file');
   const seed = chosenSeed ?? String(nightly ? randomInt(2, 2 ** 28) : 1);
   const env = { DAS_TEST_SEED: seed, ...(nightly && nightlyCounts) };

@@ -17,5 +17,6 @@ test('only a nightly run changes the seed, unless a person chooses it', () => {
 });
 
 test('CI cannot run a part of its tests', () => {
-  for (const line of ['--ci lab', '--ci --release', '--ci -t title']) assert.throws(() => parse(line));
+  for (const line of ['--ci lab', '--ci --release', '--ci -t title', '--ci --project e2e'])
+    assert.throws(() => parse(line));
 });

@@ -1,5 +1,5 @@
-// Runs suites as tasks in a few lanes. A task is one process of task.mjs, with a folder for its results, its output and its coverage.
-import { closeSync, mkdtempSync, openSync, readFileSync } from 'node:fs';
+// Runs suites as tasks in a few lanes. A task is one process of task.mjs, with a folder for its results and its coverage.
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lanes, readCosts, weigh } from './costs.mjs';
 import { readBranches } from './coverage.mjs';
@@ -27,20 +27,34 @@ export function planTasks(suites, costs) {
   return tasks.sort(byWeight);
 }
 
-async function runTask(suites, { run, reports, args, env, isAlone }) {
+/**
+ * Returns a function that takes each task that has ended. After the last task of a project, it prints one line for the project.
+ * End-to-end tasks can take an hour together, so each has its own line.
+ */
+export function createProgress(tasks, print) {
+  const ended = new Map();
+  return (task, outcome) => {
+    ended.set(task, outcome);
+    const [{ project }] = task;
+    const group = project === 'e2e' ? [task] : tasks.filter(([first]) => first.project === project);
+    if (!group.every((one) => ended.has(one))) return;
+    const status = group.every((one) => ended.get(one).isPassed) ? 'ok' : 'FAILED';
+    const seconds = Math.round(sumOf(group, (one) => ended.get(one).seconds));
+    print(`${status} ${project === '.' ? 'tools and Python' : project} (files: ${group.flat().length}, ${seconds} s)`);
+  };
+}
+
+async function runTask(suites, { scratch, args, env, isAlone, report }) {
   const name = getKind(suites[0]);
-  const folder = mkdtempSync(join(reports, 'task-'));
-  // A pipe would stay open as long as any server that a test has left behind.
-  const output = openSync(join(folder, 'output'), 'w');
+  const folder = mkdtempSync(join(scratch.folder, 'task-'));
+  writeFileSync(join(folder, 'suites.json'), JSON.stringify(suites));
+  const run = isAlone ? scratch.run : scratch.runQuietly;
   const stop = startTimer();
-  const problem = await run([process.execPath, 'tools/test/task.mjs', ...suites.map((suite) => suite.name), ...args], {
+  const problem = await run([process.execPath, 'tools/test/task.mjs', ...args], {
     env: { ...env, DAS_TEST_REPORTS: folder },
-    ...(!isAlone && { stdio: ['ignore', output, output] }),
   });
   const seconds = stop();
-  closeSync(output);
-  if (problem !== undefined) console.log(readFileSync(join(folder, 'output'), 'utf8'));
-  console.log(`${problem === undefined ? 'ok' : 'FAILED'} ${name} (files: ${suites.length}, ${Math.round(seconds)} s)`);
+  report(suites, { isPassed: problem === undefined, seconds });
   const results = readResults(join(folder, 'results.jsonl'));
   // The suites share the time in which the task has loaded them.
   const share = (seconds - sumOf(results, (result) => result.seconds)) / results.length;
@@ -50,16 +64,14 @@ async function runTask(suites, { run, reports, args, env, isAlone }) {
   return { results, branches: readBranches(folder) };
 }
 
-/**
- * Runs suites, and resolves with their results and the branches of their coverage.
- * `context.run` runs a command, and resolves with its problem.
- */
+/** Runs suites, and resolves with their results and the branches of their coverage. */
 export async function runQueue(selected, context) {
   const waiting = planTasks(selected, readCosts());
   const isAlone = waiting.length === 1;
+  const report = createProgress([...waiting], console.log);
   const outcomes = [];
   const runLane = async () => {
-    while (waiting.length > 0) outcomes.push(await runTask(waiting.shift(), { ...context, isAlone }));
+    while (waiting.length > 0) outcomes.push(await runTask(waiting.shift(), { ...context, isAlone, report }));
   };
   await Promise.all(Array.from({ length: lanes }, runLane));
   return {

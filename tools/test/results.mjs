@@ -21,10 +21,9 @@ export function startTimer() {
   return () => (performance.now() - began) / 1000;
 }
 
-/** Appends a result to the file of this task. Does nothing if Jest runs without the runner. */
+/** Appends a result to the file of this task. */
 export function writeResult(result) {
-  const file = process.env.DAS_TEST_RESULTS;
-  if (file) appendFileSync(file, `${JSON.stringify({ ...empty, ...result })}\n`);
+  appendFileSync(process.env.DAS_TEST_RESULTS, `${JSON.stringify({ ...empty, ...result })}\n`);
 }
 
 /** @returns {Result[]} */

@@ -1,13 +1,13 @@
 // The temporary folder, the environment and the processes of one run, and the check that the tests leave nothing behind.
 import { randomUUID } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { findLeftovers } from '../leftovers.mjs';
 import { execute } from './execute.mjs';
 import { formatFailure } from './failures.mjs';
-import { programEnv } from './needs.mjs';
+import { programEnv, root } from './needs.mjs';
 import { Stalls } from './stalls.mjs';
 
 /** The mean time between two stalls (ms). A shorter one finds the tests that depend on time sooner. */
@@ -15,6 +15,9 @@ const stallGapMs = Number(process.env.DAS_TEST_STALL_GAP_MS ?? 55_000);
 const killRoundsMax = 25;
 /** Time for killed processes to exit (ms). */
 const exitMs = 200;
+/** Interrupted tests get this time to clean up (ms). */
+const interruptGraceMs = 5_000;
+const interrupts = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 
 function kill(pid, signal) {
   try {
@@ -22,6 +25,11 @@ function kill(pid, signal) {
   } catch {
     // The process has just exited.
   }
+}
+
+/** Further certificates triple the CPU time of each start of Node.js, and the tests talk only to their own servers. */
+export function dropCertificates() {
+  delete process.env.NODE_EXTRA_CA_CERTS;
 }
 
 export class Scratch {
@@ -44,6 +52,8 @@ export class Scratch {
       ),
       ...programEnv,
       ...env,
+      // The tests start the same program as `das up`.
+      DAS_NODE_PROGRAM: join(root, 'dist/node.js'),
       DAS_TEST_RUN: run,
       DAS_TEST_CACHE: join(this.folder, 'cache'),
       TMPDIR: this.#run.temp,
@@ -57,7 +67,10 @@ export class Scratch {
       mkdirSync(folder);
       chmodSync(folder, 0o1777);
     }
+    for (const signal of interrupts) process.on(signal, this.#interrupt);
   }
+
+  #interrupt = () => void this.close(interruptGraceMs).then(() => process.exit(130));
 
   /** Runs a command, and resolves with its problem. After {@link close}, it never resolves, so that no other command starts. */
   run = async (command, options) => {
@@ -68,6 +81,17 @@ export class Scratch {
     const { problem } = await execute(file, args, { ...options, env, onStart, detached: true });
     this.#groups.delete(command);
     return this.#closed ? new Promise(() => undefined) : problem;
+  };
+
+  /** Like {@link run}, but prints the output of the command only if it fails. */
+  runQuietly = async (command, options) => {
+    // A pipe would stay open as long as any server that a test has left behind.
+    const file = join(this.folder, `output-${randomUUID()}`);
+    const output = openSync(file, 'w');
+    const problem = await this.run(command, { ...options, stdio: ['ignore', output, output] });
+    closeSync(output);
+    if (problem !== undefined) console.log(readFileSync(file, 'utf8'));
+    return problem;
   };
 
   /** Kills the remaining processes of the run and removes its files. Resolves with a failure for each thing that was left. */
@@ -87,6 +111,7 @@ export class Scratch {
     }
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
     this.stalls?.remove();
+    for (const signal of interrupts) process.off(signal, this.#interrupt);
     return [
       ...running.map(({ pid, command }) => formatFailure('a process was still running', `${pid} ${command}`)),
       ...files.map((name) => formatFailure('a temporary file was not deleted', name)),

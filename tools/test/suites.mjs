@@ -14,6 +14,9 @@ const read = (file) => readFileSync(join(root, file), 'utf8');
 /** Returns the text after `@name` in a comment line of its own. */
 const readTag = (text, name) => new RegExp(`^(?://|#) @${name}(?: (.*))?$`, 'm').exec(text)?.[1];
 
+/** Returns the needs without which a file cannot be loaded. */
+export const parseNeeds = (text) => readTag(text, 'needs')?.split(' ') ?? [];
+
 /**
  * Returns the suites of one file.
  * @throws Error if the file declares something that would keep it from running.
@@ -30,7 +33,7 @@ export function parseSuites(file, text, project) {
     project,
     isIsolated: /^\/\/ @isolated\b/m.test(text),
     pool: /ForTests\(shared\.(\w+)\)/.exec(text)?.[1],
-    needs: readTag(text, 'needs')?.split(' ') ?? [],
+    needs: parseNeeds(text),
   };
   const others = also.map((variant) => ({
     ...suite,
@@ -60,9 +63,9 @@ function* listFiles(folder, outer) {
 /** The other tests of Python use pytest and a cluster. End-to-end files run them. */
 const isUnitTestOfPython = (path) => /\/test_\w+\.py$/.test(path) && readTag(read(path), 'tier') !== undefined;
 
-/** Returns all suites below a folder of the repository, sorted by name. */
-export function listSuites(folder = '.') {
-  const suites = [...listFiles(folder, '.')].flatMap(([file, project]) => parseSuites(file, read(file), project));
+/** Returns all suites of the repository, sorted by name. */
+export function listSuites() {
+  const suites = [...listFiles('.', '.')].flatMap(([file, project]) => parseSuites(file, read(file), project));
   return suites.sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 

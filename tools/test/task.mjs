@@ -1,34 +1,15 @@
-// Runs tests one after the other, for queue.mjs and for Nx: `task.mjs [PROJECT-FOLDER] [PART-OF-A-FILE-NAME…] [OPTIONS-OF-JEST]`.
-// A project alone runs its tiers `fast` and `ci`. Named files run in any tier.
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+// Runs one task of queue.mjs: `task.mjs [-t TITLE]`. The folder in DAS_TEST_REPORTS lists its suites, and receives their results.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readCosts, weigh } from './costs.mjs';
 import { formatFailure } from './failures.mjs';
 import { runJest, runNodeTest, runUnittest } from './frameworks.mjs';
-import { groupBy } from './lists.mjs';
-import { findMissing, formatReason, programEnv, root } from './needs.mjs';
+import { findMissing, formatReason } from './needs.mjs';
 import { readResults, writeResult } from './results.mjs';
-import { getKind, listSuites, matchSuites } from './suites.mjs';
+import { dropCertificates } from './scratch.mjs';
 
-const { DAS_TEST_REPORTS: folderOfQueue, NX_TASK_TARGET_PROJECT: nxProject = 'files' } = process.env;
-const reports = folderOfQueue ?? join(root, 'coverage', nxProject);
+const reports = process.env.DAS_TEST_REPORTS;
 const resultsFile = join(reports, 'results.jsonl');
-
-function selectSuites(words) {
-  const project = words.find((word) => existsSync(join(root, word, 'package.json')));
-  const texts = words.filter((word) => word !== project);
-  const suites = listSuites(project).filter((suite) => project === undefined || suite.project === project);
-  if (project !== undefined && texts.length === 0) return suites.filter(({ tier }) => tier !== 'release');
-  return [...new Set(texts.flatMap((text) => matchOrFail(suites, text)))];
-}
-
-function matchOrFail(suites, text) {
-  const exact = suites.filter(({ name }) => name === text);
-  const found = exact.length > 0 ? exact : matchSuites(suites, [text]);
-  if (found.length > 0) return found;
-  console.error(`error: no test file has "${text}" in its name`);
-  process.exit(2);
-}
 
 /** Returns the time after which suites count as hanging (ms). It is long enough for a slow and busy machine. */
 const chooseDeadline = (suites) =>
@@ -37,9 +18,7 @@ const chooseDeadline = (suites) =>
 async function runGroup(suites, args) {
   const [{ file, project }] = suites;
   const runSuites = file.endsWith('.ts') ? runJest : file.endsWith('.mjs') ? runNodeTest : runUnittest;
-  // A person who calls `nx test` reads the report of Jest, and `npm test` has its own. End-to-end files must share their clusters.
-  const isEachIsolated = folderOfQueue === undefined && project !== 'e2e';
-  const problem = await runSuites(suites, { args, timeout: chooseDeadline(suites), isEachIsolated });
+  const problem = await runSuites(suites, { args, timeout: chooseDeadline(suites) });
   if (problem === undefined) return;
   process.exitCode = 1;
   const own = readResults(resultsFile).filter((result) => suites.some(({ name }) => name === result.name));
@@ -50,16 +29,9 @@ async function runGroup(suites, args) {
     });
 }
 
-const argv = process.argv.slice(2);
-const wordCount = [...argv, '-'].findIndex((word) => word.startsWith('-'));
-const suites = selectSuites(argv.slice(0, wordCount));
-rmSync(resultsFile, { force: true });
-mkdirSync(reports, { recursive: true });
-Object.assign(process.env, programEnv, { DAS_TEST_RESULTS: resultsFile });
-// Further certificates triple the CPU time of each start of Node.js, and the tests talk only to their own servers.
-delete process.env.NODE_EXTRA_CA_CERTS;
-// The tests start the same program as `das up`.
-process.env.DAS_NODE_PROGRAM ??= join(root, 'dist/node.js');
+const suites = JSON.parse(readFileSync(join(reports, 'suites.json'), 'utf8'));
+process.env.DAS_TEST_RESULTS = resultsFile;
+dropCertificates();
 
 // A file with `// @needs` may fail already when it is loaded.
 const runnable = suites.filter(({ name, needs }) => {
@@ -67,4 +39,4 @@ const runnable = suites.filter(({ name, needs }) => {
   if (missing.length > 0) writeResult({ name, skips: [formatReason(missing)] });
   return missing.length === 0;
 });
-for (const group of groupBy(runnable, getKind).values()) await runGroup(group, argv.slice(wordCount));
+if (runnable.length > 0) await runGroup(runnable, process.argv.slice(2));

@@ -28,15 +28,7 @@ describe('guard', () => {
   });
 
   it('stops the servers of a test when the test process is killed', async () => {
-    const args = [
-      '-c',
-      'tools/test/jest.config.mjs',
-      '--rootDir',
-      'libs/testing',
-      '--testMatch',
-      '**/killed.scenario.ts',
-      '-i',
-    ];
+    const args = ['-c', 'libs/testing/jest.config.mjs', '--testMatch', '**/killed.scenario.ts', '-i'];
     const env = { ...process.env, GUARD_SPEC_DIR: dir };
     child = spawn(process.execPath, [jestBin, ...args], { cwd: root, env, stdio: ['ignore', 'pipe', 'ignore'] });
     for await (const line of createInterface({ input: child.stdout! })) {

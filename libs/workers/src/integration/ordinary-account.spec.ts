@@ -31,17 +31,17 @@ async function runAsOrdinaryUser(): Promise<Result[]> {
   await Promise.all([chown(folder, nonRootUid, nonRootUid), chmod(folder, 0o755)]);
   const mount = ['sh', '-c', 'mount --bind "$1" "$2" && cd "$2" && shift 2 && exec "$@"', 'sh', repository, shown];
   const account = ['setpriv', `--reuid=${nonRootUid}`, `--regid=${nonRootUid}`, '--clear-groups'];
-  const jest = [
-    process.execPath,
-    'node_modules/jest/bin/jest.js',
-    '-c',
-    'tools/test/jest.config.mjs',
-    '--rootDir',
-    'libs/workers',
-  ];
+  const jest = [process.execPath, 'node_modules/jest/bin/jest.js', '-c', 'tools/test/queue.config.mjs'];
   const options = ['--runInBand', `--cacheDirectory=${folder}/cache`, '--runTestsByPath', 'tools/test/entry.cjs'];
   const { PATH, NODE_OPTIONS } = process.env;
-  const env = { PATH, NODE_OPTIONS, HOME: folder, DAS_TEST_FILES: JSON.stringify(files), DAS_TEST_RESULTS: results };
+  const env = {
+    PATH,
+    NODE_OPTIONS,
+    HOME: folder,
+    DAS_TEST_PROJECT: 'libs/workers',
+    DAS_TEST_FILES: JSON.stringify(files),
+    DAS_TEST_RESULTS: results,
+  };
   await promisify(execFile)('unshare', ['--mount', ...mount, ...account, ...jest, ...options], {
     env,
     timeout: timeoutMs,

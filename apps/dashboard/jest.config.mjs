@@ -1,0 +1,4 @@
+export default {
+  displayName: 'dashboard',
+  preset: '../../jest.preset.mjs',
+};

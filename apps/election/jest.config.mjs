@@ -1,0 +1,4 @@
+export default {
+  displayName: 'election',
+  preset: '../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'executor',
+  preset: '../../jest.preset.mjs',
+};

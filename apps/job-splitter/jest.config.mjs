@@ -1,0 +1,4 @@
+export default {
+  displayName: 'job-splitter',
+  preset: '../../jest.preset.mjs',
+};

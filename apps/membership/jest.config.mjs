@@ -1,0 +1,4 @@
+export default {
+  displayName: 'membership',
+  preset: '../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'node',
+  preset: '../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'results-store',
+  preset: '../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'das-server',
+  preset: '../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'remote-execution',
+  preset: '../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'sdk-typescript',
+  preset: '../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'reliability',
+  preset: '../../jest.preset.mjs',
+};
