@@ -1,3 +1,4 @@
+// @tier ci
 import { resultStoreContract } from '@das/store-core/testing/contract';
 import { type TestDatabase, type TestPostgres, startTestPostgres } from '@das/testing';
 import { needs } from '@das/testing/run';

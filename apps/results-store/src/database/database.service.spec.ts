@@ -1,3 +1,4 @@
+// @tier ci
 import { parseNodeId } from '@das/kernel';
 import { SystemClock } from '@das/platform';
 import pg from 'pg';

@@ -1,3 +1,4 @@
+// @tier ci
 import { spawnSync } from 'node:child_process';
 import process from 'node:process';
 import { setTimeout as pause } from 'node:timers/promises';

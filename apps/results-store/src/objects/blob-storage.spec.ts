@@ -1,3 +1,4 @@
+// @tier ci
 import { objectStorageContract } from '@das/objects/testing';
 import { SystemClock } from '@das/platform';
 import { openTestDatabase, storeDatabasePerTest } from '../testing/test-store.js';

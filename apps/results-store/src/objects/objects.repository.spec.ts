@@ -1,3 +1,4 @@
+// @tier ci
 import { createHash } from 'node:crypto';
 import { Scenario, encodeText } from '@das/store-core/testing/contract';
 import { Client } from 'pg';

@@ -1,3 +1,4 @@
+// @tier ci
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { chmodSync, readFileSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

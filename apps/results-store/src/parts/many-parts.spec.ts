@@ -1,3 +1,4 @@
+// @tier ci
 import { Scenario, createLines, decodeText } from '@das/store-core/testing/contract';
 import { FakeClock, until } from '@das/testing';
 import pg from 'pg';

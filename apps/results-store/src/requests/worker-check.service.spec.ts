@@ -1,3 +1,4 @@
+// @tier ci
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import * as contracts from '@das/contracts';
