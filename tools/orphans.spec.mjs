@@ -1,3 +1,4 @@
+// @tier ci
 // Checks that all processes of a cluster stop if its supervisor is killed. The nodes detect the death of the supervisor through their IPC
 // channel. The reaper stops NATS and Postgres.
 import assert from 'node:assert/strict';

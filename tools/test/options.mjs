@@ -4,8 +4,8 @@ import { parseArgs } from 'node:util';
 import { tiers } from './suites.mjs';
 
 const usage = `usage: npm test [-- OPTIONS]
-  (nothing)          the static checks and the tier fast
-  --ci               the same as an ordinary user, and then the tier ci
+  (nothing)          the checks of formatting and types, and the tier fast
+  --ci               the same as an ordinary user, with lint and the tier ci
   --release [FILE…]  only the tier release, or a part of it
   --nightly          all tiers with a new seed, and with random runs that take hours
   FILE… [-t TITLE]   only the test files that have one of these texts in their path; FILE@split and FILE@mqtt select a variant
@@ -40,10 +40,11 @@ const nightlyCounts = {
 
 /** `checks` are the static checks, as targets of Nx. In a strict run, a missing program is a failure. */
 function toRun({ ci, release, nightly, project, title }, files) {
-  const checks = ['format', 'lint', 'typecheck'];
-  if (nightly) return { tiers, checks: [...checks, 'audit'], isStrict: true };
+  const checks = ['format', 'typecheck'];
+  const slowChecks = ['lint', 'audit'];
+  if (nightly) return { tiers, checks: [...checks, ...slowChecks], isStrict: true };
   if (release) return { tiers: ['release'], checks: [], isStrict: true };
-  if (ci) return { tiers: ['fast', 'ci'], checks: ['audit'], isStrict: true, isCi: true };
+  if (ci) return { tiers: ['fast', 'ci'], checks: slowChecks, isStrict: true, isCi: true };
   if (project) return { tiers: ['fast', 'ci'], checks: [], isStrict: false, project };
   if (files.length > 0) return { tiers, checks: [], isStrict: title === undefined };
   return { tiers: ['fast'], checks, isStrict: false };

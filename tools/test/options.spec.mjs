@@ -16,6 +16,9 @@ test('only a nightly run changes the seed, unless a person chooses it', () => {
   assert.equal(parse('--nightly', { DAS_TEST_SEED: '7' }).env.DAS_TEST_SEED, '7');
 });
 
+test('CI runs each static check once, itself or through the plain `npm test`', () =>
+  assert.deepEqual([...parse('').checks, ...parse('--ci').checks], ['format', 'typecheck', 'lint', 'audit']));
+
 test('CI cannot run a part of its tests', () => {
   for (const line of ['--ci lab', '--ci --release', '--ci -t title', '--ci --project e2e'])
     assert.throws(() => parse(line));

@@ -1,3 +1,4 @@
+// @tier ci
 import type { ServerResponse } from 'node:http';
 import { SystemClock } from '@das/platform/basics';
 import { explainAfterMs } from './client/wait-notes.js';

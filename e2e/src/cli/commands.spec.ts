@@ -1,4 +1,4 @@
-// @tier fast
+// @tier ci
 import { Gate } from '../support/gate.js';
 import { lines, clusterForTests, shared, until, parseLines } from '../support/harness.js';
 import { findProcesses, readStatus } from '../support/processes.js';

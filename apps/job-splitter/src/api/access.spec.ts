@@ -1,3 +1,4 @@
+// @tier ci
 import { type ApiOperation, type TokenScope, api as table, hasScope, parseRoute, tokenScopes } from '@das/contracts';
 import { natsServer } from '@das/testing';
 import request from 'supertest';

@@ -1,3 +1,4 @@
+// @tier ci
 import { Fault } from '@das/contracts';
 import { natsServer } from '@das/testing';
 import request from 'supertest';

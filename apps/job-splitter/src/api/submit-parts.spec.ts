@@ -1,3 +1,4 @@
+// @tier ci
 import { request as httpRequest } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { natsServer } from '@das/testing';

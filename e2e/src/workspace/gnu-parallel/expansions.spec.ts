@@ -1,4 +1,4 @@
-// @tier fast
+// @tier ci
 // `expansions.txt` has lines `$ …`, each with the commands that GNU parallel 20221122 makes of it. The test needs no cluster.
 // After you have added a line, record the commands again: `UPDATE_EXPANSIONS=1 npm test -- gnu-parallel/expansions`.
 import { execFileSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-// @tier fast
+// @tier ci
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repository } from '../../support/harness.js';

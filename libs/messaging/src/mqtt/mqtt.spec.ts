@@ -1,3 +1,4 @@
+// @tier ci
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { Fault, limits } from '@das/contracts';

@@ -1,3 +1,4 @@
+// @tier ci
 import { join } from 'node:path';
 import { SystemClock, createId } from '@das/platform/basics';
 import { Relay } from '@das/relay';

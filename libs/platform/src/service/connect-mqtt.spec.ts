@@ -1,3 +1,4 @@
+// @tier ci
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { findStablePort } from '@das/embedded-servers';

@@ -1,3 +1,4 @@
+// @tier ci
 import { rmSync } from 'node:fs';
 import fc from 'fast-check';
 import { ItemPaths } from '../manifests/item-paths.js';

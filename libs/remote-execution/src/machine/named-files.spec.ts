@@ -1,3 +1,4 @@
+// @tier ci
 import { execSync } from 'node:child_process';
 import { relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';

@@ -1,3 +1,4 @@
+// @tier ci
 import { execFileSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,3 +1,4 @@
+// @tier ci
 // The requests of a test arrive in one turn, so their parts wait for the same group.
 import { closeSync, openSync, readFileSync, readdirSync, rmSync, truncateSync } from 'node:fs';
 import type { FileChange } from '@das/contracts';

@@ -1,3 +1,4 @@
+// @tier ci
 // A node that ignores the mount, and sends any request to the real file service.
 import { chmodSync, linkSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { credentialPlaces } from '../core/remote/credentials.js';

@@ -1,3 +1,4 @@
+// @tier ci
 import { readdirSync, rmSync } from 'node:fs';
 import { fileMessageBytes } from '@das/contracts';
 import { PartRecord } from '../manifests/part-record.js';

@@ -1,3 +1,4 @@
+// @tier ci
 import fs from 'node:fs';
 import type { FileChange, FileReply } from '@das/contracts';
 import { flushPromises } from '@das/testing';

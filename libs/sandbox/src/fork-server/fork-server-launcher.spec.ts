@@ -1,3 +1,4 @@
+// @tier ci
 // @needs system-python
 import { readFileSync } from 'node:fs';
 import { chmod, mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';

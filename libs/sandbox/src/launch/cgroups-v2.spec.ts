@@ -1,3 +1,4 @@
+// @tier ci
 // @needs system-python
 import { execFile } from 'node:child_process';
 import { accessSync, constants, mkdirSync, readFileSync } from 'node:fs';

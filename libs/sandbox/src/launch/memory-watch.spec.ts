@@ -1,3 +1,4 @@
+// @tier ci
 // @needs system-python
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';

@@ -1,3 +1,4 @@
+// @tier ci
 // @needs system-python
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,3 +1,4 @@
+// @tier ci
 // @needs system-python
 import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

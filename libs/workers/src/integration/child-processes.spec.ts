@@ -1,3 +1,4 @@
+// @tier ci
 import { benchHarness } from '../testing/bench-harness.js';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { createPythonJob, mapRange, runPart } from '../testing/runtime-parts.js';

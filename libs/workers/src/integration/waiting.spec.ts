@@ -1,3 +1,4 @@
+// @tier ci
 import process from 'node:process';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
 import type { Work } from '../ports/work.js';

@@ -1,3 +1,4 @@
+// @tier ci
 import process from 'node:process';
 import type { Command, LaunchContext } from '@das/sandbox';
 import { createBundle } from '../testing/bundle.js';

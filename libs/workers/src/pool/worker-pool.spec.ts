@@ -1,3 +1,4 @@
+// @tier ci
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
 import { NotStartedError } from '@das/sandbox';

@@ -1,3 +1,4 @@
+// @tier ci
 import { readdirSync, readFileSync } from 'node:fs';
 import type { CommandSpec } from '@das/contracts';
 import { type WorkerHarness, useWorkers } from '../testing/runtime-harness.js';

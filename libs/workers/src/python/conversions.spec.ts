@@ -1,3 +1,4 @@
+// @tier ci
 import { needs } from '@das/testing/run';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { benchHarness } from '../testing/bench-harness.js';

@@ -1,3 +1,4 @@
+// @tier ci
 // @needs system-python
 import { execFileSync } from 'node:child_process';
 import { chmod, mkdir, rename, rm, symlink, unlink, utimes, writeFile } from 'node:fs/promises';

@@ -1,3 +1,4 @@
+// @tier ci
 import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { pythonScripts } from '../testing/python-scripts.js';

@@ -1,3 +1,4 @@
+// @tier ci
 import type { Inspection } from '../ports/script.js';
 import { createBundle } from '../testing/bundle.js';
 import { useWorkers } from '../testing/runtime-harness.js';

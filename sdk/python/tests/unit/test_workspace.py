@@ -1,4 +1,4 @@
-# @tier fast
+# @tier ci
 """The manifests, requests and warnings of workspace jobs, with a server that only records what it gets."""
 
 import json

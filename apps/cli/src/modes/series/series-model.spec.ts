@@ -1,3 +1,4 @@
+// @tier ci
 /* Plays random sequences of what people do against the pure rules of a series, and compares them with a plain set of finished items. */
 import { type JobState, type Variables, includesItem, listRangeItems } from '@das/contracts';
 import { type JournalRecord, formatJournal, parseJournal } from '@das/executor-core';

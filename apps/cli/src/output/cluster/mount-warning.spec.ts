@@ -1,3 +1,4 @@
+// @tier ci
 import { SystemClock } from '@das/platform/basics';
 import { needs } from '@das/testing/run';
 import { findMountWarning } from './mount-warning.js';

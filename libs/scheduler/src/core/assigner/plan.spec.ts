@@ -1,3 +1,4 @@
+// @tier ci
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, createHeartbeat } from '../../testing/assigner.scenario.js';
 
