@@ -70,7 +70,11 @@ export class Scratch {
     for (const signal of interrupts) process.on(signal, this.#interrupt);
   }
 
-  #interrupt = () => void this.close(interruptGraceMs).then(() => process.exit(130));
+  #interrupt = () => {
+    // Under plain Jest, there is no command to wait for.
+    const graceMs = this.#groups.size > 0 ? interruptGraceMs : 0;
+    void this.close(graceMs).then(() => process.exit(130));
+  };
 
   /** Runs a command, and resolves with its problem. After {@link close}, it never resolves, so that no other command starts. */
   run = async (command, options) => {
