@@ -94,14 +94,14 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   #beat(): void {
     const { shell } = this;
     this.#retirement.check(shell.state);
-    if (this.#retirement.isDraining && !shell.state.draining) shell.drain();
+    if (this.#retirement.isDraining && !shell.state.draining) shell.beginShutdown();
     this.#sendHeartbeat();
     this.#exitIfBroken();
     shell.forgetIdleJobs();
   }
 
   async #returnAll(): Promise<void> {
-    this.shell.drain();
+    this.shell.beginShutdown();
     this.#sendHeartbeat();
     await Promise.all([
       withTimeout(this.clock, commitMs, this.shell.attempts.finishAllEarly(), () => undefined),
@@ -209,7 +209,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   }
 
   async #end(shell: ExecutorShell): Promise<void> {
-    shell.drain();
+    shell.beginShutdown();
     this.#sendHeartbeat();
     await Promise.all([
       withTimeout(this.clock, stopGraceMs + commitMs, shell.attempts.finishAllEarly(stopGraceMs), () => undefined),

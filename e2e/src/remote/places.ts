@@ -13,7 +13,7 @@ export const chooseLab = `export LABELS='{"site": "lab"}'
 das() { if [ $1 = run ]; then command das run --node lab-2 "\${@:2}"; else command das "$@"; fi; }`;
 
 /** Runs all items remotely. */
-export const onCopy =
+export const onlyRemote =
   (site: RemoteSite): Distribution =>
   async (run) => {
     const outcome = await run(chooseLab);

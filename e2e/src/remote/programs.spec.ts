@@ -4,7 +4,7 @@ import { compareWithShell, runOnFreshRemoteNode, saveHome } from '../workspace/d
 import { programTasks } from '../workspace/tasks/programs.js';
 import { scriptTasks } from '../workspace/tasks/scripts.js';
 import { RemoteSite } from './site.js';
-import { onBoth, onCopy } from './places.js';
+import { onBoth, onlyRemote } from './places.js';
 import { onceTasks } from './tasks/once.js';
 import { pathTasks } from './tasks/paths.js';
 import { importInHome, pythonTasks } from './tasks/python.js';
@@ -25,7 +25,7 @@ describe('a job that runs remotely equals the shell', () => {
     ...pathTasks,
     ...writeTasks,
   ];
-  compareWithShell(() => site.terminal, tasks, onCopy(site));
+  compareWithShell(() => site.terminal, tasks, onlyRemote(site));
 });
 
 describe('a job on both machines equals the shell', () =>

@@ -10,7 +10,7 @@ import { compareWithShell } from '../workspace/differential.js';
 import { smallTasks } from '../workspace/tasks/small.js';
 import { ReturningJob } from './returning-job.js';
 import { RemoteSite } from './site.js';
-import { onCopy } from './places.js';
+import { onlyRemote } from './places.js';
 
 needs('locales');
 
@@ -72,7 +72,7 @@ it('an item runs again if another writer changes its file, although no node is l
 });
 
 describe('a job that runs remotely equals the shell', () =>
-  compareWithShell(() => site.terminal, smallTasks, onCopy(site)));
+  compareWithShell(() => site.terminal, smallTasks, onlyRemote(site)));
 
 it.each([
   ['the file service', 'during the replay'],

@@ -5,7 +5,7 @@ import { createId } from '@das/platform/basics';
 import { spell } from '../access/submitter.js';
 import { until } from '../support/harness.js';
 import { compareWithShell, saveHome } from '../workspace/differential.js';
-import { onCopy } from './places.js';
+import { onlyRemote } from './places.js';
 import { RemoteSite } from './site.js';
 import { variableTasks } from './tasks/variables.js';
 
@@ -13,7 +13,7 @@ const site = new RemoteSite();
 const { run } = site;
 
 describe('a remote worker has the variables of the shell', () =>
-  compareWithShell(() => site.terminal, variableTasks, onCopy(site)));
+  compareWithShell(() => site.terminal, variableTasks, onlyRemote(site)));
 
 it('no machine stores a variable, during the job or after it', async () => {
   const secret = createId();

@@ -1,5 +1,5 @@
 export { getResultKind } from '@das/contracts';
-export { decideChange } from './ports/change-job.js';
+export { decideChange } from './rules/change-job.js';
 export { takeContiguousRows, type ReadPosition, type RowPosition } from './core/contiguous-rows.js';
 export {
   type ResultStore,
@@ -9,8 +9,8 @@ export {
   storeOperations,
 } from './ports/result-store.js';
 export { decideCommit, isSameCommit, type RepeatedCommit, type Committed } from './core/commit.js';
-export { type JobNode, type NodeWork, addNodeWork, listFits } from './ports/job-nodes.js';
-export { createNodeStatistics } from './ports/node-statistics.js';
+export { type JobNode, type NodeWork, addNodeWork, listFits } from './rules/job-nodes.js';
+export { createNodeStatistics } from './rules/node-statistics.js';
 export { checkRows } from './core/commit-check.js';
 export {
   createPart,
@@ -69,22 +69,22 @@ export {
   checkSpec,
   checkPage,
   sliceRows,
-} from './ports/request-checks.js';
+} from './rules/request-checks.js';
 export {
   takeFittingJson,
   takeFittingParts,
   pages,
   formatRestartNote,
   createStagedRowsFault,
-} from './ports/reply-pages.js';
+} from './rules/reply-pages.js';
 export { InvalidRequestError } from './core/invalid-request.js';
 export { type SlotAttempt, listSlotAttempts } from './core/timeline/slot-attempts.js';
 export { planLanes } from './core/timeline/lanes.js';
 export { createEmptyUse } from './core/timeline/slot-use.js';
 export { type JobTimes, type StoredTimeline, createTimeline } from './core/timeline/timeline.js';
 export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside } from './core/timeline/bins.js';
-export * from './ports/admission.js';
+export * from './rules/admission.js';
 export type { ClaimVerdict, StoredClaim } from './ports/claims.js';
-export * from './ports/token-rules.js';
+export * from './rules/token-rules.js';
 export { type EarlierFacts, decideSearch, hasBegun, hasLeftovers, isRival } from './core/series/series-jobs.js';
 export { type ItemMatch, NumberMatch, SeriesMatch } from './core/series/series-match.js';

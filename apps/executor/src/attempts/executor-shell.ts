@@ -117,7 +117,7 @@ export class ExecutorShell {
   }
 
   /** Rejects new attempts, and returns the queued attempts to the leader. */
-  drain(): void {
+  beginShutdown(): void {
     this.#handle({ kind: 'draining' });
   }
 

@@ -12,7 +12,7 @@ import {
   appendBlock,
   commitPart,
   currentTerm,
-  doubtObject,
+  reportCorruptObject,
   findObjects,
   listBlocks,
   putObjectPage,
@@ -208,7 +208,7 @@ export class FakeStore {
       this.#bundles.set(sha256, this.#bundles.get(key) ?? []);
       return { outcome: 'sealed' as const };
     });
-    await handle(doubtObject, ({ key }) => {
+    await handle(reportCorruptObject, ({ key }) => {
       this.doubted.add(toDigest(key));
       return {};
     });

@@ -18,7 +18,13 @@ describe('the API of objects', () => {
 
   beforeAll(async () => {
     store = new MemoryResultStore(new FakeClock());
-    for (const name of ['findObjects', 'putObjectPage', 'sealObject', 'readObjectPage', 'doubtObject'] as const) {
+    for (const name of [
+      'findObjects',
+      'putObjectPage',
+      'sealObject',
+      'readObjectPage',
+      'reportCorruptObject',
+    ] as const) {
       const operation = contracts[name] as Operation<never, unknown>;
       await api.bus.handle(operation, (body, { raw }) => store[name](body, raw));
     }

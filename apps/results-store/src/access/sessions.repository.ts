@@ -23,7 +23,11 @@ export class SessionsRepository {
   }
 
   /** Also deletes the expired rows. The table has only the sign-ins of 12 hours, so it needs no index for that. */
-  startSession({ hash, tokenHash, validMs }: RequestOf<typeof startSession>): Promise<ReplyOf<typeof startSession>> {
+  startSession({
+    hash,
+    proof: tokenHash,
+    validMs,
+  }: RequestOf<typeof startSession>): Promise<ReplyOf<typeof startSession>> {
     return this.db.runTransaction(async (query) => {
       await query(
         sql`delete from sessions where ends_at <= ${nowMs} or hash in (
@@ -49,7 +53,7 @@ export class SessionsRepository {
   }
 
   endSessions({ hash }: RequestOf<typeof endSessions>): Promise<ReplyOf<typeof endSessions>> {
-    return this.db.changeEntities(async (entities) => {
+    return this.db.runEntityTransaction(async (entities) => {
       if (hash === 'all') await entities.deleteAll(SessionEntity);
       else await entities.delete(SessionEntity, { hash: toStored(hash) });
       return {};

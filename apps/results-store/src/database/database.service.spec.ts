@@ -88,7 +88,7 @@ describe('a transaction with pipelined statements', () => {
   });
 
   it('includes the statements of the entity manager', async () => {
-    const failed = db.changeEntities(async (entities, query) => {
+    const failed = db.runEntityTransaction(async (entities, query) => {
       await entities.query('insert into kept (n) values (1)');
       await query(insert(1));
     });
@@ -120,9 +120,9 @@ describe('the entity manager', () => {
     const dataSource = await createDataSource(pool, quiet).initialize();
     const db = new Database(pool, new SystemClock(), dataSource);
     try {
-      const silent = db.useEntities((entities) => entities.query('select pg_sleep(60)'));
+      const silent = db.withEntityManager((entities) => entities.query('select pg_sleep(60)'));
       await expect(silent).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE', retryable: true });
-      expect(await db.useEntities((entities) => entities.query('select 1 as n'))).toEqual([{ n: 1 }]);
+      expect(await db.withEntityManager((entities) => entities.query('select 1 as n'))).toEqual([{ n: 1 }]);
     } finally {
       await dataSource.destroy();
     }

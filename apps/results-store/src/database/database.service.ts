@@ -68,10 +68,10 @@ export class Database {
   readonly query: Query = (statement) => this.#query(statement, false);
 
   /** Like {@link query}, but takes the next free connection, before all statements that wait for one. */
-  readonly queryFirst: Query = (statement) => this.#query(statement, true);
+  readonly queryWithPriority: Query = (statement) => this.#query(statement, true);
 
   /** Like {@link query} for a read, but opens a connection if none is free. Without a standby, waiting commits occupy all of them. */
-  readonly queryApart: Query = async (statement) => {
+  readonly queryWithoutWaiting: Query = async (statement) => {
     if (this.pool.idleCount > this.pool.waitingCount) return this.query<never>(statement);
     const client = new DatabaseClient(this.pool.options).on('error', () => undefined);
     try {
@@ -88,7 +88,7 @@ export class Database {
    * Runs `act` with the repositories and query builders of TypeORM. Each statement is its own transaction, as in {@link query}.
    * @throws Fault STORE_UNAVAILABLE if the database is unavailable; any error of `act`.
    */
-  async useEntities<T>(act: (entities: EntityManager) => Promise<T>): Promise<T> {
+  async withEntityManager<T>(act: (entities: EntityManager) => Promise<T>): Promise<T> {
     try {
       return await this.#useClient((client) => this.#useManager({ connect: () => Promise.resolve(client) }, act));
     } catch (thrown) {
@@ -96,8 +96,8 @@ export class Database {
     }
   }
 
-  /** Like {@link useEntities}, but in one transaction with the guarantees of {@link runTransaction}. `query` runs in the same transaction. */
-  changeEntities<T>(act: (entities: EntityManager, query: Query) => Promise<T>): Promise<T> {
+  /** Like {@link withEntityManager}, but in one transaction with the guarantees of {@link runTransaction}. `query` runs in the same transaction. */
+  runEntityTransaction<T>(act: (entities: EntityManager, query: Query) => Promise<T>): Promise<T> {
     return this.runTransaction((query, _, connect) =>
       this.#useManager({ connect, isTransactionActive: true }, (entities) => act(entities, query)),
     );

@@ -62,7 +62,7 @@ export class EventsRepository {
 
   async findNewestEvent({ job, kind }: RequestOf<typeof findNewestEvent>): Promise<ReplyOf<typeof findNewestEvent>> {
     const where = { job, kind: Any(toRowKinds(kind)) };
-    const newest = await this.db.useEntities((entities) =>
+    const newest = await this.db.withEntityManager((entities) =>
       entities.findOne(EventEntity, { select: { job: true, seq: true }, where, order: { seq: 'DESC' } }),
     );
     return { seq: newest?.seq ?? 0 };

@@ -30,7 +30,7 @@ export class HealthRepository {
 
   /** A backup and a subscriber of logical replication are also in `pg_stat_replication`, but they cannot replace the primary. */
   async readReplicationFacts(): Promise<ReplicationFacts> {
-    const [facts] = await this.db.queryApart<ReplicationFacts>(
+    const [facts] = await this.db.queryWithoutWaiting<ReplicationFacts>(
       sql`select host(inet_server_addr()) as "primary",
       case when current_setting('synchronous_commit') in ('off', 'local') then ''
         else current_setting('synchronous_standby_names') end as "synchronousNames",

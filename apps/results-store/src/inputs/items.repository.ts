@@ -34,7 +34,7 @@ export class ItemsRepository {
 
   /** Reads one chunk of a script. */
   async readBlob({ digest, chunk }: RequestOf<typeof readBlob>): Promise<WithRaw<ReplyOf<typeof readBlob>>> {
-    const [chunks, blob] = await this.db.useEntities(async (entities) => [
+    const [chunks, blob] = await this.db.withEntityManager(async (entities) => [
       await entities.countBy(BlobEntity, { digest }),
       await entities.findOneBy(BlobEntity, { digest, chunk }),
     ]);
@@ -44,7 +44,7 @@ export class ItemsRepository {
   async listBlocks({ job: id, generation, after }: RequestOf<typeof listBlocks>): Promise<ReplyOf<typeof listBlocks>> {
     const job = await findJob(this.db.query, id);
     const input = await findInput(this.db.query, job);
-    const rows = await this.db.useEntities((entities) =>
+    const rows = await this.db.withEntityManager((entities) =>
       entities.find(BlockEntity, {
         select: { no: true, from_item: true, to_item: true, digest: true, bytes: true },
         where: {

@@ -92,7 +92,7 @@ export class JobSearchRepository {
 
   /** Counts the jobs by state, and by the hour of their creation. */
   async summarizeJobs({ hours, owner }: RequestOf<typeof summarizeJobs>): Promise<ReplyOf<typeof summarizeJobs>> {
-    const rows = await this.db.useEntities((entities) =>
+    const rows = await this.db.withEntityManager((entities) =>
       entities
         .createQueryBuilder(JobEntity, 'job')
         .select(`created_at / ${hourMs}`, 'hour')

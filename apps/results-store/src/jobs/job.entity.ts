@@ -1,26 +1,32 @@
+import type { JobState } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { Column, Entity, PrimaryColumn } from 'typeorm';
 
 /** A job. */
 @Entity('jobs')
 export class JobEntity {
+  /** The other tables refer to this number, because it is smaller than the ID. */
   @PrimaryColumn({ type: 'int', generated: 'identity', generatedIdentity: 'ALWAYS' }) no!: number;
   @Column('text') id!: JobId;
-  @Column('text') state!: string;
+  @Column('text') state!: JobState;
   @Column('int') generation!: number;
   @Column('boolean') sealed!: boolean;
   @Column('bigint') items!: number;
+  /** Number of items that the scheduler has divided into parts. */
   @Column('bigint') cut!: number;
   @Column('int') retries!: number;
   @Column('int', { nullable: true }) retry_delay_ms!: number | null;
   @Column('boolean') reduces!: boolean;
+  /** The digest of the script or bundle. */
   @Column('text') code!: string;
   @Column('text') spec!: string;
   @Column('text', { nullable: true }) failure!: string | null;
   @Column('bigint') created_at!: number;
   @Column('bigint') touched_at!: number;
   @Column('bigint', { nullable: true }) finished_at!: number | null;
+  /** True if a part has run in the weaker sandbox `landlock`. */
   @Column('boolean') ran_landlock!: boolean;
+  /** True if a part has run with the sandbox `none`. */
   @Column('boolean') ran_none!: boolean;
   @Column('boolean') gathers!: boolean;
   /** State of a command that runs once: `{}` until it has started. Null for all other jobs. */

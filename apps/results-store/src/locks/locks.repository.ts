@@ -15,7 +15,7 @@ import { Database, type Query } from '../database/database.service.js';
 import { isOlderThan, nowMs } from '../database/sql.js';
 import { findFacts } from '../jobs/job-rows.js';
 import { JobEntity } from '../jobs/job.entity.js';
-import { openPartOfAttempt } from '../parts/part-rows.js';
+import { findPartOfAttempt } from '../parts/part-rows.js';
 import { FenceFloorEntity, UserLockEntity } from './lock.entity.js';
 
 interface Row extends UserLockEntity {
@@ -42,7 +42,7 @@ export class LocksRepository {
 
   /** Acquires a lock for a client or an attempt. If the attempt ends at the same time, the next request takes over its lock. */
   acquireLock(request: RequestOf<typeof acquireLock>): Promise<ReplyOf<typeof acquireLock>> {
-    return this.db.changeEntities(async (entities, query) => {
+    return this.db.runEntityTransaction(async (entities, query) => {
       // Check first, so that a rejected request does not create a row.
       if (!(await isLive(query, request.holder))) return { outcome: 'staleAttempt' };
       const seen = await readRow(entities, request.name);
@@ -58,7 +58,7 @@ export class LocksRepository {
   }
 
   renewLock(request: RequestOf<typeof renewLock>): Promise<ReplyOf<typeof renewLock>> {
-    return this.db.changeEntities(async (entities, query) => {
+    return this.db.runEntityTransaction(async (entities, query) => {
       const askerLive = await isLive(query, request.holder);
       const row = await readRow(entities, request.name, 'pessimistic_write');
       const decision = decideRenew(row && toStoredLock(row), request, askerLive, row?.now ?? 0);
@@ -67,7 +67,7 @@ export class LocksRepository {
   }
 
   releaseLock(request: RequestOf<typeof releaseLock>): Promise<ReplyOf<typeof releaseLock>> {
-    return this.db.changeEntities(async (entities) => {
+    return this.db.runEntityTransaction(async (entities) => {
       const row = await readRow(entities, request.name, 'pessimistic_write');
       return writeLock(entities, request.name, decideRelease(row && toStoredLock(row), request, row?.now ?? 0));
     });
@@ -75,7 +75,7 @@ export class LocksRepository {
 
   /** Deletes lock names that were unused for an hour, until none is left or `stop` is aborted. Skips rows that are locked. */
   async deleteIdleLocks(stop?: AbortSignal): Promise<void> {
-    while (stop?.aborted !== true && (await this.db.changeEntities(deleteSomeLocks)) === locksPerStatementMax);
+    while (stop?.aborted !== true && (await this.db.runEntityTransaction(deleteSomeLocks)) === locksPerStatementMax);
   }
 }
 
@@ -149,7 +149,7 @@ async function writeLock<Reply>(
 async function isLive(query: Query, holder: LockHolder): Promise<boolean> {
   if (holder.kind === 'client') return true;
   const job = await findFacts(query, holder.job);
-  return job !== undefined && isAttemptLive(job, await openPartOfAttempt(query, job.no, holder), holder);
+  return job !== undefined && isAttemptLive(job, await findPartOfAttempt(query, job.no, holder), holder);
 }
 
 async function readJobOwner(entities: EntityManager, holder: LockHolder): Promise<string | undefined> {

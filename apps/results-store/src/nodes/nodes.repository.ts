@@ -38,12 +38,12 @@ export class NodesRepository {
 
   async findNode({ name }: RequestOf<typeof findNode>): Promise<ReplyOf<typeof findNode>> {
     return {
-      node: await this.db.useEntities((entities) => readNode(entities, name)),
+      node: await this.db.withEntityManager((entities) => readNode(entities, name)),
     };
   }
 
   registerNode(node: RequestOf<typeof registerNode>): Promise<ReplyOf<typeof registerNode>> {
-    return this.db.changeEntities(async (entities) => {
+    return this.db.runEntityTransaction(async (entities) => {
       const { name, role, natsKey } = node;
       await lockNodes(entities);
       checkRegistration(await readNode(entities, name));
@@ -61,7 +61,7 @@ export class NodesRepository {
     isDryRun,
     isServer,
   }: RequestOf<typeof admitNode>): Promise<ReplyOf<typeof admitNode>> {
-    return this.db.changeEntities(async (entities, query) => {
+    return this.db.runEntityTransaction(async (entities, query) => {
       if (!isDryRun) await lockNodes(entities);
       const { token, now } = await readToken(query, hash);
       const row = await entities.findOneBy(NodeEntity, { nats_key: natsKey });
@@ -86,8 +86,8 @@ export class NodesRepository {
     });
   }
 
-  removeNode({ name, tokenHash }: RequestOf<typeof removeNode>): Promise<ReplyOf<typeof removeNode>> {
-    return this.db.changeEntities(async (entities, query) => {
+  removeNode({ name, proof: tokenHash }: RequestOf<typeof removeNode>): Promise<ReplyOf<typeof removeNode>> {
+    return this.db.runEntityTransaction(async (entities, query) => {
       await lockNodes(entities);
       const { token, now } = await readToken(query, tokenHash);
       requireAdmin(token);
@@ -127,7 +127,7 @@ export class NodesRepository {
   }
 
   retireNodes({ silentMs, revoked, name }: RequestOf<typeof retireNodes>): Promise<ReplyOf<typeof retireNodes>> {
-    return this.db.useEntities(async (entities) => {
+    return this.db.withEntityManager(async (entities) => {
       const valid = { temporary: 'valid' };
       if (revoked.length > 0)
         await entities.update(NodeEntity, { ...valid, nats_key: Any(revoked) }, { temporary: 'revoked' });

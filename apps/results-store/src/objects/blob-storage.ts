@@ -42,7 +42,7 @@ export class BlobObjectStorage implements ObjectStorage {
   }
 
   async delete(key: string): Promise<void> {
-    await this.db.useEntities((entities) => entities.delete(BlobEntity, { digest: key }));
+    await this.db.withEntityManager((entities) => entities.delete(BlobEntity, { digest: key }));
   }
 
   async #checkSpace(bytes: number): Promise<void> {
@@ -51,7 +51,7 @@ export class BlobObjectStorage implements ObjectStorage {
       this.#countedMs = now;
       this.#bytesMax = await this.readBytesMax();
       const sum = `sum(greatest(bytes, pages * ${limits.pageBytesMax}::bigint))::bigint`;
-      const row = await this.db.useEntities((entities) =>
+      const row = await this.db.withEntityManager((entities) =>
         entities.createQueryBuilder(ObjectEntity, 'copy').select(sum, 'used').getRawOne<{ used: number | null }>(),
       );
       this.#used = row?.used ?? 0;

@@ -1,7 +1,7 @@
 import {
   type ReplyOf,
   type RequestOf,
-  doubtObject,
+  reportCorruptObject,
   findObjects,
   hashObject,
   locatePages,
@@ -51,9 +51,9 @@ export class ObjectsController {
     return this.objects.readObjectPage(request);
   }
 
-  @HandlesRequest(doubtObject)
-  doubtObject(request: RequestOf<typeof doubtObject>): Promise<ReplyOf<typeof doubtObject>> {
-    return this.objects.doubtObject(request);
+  @HandlesRequest(reportCorruptObject)
+  reportCorruptObject(request: RequestOf<typeof reportCorruptObject>): Promise<ReplyOf<typeof reportCorruptObject>> {
+    return this.objects.reportCorruptObject(request);
   }
 
   @HandlesRequest(locatePages)

@@ -48,9 +48,9 @@ describe('objects in Postgres', () => {
     };
     const stored = [{ sha256, key: 'good', bytes: good.length }];
     await send('damaged', bad);
-    await store.doubtObject({ key: 'damaged' });
+    await store.reportCorruptObject({ key: 'damaged' });
     expect(await send('good', good)).toEqual(stored);
-    await store.doubtObject({ key: 'good' });
+    await store.reportCorruptObject({ key: 'good' });
     expect(await send('false', bad)).toEqual(stored);
   });
 

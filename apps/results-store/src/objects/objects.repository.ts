@@ -2,7 +2,7 @@ import {
   Fault,
   type ReplyOf,
   type RequestOf,
-  type doubtObject,
+  type reportCorruptObject,
   type findObjects,
   type hashObject,
   limits,
@@ -88,8 +88,10 @@ export class ObjectsRepository {
     return { body: { found: raw !== undefined }, raw: raw ?? new Uint8Array() };
   }
 
-  async doubtObject({ key }: RequestOf<typeof doubtObject>): Promise<ReplyOf<typeof doubtObject>> {
-    await this.db.useEntities((entities) => entities.update(ObjectEntity, { key }, { doubted: true }));
+  async reportCorruptObject({
+    key,
+  }: RequestOf<typeof reportCorruptObject>): Promise<ReplyOf<typeof reportCorruptObject>> {
+    await this.db.withEntityManager((entities) => entities.update(ObjectEntity, { key }, { doubted: true }));
     const isDiscarded = await this.db.runTransaction(async (query) => {
       const nameless = await query(
         sql`select 1 from objects where key = ${key} and not sealed and sha256 is null for update`,

@@ -99,7 +99,7 @@ export class CommandOutputRepository {
         from: page[0]?.from ?? 0,
         stdoutBytes: page[0]?.stdoutBytes ?? 0,
         more: page.length < rows.length,
-        state: state as never,
+        state,
         ...(command !== null && 'startedAt' in command && { run: command as CommandRun }),
         ...(endedAt !== null && { endedAgoMs: Math.max(0, now - endedAt) }),
       },

@@ -32,23 +32,33 @@ export const selectCommitNumber = (jobNo: Sql, laterCommits: Sql): Sql => sql`co
  */
 export function createOutputInsert(outputs: readonly NewOutput[]): Sql {
   let offset = 0;
-  const heads = outputs.map(({ job, row, failed, data, laterCommits }) => {
-    const place = { o: offset, l: data.data.length };
-    offset += data.data.length;
-    const key = {
-      j: job.no,
-      g: job.generation,
-      kind: encodeOutputKind(row.kind),
-      b: row.bucket,
-      f: row.from,
-      t: row.to,
-    };
-    return { ...key, s: row.seq, n: row.bytes, p: data.compressed, e: failed, later: laterCommits, ...place };
+  const heads = outputs.map((output) => {
+    const head = toOutputJson(output, offset);
+    offset += head.data_length;
+    return head;
   });
-  const bytes = Buffer.concat(outputs.map(({ data }) => data.data));
-  const columns =
-    'j int, g smallint, kind smallint, later int, b smallint, f bigint, t bigint, s int, n int, p boolean, e boolean, o int, l int';
+  const allData = Buffer.concat(outputs.map(({ data }) => data.data));
   return sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, failed, data, commit_no)
-    select j, g, kind, b, f, t, s, n, p, e, substring(${bytes}::bytea from o + 1 for l), ${selectCommitNumber(sql`j`, sql`later`)}
-    from ${toTable(heads, columns)}`;
+    select job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, failed,
+      substring(${allData}::bytea from data_offset + 1 for data_length), ${selectCommitNumber(sql`x.job_no`, sql`later_commits`)}
+    from ${toTable(heads, outputRecord)}`;
 }
+
+const outputRecord = `job_no int, generation smallint, kind smallint, bucket smallint, from_item bigint, to_item bigint, seq int,
+  bytes int, compressed boolean, failed boolean, later_commits int, data_offset int, data_length int`;
+
+const toOutputJson = ({ job, row, failed, data, laterCommits }: NewOutput, offset: number) => ({
+  job_no: job.no,
+  generation: job.generation,
+  kind: encodeOutputKind(row.kind),
+  bucket: row.bucket,
+  from_item: row.from,
+  to_item: row.to,
+  seq: row.seq,
+  bytes: row.bytes,
+  compressed: data.compressed,
+  failed,
+  later_commits: laterCommits,
+  data_offset: offset,
+  data_length: data.data.length,
+});

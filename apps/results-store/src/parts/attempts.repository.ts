@@ -22,7 +22,9 @@ export class AttemptsRepository {
     if (job === undefined) return { nodes: attempts.map(() => null) };
     const keys = attempts.flatMap(({ part }) => toPartKey(job.no, job.generation, part) ?? []);
     // A node can claim any part. One that does not fit the columns must not fail the statement for the others.
-    const valid = keys.filter(({ f, t, r }) => Number.isSafeInteger(Math.max(f, t)) && r < 2 ** 15);
+    const valid = keys.filter(
+      (key) => Number.isSafeInteger(Math.max(key.from_item, key.to_item)) && key.tries < 2 ** 15,
+    );
     const parts = new Map((await findOpenParts(this.db.query, valid)).map(({ part }) => [part.part, part]));
     return { nodes: attempts.map((one) => findLiveNode(job, parts.get(one.part), one) ?? null) };
   }

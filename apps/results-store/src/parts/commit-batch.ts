@@ -26,7 +26,7 @@ import {
   findEndedParts,
   findOpenParts,
   lockPartsOfAttempts,
-  openJson,
+  toOpenPartJson,
   toEndedPartJson,
   toPartKey,
 } from './part-rows.js';
@@ -37,7 +37,7 @@ import { commitStaged } from './staged-output.repository.js';
  * Prepares a commit.
  * @throws Fault REQUEST_INVALID if the raw bytes do not match the rows.
  */
-export async function commitTask(request: CommitRequest, raw: Uint8Array): Promise<CommitTask> {
+export async function prepareCommit(request: CommitRequest, raw: Uint8Array): Promise<CommitTask> {
   return { request, data: await Promise.all(sliceRows(request.rows, raw).map(compress)) };
 }
 
@@ -58,7 +58,7 @@ export async function commitBatch(db: Database, tasks: readonly CommitTask[]): P
     const parts = await withEnded(query, open, attempts, jobs);
     const accepted: CommitOutcome[] = [];
     const replies: (CommitReply | Error)[] = [];
-    for (const task of tasks) replies.push(await checkCommit(query, task, jobs, parts, accepted));
+    for (const task of tasks) replies.push(await processCommit(query, task, jobs, parts, accepted));
     const numbers = new CommitNumbers(accepted);
     await write(query, writeAtCommit, accepted, numbers);
     const over = await endJobs(query, writeAtCommit, accepted);
@@ -94,7 +94,7 @@ async function withEnded(
   return parts;
 }
 
-async function checkCommit(
+async function processCommit(
   query: Query,
   task: CommitTask,
   jobs: ReadonlyMap<JobId, FactsRow>,
@@ -171,7 +171,7 @@ async function write(
   const moves = sql`with gone as (${createOpenDelete(gone)}), ended as (${createEndedInsert(settled)}) ${outputs}`;
   writeAtCommit(moves, 'changesRows');
   const children = collectRows(({ job, decision }) =>
-    decision.children.map((part) => openJson(createPartKey(job.no, job.generation, part), part)),
+    decision.children.map((part) => toOpenPartJson(createPartKey(job.no, job.generation, part), part)),
   );
   if (children.length > 0) writeAtCommit(createOpenInsert(children));
   for (const one of accepted) {

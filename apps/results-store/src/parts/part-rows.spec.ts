@@ -1,7 +1,7 @@
 import { parseNodeId } from '@das/kernel';
 import { type StoredPart, createPart } from '@das/store-core';
 import { ranMsMax } from '../database/codes.js';
-import { createPartKey, toEndedPart, toEndedPartJson } from './part-rows.js';
+import { createPartKey, fromEndedPartRow, toEndedPartJson } from './part-rows.js';
 import type { PartEntity } from './part.entity.js';
 
 describe('the times of the only attempt of a part', () => {
@@ -20,9 +20,9 @@ describe('the times of the only attempt of a part', () => {
       endedAt: startedAt + ran,
     } as const;
     const part: StoredPart = { ...createPart('map', 0, 9, 0), state: 'committed', attempts: [attempt] };
-    const { a: attempts, n, d } = toEndedPartJson(createPartKey(1, 0, part), part);
-    expect(d).toBe(column);
-    const row = { kind: 1, state: 0, slot: -1, failure: '', attempts, assigned_at: n, ran_ms: d } as PartEntity;
-    expect(toEndedPart(row).attempts).toEqual([attempt]);
+    const { attempts, assigned_at, ran_ms } = toEndedPartJson(createPartKey(1, 0, part), part);
+    expect(ran_ms).toBe(column);
+    const row = { kind: 1, state: 0, slot: -1, failure: '', attempts, assigned_at, ran_ms } as PartEntity;
+    expect(fromEndedPartRow(row).attempts).toEqual([attempt]);
   });
 });

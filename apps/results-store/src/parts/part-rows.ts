@@ -17,32 +17,41 @@ import type { Query } from '../database/database.service.js';
 import { type Sql, sql, toTable } from '../database/sql.js';
 import type { OpenPartEntity, PartEntity, PartKeyEntity } from './part.entity.js';
 
-/** The primary key of a part's row. The names of the fields are short, because the statements below receive many keys as JSON. */
+/** The primary key of a part's row. */
 export interface PartKey {
-  readonly j: number;
-  readonly g: number;
-  readonly k: number;
-  readonly f: number;
-  readonly t: number;
-  readonly r: number;
+  readonly job_no: number;
+  readonly generation: number;
+  readonly kind: number;
+  readonly from_item: number;
+  readonly to_item: number;
+  readonly tries: number;
 }
-const keyRecord = 'j int, g smallint, k smallint, f bigint, t bigint, r smallint';
-const nameMatch = sql`p.generation = x.g and p.kind = x.k and p.from_item = x.f and p.to_item = x.t and p.tries = x.r`;
-const keyMatch = sql`p.job_no = x.j and ${nameMatch}`;
+const keyRecord = 'job_no int, generation smallint, kind smallint, from_item bigint, to_item bigint, tries smallint';
+const nameMatch = sql`p.generation = x.generation and p.kind = x.kind and p.from_item = x.from_item and p.to_item = x.to_item and p.tries = x.tries`;
+const keyMatch = sql`p.job_no = x.job_no and ${nameMatch}`;
 const keyOrder = sql`p.job_no, p.generation, p.kind, p.from_item, p.to_item, p.tries`;
 
 /** Returns the key of a part, or undefined if the ID is not valid. */
 export function toPartKey(jobNo: number, generation: number, part: PartId): PartKey | undefined {
   const name = parsePartId(part);
-  return name && { j: jobNo, g: generation, k: encodePartKind(name.kind), f: name.from, t: name.to, r: name.tries };
+  return (
+    name && {
+      job_no: jobNo,
+      generation,
+      kind: encodePartKind(name.kind),
+      from_item: name.from,
+      to_item: name.to,
+      tries: name.tries,
+    }
+  );
 }
 export const createPartKey = (jobNo: number, generation: number, { kind, from, to, tries }: StoredPart): PartKey => ({
-  j: jobNo,
-  g: generation,
-  k: encodePartKind(kind),
-  f: from,
-  t: to,
-  r: tries,
+  job_no: jobNo,
+  generation,
+  kind: encodePartKind(kind),
+  from_item: from,
+  to_item: to,
+  tries,
 });
 
 /** A part with its job and generation. */
@@ -54,7 +63,7 @@ export interface FoundPart {
   readonly staged: boolean;
 }
 
-export function openPart(row: OpenPartEntity): StoredPart {
+export function fromOpenPartRow(row: OpenPartEntity): StoredPart {
   const attempts = parseAttempts(row.attempts);
   const state = attempts.some((a) => a.state === 'live') ? 'assigned' : 'pending';
   const { not_before: notBefore, returns, needs_memory: needsMemory, had_second: hadSecond } = row;
@@ -63,7 +72,7 @@ export function openPart(row: OpenPartEntity): StoredPart {
   return { ...toBarePart(row), state, attempts, ...kept, ...(row.avoid !== '' && { avoid: row.avoid as NodeId }) };
 }
 
-export function toEndedPart(row: PartEntity): StoredPart {
+export function fromEndedPartRow(row: PartEntity): StoredPart {
   const stored = row.failure === '' ? undefined : (JSON.parse(row.failure) as Failure | Failure[]);
   const failure = Array.isArray(stored) ? { failures: stored } : stored && { failure: stored };
   const state = decodeCode(endedPartStates, row.state);
@@ -96,7 +105,7 @@ export async function lockOpenParts(query: Query, keys: readonly PartKey[]): Pro
   const rows =
     await query<OpenPartEntity>(sql`select p.* from ${toTable(keys, keyRecord)} join open_parts p on ${keyMatch}
     order by ${keyOrder} for update of p`);
-  return rows.map((row) => toFoundPart(row, openPart(row), row.staged));
+  return rows.map((row) => toFoundPart(row, fromOpenPartRow(row), row.staged));
 }
 
 /**
@@ -106,12 +115,12 @@ export async function lockOpenParts(query: Query, keys: readonly PartKey[]): Pro
 export async function lockPartsOfAttempts(query: Query, attempts: readonly AttemptRef[]): Promise<FoundPart[]> {
   const names = attempts.flatMap(({ job, generation, part }) => {
     const key = toPartKey(0, generation, part);
-    return key ? [{ ...key, i: job }] : [];
+    return key ? [{ ...key, job_id: job }] : [];
   });
   const rows =
-    await query<OpenPartEntity>(sql`select p.* from ${toTable(names, `${keyRecord}, i text`)} join jobs n on n.id = x.i
+    await query<OpenPartEntity>(sql`select p.* from ${toTable(names, `${keyRecord}, job_id text`)} join jobs n on n.id = x.job_id
     join open_parts p on p.job_no = n.no and ${nameMatch} order by ${keyOrder} for update of p`);
-  return rows.map((row) => toFoundPart(row, openPart(row), row.staged));
+  return rows.map((row) => toFoundPart(row, fromOpenPartRow(row), row.staged));
 }
 
 /** Returns open parts without locking them. Other transactions can still change these parts, unless the caller has locked the job. */
@@ -119,18 +128,18 @@ export async function findOpenParts(query: Query, keys: readonly PartKey[]): Pro
   const rows = await query<OpenPartEntity>(
     sql`select p.* from ${toTable(keys, keyRecord)} join open_parts p on ${keyMatch}`,
   );
-  return rows.map((row) => toFoundPart(row, openPart(row), row.staged));
+  return rows.map((row) => toFoundPart(row, fromOpenPartRow(row), row.staged));
 }
 
 /** Returns ended parts. They never change. */
 export async function findEndedParts(query: Query, keys: readonly PartKey[]): Promise<FoundPart[]> {
   if (keys.length === 0) return [];
   const rows = await query<PartEntity>(sql`select p.* from ${toTable(keys, keyRecord)} join parts p on ${keyMatch}`);
-  return rows.map((row) => toFoundPart(row, toEndedPart(row), false));
+  return rows.map((row) => toFoundPart(row, fromEndedPartRow(row), false));
 }
 
 /** Returns the part to which an attempt belongs, or undefined if the part is not open. */
-export async function openPartOfAttempt(
+export async function findPartOfAttempt(
   query: Query,
   jobNo: number,
   attempt: AttemptRef,
@@ -140,30 +149,35 @@ export async function openPartOfAttempt(
 }
 
 /** Converts an open part to the JSON argument of {@link createOpenInsert} and {@link createOpenUpdate}. */
-export const openJson = (key: PartKey, part: StoredPart) => ({
+export const toOpenPartJson = (key: PartKey, part: StoredPart) => ({
   ...key,
-  a: formatAttempts(part.attempts),
-  v: part.avoid ?? '',
-  n: part.notBefore ?? 0,
-  u: part.returns ?? 0,
-  m: part.needsMemory ?? false,
-  s: part.hadSecond ?? false,
-  p: JSON.stringify(part.pin) ?? '',
-  c: part.copy ?? '',
+  attempts: formatAttempts(part.attempts),
+  avoid: part.avoid ?? '',
+  not_before: part.notBefore ?? 0,
+  returns: part.returns ?? 0,
+  needs_memory: part.needsMemory ?? false,
+  had_second: part.hadSecond ?? false,
+  pin: JSON.stringify(part.pin) ?? '',
+  last_copy: part.copy ?? '',
 });
 export const toEndedPartJson = (key: PartKey, part: StoredPart) => ({
   ...key,
-  s: encodeEndedState(part.state),
-  b: part.busyMs ?? 0,
-  z: part.fatal ?? false,
-  w: JSON.stringify(part.failure ?? part.failures) ?? '',
+  state: encodeEndedState(part.state),
+  busy_ms: part.busyMs ?? 0,
+  fatal: part.fatal ?? false,
+  failure: JSON.stringify(part.failure ?? part.failures) ?? '',
   ...toTimingJson(part.timing),
   ...toAttemptsJson(part.attempts),
 });
 
 function toTimingJson(timing: StoredPart['timing']) {
   const [queued = 0, start = 0, fetch = 0] = timing?.phases ?? [];
-  return { l: timing?.slot ?? -1, q: encodeDuration(queued), i: encodeDuration(start), h: encodeDuration(fetch) };
+  return {
+    slot: timing?.slot ?? -1,
+    queued_ms: encodeDuration(queued),
+    start_ms: encodeDuration(start),
+    fetch_ms: encodeDuration(fetch),
+  };
 }
 
 /**
@@ -175,22 +189,25 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
   const { startedAt = 0, endedAt = startedAt } = only ?? {};
   const ran = endedAt - startedAt;
   if (only?.state !== 'committed' || second !== undefined || ran < 0 || ran > ranMsMax)
-    return { a: formatAttempts(attempts), n: 0, d: -1 };
-  return { a: formatAttempts([{ ...only, startedAt: 0, endedAt: 0 }]), n: startedAt, d: ran };
+    return { attempts: formatAttempts(attempts), assigned_at: 0, ran_ms: -1 };
+  return { attempts: formatAttempts([{ ...only, startedAt: 0, endedAt: 0 }]), assigned_at: startedAt, ran_ms: ran };
 }
 
-type OpenRows = readonly ReturnType<typeof openJson>[];
-const openRecord = `${keyRecord}, a text, v text, n bigint, u int, m boolean, s boolean, p text, c text`;
-const endedRecord = `${keyRecord}, a text, s smallint, b real, z boolean, w text, l smallint, q smallint, i smallint, h smallint, n bigint, d int`;
+type OpenRows = readonly ReturnType<typeof toOpenPartJson>[];
+/* The inserts list their columns in the order of these records. */
+const openRecord = `${keyRecord}, attempts text, avoid text, not_before bigint, returns int, needs_memory boolean,
+  had_second boolean, pin text, last_copy text`;
+const endedRecord = `${keyRecord}, attempts text, state smallint, busy_ms real, fatal boolean, failure text,
+  slot smallint, queued_ms smallint, start_ms smallint, fetch_ms smallint, assigned_at bigint, ran_ms int`;
 
 /* The following statements write parts. They also work as common table expressions. */
 
 export const createOpenInsert = (rows: OpenRows): Sql => sql`
   insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory, had_second, pin, last_copy)
-  select j, g, k, f, t, r, a, v, n, u, m, s, p, c from ${toTable(rows, openRecord)} on conflict do nothing`;
+  select * from ${toTable(rows, openRecord)} on conflict do nothing`;
 
 export const createOpenUpdate = (rows: OpenRows): Sql =>
-  sql`update open_parts p set attempts = x.a, returns = x.u, had_second = x.s, pin = x.p, last_copy = x.c
+  sql`update open_parts p set attempts = x.attempts, returns = x.returns, had_second = x.had_second, pin = x.pin, last_copy = x.last_copy
     from ${toTable(rows, openRecord)} where ${keyMatch}`;
 
 export const createOpenDelete = (keys: readonly PartKey[]): Sql =>
@@ -199,4 +216,4 @@ export const createOpenDelete = (keys: readonly PartKey[]): Sql =>
 export const createEndedInsert = (rows: readonly ReturnType<typeof toEndedPartJson>[]): Sql => sql`
   insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure,
     slot, queued_ms, start_ms, fetch_ms, assigned_at, ran_ms)
-  select j, g, k, f, t, r, a, s, b, z, w, l, q, i, h, n, d from ${toTable(rows, endedRecord)}`;
+  select * from ${toTable(rows, endedRecord)}`;

@@ -14,7 +14,7 @@ import {
 import { type CallContext, HandlesRequest } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { AttemptsRepository } from './attempts.repository.js';
-import { CommitsRepository } from './commits.repository.js';
+import { CommitsService } from './commits.service.js';
 import { PartsRepository } from './parts.repository.js';
 import { PlansRepository } from './plans.repository.js';
 import { StagedOutputRepository } from './staged-output.repository.js';
@@ -24,7 +24,7 @@ import { TimelineRepository } from './timeline.repository.js';
 @Controller()
 export class PartsController {
   constructor(
-    private readonly commits: CommitsRepository,
+    private readonly commits: CommitsService,
     private readonly plans: PlansRepository,
     private readonly parts: PartsRepository,
     private readonly attempts: AttemptsRepository,

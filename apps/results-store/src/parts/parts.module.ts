@@ -1,6 +1,6 @@
 import { Module } from '@nestjs/common';
 import { AttemptsRepository } from './attempts.repository.js';
-import { CommitsRepository } from './commits.repository.js';
+import { CommitsService } from './commits.service.js';
 import { PartsController } from './parts.controller.js';
 import { PartsRepository } from './parts.repository.js';
 import { PlansRepository } from './plans.repository.js';
@@ -11,7 +11,7 @@ import { TimelineRepository } from './timeline.repository.js';
 @Module({
   controllers: [PartsController],
   providers: [
-    CommitsRepository,
+    CommitsService,
     PlansRepository,
     PartsRepository,
     AttemptsRepository,

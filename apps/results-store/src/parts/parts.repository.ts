@@ -26,7 +26,7 @@ import { Database } from '../database/database.service.js';
 import { type Sql, nowMs, sql } from '../database/sql.js';
 import { readJobNodes } from '../jobs/job-node-rows.js';
 import { type CountsRow, type FactsRow, createEndedCountsJoin, findJob, toFailures } from '../jobs/job-rows.js';
-import { openPart, toEndedPart } from './part-rows.js';
+import { fromOpenPartRow, fromEndedPartRow } from './part-rows.js';
 import { OpenPartEntity, PartEntity, type PartKeyEntity } from './part.entity.js';
 
 /** Reads the parts of a job. */
@@ -56,12 +56,12 @@ export class PartsRepository {
     const job = await findJob(this.db.query, request.job);
     const isShown = request.withDivided === true ? 'true' : { state: Not(encodeEndedState('replaced')) };
     const isListed = request.failedOnly === true ? failedParts : isShown;
-    const [open, ended] = await this.db.useEntities(async (entities) => [
+    const [open, ended] = await this.db.withEntityManager(async (entities) => [
       request.failedOnly === true ? [] : await selectParts(entities, OpenPartEntity, job, request).getMany(),
       await selectParts(entities, PartEntity, job, request).andWhere(isListed).getMany(),
     ]);
     const end = { finishedAt: job.finished_at };
-    const all = removeDuplicates([...open.map(openPart), ...ended.map(toEndedPart)]).sort(comparePosition);
+    const all = removeDuplicates([...open.map(fromOpenPartRow), ...ended.map(fromEndedPartRow)]).sort(comparePosition);
     const views = all.slice(0, request.limit).map((part) => toPartView(part, end));
     const parts = takeFittingJson(views, limits.pageBytesMax);
     return { parts, more: parts.length < all.length, generation: job.generation };
@@ -82,7 +82,7 @@ function selectOpenPage({ after }: RequestOf<typeof loadParts>): Sql {
 
 function toOpenPage(rows: readonly OpenPartEntity[], now: number): { parts: OpenPart[]; more: boolean } {
   const parts = takeFittingParts(
-    rows.map((row) => toOpenPart(openPart(row), now)),
+    rows.map((row) => toOpenPart(fromOpenPartRow(row), now)),
     limits.pageBytesMax,
   );
   return { parts, more: parts.length < rows.length };

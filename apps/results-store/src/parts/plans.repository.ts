@@ -17,7 +17,7 @@ import {
   createPartKey,
   findEndedParts,
   lockOpenParts,
-  openJson,
+  toOpenPartJson,
   toPartKey,
 } from './part-rows.js';
 
@@ -56,7 +56,7 @@ export class PlansRepository {
       const done = request.unlessDone === true && (await hasDoneItem(query, job));
       const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request);
       if (decided.to) moveJob(writeAtCommit, job, decided.to, decided.failure);
-      const rows = decided.parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
+      const rows = decided.parts.map((part) => toOpenPartJson(createPartKey(job.no, job.generation, part), part));
       if (rows.length > 0) writeAtCommit(createOpenInsert(rows));
       const record = await findRecord(query, request.job);
       return { outcome: decided.outcome, ...(record && { job: record }) };
@@ -85,7 +85,7 @@ async function lockNamedParts(
       const key = generation === job.generation ? toPartKey(job.no, generation, part) : undefined;
       // A `map` part that begins at or after `job.cut` does not exist yet, so it needs no query. The lock on the job ensures that no other
       // transaction creates the part. This is the most frequent case.
-      return key && !(key.k === mapCode && key.f >= job.cut) ? [key] : [];
+      return key && !(key.kind === mapCode && key.from_item >= job.cut) ? [key] : [];
     }),
   );
   const open = keys.length > 0 ? await lockOpenParts(query, keys) : [];
@@ -101,13 +101,13 @@ async function lockNamedParts(
 }
 
 const mapCode = encodePartKind('map');
-const formatKey = ({ j, k, f, t, r }: PartKey): string => `${j} ${k} ${f} ${t} ${r}`;
+const formatKey = (key: PartKey): string => `${key.job_no} ${key.kind} ${key.from_item} ${key.to_item} ${key.tries}`;
 
 /** Writes all accepted changes in one statement. */
 function writeActs(writeAtCommit: WriteAtCommit, writing: readonly { job: FactsRow; decision: SaveDecision }[]): void {
   const collectRows = (pick: (decision: SaveDecision) => readonly StoredPart[]) =>
     writing.flatMap(({ job, decision }) =>
-      pick(decision).map((part) => openJson(createPartKey(job.no, job.generation, part), part)),
+      pick(decision).map((part) => toOpenPartJson(createPartKey(job.no, job.generation, part), part)),
     );
   const inserted = collectRows(({ inserted }) => inserted);
   const updated = collectRows(({ updated }) => updated);

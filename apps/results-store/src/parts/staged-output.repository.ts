@@ -15,7 +15,7 @@ import { Database, type Query, type WriteAtCommit } from '../database/database.s
 import { type Sql, sql } from '../database/sql.js';
 import { type FactsRow, lockJob } from '../jobs/job-rows.js';
 import { selectCommitNumber } from '../outputs/output-rows.js';
-import { lockOpenParts, openPart, toPartKey } from './part-rows.js';
+import { lockOpenParts, fromOpenPartRow, toPartKey } from './part-rows.js';
 import type { OpenPartEntity } from './part.entity.js';
 
 const runColumns = sql`job_no, generation, part_kind, part_from, part_to, part_tries, attempt, run`;
@@ -66,7 +66,7 @@ async function mayStillCommit(
      where j.id = ${job} and j.generation = ${generation} and p.kind = ${encodePartKind(name.kind)}
        and p.from_item = ${name.from} and p.to_item = ${name.to} and p.tries = ${name.tries} for share of p`,
   );
-  return rows.some((row) => mayCommit(openPart(row), attempt));
+  return rows.some((row) => mayCommit(fromOpenPartRow(row), attempt));
 }
 
 const createRowInsert = (run: Sql, row: OutputRow, { compressed, data }: StoredBytes): Sql => sql`
@@ -98,14 +98,14 @@ export function commitStaged(
   laterCommits: number | undefined,
 ): void {
   const key = listKey(job, part);
-  const endsInside = part.kind === 'map' ? sql`s.to_item <= d.t` : sql`s.from_item < d.t`;
+  const endsInside = part.kind === 'map' ? sql`s.to_item <= done.to_item` : sql`s.from_item < done.to_item`;
   const commit = selectCommitNumber(sql`s.job_no`, sql`${laterCommits ?? null}::int`);
   writeAtCommit(sql`
     insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, failed, data, commit_no)
     select job_no, generation, kind, bucket, from_item, to_item, seq, bytes, compressed, false, data, ${commit} from staged_outputs s
     where (${runColumns}) = (${key}, ${attempt.attempt}, ${runId}) and exists (
-      select from unnest(${done.map(({ from }) => from)}::bigint[], ${done.map(({ to }) => to)}::bigint[]) as d(f, t)
-      where s.from_item >= d.f and ${endsInside})`);
+      select from unnest(${done.map(({ from }) => from)}::bigint[], ${done.map(({ to }) => to)}::bigint[]) as done(from_item, to_item)
+      where s.from_item >= done.from_item and ${endsInside})`);
   writeAtCommit(
     sql`delete from staged_outputs where (job_no, generation, part_kind, part_from, part_to, part_tries) = (${key})`,
   );

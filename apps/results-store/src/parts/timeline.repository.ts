@@ -16,7 +16,7 @@ import { decodeDurationSql, encodeEndedState, encodePartKind, partKinds } from '
 import { Database, type Query } from '../database/database.service.js';
 import { type Sql, inline, nowMs, sql } from '../database/sql.js';
 import { requireRow } from '../jobs/job-rows.js';
-import { openPart, toEndedPart } from './part-rows.js';
+import { fromOpenPartRow, fromEndedPartRow } from './part-rows.js';
 import type { OpenPartEntity, PartEntity } from './part.entity.js';
 
 interface TimedJob {
@@ -129,7 +129,7 @@ async function readOpen(query: Query, job: TimedJob): Promise<SlotAttempt[]> {
   );
   return keepSelected(
     job,
-    rows.flatMap((row) => listSlotAttempts(openPart(row), {})),
+    rows.flatMap((row) => listSlotAttempts(fromOpenPartRow(row), {})),
   );
 }
 
@@ -138,7 +138,7 @@ async function readEnded(query: Query, job: TimedJob, condition: Sql, max: numbe
   const end = { finishedAt: job.finished_at };
   return keepSelected(
     job,
-    rows.flatMap((row) => listSlotAttempts(toEndedPart(row), end)),
+    rows.flatMap((row) => listSlotAttempts(fromEndedPartRow(row), end)),
   );
 }
 

@@ -27,7 +27,7 @@ export class PoliciesRepository {
 
   /** @throws Fault STORE_UNAVAILABLE. */
   read(): Promise<PolicyTexts> {
-    return this.db.useEntities(readTexts);
+    return this.db.withEntityManager(readTexts);
   }
 
   /** Returns the identity of the database, if it has one. It changes only while all nodes are stopped. @throws Fault STORE_UNAVAILABLE. */
@@ -45,7 +45,7 @@ export class PoliciesRepository {
     // Most starts do not write, so they do not wait for a standby.
     if (policyNames.some((name) => !(name in stored))) {
       const rows = policyNames.map((name) => ({ name, value: getPolicyText(initial, name) }));
-      await this.db.useEntities((entities) =>
+      await this.db.withEntityManager((entities) =>
         entities.createQueryBuilder().insert().into(PolicyEntity).values(rows).orIgnore().execute(),
       );
       stored = await this.read();
@@ -54,8 +54,8 @@ export class PoliciesRepository {
   }
 
   /** @throws Fault UNAUTHORIZED; REQUEST_INVALID; DELETION_UNCONFIRMED with the number of jobs. Nothing is changed then. */
-  set({ tokenHash, name, value, mayDelete }: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
-    return this.db.changeEntities(async (entities, query) => {
+  set({ proof: tokenHash, name, value, mayDelete }: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
+    return this.db.runEntityTransaction(async (entities, query) => {
       requireAdmin((await readToken(query, tokenHash)).token);
       // Two changes can be valid alone, and contradict each other.
       await query(sql`lock table policies in exclusive mode`);

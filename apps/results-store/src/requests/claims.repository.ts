@@ -5,7 +5,7 @@ import { Injectable } from '@nestjs/common';
 import { encodePartKind } from '../database/codes.js';
 import { Database } from '../database/database.service.js';
 import { type Sql, inline, sql } from '../database/sql.js';
-import { openPart, toPartKey } from '../parts/part-rows.js';
+import { fromOpenPartRow, toPartKey } from '../parts/part-rows.js';
 import type { OpenPartEntity } from '../parts/part.entity.js';
 
 /** Time after the end of a job for which its nodes can still write its log, and fetch its objects for another job (ms). */
@@ -60,7 +60,7 @@ async function checkRuns(db: Database, node: string, job: JobId, selection: Sql)
        where j.id = ${job}`,
   );
   if (rows.length === 0) return 'obsolete';
-  const parts = rows.flatMap((row) => (row.attempts === null ? [] : [openPart(row)]));
+  const parts = rows.flatMap((row) => (row.attempts === null ? [] : [fromOpenPartRow(row)]));
   const runs = parts.some((part) => part.attempts.some((one) => one.node === node && mayCommit(part, one.attempt)));
   return runs ? 'true' : 'false';
 }
@@ -72,8 +72,8 @@ const matchAttempt = (node: string, attempt?: number): Sql =>
 async function checkAttempt(db: Database, node: string, attempt: AttemptRef): Promise<ClaimVerdict> {
   const key = toPartKey(0, attempt.generation, attempt.part);
   if (key === undefined) return 'false';
-  const condition = sql`p.generation = ${key.g} and p.kind = ${key.k} and p.from_item = ${key.f} and p.to_item = ${key.t}
-    and p.tries = ${key.r} and ${matchAttempt(node, attempt.attempt)}`;
+  const condition = sql`p.generation = ${key.generation} and p.kind = ${key.kind} and p.from_item = ${key.from_item} and p.to_item = ${key.to_item}
+    and p.tries = ${key.tries} and ${matchAttempt(node, attempt.attempt)}`;
   const { verdict, generation } = await findPart(db, attempt.job, condition);
   return attempt.generation < generation ? 'obsolete' : verdict;
 }

@@ -46,7 +46,7 @@ export class RetentionRepository {
 
   /** Deletes a job on request. {@link deleteExpired} later deletes its remaining rows. */
   deleteJob({ job: id }: RequestOf<typeof deleteJob>): Promise<ReplyOf<typeof deleteJob>> {
-    return this.db.changeEntities(async (entities, query) => {
+    return this.db.runEntityTransaction(async (entities, query) => {
       await lockReferences(query);
       const job = await entities.findOne(JobEntity, { where: { id }, lock: { mode: 'pessimistic_write' } });
       if (job === null) return { outcome: 'unknown' };
@@ -84,21 +84,23 @@ export class RetentionRepository {
       deleted.push(...old.map(({ id }) => id));
       return old.length;
     });
-    for (const { no } of await this.db.useEntities((entities) => entities.find(DeletedJobEntity))) {
+    for (const { no } of await this.db.withEntityManager((entities) => entities.find(DeletedJobEntity))) {
       if (stop?.aborted === true) break;
       await repeat(1, async () => Number(await clearSome(this.db, no)));
     }
-    const idle = { finished_at: IsNull(), state: 'submitted', touched_at: isOlderThan(uploadDropMs) };
-    for (const { no, id } of await this.db.useEntities((all) =>
+    const idle = { finished_at: IsNull(), state: 'submitted' as const, touched_at: isOlderThan(uploadDropMs) };
+    for (const { no, id } of await this.db.withEntityManager((all) =>
       all.find(JobEntity, { select: { no: true, id: true }, where: idle }),
     )) {
       if (stop?.aborted === true) break;
       // Check the age again with a lock on the job, because a block may have arrived since the upload was found.
       if (await dropUpload(this.db, { ...idle, no })) deleted.push(id);
     }
-    await repeat(batchMax, () => this.db.useEntities(deleteScripts));
+    await repeat(batchMax, () => this.db.withEntityManager(deleteScripts));
     const old = { created_at: isOlderThan(limits.keyKeptMs) };
-    await repeat(rowsPerStatementMax, () => this.db.useEntities((all) => deleteSome(all, IdempotencyKeyEntity, old)));
+    await repeat(rowsPerStatementMax, () =>
+      this.db.withEntityManager((all) => deleteSome(all, IdempotencyKeyEntity, old)),
+    );
     return deleted;
   }
 
@@ -156,7 +158,7 @@ async function keepWithoutObjects(entities: EntityManager, job: JobEntity): Prom
 
 /** Hides old jobs that no other job refers to. Old jobs, samples and jobs with `keep: false` have separate searches, each with an index. */
 function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
-  return db.changeEntities(async (entities, query) => {
+  return db.runEntityTransaction(async (entities, query) => {
     const selectOlder = (ms: number) =>
       selectKeys(entities, 'job')
         .where({ finished_at: isOlderThan(ms) })
@@ -195,7 +197,7 @@ function clearSome(db: Database, no: number): Promise<boolean> {
     await entities.delete(DeletedJobEntity, { no });
     return false;
   };
-  return db.changeEntities(clear);
+  return db.runEntityTransaction(clear);
 }
 
 /** Deletes at most `rowsPerStatementMax` rows. Returns their number. */
@@ -209,7 +211,7 @@ async function deleteSome(entities: EntityManager, table: EntityTarget<ObjectLit
 
 /** Deletes the upload that matches `where`, and frees its idempotency key. Returns whether there was such an upload. */
 function dropUpload(db: Database, where: FindOptionsWhere<JobEntity>): Promise<boolean> {
-  return db.changeEntities(async (entities) => {
+  return db.runEntityTransaction(async (entities) => {
     const job = await entities.findOne(JobEntity, { where, lock: { mode: 'pessimistic_write' } });
     if (job === null) return false;
     for (const table of jobTables) await entities.delete(table, { job_no: job.no });

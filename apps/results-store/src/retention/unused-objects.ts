@@ -41,11 +41,11 @@ const batchMax = 500;
  * Each upload has a new random key, so a later upload of the same object is not affected.
  */
 export async function deleteObjects(db: Database, storage: ObjectStorage, stop?: AbortSignal): Promise<void> {
-  while (stop?.aborted !== true && (await db.changeEntities(discardUnused)) === batchMax);
-  for (const { key } of await db.useEntities((entities) => entities.find(GoneObjectEntity))) {
+  while (stop?.aborted !== true && (await db.runEntityTransaction(discardUnused)) === batchMax);
+  for (const { key } of await db.withEntityManager((entities) => entities.find(GoneObjectEntity))) {
     if (stop?.aborted === true) return;
     await storage.delete(key);
-    await db.useEntities((entities) => entities.delete(GoneObjectEntity, { key }));
+    await db.withEntityManager((entities) => entities.delete(GoneObjectEntity, { key }));
   }
 }
 

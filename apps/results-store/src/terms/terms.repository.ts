@@ -24,7 +24,7 @@ export class TermsRepository {
   async claimTerm({ node, above, ifExpired = false }: RequestOf<typeof claimTerm>): Promise<ReplyOf<typeof claimTerm>> {
     const waitMs = ifExpired && above > 0 ? limits.termLeaseMs : 0;
     const hasExpired = sql`abs(${nowMs} - renewed_at) >= ${waitMs}`;
-    const [granted] = await this.db.queryFirst<TermRow>(
+    const [granted] = await this.db.queryWithPriority<TermRow>(
       sql`with locked as (select from leadership_term
        where id = 1 and term = ${above} and exists (select from leadership_renewal where ${hasExpired}) for update),
      renewed as (update leadership_renewal set renewed_at = ${nowMs} where exists (select from locked) and ${hasExpired} returning id)
@@ -39,7 +39,7 @@ export class TermsRepository {
   }
 
   async renewTerm({ node, term }: RequestOf<typeof renewTerm>): Promise<ReplyOf<typeof renewTerm>> {
-    const [held] = await this.db.queryFirst(
+    const [held] = await this.db.queryWithPriority(
       sql`update leadership_renewal set renewed_at = ${nowMs}
      where id = 1 and exists (select 1 from leadership_term where id = 1 and term = ${term} and leader = ${node}) returning id`,
     );

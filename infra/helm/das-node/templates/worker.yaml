@@ -1,7 +1,7 @@
 {{- $name := .Release.Name }}
 {{- $labels := include "das.labels" (list . "worker") }}
 {{- $resources := deepCopy .Values.worker.resources }}
-{{- with .Values.worker.remoteExecution.device }}
+{{- with .Values.worker.copies.device }}
 {{- $resources = merge $resources (dict "limits" (dict . 1)) }}
 {{- end }}
 apiVersion: apps/v1

@@ -117,7 +117,7 @@ export const readObjectPage = defineOperation(
  * finds the damage too. If the copy is an unfinished upload, clients can no longer continue it, and one
  * without a digest is deleted. A wrong report only causes one unnecessary upload.
  */
-export const doubtObject = defineOperation('objects.doubt', z.object({ key: storageKeySchema }), z.object({}), {
+export const reportCorruptObject = defineOperation('objects.doubt', z.object({ key: storageKeySchema }), z.object({}), {
   from: 'worker',
   unchecked: 'a key is its own permission',
 });

@@ -36,7 +36,7 @@ describe('ObjectClient', () => {
         case 'objects.find':
           return { body: await store.findObjects(body), raw };
         case 'objects.doubt':
-          return { body: await store.doubtObject(body), raw };
+          return { body: await store.reportCorruptObject(body), raw };
         default:
           return { body: await store.sealObject(body), raw };
       }

@@ -6,7 +6,7 @@ import {
   type PartialObject,
   type RequestOf,
   type StoredObject,
-  doubtObject,
+  reportCorruptObject,
   findObjects,
   limits,
   putObjectPage,
@@ -110,13 +110,13 @@ export class ObjectClient {
       return this.#putPage({ key, page, confirmed, ...name }, raw);
     }).catch((error: unknown) => {
       // Nobody can continue an upload without a digest, and it may be what has filled the disk.
-      if (options.sha256 === undefined) this.ask(doubtObject, { key }).catch(() => undefined);
+      if (options.sha256 === undefined) this.ask(reportCorruptObject, { key }).catch(() => undefined);
       throw error;
     });
     const digest = hash.digest('hex');
     if (options.sha256 !== undefined && options.sha256 !== digest) {
       // Mark the uploaded pages as damaged. Otherwise the next upload of this object would continue with them.
-      await this.ask(doubtObject, { key });
+      await this.ask(reportCorruptObject, { key });
       throw new Fault('OBJECT_MISMATCH', `the bytes have the SHA-256 ${digest}, but ${options.sha256} was expected`, {
         hint: 'the file may have changed while it was being sent; send it again',
       });
@@ -156,7 +156,7 @@ export class ObjectClient {
   /** Reports that an object is damaged, so that clients can upload it again. */
   async doubt(damaged: string | StoredObject): Promise<void> {
     const [object] = typeof damaged === 'string' ? await this.find([damaged]) : [damaged];
-    if (object !== undefined && object.doubted !== true) await this.ask(doubtObject, { key: object.key });
+    if (object !== undefined && object.doubted !== true) await this.ask(reportCorruptObject, { key: object.key });
   }
 
   /**
@@ -171,11 +171,11 @@ export class ObjectClient {
       yield* this.#readPages(key, 0, pages);
     } catch (error) {
       if (!(error instanceof Fault) || error.code !== 'OBJECT_NOT_FOUND') throw error;
-      await this.ask(doubtObject, { key });
+      await this.ask(reportCorruptObject, { key });
       throw new Fault('STORE_UNAVAILABLE', 'the stored part of the upload is damaged; send the object again');
     }
     // Mark the old copy as damaged, so that the next upload continues the new copy.
-    await this.ask(doubtObject, { key });
+    await this.ask(reportCorruptObject, { key });
     yield* bytes;
   }
 

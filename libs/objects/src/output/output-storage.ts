@@ -1,5 +1,12 @@
 import { crc32 } from 'node:zlib';
-import { type ObjectDigest, type ObjectView, doubtObject, hashObject, putObjectPage, sealObject } from '@das/contracts';
+import {
+  type ObjectDigest,
+  type ObjectView,
+  reportCorruptObject,
+  hashObject,
+  putObjectPage,
+  sealObject,
+} from '@das/contracts';
 import { type JobId, deleteOldest, succeeds } from '@das/kernel';
 import { type AskStore, type ObjectClient, createIncompleteFault } from '../client/object-client.js';
 import { sendPages, toPages } from '../client/pages.js';
@@ -62,7 +69,7 @@ export class OutputStorage {
       });
       return (stored = await this.#seal(key, job, { bytes, ...sum }));
     } finally {
-      if (stored === undefined) void succeeds(this.ask(doubtObject, { key }));
+      if (stored === undefined) void succeeds(this.ask(reportCorruptObject, { key }));
     }
   }
 

@@ -1,6 +1,6 @@
 import * as contracts from '@das/contracts';
 import type { ReplyOf, RequestOf } from '@das/contracts';
-import { toStoreFault } from './request-checks.js';
+import { toStoreFault } from '../rules/request-checks.js';
 
 /** A reply with its raw bytes. */
 export interface WithRaw<Reply> {
@@ -29,7 +29,7 @@ export const storeOperations = {
   hashObject: { operation: contracts.hashObject },
   sealObject: { operation: contracts.sealObject },
   readObjectPage: { operation: contracts.readObjectPage, raw: 'reply' },
-  doubtObject: { operation: contracts.doubtObject },
+  reportCorruptObject: { operation: contracts.reportCorruptObject },
   savePlan: { operation: contracts.savePlan },
   advanceJob: { operation: contracts.advanceJob },
   loadJobs: { operation: contracts.loadJobs },

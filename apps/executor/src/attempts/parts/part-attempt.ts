@@ -8,7 +8,7 @@ import { AttemptLocks } from '../attempt-locks.js';
 import type { AttemptJournal } from './attempt-journal.js';
 import type { PartContext } from './part-context.js';
 import { PartFiles } from './part-files.js';
-import { PartRun } from './part-run.js';
+import { PartSink } from './part-sink.js';
 import type { AttemptContext } from '../attempt-context.js';
 
 /** The properties of a run that stay the same if its part is divided. */
@@ -20,7 +20,7 @@ export interface RunContext extends Omit<PartContext, 'locks'> {
 
 /** The state that belongs to one attempt in the store: its output, locks, durations and commit. */
 export class PartAttempt {
-  readonly part: PartRun;
+  readonly part: PartSink;
   readonly locks: AttemptLocks;
   slot = 0;
   /** The time at which the worker began the first item. */
@@ -35,7 +35,7 @@ export class PartAttempt {
   ) {
     this.#phases = new PhaseTimer(context.clock.monotonic());
     this.locks = new AttemptLocks(context.locks, run.node, assignment, run.inputSignal);
-    this.part = new PartRun(spec, assignment, { ...run, locks: this.locks });
+    this.part = new PartSink(spec, assignment, { ...run, locks: this.locks });
   }
 
   /** Returns the attempt of the kept items. It runs in the same slot, and gets the time that {@link addRecallTiming} has left to it. */

@@ -3,7 +3,7 @@ import { waitUnlessStopped } from '@das/store-client';
 import type { EffectiveLimits, PooledWorker } from '@das/workers';
 import type { Commit } from '@das/executor-core';
 import { type DiscardReason, OutputFilesError, formatDiscarded } from '../../files/collect-files.js';
-import type { PartRun } from './part-run.js';
+import type { PartSink } from './part-sink.js';
 import type { AttemptContext } from '../attempt-context.js';
 
 /** Stores the files that the script has written in one part, and reports files that are not returned. */
@@ -14,7 +14,7 @@ export class PartFiles {
     private readonly context: Pick<AttemptContext, 'fileSpool' | 'logs'>,
     private readonly spec: JobSpec,
     private readonly assignment: Assignment,
-    private readonly part: PartRun,
+    private readonly part: PartSink,
     private readonly bounds: EffectiveLimits,
     private readonly signal: AbortSignal,
   ) {}

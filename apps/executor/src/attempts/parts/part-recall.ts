@@ -4,7 +4,7 @@ import type { Cancel, Clock } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import type { PooledWorker, RunResult, RuntimeWorker, Work, WorkSink } from '@das/workers';
 import type { PartAttempt } from './part-attempt.js';
-import type { PartRun } from './part-run.js';
+import type { PartSink } from './part-sink.js';
 
 /** Receives the reply to a commit that divides a running part. Without `kept`, no attempt continues, and the run must be stopped. */
 export type DivisionListener = (divided: Assignment, result: CommitResult, kept: Assignment | undefined) => void;
@@ -62,7 +62,7 @@ export class PartRecall {
 
   /** Returns a sink that passes everything to the current attempt. During a division, the worker waits until the next attempt exists. */
   #createSink(): WorkSink {
-    const pass = <T>(call: (part: PartRun) => T | Promise<T>): T | Promise<T> =>
+    const pass = <T>(call: (part: PartSink) => T | Promise<T>): T | Promise<T> =>
       this.#dividing === undefined ? call(this.current.part) : this.#dividing.then(() => call(this.current.part));
     return {
       addResults: (items, lines) => pass((part) => part.addResults(items, lines)),

@@ -56,7 +56,7 @@ export function objectRules(given: NewScenario): void {
       };
       const find = async () => (await store.findObjects({ objects: [name] })).objects;
       await upload('o-1');
-      await store.doubtObject({ key: 'o-1' });
+      await store.reportCorruptObject({ key: 'o-1' });
       expect(await find()).toEqual([{ ...head, key: 'o-1', files: 2, doubted: true }]);
       expect(Buffer.from((await store.readObjectPage({ key: 'o-1', page: 0 })).raw).toString()).toBe('o-1');
       await upload('o-2');
@@ -72,7 +72,7 @@ export function objectRules(given: NewScenario): void {
       await store.putObjectPage({ key: 'o-1', page: 0, confirmed: 0 }, encodeText('a'));
       await store.sealObject({ ...head, key: 'o-1' });
       expect(await create()).toMatchObject({ existed: false, job: { spec: { bundle: { files: 2 } } } });
-      await store.doubtObject({ key: 'o-1' });
+      await store.reportCorruptObject({ key: 'o-1' });
       expect(await create()).toMatchObject({ existed: true });
     });
 
@@ -83,7 +83,7 @@ export function objectRules(given: NewScenario): void {
         ['o-2', sha256('a')],
       ] as const) {
         await store.putObjectPage({ key, page: 0, confirmed: 0, sha256: name }, encodeText('a'));
-        await store.doubtObject({ key });
+        await store.reportCorruptObject({ key });
         expect((await store.readObjectPage({ key, page: 0 })).body.found).toBe(name !== undefined);
       }
     });

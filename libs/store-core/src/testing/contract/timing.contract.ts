@@ -33,7 +33,7 @@ export function timingRules(given: NewScenario): void {
       await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended: [], fits: saved });
       const loaded = await s.other.loadParts({ job, generation: 1 });
       expect(loaded.fits).toEqual([{ node: node1, fit: { kind: 'inPlace' } }, ...fits]);
-      expect((await s.store.getJob({ job, withNodeStatistics: true })).nodeStatistics).toEqual({
+      expect((await s.store.getJob({ job, withAccount: true })).account).toEqual({
         machines: [
           { name: node1, isSubmitter: true, items: 2 },
           { name: node2, items: 8, fetchedBytes: 2 ** 33 + 5 },
@@ -42,7 +42,7 @@ export function timingRules(given: NewScenario): void {
         ],
         causes: [{ kind: 'refused', machines: [left], ...reason }],
       });
-      expect((await s.store.getJob({ job })).nodeStatistics).toBeUndefined();
+      expect((await s.store.getJob({ job })).account).toBeUndefined();
     });
 
     it('keeps node statistics for a sandbox job that names hosts', async () => {
@@ -50,7 +50,7 @@ export function timingRules(given: NewScenario): void {
       const job = await s.create({ ...spec, options: { ...spec.options, hosts: { [node2]: null } } });
       const [part] = await s.assign(job, [0, 2], 1, node2);
       await s.commit(job, part!, { node: node2, more: { timing, sandbox: 'bwrap', hasHosts: true } });
-      const { nodeStatistics } = await s.store.getJob({ job, withNodeStatistics: true });
+      const { account: nodeStatistics } = await s.store.getJob({ job, withAccount: true });
       expect(nodeStatistics?.machines).toContainEqual({ name: node2, items: 2 });
     });
 

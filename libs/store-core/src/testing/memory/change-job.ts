@@ -1,4 +1,4 @@
-import { decideChange } from '../../ports/change-job.js';
+import { decideChange } from '../../rules/change-job.js';
 import { type MemoryOperation, publishEvent, requireJob, toJobRecord } from './data.js';
 
 export const changeJob: MemoryOperation<'changeJob'> = (context, { job: id, changes }) => {

@@ -18,14 +18,14 @@ import {
   isJobEnded,
 } from '@das/contracts';
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
-import type { TemporaryKey } from '../../ports/admission.js';
+import type { TemporaryKey } from '../../rules/admission.js';
 import { type JobFacts, type StoredPart, isPartOpen, getOpenFacts } from '../../core/parts.js';
-import type { JobNode } from '../../ports/job-nodes.js';
+import type { JobNode } from '../../rules/job-nodes.js';
 import { getAge } from '../../core/input.js';
 import type { StoredLock } from '../../core/locks.js';
 import { getOverdue } from '../../core/open-jobs.js';
 import type { ResultStore } from '../../ports/result-store.js';
-import type { StoredToken } from '../../ports/token-rules.js';
+import type { StoredToken } from '../../rules/token-rules.js';
 
 export interface MemoryRow extends OutputRow {
   readonly failed: boolean;

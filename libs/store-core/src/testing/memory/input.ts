@@ -11,9 +11,9 @@ import {
 import { createLeaseFailure, decideExpiry, mayStartBlock } from '../../core/open-jobs.js';
 import { takeItemsPage } from '../../core/pages.js';
 import { type StoredPart, createPart, isPartOpen, toOpenPart } from '../../core/parts.js';
-import { createBundleNotFoundFault, checkBlock, checkDigest, checkSpec } from '../../ports/request-checks.js';
+import { createBundleNotFoundFault, checkBlock, checkDigest, checkSpec } from '../../rules/request-checks.js';
 import { findCopies } from './objects.js';
-import { pages, formatRestartNote } from '../../ports/reply-pages.js';
+import { pages, formatRestartNote } from '../../rules/reply-pages.js';
 import { releaseKey, findJobByKey, sealKey, claimKey, compareStoredKey } from './idempotency-keys.js';
 import {
   type MemoryOperation,

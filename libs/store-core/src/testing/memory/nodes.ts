@@ -1,6 +1,6 @@
 import { type RegisteredNode, takePage } from '@das/contracts';
-import { checkRegistration, checkRemoval, decideAdmission, isTemporary, toInvitation } from '../../ports/admission.js';
-import { requireAdmin } from '../../ports/token-rules.js';
+import { checkRegistration, checkRemoval, decideAdmission, isTemporary, toInvitation } from '../../rules/admission.js';
+import { requireAdmin } from '../../rules/token-rules.js';
 import type { MemoryData, MemoryOperation } from './data.js';
 import { read as readToken, revokeToken } from './tokens.js';
 
@@ -45,7 +45,7 @@ export const admitNode: MemoryOperation<'admitNode'> = (
   return { role };
 };
 
-export const removeNode: MemoryOperation<'removeNode'> = (context, { name, tokenHash }) => {
+export const removeNode: MemoryOperation<'removeNode'> = (context, { name, proof: tokenHash }) => {
   requireAdmin(readToken(context, { hash: tokenHash }));
   const all = [...context.data.nodes.values()];
   const node = all.findLast((one) => one.name === name);
@@ -53,7 +53,7 @@ export const removeNode: MemoryOperation<'removeNode'> = (context, { name, token
   const wasRemoved = node!.isRemoved && !node!.temporary;
   if (role === 'authority') context.data.nodes.delete(node!.natsKey);
   else Object.assign(node!, { isRemoved: true, temporary: undefined });
-  if (node!.invitation !== undefined) revokeToken(context, { tokenHash, id: node!.invitation });
+  if (node!.invitation !== undefined) revokeToken(context, { proof: tokenHash, id: node!.invitation });
   return {
     role,
     ...(wasRemoved && { wasRemoved }),

@@ -1,5 +1,5 @@
 import { Fault, type StoredObject, getOwner } from '@das/contracts';
-import { checkPage } from '../../ports/request-checks.js';
+import { checkPage } from '../../rules/request-checks.js';
 import type { JobId } from '@das/kernel';
 import type { MemoryOperation, MemoryContext } from './data.js';
 
@@ -79,7 +79,7 @@ export const readObjectPage: MemoryOperation<'readObjectPage'> = ({ data }, { ke
   return { body: { found: raw !== undefined }, raw: raw ?? new Uint8Array() };
 };
 
-export const doubtObject: MemoryOperation<'doubtObject'> = ({ data }, { key }) => {
+export const reportCorruptObject: MemoryOperation<'reportCorruptObject'> = ({ data }, { key }) => {
   const copy = data.objects.get(key);
   if (copy?.stored) copy.stored = { ...copy.stored, doubted: true };
   else if (copy?.sha256 === undefined) data.objects.delete(key);

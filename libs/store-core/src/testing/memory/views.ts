@@ -11,10 +11,10 @@ import {
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { takeOutputPage } from '../../core/pages.js';
-import { createNodeStatistics } from '../../ports/node-statistics.js';
-import { listFits } from '../../ports/job-nodes.js';
+import { createNodeStatistics } from '../../rules/node-statistics.js';
+import { listFits } from '../../rules/job-nodes.js';
 import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../../core/parts.js';
-import { takeFittingJson, takeFittingParts, pages } from '../../ports/reply-pages.js';
+import { takeFittingJson, takeFittingParts, pages } from '../../rules/reply-pages.js';
 import {
   type MemoryOperation,
   type MemoryJob,
@@ -107,8 +107,8 @@ export const getJob: MemoryOperation<'getJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);
   if (job === undefined) return {};
   const view = { job: toJobRecord(job, context), counts: toJobCounts(job) };
-  if (request.withNodeStatistics !== true || !hasNodeStatistics(job.spec)) return view;
-  return { ...view, nodeStatistics: createNodeStatistics(view.job, [...job.nodeWork.values()]) };
+  if (request.withAccount !== true || !hasNodeStatistics(job.spec)) return view;
+  return { ...view, account: createNodeStatistics(view.job, [...job.nodeWork.values()]) };
 };
 
 /** Lists jobs, newest first. */

@@ -5,12 +5,12 @@ import { type Committed, decideCommit, isSameCommit } from '../../core/commit.js
 import { checkRows, isRowInside } from '../../core/commit-check.js';
 import { completesJob, decideAdvance, hasEndedJob, isWholeResult, type PartTally } from '../../core/advance.js';
 import { decideCancel } from '../../core/cancel.js';
-import { addNodeWork } from '../../ports/job-nodes.js';
+import { addNodeWork } from '../../rules/job-nodes.js';
 import { decideSave, listOmitted } from '../../core/save-plan.js';
 import { checkKeptResults } from '../../core/input.js';
 import { createPart, toOpenPart, isPartOpen, mayCommit } from '../../core/parts.js';
-import { pages, createStagedRowsFault } from '../../ports/reply-pages.js';
-import { sliceRows } from '../../ports/request-checks.js';
+import { pages, createStagedRowsFault } from '../../rules/reply-pages.js';
+import { sliceRows } from '../../rules/request-checks.js';
 import {
   type MemoryOperation,
   type MemoryJob,

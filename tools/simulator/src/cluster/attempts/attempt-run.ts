@@ -22,7 +22,7 @@ import type { StoreRequest, OperationName, Outcome, Reply, StoreReply } from '..
 import { type JobPlan, isOnce } from '../../workload.js';
 import type { Process } from '../machine.js';
 import type { Output, Worked } from '../site/part-records.js';
-import { Copy, findRefusal, runsRemotely, takeOver } from './remote-attempt.js';
+import { RemoteRun, findRefusal, runsRemotely, takeOver } from './remote-attempt.js';
 
 export const noOutput: Output = { rows: [], raw: new Uint8Array() };
 
@@ -65,7 +65,7 @@ export class AttemptRun {
   readonly run: string;
   #startedMs: number | undefined;
   #work: Work | undefined;
-  #copy: Copy | undefined;
+  #copy: RemoteRun | undefined;
   #hasFinished = false;
   #hasCommit = false;
 
@@ -92,7 +92,7 @@ export class AttemptRun {
     const begin = (recorded: Worked | undefined): void =>
       recorded === undefined ? this.#startWorker(Worker) : this.runAfter(0, () => this.#store(recorded));
     if (!runsRemotely(this)) return begin(takeOver(this));
-    this.#copy = new Copy(this);
+    this.#copy = new RemoteRun(this);
     this.#copy.fetch(begin);
   }
 

@@ -56,7 +56,7 @@ export function takeOver({ cluster, plan, assignment }: RemoteAttempt): Worked |
 }
 
 /** Connects one attempt to the file service, as `RemotePart` of the executor does. */
-export class Copy {
+export class RemoteRun {
   /** Set when the replay is requested. */
   mustStay = false;
   readonly #startedMs: number;

@@ -33,7 +33,7 @@ import { PartCommits, startedItemsMax } from './part-commits.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
 /** Receives the output of a worker for one part. */
-export class PartRun extends PartCommits implements WorkSink {
+export class PartSink extends PartCommits implements WorkSink {
   readonly output: Output;
   readonly #rows: MapRows | PairRows | StepRows;
 

@@ -1,7 +1,7 @@
 import { sleep } from '@das/platform';
 import { Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { Database } from '../database/database.service.js';
-import { commitBatch, commitTask } from './commit-batch.js';
+import { commitBatch, prepareCommit } from './commit-batch.js';
 import type { CommitReply, CommitRequest, CommitTask } from './commit-task.js';
 import { GroupCommit } from './group-commit.js';
 
@@ -15,7 +15,7 @@ const gatherMs = 25;
 
 /** Stores the outcomes of attempts with group commit: all commits that arrive during a transaction share the next one. */
 @Injectable()
-export class CommitsRepository implements OnApplicationShutdown {
+export class CommitsService implements OnApplicationShutdown {
   readonly #commits = new GroupCommit<CommitTask, CommitReply>((tasks) => commitBatch(this.db, tasks));
   #gathering: Promise<void> | undefined;
 
@@ -23,7 +23,7 @@ export class CommitsRepository implements OnApplicationShutdown {
 
   /** Queues a commit. {@link commitBatch} has its transaction. */
   async commitPart(request: CommitRequest, raw: Uint8Array): Promise<CommitReply> {
-    const task = await commitTask(request, raw);
+    const task = await prepareCommit(request, raw);
     if (request.busyMs >= longPartMs) await this.#waitForOthers();
     const { job, generation, part } = request.attempt;
     const key = `${job} ${generation} ${part}`;
