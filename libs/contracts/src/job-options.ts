@@ -67,7 +67,7 @@ export const jobOptionsSchema = z.strictObject({
     unit: 'switch',
     group: 'common',
     help: 'allow a sandbox job to use the network of the nodes',
-    fallback: 'only workspace jobs have the network',
+    fallback: 'only jobs outside a sandbox have the network',
   }),
   env: defineOption(variablesSchema, {
     flag: '--env',

@@ -154,5 +154,5 @@ async function readNode(entities: EntityManager, name: string): Promise<Register
   return row ? ({ name, role: row.role, natsKey: row.nats_key } as RegisteredNode) : undefined;
 }
 
-/** Nodes change seldom, so all changes take turns. Reads do not wait. */
+/** Nodes rarely change, so all changes take turns. Reads do not wait. */
 const lockNodes = (entities: EntityManager): Promise<unknown> => entities.query('lock table nodes in exclusive mode');

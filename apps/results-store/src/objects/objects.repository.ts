@@ -70,7 +70,7 @@ export class ObjectsRepository {
     return { digest: await this.storage.hash?.(key) };
   }
 
-  /** Completes an upload. Only the right bytes prove that a worker has an object, because anybody can guess a digest. */
+  /** Completes an upload. Only the right bytes prove that a worker has an object, because any worker can guess a digest. */
   async sealObject(request: RequestOf<typeof sealObject>): Promise<ReplyOf<typeof sealObject>> {
     const { key, sha256, bytes, job, verify } = request;
     await this.storage.seal?.(key);

@@ -36,7 +36,7 @@ const uploadDropMs = limits.uploadIdleMs + limits.uploadTouchMs;
 
 type JobKey = Pick<JobEntity, 'no' | 'id'>;
 
-/** Deletes jobs with all their rows, and the data that no job needs any more. */
+/** Deletes jobs with all their rows, and the data that is no longer needed. */
 @Injectable()
 export class RetentionRepository {
   constructor(

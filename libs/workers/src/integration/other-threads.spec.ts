@@ -1,4 +1,3 @@
-// @tier ci
 // The kernel counts these threads only for an ordinary user, who runs this tier in CI.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
