@@ -9,6 +9,7 @@ import type { Commit } from '@das/executor-core';
 import { drainEventLoop } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
+import { NothingFinishedError } from './early-finish.js';
 import { ExecutorShell } from './executor-shell.js';
 import { OutputBudget, RefusedError } from '../output/output.js';
 import { AttemptRun } from './attempt-run.js';
@@ -97,6 +98,33 @@ const toAssignment = (kind: PartKind, to = 1): Assignment =>
     kind,
     to,
   });
+
+describe('a worker that dies of SIGTERM', () => {
+  async function runWithSignals(...receivers: ('node' | 'worker')[]): Promise<unknown> {
+    const clock = new FakeClock();
+    const worker = silent(quiet);
+    const spec = { ...createSpec(), input: { kind: 'range', from: 0, to: 1 } } as JobSpec;
+    const run = new AttemptRun(toolsWith(clock, worker), spec, toAssignment('map'));
+    const outcome = run.run().catch((error: unknown) => error);
+    await flushPromises();
+    for (const receiver of receivers) {
+      if (receiver === 'node') run.finishEarly();
+      else worker.kill();
+      await flushPromises();
+    }
+    await clock.advanceAsync(60_000);
+    return outcome;
+  }
+
+  it('fails no item if its node has got the signal before', async () =>
+    expect(await runWithSignals('node', 'worker')).toBeInstanceOf(NothingFinishedError));
+
+  it('fails no item if its node gets the signal just afterwards', async () =>
+    expect(await runWithSignals('worker', 'node')).toBeInstanceOf(NothingFinishedError));
+
+  it('has crashed if its node continues', async () =>
+    expect(await runWithSignals('worker')).toMatchObject({ request: { failures: [{ code: 'ITEM_CRASHED' }] } }));
+});
 
 describe('an attempt without progress', () => {
   const hourMs = 3_600_000;

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, withTimeout } from '@das/kernel';
 import type { PooledWorker, RuntimeWorker } from '@das/workers';
 import type { StartPermits } from './start-times.js';
 
@@ -25,6 +25,7 @@ export class EarlyFinish {
   #worker: StoppableWorker | undefined;
   #reportMs = reportMs;
   #hasBegun = false;
+  #onRequest: (() => void) | undefined;
   readonly #timers: Cancel[] = [];
 
   constructor(
@@ -48,6 +49,7 @@ export class EarlyFinish {
    * no item has begun.
    */
   request(graceMs: number | undefined): boolean {
+    this.#onRequest?.();
     const worker = this.#worker;
     const [runMs, sendMs] = graceMs === undefined ? [0, 0] : [Math.max(0, graceMs - reportMs), this.#reportMs];
     const cutAtMs = this.clock.monotonic() + runMs + sendMs;
@@ -61,6 +63,15 @@ export class EarlyFinish {
     };
     this.#timers.push(this.clock.callAfter(runMs, report));
     return true;
+  }
+
+  /** Resolves with whether a request has arrived during the run, or arrives within `waitMs`. */
+  async waitForRequest(waitMs: number): Promise<boolean> {
+    if (this.isRequested) return true;
+    const requested = new Promise<boolean>((resolve) => {
+      this.#onRequest = () => resolve(true);
+    });
+    return withTimeout(this.clock, waitMs, requested, () => false);
   }
 
   /** Ends the worker after its commit was prepared. With `halt: soon`, what its items left running lives on. */

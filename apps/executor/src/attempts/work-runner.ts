@@ -1,6 +1,7 @@
 import type { Commit } from '@das/executor-core';
 import type { Clock } from '@das/kernel';
 import { withSpan } from '@das/platform';
+import type { Exit } from '@das/sandbox';
 import type { RunResult, Work } from '@das/workers';
 import type { CommandRun } from '../commands/command-run.js';
 import type { EarlyFinish } from './early-finish.js';
@@ -10,6 +11,9 @@ import type { PartInput } from './parts/part-input.js';
 import type { PartRecall } from './parts/part-recall.js';
 import { type RunRequest, type Runner, throwIfStopped } from './runner.js';
 import type { WorkerStopper } from './worker-stopper.js';
+
+/** Time by which the SIGTERM of a node can follow that of its worker (ms). */
+const shutdownLagMs = 1_000;
 
 interface WorkContext {
   readonly clock: Clock;
@@ -50,14 +54,24 @@ export class WorkRunner implements Runner {
       journal?.markReported();
       intent?.markWorker('reported');
     }
+    const isStopped = end.kind === 'gone' ? await this.#isShutdown(end.exit, request.signal) : early.isRequested;
     const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
-    const stop = { reason: stopper.reason, isStopped: early.isRequested, isCut: items.files?.isCut === true };
+    const stop = { reason: stopper.reason, isStopped, isCut: items.files?.isCut === true };
     const commit = await attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });
     const isInterrupted = end.kind === 'gone' || (end.kind === 'ended' && end.isSpent === true);
     const pinsRest =
       isInterrupted && journal !== undefined && this.context.mayCopy && environment.remotePart === undefined;
     const pinned = pinsRest ? { ...commit, request: { ...commit.request, pinsRest } } : commit;
     return attempt.addFiles(pinned, worker, end.kind === 'ended' ? end.left : undefined);
+  }
+
+  /** Slurm and systemd signal all processes, one after the other. A worker that dies of this has not crashed. @throws StoppedError. */
+  async #isShutdown(exit: Exit, signal: AbortSignal): Promise<boolean> {
+    const { stopper, early } = this.context;
+    if (exit.signal !== 'SIGTERM' || stopper.reason !== undefined) return false;
+    const isRequested = await early.waitForRequest(shutdownLagMs);
+    throwIfStopped(signal);
+    return isRequested;
   }
 
   async #runWithinLimits(request: RunRequest): Promise<RunResult> {

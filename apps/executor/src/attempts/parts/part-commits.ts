@@ -89,7 +89,9 @@ export abstract class PartCommits {
       case 'differs':
         return this.restart(end.reason);
       case 'gone':
-        return this.#toExitCommit(end.exit, about);
+        if (about.isStopped !== true) return this.#toExitCommit(end.exit, about);
+        if (this.#holdsFiles) throw new NothingFinishedError();
+        return this.#toStoppedCommit(range, about.busyMs, true);
       default:
         return assertNever(end);
     }

@@ -57,7 +57,7 @@ export interface RunDetails {
   readonly reason: StopReason | undefined;
   /** True if the part received only some of its items, because the files of the items are too large. */
   readonly isCut: boolean;
-  /** True if the worker was told to finish early. */
+  /** True if the worker was told to finish early, or has died in the shutdown of its node. */
   readonly isStopped?: boolean;
   /** True if the kernel killed a process of the worker because the worker had reached its memory limit. */
   readonly memory: boolean;

@@ -26,7 +26,7 @@ class Options(TypedDict, total=False):
             `()` sends none.
         venv: With a sandbox: virtual or conda environment for the script, a folder that the nodes permit for `read`
             (default: none).
-        network: Allow a sandbox job to use the network of the nodes (default: only workspace jobs have the
+        network: Allow a sandbox job to use the network of the nodes (default: only jobs outside a sandbox have the
             network).
         env: Variables of the job; logs hide their values, and the cluster encrypts them (names with values, or
             names of variables of this process; default: outside a sandbox, the variables of your shell).
