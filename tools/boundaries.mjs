@@ -279,7 +279,7 @@ export const folders = {
   'libs/slurm': { core: [] },
   'libs/binary-installer': { core: [] },
   'libs/ssh': { core: [], host: ['core'], supervisor: ['core'] },
-  'libs/store-core': { core: [], rules: ['core'], ports: ['rules'], database: [], maintenance: ['database'] },
+  'libs/store-core': { core: [], rules: ['core'], ports: ['core', 'rules'], database: [], maintenance: ['database'] },
   'libs/memberlist': {
     core: [],
     ports: ['core'],
