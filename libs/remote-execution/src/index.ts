@@ -20,6 +20,7 @@ export {
   type LogStamp,
   type WorkspaceManifest,
   type SeriesPlace,
+  type TransferOptions,
   type ManifestCode,
   findForgery,
 } from './core/manifest.js';

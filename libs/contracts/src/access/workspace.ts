@@ -25,6 +25,15 @@ export const isUntrustedSchema = z
   .optional()
   .describe('for a job with a workspace: the submitter does not trust the cluster, so no node runs the job remotely');
 
+/** The permission to run a command with the programs of another machine, in a transfer folder (ADR 138). */
+export const hostProgramsSchema = z
+  .object({
+    when: z.enum(['always', 'withoutMount']),
+    arch: z.string().max(32).describe('the processor of the submitter; a host with another one cannot use a mount'),
+  })
+  .describe('for a command with a workspace: SSH hosts may use their own programs');
+export type HostPrograms = z.infer<typeof hostProgramsSchema>;
+
 /** A job with this field runs in the environment of its submitter. A job without it runs in a sandbox (ADR 82). */
 export const workspaceSchema = z.object({
   id: digestSchema.describe(
@@ -32,6 +41,7 @@ export const workspaceSchema = z.object({
   ),
   ownNodes: ownNodesSchema,
   isUntrusted: isUntrustedSchema,
+  hostPrograms: hostProgramsSchema.optional(),
   mayCopy: z
     .boolean()
     .optional()

@@ -1,4 +1,4 @@
-import type { CommandSpec, JobSpec, Language, ProcessLimits, Variables } from '@das/contracts';
+import type { CommandSpec, HostPrograms, JobSpec, Language, ProcessLimits, Variables } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type { Place } from './places.js';
 
@@ -60,6 +60,14 @@ interface Grants {
   readonly variables: readonly string[];
 }
 
+/** `--host-programs`, and the transfer options of GNU parallel. The paths are as typed, and can have placeholders. */
+export interface TransferOptions extends Pick<HostPrograms, 'when'> {
+  /** `--transfer`, `--transfer-file` and `--basefile`. */
+  readonly inputs: readonly string[];
+  /** `--return`. */
+  readonly outputs: readonly string[];
+}
+
 /** What the client remembers of a job, also after its end. It contains no value of a variable, and no key. */
 export interface JobNote {
   /** The identity of the cluster, from `GET /v1/job-defaults`. */
@@ -85,6 +93,8 @@ export interface JobNote {
   readonly isDetached?: boolean | undefined;
   readonly ending?: Ending | undefined;
   readonly grants: Grants;
+  /** Omitted unless hosts may use their own programs. */
+  readonly transfer?: TransferOptions | undefined;
   /** Takes the place of the variables when the job ends. */
   readonly environment?: Environment | undefined;
 }

@@ -1,4 +1,4 @@
-import { commandSchema, digestSchema, languageSchema } from '@das/contracts';
+import { commandSchema, digestSchema, hostProgramsSchema, languageSchema } from '@das/contracts';
 import { z } from 'zod';
 import type { JobNote, WorkspaceManifest } from '../core/manifest.js';
 
@@ -42,6 +42,9 @@ export const jobNoteSchema = z.object({
     })
     .optional(),
   grants: z.object({ include: z.array(path), variables: z.array(z.string()) }),
+  transfer: z
+    .object({ when: hostProgramsSchema.shape.when, inputs: z.array(z.string()), outputs: z.array(z.string()) })
+    .optional(),
   environment: z
     .object({
       digests: z.record(z.string(), z.string()),
