@@ -52,7 +52,7 @@ export const executorConfig = z.object({
     .enum(['auto', ...sandboxSchema.options])
     .default('auto')
     .describe(
-      'Sandbox for scripts (docs/reference/security.md). bwrap: bubblewrap. landlock: weaker. none: scripts have all rights of the user that runs the node. auto: bwrap if it works on this machine, otherwise landlock; if neither works, a node with slots does not start.',
+      'Sandbox for scripts (docs/reference/security.md). bwrap: bubblewrap. landlock: weaker. none: scripts have all rights of the user that runs the node. auto: bwrap if it works on this machine, otherwise landlock; if neither works, the node refuses sandbox jobs.',
     )
     .meta({ topic: 'sandbox' }),
   DAS_SANDBOX_START: z

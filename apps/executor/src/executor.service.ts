@@ -287,7 +287,8 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       workers: context.pools.size,
       pendingOutput,
       workerFault,
-      sandbox: context.sandbox,
+      // The mode `none` would mean that the node runs scripts unconfined.
+      sandbox: context.pools.sandboxRefusal ? undefined : context.sandbox,
       sandboxWarning,
       ...(this.settings.DAS_SCRIPT_WRITE_PATHS.length > 0 && { sharesWritable: true }),
       ...(cgroupLimits === undefined ? {} : { cgroupLimits: [...cgroupLimits] }),

@@ -24,13 +24,14 @@ export function throwObjectFault(error: unknown): never {
 }
 
 /**
- * Converts a NodeIncompatibleError to a Fault. If the interpreter is not the reason, the code is SERVICE_UNAVAILABLE. This code
+ * Converts a NodeIncompatibleError to a Fault. Unless the node lacks an interpreter or a sandbox, the code is SERVICE_UNAVAILABLE. This code
  * tells the client to try again, because another node may be able to handle the request.
  */
 function toIncompatibleFault({ failure, message, hint }: NodeIncompatibleError): Fault {
   if (failure === 'VENV_UNAVAILABLE') return new Fault(failure, message, { field: 'venv', hint });
   if (failure === 'PYTHON_UNAVAILABLE') return new Fault(failure, message, { field: 'python', hint });
-  return new Fault(failure === 'WORKSPACE_UNAVAILABLE' ? failure : 'SERVICE_UNAVAILABLE', message, { hint });
+  const isLasting = failure === 'WORKSPACE_UNAVAILABLE' || failure === 'NODE_NONE_FITS';
+  return new Fault(isLasting ? failure : 'SERVICE_UNAVAILABLE', message, { hint });
 }
 
 /**

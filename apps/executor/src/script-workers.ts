@@ -4,6 +4,7 @@ import {
   DirectLauncher,
   ForkServerLauncher,
   type FoundPython,
+  NoSandboxError,
   type Sandbox,
   Scratch,
   type ToolSandbox,
@@ -37,6 +38,7 @@ import type { FolderAccess } from './folders/folder-access.js';
 import { findPermittedVenv, withVenvFolders } from './folders/venv-access.js';
 import { openGpus, readNodeLimits } from './node-limits.js';
 import { checkSharedFolders, openFolderAccess } from './shared-folders.js';
+import { type NodeSandbox, createMissingSandbox, findAnyPython } from './missing-sandbox.js';
 
 type WorkersContext = Pick<ServiceContext, 'node' | 'clock' | 'env' | 'createId' | 'log'>;
 
@@ -46,7 +48,7 @@ export class ScriptWorkers {
 
   private constructor(
     readonly pools: WorkerPools,
-    readonly sandbox: Sandbox,
+    readonly sandbox: NodeSandbox,
     /** The interpreter for Python scripts. */
     readonly python: FoundPython,
     readonly folders: FolderAccess,
@@ -70,7 +72,10 @@ export class ScriptWorkers {
     // A node without slots needs a worker to parse scripts.
     const slots = Math.max(1, config.DAS_SLOTS);
     const uid = process.getuid?.() === 0 ? getProbeUid(base) : undefined;
-    const python = await findPython({ chosen, path: env.PATH, uid, clock });
+    const search = { chosen, path: env.PATH, uid, clock };
+    const { python, lack } = mayLackSandbox(config)
+      ? await findAnyPython(search)
+      : { python: await findPython(search) };
     checkSharedFolders(config, env, context.node, python.prefixes);
     const [node] = await Promise.all([findNode({ uid, clock }), precompileWorkerModules(python.path)]);
     const gpus = await openGpus(context);
@@ -84,7 +89,9 @@ export class ScriptWorkers {
     try {
       const start = { clock, createId, reaper, scratch, onFault, gpus, limits: readNodeLimits(config, folder) };
       const forPython = { ...start, runtime: new PythonRuntime(python.path) };
-      const sandbox = await openSandboxFor(context, config, folder, python, forPython);
+      const sandbox = lack
+        ? createMissingSandbox(lack)
+        : await openSandboxFor(context, config, folder, python, forPython);
       const warning = isSandboxOptional(config) ? undefined : describeWeakSandbox(sandbox);
       logSandbox(context, sandbox, warning, { python: python.path, version: python.version, slots, ...node });
       const { launcher } = sandbox;
@@ -111,8 +118,9 @@ export class ScriptWorkers {
         createVenvFinder(sandbox, folders, config),
         new WorkspacePool(withoutSandbox, new WorkspaceRuntimes(python)),
         gpus.all.length,
+        sandbox.refusal,
       );
-      if (config.DAS_SANDBOX_START === 'eager' && config.DAS_SLOTS > 0) pool.warmSandboxes();
+      if (config.DAS_SANDBOX_START === 'eager' && config.DAS_SLOTS > 0 && !sandbox.refusal) pool.warmSandboxes();
       return new ScriptWorkers(pools, sandbox, python, folders, { ...start, launcher }, warning, forkServer);
     } catch (error) {
       await reaper.close();
@@ -137,6 +145,9 @@ export class ScriptWorkers {
 const isSandboxOptional = ({ DAS_SLOTS, DAS_SANDBOX }: ExecutorConfig): boolean =>
   DAS_SLOTS === 0 && DAS_SANDBOX === 'auto';
 
+/** A node with slots and without a sandbox still runs workspace jobs. A mode that the operator has chosen must work. */
+const mayLackSandbox = ({ DAS_SLOTS, DAS_SANDBOX }: ExecutorConfig): boolean => DAS_SLOTS > 0 && DAS_SANDBOX === 'auto';
+
 /** Scripts can use only environments that they can read in the sandbox, or that the node permits for `--read`. */
 function createVenvFinder(
   { launcher, readable, layer }: Sandbox,
@@ -160,7 +171,7 @@ async function openSandboxFor(
   root: string,
   python: FoundPython,
   start: Omit<StartOptions, 'launcher'>,
-): Promise<Sandbox> {
+): Promise<NodeSandbox> {
   const { DAS_SANDBOX: choice, DAS_SCRIPT_READ_PATHS: readable, DAS_SCRIPT_WRITE_PATHS: writable } = config;
   const codeRoot = getCodeCacheFolder(config, context.node);
   await mkdir(codeRoot, { recursive: true, mode: 0o711 });
@@ -175,6 +186,9 @@ async function openSandboxFor(
     clock: context.clock,
     shared: { readable, writable },
     probe: (launcher) => probeWorker({ ...start, launcher }),
+  }).catch((error: unknown) => {
+    if (error instanceof NoSandboxError && mayLackSandbox(config)) return createMissingSandbox(error);
+    throw error;
   });
 }
 
@@ -190,7 +204,8 @@ function logSandbox(
 }
 
 /** Returns why scripts do not run in the complete sandbox. Returns undefined if they do. */
-function describeWeakSandbox({ layer, lacksProc, refused, advice }: Sandbox): string | undefined {
+function describeWeakSandbox({ layer, lacksProc, refused, advice, refusal }: NodeSandbox): string | undefined {
+  if (refusal) return `sandbox jobs are refused, because ${refusal.message}. To change this, ${advice}`;
   if (lacksProc)
     return `the sandbox has no /proc, so <(…), /dev/stdout and Java fail in it, and results can be wrong. To change this, ${advice}`;
   if (layer === 'bwrap') return undefined;

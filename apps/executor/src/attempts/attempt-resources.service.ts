@@ -158,7 +158,10 @@ export class AttemptResourcesService {
     const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_FOLDER);
     const own = { node, limits, note: logs.note.bind(logs) };
     const warn = (job: JobId) => logs.note(job, 'proc', `on ${node}, ${sandboxWarning}`);
-    const sandboxes = new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
+    const { refusal } = sandbox;
+    const sandboxes = refusal
+      ? { open: () => Promise.reject(refusal) }
+      : new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
     const manifests = new ManifestFolder(env);
     const workspaces = new Workspaces({
       ...own,

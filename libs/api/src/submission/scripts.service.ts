@@ -181,9 +181,15 @@ const importsFunction =
 const isComplete = ({ functions }: { readonly functions?: Functions | undefined }, text: string): boolean =>
   functions !== undefined && (functions.map || functions.main) && !importsFunction.test(text);
 
-/** Returns whether an error says that a node does not have the virtual environment, the version of Python or the workspace. */
+/** Returns whether an error says that a node does not have the virtual environment, the version of Python, the workspace or a sandbox. */
 const lacksInterpreter = (error: unknown): boolean =>
-  error instanceof Fault && ['VENV_UNAVAILABLE', 'PYTHON_UNAVAILABLE', 'WORKSPACE_UNAVAILABLE'].includes(error.code);
+  error instanceof Fault &&
+  ['VENV_UNAVAILABLE', 'PYTHON_UNAVAILABLE', 'WORKSPACE_UNAVAILABLE', 'NODE_NONE_FITS'].includes(error.code);
+
+const lacks: Partial<Record<Fault['code'], string>> = {
+  PYTHON_UNAVAILABLE: 'has the required Python',
+  VENV_UNAVAILABLE: 'can use the virtual environment',
+};
 
 /**
  * Combines the errors of the nodes that could not parse a script. Returns VENV_UNAVAILABLE if no node has the virtual environment,
@@ -195,7 +201,7 @@ function mergeRefusals(refusals: FailedRequests<NodeId>): unknown {
   const words = refusals.map(([node, error]) => `${node}: ${getErrorMessage(error)}`).join('; ');
   const chosen = refusals.find(([, error]) => (error as Fault).code === 'PYTHON_UNAVAILABLE') ?? refusals[0];
   const { code, details } = chosen?.[1] as Fault;
-  const lack = code === 'PYTHON_UNAVAILABLE' ? 'has the required Python' : 'can use the virtual environment';
+  const lack = lacks[code] ?? 'can parse the script';
   return new Fault(code, `no node ${lack}: ${words}`.slice(0, limits.messageChars), details);
 }
 

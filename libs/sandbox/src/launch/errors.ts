@@ -35,8 +35,8 @@ export class NoSandboxError extends DasError {
   readonly retryable = false;
   constructor(
     choice: string,
-    refused: readonly string[],
-    advice = 'install bubblewrap (`das doctor` prints the command)',
+    readonly refused: readonly string[],
+    readonly advice = 'install bubblewrap (`das doctor` prints the command)',
   ) {
     super(`no sandbox for scripts (DAS_SANDBOX=${choice}): ${refused.join('; ')}`, {
       hint: `${advice} (see docs/reference/security.md), or set DAS_SANDBOX=none to run scripts without a sandbox`,

@@ -37,6 +37,8 @@ export class WorkerPools {
     readonly workspacePool: WorkspacePool,
     /** Number of GPUs that the pools share. */
     readonly gpus = 0,
+    /** Is set if the node has no sandbox. Only the workspace pool then starts workers. */
+    readonly sandboxRefusal?: NodeIncompatibleError,
   ) {
     this.#venvs = new VenvWorkers(runtimes[0].pool, findVenvStart);
   }
@@ -75,6 +77,7 @@ export class WorkerPools {
 
   /** Like {@link WorkerPool.prewarm}. Does nothing if this node has no workers for the language. */
   prewarm(language: Language, network: boolean): void {
+    if (this.sandboxRefusal) return;
     const runtime = this.#findRuntime(language);
     if (runtime?.missing === undefined) runtime?.pool.prewarm(network);
   }
@@ -90,6 +93,7 @@ export class WorkerPools {
    * @throws also NodeIncompatibleError, for the same reasons as {@link acquire}.
    */
   async inspect(code: ScriptText, folder?: string, venv?: string, python?: string): Promise<Inspection> {
+    if (this.sandboxRefusal) throw this.sandboxRefusal;
     if (venv !== undefined) return this.#venvs.inspect(venv, code, folder, python);
     return this.#findPool(code.language).inspect(code, folder, python);
   }
@@ -116,6 +120,7 @@ export class WorkerPools {
   }
 
   #findPool(language: Language): WorkerPool {
+    if (this.sandboxRefusal) throw this.sandboxRefusal;
     const runtime = this.#findRuntime(language);
     if (runtime?.missing === undefined && runtime !== undefined) return runtime.pool;
     const reason = runtime?.missing ?? 'no runtime supports it';

@@ -27,7 +27,10 @@ export async function warnOfWeakSandboxes(
   const areAllKnown = async (): Promise<boolean> => {
     const reply = client.call(api.listNodes, {}, { signal: AbortSignal.timeout(heartbeatsWithinMs) });
     const { nodes } = await reply.catch(() => ({ nodes: known }));
-    known = nodes.filter(({ name, sandbox }) => sandbox !== undefined && started.some((node) => node.name === name));
+    known = nodes.filter(
+      ({ name, sandbox, sandboxWarning }) =>
+        (sandbox ?? sandboxWarning) !== undefined && started.some((node) => node.name === name),
+    );
     return known.length === started.length;
   };
   const warnings = (await waitUntil(areAllKnown, { clock, withinMs: heartbeatsWithinMs }))
