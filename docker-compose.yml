@@ -140,7 +140,7 @@ services:
       test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:8222/healthz']
       interval: 2s
       timeout: 2s
-      start_period: 60s
+      start_period: 600s
 
   db:
     <<: *server
@@ -149,7 +149,7 @@ services:
     stop_grace_period: 30s
     # While the image creates the database, only its socket accepts connections.
     healthcheck:
-      { test: [CMD, pg_isready, -h, 127.0.0.1, -U, das_node, -d, das], interval: 2s, timeout: 5s, start_period: 120s }
+      { test: [CMD, pg_isready, -h, 127.0.0.1, -U, das_node, -d, das], interval: 2s, timeout: 5s, start_period: 600s }
     command: postgres -c hba_file=/etc/pg_hba.conf
     environment: { POSTGRES_PASSWORD_FILE: /docker-entrypoint-initdb.d/postgres.password }
     volumes:
@@ -179,7 +179,7 @@ services:
       test: XDG_CONFIG_HOME=/tmp mosquitto_pub -u das -t health -n
       interval: 2s
       timeout: 2s
-      start_period: 60s
+      start_period: 600s
 
   jaeger:
     <<: *server

@@ -28,7 +28,7 @@ ENV NODE_ENV=production DAS_HOME=/data DAS_BIND=0.0.0.0 DAS_REST_PORT=8080
 ENV DAS_CONNECT_TIMEOUT_MS=0
 EXPOSE 8080
 # A worker has only DAS_HEALTH_PORT. The request stays in the container and contains no secret, so it accepts any certificate.
-HEALTHCHECK --interval=5s --timeout=10s --start-period=120s --retries=3 CMD ["node", "-e", "\
+HEALTHCHECK --interval=5s --timeout=10s --start-period=600s --retries=3 CMD ["node", "-e", "\
   const { DAS_HEALTH_PORT, DAS_REST_PORT } = process.env; \
   const request = { host: '127.0.0.1', port: DAS_HEALTH_PORT || DAS_REST_PORT, path: '/health/ready', rejectUnauthorized: false }; \
   const ask = (scheme) => require(scheme).get(request, (reply) => process.exit(reply.statusCode === 200 ? 0 : 1)); \

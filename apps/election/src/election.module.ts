@@ -1,6 +1,6 @@
 import type { PolicyTexts } from '@das/contracts';
 import { FileVoteStore } from '@das/election';
-import { BUS, CLOCK } from '@das/platform';
+import { BUS, CLOCK, ENVIRONMENT, LOGGER } from '@das/platform';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { join } from 'node:path';
 import { ElectionSettings } from './config.js';
@@ -14,7 +14,7 @@ const openVotes: OpenVotes = ({ DAS_HOME, DAS_NODE }) => new FileVoteStore(join(
   providers: [
     ElectionSettings,
     { provide: OPEN_VOTES, useValue: openVotes },
-    { provide: START_POLICIES, useFactory: readStartPolicies, inject: [BUS, CLOCK] },
+    { provide: START_POLICIES, useFactory: readStartPolicies, inject: [BUS, CLOCK, ENVIRONMENT, LOGGER] },
     ElectionService,
   ],
 })

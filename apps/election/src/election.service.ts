@@ -19,7 +19,7 @@ import {
   membersPollMs,
   readMembersAgainMs,
 } from '@das/election';
-import { createRng, getErrorMessage, type Cancel, type Clock, type NodeId, type Rng } from '@das/kernel';
+import { createRng, getErrorMessage, type Cancel, type Clock, type NodeId, type Rng, startLimitMs } from '@das/kernel';
 import { requestPages, type ServiceBus } from '@das/messaging';
 import {
   BUS,
@@ -29,11 +29,11 @@ import {
   NEW_ID,
   NODE_ID,
   StartError,
-  sleep,
   type CommonConfig,
   type Logger,
 } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
+import { type Env, createStartWait, waitsWithoutLimit } from '@das/platform/basics';
 import { ElectionSettings, createStrategyConfig } from './config.js';
 import { StrategyEffects } from './strategy-effects.js';
 
@@ -42,8 +42,6 @@ export const START_POLICIES = Symbol('StartPolicies');
 
 /** Time for another election service to reply (ms). NATS reports a missing service at once. */
 const peerReplyMs = 1_000;
-/** Time for a results-store to reply (ms). It may start at the same time as this service. */
-const storeReplyMs = 60_000;
 /** Pause before the next request while the database is unavailable (ms). */
 const againMs = 500;
 
@@ -52,19 +50,20 @@ const againMs = 500;
  * restart of one node would mix two strategies.
  * @throws StartError if neither replies.
  */
-export async function readStartPolicies(bus: ServiceBus, clock: Clock): Promise<PolicyTexts> {
-  const deadline = clock.monotonic() + storeReplyMs;
+export async function readStartPolicies(bus: ServiceBus, clock: Clock, env: Env, log: Logger): Promise<PolicyTexts> {
+  // The results-store may start at the same time as this service.
+  const timeoutMs = waitsWithoutLimit(env) ? 0 : startLimitMs;
+  const wait = createStartWait(clock, { timeoutMs, pauseMs: againMs }, (text) => log.info({}, text));
   for (;;) {
     try {
       const running = bus.request(readRunningPolicies, {}, { tryMs: peerReplyMs, once: true });
       return (await running.catch(() => bus.request(readPolicies, {}))).body.texts;
     } catch (cause) {
-      if (!(cause instanceof Fault && cause.retryable) || clock.monotonic() >= deadline)
+      if (!(cause instanceof Fault && cause.retryable) || !(await wait('no results-store replies yet')))
         throw new StartError(`the election strategy cannot be read: ${getErrorMessage(cause)}`, {
           cause,
           hint: 'start the database and a node with a results-store first',
         });
-      await sleep(clock, againMs);
     }
   }
 }

@@ -2,6 +2,8 @@ export { type JobId, type NodeId, type PartId, parseJobId, parseNodeId } from '.
 export {
   getBackoffMs,
   parseTime,
+  slowStartMs,
+  startLimitMs,
   toDate,
   toDurationMs,
   toEpochMs,

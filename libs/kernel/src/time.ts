@@ -15,6 +15,11 @@ export const toDate = (ms: number): Date => new Date(ms);
 /** Formats a time (ms since 1970) as UTC in ISO 8601 with milliseconds. */
 export const toIsoString = (ms: number): string => toDate(ms).toISOString();
 
+/** A start or a probe whose process still runs fails only after this time (ms). A shorter limit takes a slow machine for a broken one. */
+export const startLimitMs = 600_000;
+/** After this time, a note says what a start waits for (ms). */
+export const slowStartMs = 30_000;
+
 /** Cancels a timer. Has no effect if the timer has already fired or was cancelled before. */
 export type Cancel = () => void;
 

@@ -1,4 +1,4 @@
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, startLimitMs } from '@das/kernel';
 import { type Env, StartError, findProgram, getUserFolder, listProgramFolders } from '@das/platform/basics';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -19,7 +19,6 @@ export type ServerPrograms = Readonly<Record<keyof typeof required, string>>;
 
 const script = locateFile('tools/unpack-servers.sh');
 const guide = locateFile('docs/guides/cluster/replication.md');
-const versionMaxMs = 60_000;
 
 /** The default folders of the script, for root and for other users. */
 const sharedFolder = '/opt/das-servers/bin';
@@ -56,7 +55,7 @@ async function describeVersionProblem(name: keyof ServerPrograms, file: string):
   try {
     const { stdout } = await promisify(execFile)(file, [flag], {
       env: createServerEnvironment(),
-      timeout: versionMaxMs,
+      timeout: startLimitMs,
     });
     const version = /\d{1,4}\.\d{1,4}\.\d{1,4}/.exec(stdout)?.[0];
     if (version === undefined) return `${file} does not print its version`;

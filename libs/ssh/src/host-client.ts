@@ -12,7 +12,7 @@ import {
 } from './control-socket.js';
 
 /** The supervisor opens its socket just after the cluster is ready (ms). */
-const listenWithinMs = 10_000;
+const listenWithinMs = 60_000;
 
 /** The parts of a command that react to the supervisor. */
 export interface Listeners {

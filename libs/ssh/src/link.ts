@@ -41,9 +41,6 @@ export type Enrolment = z.infer<typeof enrolmentSchema>;
 /** The status of the reply to an enrolment with the key of a removed node. */
 export const newKeyStatus = 409;
 
-/** The label by which the supervisor recognizes its nodes. */
-export const sshLabel = { via: 'ssh' } as const;
-
 const sentence = z.string().max(4_000);
 export const reportSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('ready'), slots: z.int().min(0), warnings: z.array(sentence).max(4) }),

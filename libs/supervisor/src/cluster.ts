@@ -19,6 +19,7 @@ import {
 } from '@das/platform/basics';
 import { type Servers, type Target, ClusterRelay, openServer } from '@das/relay';
 import { type WatchedServer, ServerReaper } from '@das/embedded-servers';
+import { type Cancel, slowStartMs } from '@das/kernel';
 import { type Cluster, StartAbortedError } from './cluster-handle.js';
 import { type ClusterOptions, findLocalUrl, readMqttUrl } from './cluster-options.js';
 import { AddressFollower } from './follow-address.js';
@@ -59,7 +60,10 @@ class LocalCluster implements Cluster {
   #phase: ClusterState['state'] = 'starting';
   /** Exists once the cluster needs it, because it listens on the current address. */
   #relay: ClusterRelay | undefined;
-  #gpus: readonly Gpu[] = [];
+  /** Undefined until they are listed. */
+  #gpus: readonly Gpu[] | undefined;
+  #startNote: string | undefined;
+  #cancelNotes: Cancel = () => undefined;
   readonly #lifecycle = new Lifecycle();
   readonly #reaper = new Resource(
     () => new ServerReaper(),
@@ -87,7 +91,7 @@ class LocalCluster implements Cluster {
     this.#stateFile = new StateFile(home, clock, () => this.#collectState());
     this.#machine = createMachine(this.#context);
     this.#nodes = new NodeGroup(
-      { ...this.#context, getGpus: () => this.#gpus },
+      { ...this.#context, getGpus: () => this.#gpus ?? [] },
       this.#machine,
       () => this.#relay?.nodeEnv,
     );
@@ -100,6 +104,7 @@ class LocalCluster implements Cluster {
   }
 
   start(): Promise<void> {
+    this.#cancelNotes = this.#context.watch.clock.callEvery(slowStartMs, () => this.#noteSlowStart());
     return this.#lifecycle.start([
       { start: async () => (this.#gpus = await findGpus(this.options.env, this.#context.watch.note)) },
       this.#setup,
@@ -110,6 +115,7 @@ class LocalCluster implements Cluster {
       this.#nodes,
       ...this.#createWatches(),
       { start: () => this.#nodes.run() },
+      { start: () => this.#cancelNotes() },
       { start: () => this.#setup.confirm() },
       { start: () => this.#enter('ready') },
     ]);
@@ -117,6 +123,7 @@ class LocalCluster implements Cluster {
 
   stop(): Promise<void> {
     this.#phase = 'stopping';
+    this.#cancelNotes();
     this.#stateFile.stopRestoring();
     return this.#lifecycle.stop();
   }
@@ -176,6 +183,17 @@ class LocalCluster implements Cluster {
       [this.#machine.broker.url, this.#machine.broker.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
   };
 
+  /** The state file carries the note to a command that waits for this process. */
+  #noteSlowStart(): void {
+    const node = this.nodes.find(({ state }) => state !== 'ready');
+    const awaited = this.#gpus === undefined ? 'nvidia-smi' : (node?.waitsFor ?? 'the message broker or the database');
+    const note = `the start still waits for ${awaited}; the logs are in ${resolve(this.home, 'log')}`;
+    if (note === this.#startNote) return;
+    this.#startNote = note;
+    this.options.note?.(note);
+    void this.#save();
+  }
+
   async #startRelay(): Promise<void> {
     const { options, home, watch, address } = this.#context;
     if (options.via === undefined && options.relayPort === undefined) return;
@@ -213,8 +231,9 @@ class LocalCluster implements Cluster {
 
   #collectState(): Promise<ClusterState> {
     const { nodes, tokenFile, options } = this;
+    const startNote = this.#phase === 'starting' ? this.#startNote : undefined;
     return describeCluster(
-      { state: this.#phase, tokenFile, nodes, servers: this.#servers, frontUrl: this.#frontUrl },
+      { state: this.#phase, startNote, tokenFile, nodes, servers: this.#servers, frontUrl: this.#frontUrl },
       options,
     );
   }

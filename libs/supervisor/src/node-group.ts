@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { getTokenFile, saveRefusal } from '@das/cluster-home';
-import { getErrorMessage, parseNodeId } from '@das/kernel';
+import { getErrorMessage, parseNodeId, startLimitMs } from '@das/kernel';
 import { type CredentialError, type Env, type Gpu, waitsWithoutLimit } from '@das/platform/basics';
 import { createNodeEnvironment, nodeProgram } from './cluster-options.js';
 import type { Component } from './lifecycle.js';
@@ -67,10 +67,13 @@ export class NodeGroup implements Component {
   /** Each restart calls it, because addresses can change. */
   #createEnv(name: string, index: number, port: number | undefined): Env {
     const { options, home, address, getGpus } = this.context;
-    const { broker, database, nodeEnv } = this.machine;
+    const { broker, database, nodeEnv, waitsForNodes } = this.machine;
     const node = { name, index, port, home, tokenFile: getTokenFile(home), gpus: getGpus() };
     const servers = { natsUrl: broker.url, natsFallbackUrl: broker.fallbackUrl, databaseUrl: database.url };
+    // A given address may be wrong, which a person must learn soon. The servers of this process can only be slow.
+    const hasOwnServers = !waitsForNodes && (options.natsUrl ?? options.databaseUrl) === undefined;
     return {
+      ...(hasOwnServers && { DAS_CONNECT_TIMEOUT_MS: String(startLimitMs) }),
       ...createNodeEnvironment(options, node, servers),
       ...address.createNodeEnv(broker.own?.server),
       ...nodeEnv,

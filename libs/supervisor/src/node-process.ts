@@ -2,14 +2,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { type LocalReport, localReportSchema } from '@das/contracts';
 import { endProcess } from '@das/cluster-home';
-import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls } from '@das/kernel';
+import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls, startLimitMs } from '@das/kernel';
 import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
 import { type WatchOptions, openLog, planRestart, readLastLine } from '@das/embedded-servers';
 import { z } from 'zod';
 import { ReadyProbe } from './ready-probe.js';
 
-/** Maximum time from the start of a node until it is ready (ms). After that, the start has failed. */
-const readyWithinMs = 60_000;
 /**
  * Maximum time for a node to stop (ms). After that, it is killed. The time is long enough for its services to close their connections and
  * files.
@@ -94,6 +92,8 @@ export class NodeProcess implements NodeHandle {
   report: LocalReport | undefined;
   /** The process ID of each service that has started. */
   services: Readonly<Record<string, number>> = {};
+  /** Undefined until the database of the first start runs. */
+  #probe: ReadyProbe | undefined;
   #failures = 0;
   #cancelRestartPause: Cancel = () => undefined;
 
@@ -107,6 +107,11 @@ export class NodeProcess implements NodeHandle {
   }
   get pid(): number {
     return this.#child?.pid ?? 0;
+  }
+  /** What the first start of this node waits for. */
+  get waitsFor(): string {
+    if (this.#probe) return `${this.name} (${this.#probe.waitsFor})`;
+    return this.#child ? 'Postgres' : `the credential of ${this.name}`;
   }
 
   /**
@@ -182,8 +187,9 @@ export class NodeProcess implements NodeHandle {
     // Postgres has its own time limit, so the time of the node begins when Postgres runs.
     if (database) await Promise.race([announceDatabase(child, database), started.then(() => failed)]);
     const probe = new ReadyProbe(clock);
-    const cancel = clock.callAfter(readyWithinMs, () => {
-      const message = `not ready after ${readyWithinMs / 1000} s: ${probe.waitsFor}`;
+    this.#probe = probe;
+    const cancel = clock.callAfter(startLimitMs, () => {
+      const message = `not ready after ${startLimitMs / 1000} s: ${probe.waitsFor}`;
       if (isPatient) this.options.note(`${this.name} is ${message}; still waiting (log: ${this.logFile})`);
       else child.emit('error', new Error(message));
     });
@@ -273,8 +279,7 @@ export class NodeProcess implements NodeHandle {
   }
 
   async #waitUntilReady(probe: ReadyProbe): Promise<void> {
-    if (this.rest !== undefined)
-      await probe.waitUntilReady(this.rest, this.options.isPatient ? Infinity : readyWithinMs);
+    if (this.rest !== undefined) await probe.waitUntilReady(this.rest);
   }
 
   #onExit(livedMs: number, exit: number | string | null): void {

@@ -2,7 +2,7 @@ import type { Clock } from '@das/kernel';
 import { requestHttp, waitUntil } from '@das/platform/basics';
 import { z } from 'zod';
 
-const probeTimeoutMs = 2_000;
+const probeTimeoutMs = 30_000;
 const reasonsSchema = z.object({ reasons: z.array(z.string()) });
 
 /** Checks repeatedly whether a node is ready, and keeps the reason why the node is not ready yet. */
@@ -13,10 +13,10 @@ export class ReadyProbe {
 
   constructor(private readonly clock: Clock) {}
 
-  /** Resolves when `GET /health/ready` of the API at this base URL reports success, and at the latest after `withinMs`. */
-  async waitUntilReady(rest: string, withinMs: number): Promise<void> {
+  /** Resolves when `GET /health/ready` of the API at this base URL reports success, or after {@link stop}. */
+  async waitUntilReady(rest: string): Promise<void> {
     this.waitsFor = `${rest} does not respond`;
-    await waitUntil(async () => this.#stopped || (await this.#check(rest)), { clock: this.clock, withinMs });
+    await waitUntil(async () => this.#stopped || (await this.#check(rest)), { clock: this.clock, withinMs: Infinity });
   }
 
   stop(): void {

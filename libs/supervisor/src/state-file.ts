@@ -68,7 +68,7 @@ export class StateFile {
   }
 }
 
-interface ClusterParts extends Pick<ClusterState, 'state' | 'tokenFile'> {
+interface ClusterParts extends Pick<ClusterState, 'state' | 'startNote' | 'tokenFile'> {
   readonly nodes: readonly NodeProcess[];
   /** The URL at which NATS accepts the token. */
   readonly frontUrl: string | undefined;

@@ -5,6 +5,9 @@ import { type Labels, type Placement, isPermitted, toLabelledNode } from './plac
 /** Maximum number of entries in `hosts`. Every assignment of the job contains them. */
 const hostsMax = 1_000;
 
+/** The label of the nodes that a supervisor runs over SSH. */
+export const sshLabel = { via: 'ssh' } as const;
+
 export const hostsSchema = z
   .record(
     z.string().regex(/^[A-Za-z0-9_-]{1,64}$/, 'expected the name of a node'),

@@ -3,7 +3,7 @@ import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { limits } from '@das/contracts';
 import { endProcess } from '@das/cluster-home';
-import { formatAddress, getErrorMessage, toLocalHost } from '@das/kernel';
+import { formatAddress, getErrorMessage, toLocalHost, startLimitMs } from '@das/kernel';
 import {
   StartError,
   SystemClock,
@@ -44,8 +44,6 @@ export interface NatsServer extends Server {
   readonly token: string;
 }
 
-/** Maximum time for a start (ms). After that, the start has failed. */
-const startMaxMs = 10_000;
 /** Maximum time for a server to exit after SIGTERM (ms). After that, it is killed. */
 const stopMaxMs = 5_000;
 const probeEveryMs = 20;
@@ -145,7 +143,7 @@ class NatsProcess implements NatsServer {
 
   async #waitUntilReady(name: string, host: string, child: ChildProcess, output: () => string): Promise<void> {
     const { port, dir } = this.settings;
-    const deadline = this.#clock.monotonic() + startMaxMs;
+    const deadline = this.#clock.monotonic() + startLimitMs;
     while (this.#clock.monotonic() < deadline) {
       const info = await readNatsInfo(host, port, this.#clock);
       if (info?.server_name === name) return;
@@ -153,7 +151,7 @@ class NatsProcess implements NatsServer {
       if (this.#child !== child) throw toStartError(output(), port, dir);
       await sleep(this.#clock, probeEveryMs);
     }
-    throw new StartError(`nats-server did not accept connections on port ${port} within ${startMaxMs / 1000} s`, {
+    throw new StartError(`nats-server did not accept connections on port ${port} within ${startLimitMs / 1000} s`, {
       hint: `see ${join(dir, 'nats.log')}`,
     });
   }

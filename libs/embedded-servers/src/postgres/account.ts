@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { promisify } from 'node:util';
-import { succeeds } from '@das/kernel';
+import { succeeds, startLimitMs } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 
 const run = promisify(execFile);
@@ -14,9 +14,6 @@ export interface PostgresAccount {
   /** Returns the options with which `spawn` starts a program as this user. `file` can be `setpriv`, which then starts the program. */
   createCommand(program: string, args: readonly string[]): { file: string; args: string[]; uid?: number; gid?: number };
 }
-
-/** Maximum time for a program to print its version (ms). Patroni needs many seconds on a busy machine. */
-const probeMs = 60_000;
 
 /** Users that can run Postgres if the supervisor runs as root, in order of preference. Postgres does not run as root. */
 const accountNames = ['postgres', 'nobody'];
@@ -84,7 +81,7 @@ async function canRun(account: PostgresAccount, program: string, folders: readon
   const script = '"$1" --version && shift && for folder; do test -x "$folder" || exit; done';
   const { file, args, uid, gid } = account.createCommand('/bin/sh', ['-c', script, 'sh', program, ...folders]);
   const as = uid === undefined ? {} : { uid, gid: gid ?? uid };
-  return succeeds(run(file, args, { ...as, cwd: '/', timeout: probeMs }));
+  return succeeds(run(file, args, { ...as, cwd: '/', timeout: startLimitMs }));
 }
 
 async function findUnprivilegedUser(): Promise<{ uid: number; gid: number }> {

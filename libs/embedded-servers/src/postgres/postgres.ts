@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { moveIntoPlace } from '@das/atomic-fs';
 import { endProcess, hasExited } from '@das/cluster-home';
-import { getErrorMessage } from '@das/kernel';
+import { startLimitMs } from '@das/kernel';
 import { SystemClock, createId, readEnvironment, replaceFile, sleep } from '@das/platform/basics';
 import { freePort } from '../processes/ports.js';
 import { appendLog } from '../processes/log-file.js';
@@ -29,10 +29,10 @@ import {
   superuser,
 } from './settings.js';
 import { socketPort } from './socket-folder.js';
+import { type ProgramFailure, explainProgramFailure } from '../core/program-failure.js';
 
 const run = promisify(execFile);
 
-const startTimeoutMs = 60_000;
 const stopTimeoutMs = 30_000;
 /** Number of free ports to try. The first tries can fail, because another program can take a free port before Postgres uses it. */
 const freePortTries = 5;
@@ -237,11 +237,11 @@ class LocalPostgres implements PostgresServer {
    */
   async #run(program: string, args: string[], input = ''): Promise<string> {
     const { file, args: all, ...as } = this.#account.createCommand(join(this.#bin, program), args);
-    const running = run(file, all, { ...as, env: createServerEnvironment(), cwd: '/', timeout: startTimeoutMs });
+    const running = run(file, all, { ...as, env: createServerEnvironment(), cwd: '/', timeout: startLimitMs });
     // If the program exits early, writing to its input fails. That error is ignored, because the output contains the reason.
     running.child.stdin?.on('error', () => undefined).end(input);
-    const { stdout, stderr } = await running.catch((thrown) =>
-      Promise.reject(new Error(`${program} failed: ${getErrorMessage(thrown)}`)),
+    const { stdout, stderr } = await running.catch((thrown: ProgramFailure) =>
+      Promise.reject(new Error(`${program} failed: ${explainProgramFailure(thrown)}`)),
     );
     const failed = /^.*\b(?:ERROR|FATAL|PANIC): .*$/m.exec(stderr);
     if (failed) throw new Error(`${program} failed: ${failed[0]}`);
@@ -268,7 +268,7 @@ class LocalPostgres implements PostgresServer {
     const logLines: string[] = [];
     const lines = createInterface({ input: stderr });
     const reason = await new Promise<string | undefined>((resolve) => {
-      const cancel = this.#clock.callAfter(startTimeoutMs, () => resolve(`not ready after ${startTimeoutMs / 1000} s`));
+      const cancel = this.#clock.callAfter(startLimitMs, () => resolve(`not ready after ${startLimitMs / 1000} s`));
       const end = (reason: string | undefined): void => {
         cancel();
         resolve(reason);

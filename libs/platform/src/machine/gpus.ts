@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, startLimitMs } from '@das/kernel';
 import { ConfigError, type Env } from '../config.js';
 import { findProgram } from './find-program.js';
 
@@ -21,8 +21,6 @@ interface ListedGpu extends Gpu {
   readonly number: string;
 }
 
-/** Without persistence mode, the driver needs seconds for each GPU (ms). */
-const listMs = 30_000;
 const gpusMax = 64;
 
 /**
@@ -70,7 +68,7 @@ async function listGpus(env: Env): Promise<ListedGpu[] | undefined> {
   const program = findProgram('nvidia-smi', env['PATH']);
   if (program === undefined) return undefined;
   const args = ['--query-gpu=index,uuid,pci.bus_id', '--format=csv,noheader'];
-  const { stdout } = await promisify(execFile)(program, args, { timeout: listMs, killSignal: 'SIGKILL' }).catch(
+  const { stdout } = await promisify(execFile)(program, args, { timeout: startLimitMs, killSignal: 'SIGKILL' }).catch(
     (error: Error & { stdout?: string }) => {
       throw new Error(`nvidia-smi failed: ${error.stdout?.trim().split('\n')[0] || error.message}`, { cause: error });
     },

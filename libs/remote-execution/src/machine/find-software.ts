@@ -3,6 +3,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { basename, isAbsolute, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { findShellProgram, getUserFolder } from '@das/platform/basics';
+import { startLimitMs } from '@das/kernel';
 import { listCommandWords } from '../core/command-words.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
 import { tryRead } from './try-read.js';
@@ -11,7 +12,6 @@ type Job = Pick<WorkspaceManifest, 'folder' | 'codeFolder' | 'code' | 'interpret
 
 /** Limits the search in a long shell text, because each word is looked up in each folder of `PATH`. */
 const wordsMax = 1_000;
-const pythonTimeoutMs = 30_000;
 /** The editable packages of setuptools are not on `sys.path`. Their finders map each name to a folder, or to a file without its ending. */
 const printPath = `import sys
 print(*sys.path, sep="\\n")
@@ -64,7 +64,7 @@ function readShebang(path: string): string | undefined {
 
 /** An interpreter that fails has no places. */
 async function askModulePath(python: string, cwd: string, { variables: env }: Job): Promise<string[]> {
-  const asking = promisify(execFile)(python, ['-c', printPath], { cwd, env, timeout: pythonTimeoutMs });
+  const asking = promisify(execFile)(python, ['-c', printPath], { cwd, env, timeout: startLimitMs });
   const { stdout } = await asking.catch(() => ({ stdout: '' }));
   return stdout.split('\n');
 }

@@ -1,7 +1,8 @@
 import type { Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { FakeClock } from '@das/testing';
-import { PendingForks, forkMs } from './pending-requests.js';
+import { startLimitMs } from '@das/kernel';
+import { PendingForks } from './pending-requests.js';
 
 describe('a pending fork', () => {
   let clock: FakeClock;
@@ -31,7 +32,7 @@ describe('a pending fork', () => {
     const late = stream();
     pendingForks.addStream('a', 'c', channel);
     pendingForks.setPid('a', 7);
-    clock.advance(forkMs);
+    clock.advance(startLimitMs);
     await expect(worker).rejects.toThrow('did not connect');
     pendingForks.addStream('a', 'o', late);
     expect({ ended, channelDestroyed: channel.destroyed, lateDestroyed: late.destroyed }).toEqual({
@@ -43,7 +44,7 @@ describe('a pending fork', () => {
 
   it('is killed if its process ID arrives after the timeout', async () => {
     const worker = pendingForks.expect('a');
-    clock.advance(forkMs);
+    clock.advance(startLimitMs);
     await expect(worker).rejects.toThrow('did not connect');
     pendingForks.setPid('a', 7);
     expect(ended).toEqual([7]);

@@ -1,12 +1,9 @@
 import type { Socket } from 'node:net';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, startLimitMs } from '@das/kernel';
 import type { Exit, LaunchedProcess } from '../launch/launcher.js';
 import { NotStartedError } from '../launch/errors.js';
 import { ForkedProcess, type SandboxInit } from './forked-process.js';
 import type { StreamKind } from './fork-server-sockets.js';
-
-/** Time after which the start of a worker counts as failed (ms). Only an overloaded machine needs longer. */
-export const forkMs = 20_000;
 
 /** A worker that is being started. The start is complete when its process ID and its three streams are known. */
 interface PendingFork {
@@ -39,7 +36,9 @@ export class PendingForks {
    */
   expect(id: string, preloaded = true): Promise<LaunchedProcess> {
     return new Promise((resolve, reject) => {
-      const late = this.clock.callAfter(forkMs, () => this.rejectFork(id, `it did not connect within ${forkMs} ms`));
+      const late = this.clock.callAfter(startLimitMs, () =>
+        this.rejectFork(id, `it did not connect within ${startLimitMs} ms`),
+      );
       const exited = new Promise<Exit>((ended) => this.#exits.set(id, ended));
       this.#pendingForks.set(id, { streams: {}, exited, preloaded, late, resolve, reject });
     });

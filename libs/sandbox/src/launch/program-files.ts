@@ -1,7 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tryOr } from '@das/kernel';
+import { tryOr, startLimitMs } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 
 /** The folder with the Python files. */
@@ -74,4 +74,4 @@ export function tryCompileModules(
 }
 
 const listCompileArgs = (): string[] => ['-I', '-S', '-c', read('compile_modules.py')];
-const compileOptions = { encoding: 'utf8', maxBuffer: 16 * 1024 * 1024, timeout: 30_000 } as const;
+const compileOptions = { encoding: 'utf8', maxBuffer: 16 * 1024 * 1024, timeout: startLimitMs } as const;

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { type Clock, getErrorMessage } from '@das/kernel';
+import { type Clock, getErrorMessage, startLimitMs } from '@das/kernel';
 import { findProgram, listProgramFolders } from '@das/platform/basics';
 import { InterpreterMissingError } from '../launch/errors.js';
 import { createLibraryEnvironment, listLibraryFolders } from '../launch/script-environment.js';
@@ -16,7 +16,6 @@ export interface FoundPython {
 
 const probe =
   'import sys, json, mmap, ctypes, resource, zlib; print(sys.executable); print("%d.%d.%d" % sys.version_info[:3]); print(sys.prefix); print(sys.base_prefix); print(sys.exec_prefix)';
-const probeMs = 20_000;
 
 /**
  * Returns the first suitable interpreter.
@@ -78,7 +77,7 @@ export function probeInterpreter(
       stdio: ['ignore', 'pipe', 'ignore'],
       ...account,
     });
-    const stop = clock.callAfter(probeMs, () => child.kill('SIGKILL'));
+    const stop = clock.callAfter(startLimitMs, () => child.kill('SIGKILL'));
     let output = '';
     child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
     child.once('error', (error) => {

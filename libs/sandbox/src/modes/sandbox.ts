@@ -1,6 +1,6 @@
 import process from 'node:process';
 import type { SandboxMode } from '@das/contracts';
-import { type Clock, getErrorMessage } from '@das/kernel';
+import { type Clock, getErrorMessage, startLimitMs } from '@das/kernel';
 import { findProgram } from '@das/platform/basics';
 import { type RefusedSandbox, suggestFix, suggestProcFix, formatRefusals } from '../core/refusals.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
@@ -69,6 +69,7 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
   const refusals: RefusedSandbox[] = [];
   for (const { layer, name, lacksProc = false, open } of listCandidateModes(options)) {
     const tested = open();
+    const deadline = options.clock.monotonic() + startLimitMs;
     try {
       await options.probe(tested.launcher).finally(tested.close);
       const opened = open();
@@ -86,6 +87,8 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
     } catch (error) {
       // The mode `none` has no requirements, so it fails only if the machine lacks a resource, for example memory.
       if (layer === 'none') throw error;
+      // A test that has timed out has not shown that the mode is missing.
+      if (options.clock.monotonic() >= deadline) throw error;
       refusals.push({ layer: name, reason: getErrorMessage(error) });
     }
   }

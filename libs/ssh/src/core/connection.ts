@@ -24,6 +24,16 @@ export interface LinkState {
   readonly warnings: string[];
 }
 
+const awaited: Partial<Record<HostState, string>> = {
+  connecting: 'the login and its shell',
+  preparing: 'the check of its programs',
+  starting: 'its node to start',
+};
+
+/** Returns the step to show if a state of the start lasts. Undefined for other states, and for one that has its own step. */
+export const describeSlowStep = ({ state, step }: LinkState): string | undefined =>
+  step === undefined && state in awaited ? `still waiting for ${awaited[state]}` : undefined;
+
 /** The history of the tries to connect to one host. */
 export interface Connection {
   /** The obstacles since the last steady link. */

@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import type { NodePermit } from '@das/contracts';
+import { type NodePermit, sshLabel } from '@das/contracts';
 import { createHome, lockHome, readState } from '@das/cluster-home';
-import { type Clock, DasError, formatShellWords, getErrorMessage, withTimeout } from '@das/kernel';
+import { type Clock, DasError, formatShellWords, getErrorMessage, withTimeout, startLimitMs } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { type Env, countCores, unlessAborted } from '@das/platform/basics';
 import { type Cluster, startCluster } from '@das/supervisor';
 import { waitForLinkMs } from '../core/host-rules.js';
-import { type Plan, type Report, planSchema, sshLabel } from '../link.js';
+import { type Plan, type Report, planSchema } from '../link.js';
 import { sessionScript } from '../session.js';
 import { enrol } from './enrol.js';
 import { SshUplink } from './ssh-uplink.js';
@@ -103,7 +103,8 @@ async function runNode(options: NodeOptions, place: Place, announce: (report: Re
 async function startNode(options: NodeOptions, { uplink, home, plan }: Place, slots: number): Promise<Cluster> {
   const { clock, log, stop } = options;
   const labels = [options.env['DAS_LABELS'], `via=${sshLabel.via}`].join(',');
-  const env = { DAS_SANDBOX_START: 'lazy', ...options.env, DAS_SLOTS: String(slots), DAS_LABELS: labels };
+  const defaults = { DAS_SANDBOX_START: 'lazy', DAS_CONNECT_TIMEOUT_MS: String(startLimitMs) };
+  const env = { ...defaults, ...options.env, DAS_SLOTS: String(slots), DAS_LABELS: labels };
   createHome(home);
   const enrolling = enrol(uplink, home, plan.name, { clock: clock.now(), permit: options.planPermit(env) });
   const joined = await unlessAborted(stop.signal, enrolling, () => new Error('it was stopped'));

@@ -1,8 +1,8 @@
 import { type ClusterClient, ProblemError } from '@das/api-client';
-import { type JoinReply, type NodeView, api, softwareVersion } from '@das/contracts';
+import { type JoinReply, type NodeView, api, softwareVersion, sshLabel } from '@das/contracts';
 import { splitPin } from '@das/platform/basics';
 import { Obstacle } from '../core/obstacles.js';
-import { type Enrolment, sshLabel } from '../link.js';
+import type { Enrolment } from '../link.js';
 
 /** The supervisor uses an invitation at once (ms). */
 const invitationMs = 60_000;

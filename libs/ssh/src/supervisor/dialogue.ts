@@ -1,15 +1,11 @@
 import { createReadStream, readFileSync } from 'node:fs';
-import { type Cancel, type Clock, formatShellWords } from '@das/kernel';
+import { type Cancel, type Clock, formatShellWords, startLimitMs } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { createId } from '@das/platform/basics';
 import { Obstacle, explainBootError, explainExit, explainSilence } from '../core/obstacles.js';
 import type { Target } from '../core/targets.js';
 import type { SshProcess } from './ssh-process.js';
 
-/** Time for a reply (ms). The time of a prompt does not count. */
-const replyMs = 60_000;
-/** Time in which a host must take the next bytes of an upload, unpack it, or delete many files (ms). */
-const slowMs = 600_000;
 /** Maximum output of a host before its link begins, including the output of its profile (bytes). */
 const outputBytesMax = 1 << 20;
 const lineCharsMax = 2_000;
@@ -54,17 +50,17 @@ export class Dialogue {
   }
 
   /** Sends a line, and returns the reply. */
-  ask(line: string, { isSlow = false } = {}): Promise<string> {
+  ask(line: string): Promise<string> {
     this.ssh.socket.write(`${line}\n`);
-    return this.#waitForReply(isSlow ? slowMs : replyMs);
+    return this.#waitForReply();
   }
 
   /** Sends the bytes of a file, and returns the reply. */
   async send(file: string): Promise<string> {
     const bytes = createReadStream(file, { highWaterMark: 1 << 20 });
     bytes.on('error', ({ message }) => this.fail(new Obstacle('unfit', `its upload cannot be read: ${message}`)));
-    bytes.on('data', () => this.#startTimer(slowMs)).pipe(this.ssh.socket, { end: false });
-    return this.#waitForReply(slowMs).finally(() => bytes.destroy());
+    bytes.on('data', () => this.#startTimer()).pipe(this.ssh.socket, { end: false });
+    return this.#waitForReply().finally(() => bytes.destroy());
   }
 
   /** Suspends the time limit until a prompt of ssh is answered. */
@@ -74,7 +70,7 @@ export class Dialogue {
     this.#cancelTimer?.();
     return answer.finally(() => {
       this.#prompts -= 1;
-      if (this.#waiting) this.#startTimer(replyMs);
+      if (this.#waiting) this.#startTimer();
     });
   }
 
@@ -94,19 +90,22 @@ export class Dialogue {
     return this.#failure ?? explainExit(this.target, this.ssh.errors, this.#isLoggedIn, this.#hasAsked);
   }
 
-  #waitForReply(withinMs: number): Promise<string> {
+  #waitForReply(): Promise<string> {
     if (this.#failure) return Promise.reject(this.#failure);
-    this.#startTimer(withinMs);
+    this.#startTimer();
     return new Promise<string>((resolve, reject) => (this.#waiting = { resolve, reject })).finally(() => {
       this.#waiting = undefined;
       this.#cancelTimer?.();
     });
   }
 
-  #startTimer(ms: number): void {
+  /** Limits the time for a reply, or for taking the next bytes of an upload. */
+  #startTimer(): void {
     this.#cancelTimer?.();
     if (this.#prompts === 0)
-      this.#cancelTimer = this.clock.callAfter(ms, () => this.fail(explainSilence(this.target, ms)));
+      this.#cancelTimer = this.clock.callAfter(startLimitMs, () =>
+        this.fail(explainSilence(this.target, startLimitMs)),
+      );
   }
 
   readonly #read = (chunk: Buffer): void => {

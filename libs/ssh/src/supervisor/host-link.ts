@@ -1,5 +1,13 @@
 import { machine } from 'node:os';
-import { type Clock, DasError, getErrorMessage, withTimeout } from '@das/kernel';
+import {
+  type Clock,
+  DasError,
+  getErrorMessage,
+  withTimeout,
+  type Cancel,
+  slowStartMs,
+  startLimitMs,
+} from '@das/kernel';
 import { type Env, sleep, unlessAborted } from '@das/platform/basics';
 import type { Master } from '../control-socket.js';
 import {
@@ -7,6 +15,7 @@ import {
   type ConnectionEvent,
   type ConnectionStep,
   type LinkState,
+  describeSlowStep,
   stepConnection,
 } from '../core/connection.js';
 import { waitForLinkMs } from '../core/host-rules.js';
@@ -20,8 +29,8 @@ import { prepareHost } from './prepare-host.js';
 import { type LinkHandlers, LinkServer } from './serve-link.js';
 import type { Uploads } from './uploads.js';
 
-/** The supervisor of a node gives it 60 s to start, and 15 s to stop (ms). */
-const nodeMs = { start: 90_000, stop: 20_000 };
+/** The supervisor of a node has shorter limits, and reports a better reason (ms). */
+const nodeMs = { start: startLimitMs + 30_000, stop: 20_000 };
 /** ssh prints its reason after it has closed the link (ms). */
 const reasonMs = 500;
 
@@ -45,6 +54,7 @@ export class HostLink {
   readonly #ended: Promise<void>;
   #server: LinkServer | undefined;
   #isStopping = false;
+  #cancelNote: Cancel | undefined;
   #connection: Connection = { kinds: [] };
 
   constructor(private readonly options: LinkOptions) {
@@ -61,10 +71,11 @@ export class HostLink {
   }
 
   async #run(): Promise<void> {
-    const { clock, onState } = this.options;
-    onState({ state: 'connecting', warnings: [] });
+    const { clock } = this.options;
+    this.#show({ state: 'connecting', warnings: [] });
     while (!this.#isStopping) {
       const obstacle = await this.#connect().catch(toObstacle);
+      this.#cancelNote?.();
       if (this.#isStopping) return;
       const { pauseMs } = this.#apply({ kind: 'ended', obstacle });
       if (pauseMs === undefined) return;
@@ -108,8 +119,17 @@ export class HostLink {
   #apply(event: ConnectionEvent): ConnectionStep {
     const step = stepConnection(this.#connection, event, this.options.clock.monotonic());
     this.#connection = step.connection;
-    if (step.shown) this.options.onState(step.shown);
+    if (step.shown) this.#show(step.shown);
     return step;
+  }
+
+  /** Publishes a state. If a step of the start lasts, publishes what it waits for. */
+  #show(shown: LinkState): void {
+    const { clock, onState } = this.options;
+    this.#cancelNote?.();
+    onState(shown);
+    const step = describeSlowStep(shown);
+    if (step !== undefined) this.#cancelNote = clock.callAfter(slowStartMs, () => onState({ ...shown, step }));
   }
 
   async #serve({ ssh, dialogue }: Login, warnings: readonly string[]): Promise<Obstacle> {

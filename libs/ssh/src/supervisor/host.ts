@@ -101,7 +101,7 @@ export class Host {
 
   async #deleteFiles(env: Env, signal: AbortSignal): Promise<undefined> {
     const { ssh, dialogue } = await this.parts.logins.open(this.record, env, signal);
-    await dialogue.ask('remove', { isSlow: true }).finally(() => ssh.close());
+    await dialogue.ask('remove').finally(() => ssh.close());
     this.record.hasFiles = false;
   }
 

@@ -30,7 +30,7 @@ export async function prepareHost(
   const programs = [build.id];
   for (const runtime of missing) programs.push(await deliverRuntime(delivery, runtime));
   const encoded = Buffer.from(JSON.stringify({ ...plan, programs })).toString('base64url');
-  const reply = await dialogue.ask(`start ${build.id} ${encoded}`, { isSlow: true });
+  const reply = await dialogue.ask(`start ${build.id} ${encoded}`);
   dialogue.finish();
   return reply.replace(/^linked /, '');
 }

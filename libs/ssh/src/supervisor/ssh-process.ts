@@ -11,8 +11,8 @@ import { joinStreams } from '../session.js';
  */
 const options = [
   'ServerAliveInterval=5',
-  'ServerAliveCountMax=3',
-  'ConnectTimeout=15',
+  'ServerAliveCountMax=6',
+  'ConnectTimeout=30',
   'ConnectionAttempts=1',
   'NumberOfPasswordPrompts=1',
   'ClearAllForwardings=yes',

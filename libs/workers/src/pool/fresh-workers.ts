@@ -1,4 +1,5 @@
 import { type JobAccess, NotStartedError } from '@das/sandbox';
+import { startLimitMs } from '@das/kernel';
 import { countMissingWorkers, countStandbyWorkers, takenMs } from '../core/pool-plan.js';
 import type { GpuAllocator } from './gpu-allocator.js';
 import type { PooledWorker } from './pooled-worker.js';
@@ -38,7 +39,7 @@ export interface StartFailures {
 }
 
 /** A worker that is not ready after this time is killed, and its start counts as failed (ms). A wait for files does not count. */
-const readyMs = 60_000;
+const readyMs = startLimitMs;
 const readyCheckMs = 1_000;
 
 /** Starts the workers of one of the two groups of a pool: those with network access, or those without it. */

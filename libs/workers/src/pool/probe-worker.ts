@@ -1,10 +1,7 @@
-import { withTimeout } from '@das/kernel';
+import { withTimeout, startLimitMs } from '@das/kernel';
 import { NotStartedError } from '@das/sandbox';
 import { WorkerExitedError } from '../ports/errors.js';
 import { type StartOptions, startWorker, withStartupError } from './start-worker.js';
-
-/** A worker that was started as a test must reply within this time (ms). */
-const probeMs = 30_000;
 
 /** The exit code of a worker that cannot start its interpreter, or has lost its connection to the executor. */
 const startupFailed = 70;
@@ -40,9 +37,9 @@ export function isPermanentStartFailure(error: unknown): error is NotStartedErro
  */
 export async function probeWorker(options: StartOptions): Promise<void> {
   const worker = await startWorker(options);
-  const onLate = (): Promise<never> => Promise.reject(new Error(`it did not respond within ${probeMs} ms`));
+  const onLate = (): Promise<never> => Promise.reject(new Error(`it did not respond within ${startLimitMs} ms`));
   try {
-    await withStartupError(worker, () => withTimeout(options.clock, probeMs, checkReply(worker), onLate));
+    await withStartupError(worker, () => withTimeout(options.clock, startLimitMs, checkReply(worker), onLate));
   } finally {
     worker.kill();
     await worker.gone;

@@ -17,7 +17,7 @@ export interface WorkspaceBinding extends Omit<Binding, 'own'>, Pick<OwnStart, '
   readonly launcher?: Launcher | undefined;
 }
 
-/** Time for the start of an interpreter and for parsing a script (ms). */
+/** Time for parsing a script (ms). */
 const inspectMs = 20_000;
 
 /** The workers of jobs with a workspace. Without a launcher, they have all rights of the node, so callers must check the workspace manifest first. */

@@ -4,12 +4,12 @@ import { promisify } from 'node:util';
 import { type CgroupLimit, type Finding, type NodeView, shortenList } from '@das/contracts';
 import { getStateFile, resolveHome } from '@das/cluster-home';
 import { findProgram, listProgramFolders } from '@das/platform/basics';
+import { startLimitMs } from '@das/kernel';
 import type { Context } from '../../context.js';
 import { findMountWarning, findSocketWarning } from '../../output/cluster/mount-warning.js';
 import { hasSlots } from '../../output/cluster/start-warnings.js';
 
 const run = promisify(execFile);
-const programTimeoutMs = 5_000;
 /** First user ID for scripts if DAS_SCRIPT_UID_BASE is not set. The executor has the same default. */
 const uidBase = 64_000;
 
@@ -49,7 +49,7 @@ async function checkPython({ io, clock }: Context, asRoot: boolean): Promise<Fin
 }
 
 async function findShellPython(env: NodeJS.ProcessEnv): Promise<string | undefined> {
-  const result = run('python3', ['-c', 'import sys; print(sys.executable)'], { timeout: programTimeoutMs, env });
+  const result = run('python3', ['-c', 'import sys; print(sys.executable)'], { timeout: startLimitMs, env });
   return result.then(
     ({ stdout }) => stdout.trim(),
     () => undefined,
@@ -60,14 +60,14 @@ async function findShellPython(env: NodeJS.ProcessEnv): Promise<string | undefin
 async function checkBubblewrap({ io: { env } }: Context): Promise<Finding> {
   const what = 'bubblewrap';
   return run(findProgram('bwrap', env['PATH'], listProgramFolders(env)) ?? 'bwrap', ['--version'], {
-    timeout: programTimeoutMs,
+    timeout: startLimitMs,
     env,
   }).then(
     ({ stdout }): Finding => ({ level: 'ok', what, says: stdout.trim() }),
     (): Finding => ({
       level: 'warning',
       what,
-      says: 'not found: nodes on this machine use Landlock, which is a weaker sandbox',
+      says: 'not found: nodes on this machine use Landlock, which is a weaker sandbox, or refuse sandbox jobs',
     }),
   );
 }
@@ -86,11 +86,8 @@ export function checkSandboxes(nodes: readonly NodeView[]): Finding[] {
     found.length === 0 ? [] : [{ level, what: 'sandbox', says: `${says} on ${formatNames(found)}` }];
   return [
     ...toFindings('ok', strong, 'bwrap'),
-    ...limited.slice(0, 1).map(({ sandboxWarning }): Finding => ({
-      level: 'warning',
-      what: 'sandbox',
-      says: `on ${formatNames(names)}, ${sandboxWarning}`,
-    })),
+    ...quoteWarning(limited),
+    ...quoteWarning(alive.filter(({ sandbox, sandboxWarning }) => sandbox === undefined && sandboxWarning)),
     ...toFindings(
       'warning',
       weak,
@@ -103,6 +100,14 @@ export function checkSandboxes(nodes: readonly NodeView[]): Finding[] {
     ),
   ];
 }
+
+/** Reports the warning of the first node for all of them. */
+const quoteWarning = (nodes: readonly NodeView[]): Finding[] =>
+  nodes.slice(0, 1).map(({ sandboxWarning }) => ({
+    level: 'warning',
+    what: 'sandbox',
+    says: `on ${formatNames(nodes.map(({ name }) => name))}, ${sandboxWarning}`,
+  }));
 
 const formatNames = (names: readonly string[]): string => shortenList(names).join(', ');
 

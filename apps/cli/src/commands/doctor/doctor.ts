@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { NoClusterError } from '@das/api-client';
 import { type Finding, api, serverRecordName } from '@das/contracts';
 import { findSupervisor, readHomeRecord, readState, resolveHome, resolveOwnHome } from '@das/cluster-home';
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, startLimitMs } from '@das/kernel';
 import { installCommand, listProgramFolders } from '@das/platform/basics';
 import { findServerPrograms } from '@das/replication/check';
 import { findHomePostgres, findNatsServer } from '@das/embedded-servers';
@@ -27,7 +27,6 @@ import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.
 import { checkNatsServers, checkNodeVersion } from './doctor-versions.js';
 
 const run = promisify(execFile);
-const programTimeoutMs = 5_000;
 type LocalState = Awaited<ReturnType<typeof readState>>;
 
 /** `das doctor`: checks this machine and the cluster. The exit code is 1 if a finding is a `fault`. */
@@ -136,7 +135,7 @@ function addHint(thrown: Error & { hint?: string }): never {
 }
 
 async function readVersion(program: string, args: string[], env: NodeJS.ProcessEnv): Promise<string> {
-  const { stdout } = await run(program, args, { timeout: programTimeoutMs, env }).catch(
+  const { stdout } = await run(program, args, { timeout: startLimitMs, env }).catch(
     (thrown: { stderr?: string; message: string }) => {
       throw new Error(thrown.stderr?.trim() || thrown.message);
     },

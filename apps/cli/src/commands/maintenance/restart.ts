@@ -3,13 +3,14 @@ import { api } from '@das/contracts';
 import { type ClusterState, findSupervisor, isAlive, readState, resolveHome, signalProcess } from '@das/cluster-home';
 import { waitUntil } from '@das/platform/basics';
 import { readLastLine } from '@das/embedded-servers';
+import { startLimitMs } from '@das/kernel';
 import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 
 type Node = ClusterState['nodes'][number];
 
 /** Maximum time for a node to stop and to become ready again (ms). It is longer than the sum of the supervisor's limits. */
-const restartWithinMs = 90_000;
+const restartWithinMs = startLimitMs + 30_000;
 /** The supervisor repeats a failed start. After this number of failures, the command no longer waits. */
 const failedStartsMax = 2;
 

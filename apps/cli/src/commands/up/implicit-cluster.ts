@@ -6,7 +6,6 @@ import {
   findUsedLogin,
   getTokenFile,
   readHomeRecord,
-  readState,
   resolveHomes,
 } from '@das/cluster-home';
 import type { Cancel } from '@das/kernel';
@@ -20,7 +19,7 @@ import { idleCheckMs, idleStopMs, keepPorts, postponeIdleStop } from './idle-sto
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
 import { withSavedSettings } from './saved-start.js';
 import { findBindWarning, isOwnAddress } from './up-checks.js';
-import { detachedReadyMs, startSupervisor } from './up-detached.js';
+import { detachedReadyMs, followStart, startSupervisor } from './up-detached.js';
 
 /** Commands that start a cluster if none runs. */
 const submitting = ['run', 'exec', 'open', 'env', 'node add'];
@@ -102,10 +101,11 @@ async function ensureCluster(context: Context, home: string, isExported: boolean
 }
 
 /** Waits while the cluster of the home starts or stops. Returns whether it runs then. */
-async function waitForRunningCluster({ clock }: Context, home: string): Promise<boolean> {
+async function waitForRunningCluster({ clock, note }: Context, home: string): Promise<boolean> {
+  const readStart = followStart(home, { note });
   const look = async (): Promise<'ready' | 'none' | undefined> => {
     if ((await findSupervisor(home)) === undefined) return 'none';
-    return (await readState(home))?.state === 'ready' ? 'ready' : undefined;
+    return (await readStart())?.state === 'ready' ? 'ready' : undefined;
   };
   return (await waitUntil(look, { clock, withinMs: detachedReadyMs })) !== 'none';
 }

@@ -3,7 +3,7 @@ import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startFields } from '@das/contracts';
 import { type ClusterState, type Homes, createHome, readState, signalProcess } from '@das/cluster-home';
-import { toIsoString } from '@das/kernel';
+import { toIsoString, startLimitMs } from '@das/kernel';
 import { CredentialError, formatProcessTitle, waitUntil } from '@das/platform/basics';
 import { openLog } from '@das/embedded-servers';
 import { type Context, withPrefix } from '../../context.js';
@@ -123,8 +123,8 @@ export async function runSupervised<Options extends StartOptions, T>(
   }
 }
 
-/** Maximum time until a cluster in the background is ready (ms). After this time, the start is aborted. */
-export const detachedReadyMs = 120_000;
+/** Maximum time until a cluster in the background is ready (ms). The limits of its supervisor end earlier, and give a better reason. */
+export const detachedReadyMs = startLimitMs + 60_000;
 /**
  * Maximum time for stopping the cluster after an aborted start (ms). It is longer than the sum of the timeouts of the nodes, NATS and
  * Postgres.
@@ -137,7 +137,7 @@ const stopWithinMs = 60_000;
  */
 export type StartOutcome = 'ready' | 'exited' | 'interrupted' | 'late';
 
-type Waiter = Pick<Context, 'clock' | 'say'> & { readonly io: Pick<ProcessIo, 'onInterrupt'> };
+type Waiter = Pick<Context, 'clock' | 'say' | 'note'> & { readonly io: Pick<ProcessIo, 'onInterrupt'> };
 
 /**
  * Waits until a supervisor reports that its cluster is ready, or that it waits for other server machines. After an interrupt or a timeout, stops the supervisor.
@@ -150,7 +150,8 @@ export async function waitForStart(child: ChildProcess, home: string, context: W
   child.once('exit', () => (exited = true));
   // The child process has its own session, so Ctrl-C in the terminal reaches only this process.
   const removeListener = io.onInterrupt(() => (interrupted = true));
-  const isDone = async (): Promise<boolean> => exited || interrupted || (await isReady(child, home));
+  const readStart = followStart(home, context);
+  const isDone = async (): Promise<boolean> => exited || interrupted || isReady(child, await readStart());
   const isInTime = await waitUntil(isDone, { clock, withinMs: detachedReadyMs }).finally(removeListener);
   // The supervisor exits with this code if `das down` has stopped its start.
   if (exited) return child.exitCode === exitCodes.cancelled ? 'interrupted' : 'exited';
@@ -162,7 +163,17 @@ export async function waitForStart(child: ChildProcess, home: string, context: W
   throw new Error(`the cluster in ${home} (pid ${child.pid}) did not stop within ${stopWithinMs / 1000} s`);
 }
 
-async function isReady({ pid }: ChildProcess, home: string): Promise<boolean> {
-  const state = await readState(home);
+/** Returns a function that reads the state of a starting cluster, and prints each new note about what the start waits for. */
+export function followStart(home: string, { note }: Pick<Context, 'note'>): () => Promise<ClusterState | undefined> {
+  let printed: string | undefined;
+  return async () => {
+    const state = await readState(home);
+    if (state?.startNote !== undefined && state.startNote !== printed) note(state.startNote);
+    printed = state?.startNote;
+    return state;
+  };
+}
+
+function isReady({ pid }: ChildProcess, state: ClusterState | undefined): boolean {
   return state?.supervisor.pid === pid && ['ready', 'waiting'].includes(state?.state ?? '');
 }

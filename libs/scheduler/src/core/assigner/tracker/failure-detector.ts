@@ -1,4 +1,4 @@
-import { limits } from '@das/contracts';
+import { limits, sshLabel } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 import type { NodeTable } from './node-table.js';
 import type { TrackedNode } from './tracked-node.js';
@@ -23,10 +23,19 @@ const checkMsPerNode = 0.1;
  */
 const backlog = { lateMs: 1_250, nodesMin: 16, timeouts: 5 };
 
+/** Minimum silence after which an SSH host is lost, whatever gossip reports (ms). Wi-Fi and busy servers pause for many seconds. */
+const hostSilenceMs = 30_000;
+
+/** Returns the silence that the node may keep, given the limit for ordinary nodes (ms). */
+const getSilenceMsMax = ({ labelled }: TrackedNode, usualMs: number): number =>
+  labelled.labels['via'] === sshLabel.via ? Math.max(usualMs, hostSilenceMs) : usualMs;
+
 /** Returns whether a recent heartbeat contradicts the report. */
 export function isContradicted(nodes: NodeTable, { node, unlessHeard }: LossReport, now: number): boolean {
   const tracked = unlessHeard === true ? nodes.get(node) : undefined;
-  return tracked !== undefined && tracked.epoch !== '' && now - tracked.reports.heardAt <= heardMs;
+  return (
+    tracked !== undefined && tracked.epoch !== '' && now - tracked.reports.heardAt <= getSilenceMsMax(tracked, heardMs)
+  );
 }
 
 /** Decides which nodes are lost. Missing heartbeats count only if this leader could have received them. */
@@ -96,10 +105,13 @@ export class FailureDetector {
       this.#grantTimeout(now);
       this.lagMs = Math.max(this.lagMs, this.lostMs);
     }
-    return [...nodes.values()].flatMap(({ node, reports: { heardAt, suspectedLoss } }) => {
+    return [...nodes.values()].flatMap((tracked) => {
+      const { node } = tracked;
+      const { heardAt, suspectedLoss } = tracked.reports;
       const silentMs = now - heardAt;
-      if (suspectedLoss !== undefined && silentMs > heardMs) return { node, reason: suspectedLoss };
-      if (silentMs <= this.lostMs || now < this.graceUntil) return [];
+      if (suspectedLoss !== undefined && silentMs > getSilenceMsMax(tracked, heardMs))
+        return { node, reason: suspectedLoss };
+      if (silentMs <= getSilenceMsMax(tracked, this.lostMs) || now < this.graceUntil) return [];
       return { node, reason: `no heartbeat for ${Math.round(silentMs / 1_000)} s` };
     });
   }
