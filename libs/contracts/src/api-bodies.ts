@@ -27,7 +27,7 @@ import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
 import { defineNodeOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
-import { isUntrustedSchema, ownNodesSchema } from './access/workspace.js';
+import { hostProgramsSchema, isUntrustedSchema, ownNodesSchema } from './access/workspace.js';
 import { seriesSchema } from './access/series.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
 
@@ -114,6 +114,7 @@ export const submissionSchema = z
     ownNodes: ownNodesSchema,
     series: seriesSchema.optional(),
     isUntrusted: isUntrustedSchema,
+    hostPrograms: hostProgramsSchema.optional(),
     requiresMap: z.boolean().optional().describe('refuse a script without map, even if it defines main'),
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
   })

@@ -81,7 +81,10 @@ export const scriptFlags: Flags = {
       collect,
     ],
   },
-  scheduling: { '--sshloginfile <file>': ['like -S, with one host in each line; can be repeated', collect] },
+  scheduling: {
+    '--sshloginfile <file>': ['like -S, with one host in each line; can be repeated', collect],
+    '--host-programs': 'let SSH hosts run a command with their own programs; they get only the files that it names',
+  },
   results: {
     '--with-items': withItemsHelp,
     '-f, --follow':

@@ -44,10 +44,10 @@ export async function checkProgram(
 
 /** Returns the mode of a new job. Asks the cluster, unless the job is a sandbox job anyway. @throws UsageError, and the errors of requests. */
 export async function chooseMode(context: Context, plan: ModePlan, script?: string): Promise<JobMode> {
-  const sandbox = new SandboxMode(context, plan);
-  if (needsSandbox(plan, script)) return sandbox;
+  if (needsSandbox(plan, script)) return createSandboxMode(context, plan);
   const defaults = await readDefaults(await context.createClient());
-  return (plan.sandbox ?? defaults.sandbox) ? sandbox : createWorkspaceMode(context, plan, defaults);
+  if (plan.sandbox ?? defaults.sandbox) return createSandboxMode(context, plan, 'add --no-sandbox');
+  return createWorkspaceMode(context, plan, defaults);
 }
 
 /** Returns the mode of a retry, which is that of the old job. @throws UsageError if this user cannot retry the job here. */
@@ -67,7 +67,7 @@ export async function recallMode(
         hint: 'to change this, submit a new job with das run',
       },
     );
-  if (job.workspace === undefined) return new SandboxMode(context, plan);
+  if (job.workspace === undefined) return createSandboxMode(context, plan);
   const earlier = await new ManifestFolder(io.env).readNote(job.workspace);
   if (earlier === undefined || (earlier.job ?? job.id) !== job.id)
     throw new UsageError(`job ${job.id} is a workspace job, but it was not submitted from this account and home`, {
@@ -75,6 +75,19 @@ export async function recallMode(
     });
   if (earlier.folder !== io.cwd) context.note(`the retry runs in ${earlier.folder}, as the old job did`);
   return createWorkspaceMode(context, plan, await readDefaults(client), { ...earlier, id: job.workspace });
+}
+
+/** @throws UsageError for `--host-programs`. */
+function createSandboxMode(
+  context: Context,
+  plan: ModePlan,
+  hint = 'omit it, because a sandbox has the programs of its node anyway',
+): JobMode {
+  if (plan.transfer?.when === 'always')
+    throw new UsageError('--host-programs does not apply to a job in a sandbox', { field: '--host-programs', hint });
+  if (plan.transfer !== undefined)
+    context.note('the transfer options have no effect in a sandbox; use --files, --include and --output-dir');
+  return new SandboxMode(context, plan);
 }
 
 const readDefaults = (client: ClusterClient) => withWaitNotes({ client }, client.call(api.getJobDefaults, {}));
@@ -92,6 +105,7 @@ const createWorkspaceMode = (
       database,
       user,
       include: plan.include ?? [],
+      transfer: plan.transfer,
       isDetached: plan.detach,
       acceptsChanges: plan.yes,
       earlier,

@@ -19,6 +19,7 @@ import { glob } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
 import { resolveNodePath } from '../input/node-paths.js';
 import type { Program } from '../input/program.js';
+import { inheritTransfer } from '../plan/transfer.js';
 import type { ProcessIo } from '../process-io.js';
 import type { Draft } from './mode.js';
 import { toSeriesKey } from './series/other-series.js';
@@ -28,6 +29,7 @@ export interface ManifestSource extends NodeStatisticsPrinter {
   readonly io: ProcessIo;
   /** The values of `--include`. */
   readonly include: readonly string[];
+  readonly transfer?: JobNote['transfer'];
   readonly isDetached?: boolean | undefined;
   /** `--yes`. */
   readonly acceptsChanges?: boolean | undefined;
@@ -65,6 +67,7 @@ export async function createManifest(
     shellText,
     isDetached: source.isDetached,
     grants: { include: [...new Set(include)], variables: [...new Set(names)] },
+    transfer: inheritTransfer(earlier?.transfer, source.transfer),
     place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),

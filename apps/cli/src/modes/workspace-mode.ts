@@ -1,4 +1,5 @@
 import { mkdir } from 'node:fs/promises';
+import process from 'node:process';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/api-client';
 import {
   type JobOptions,
@@ -102,7 +103,9 @@ export class WorkspaceMode implements JobMode {
       const origin = { ...(draft.spec as JobOptions).origin, folder: manifest.folder };
       const ownNodes: string[] =
         client instanceof CliClient ? await listOwnNodes(client.endpoint, this.options, this.source.io) : [];
-      const spec = { ...draft.spec, ...joined?.fields, origin, ownNodes, isUntrusted: mayCopy ? undefined : true };
+      const hostPrograms = manifest.transfer && { when: manifest.transfer.when, arch: process.arch };
+      const isUntrusted = mayCopy ? undefined : true;
+      const spec = { ...draft.spec, ...joined?.fields, origin, ownNodes, isUntrusted, hostPrograms };
       const job = await this.#send(client, { ...draft, spec }, { signal, onSent });
       const announcedHosts = listWantedHosts(job).filter((name) => !ownNodes.includes(name));
       const bound = { ...manifest, job: job.id, series: joined?.place };

@@ -1,6 +1,8 @@
+import type { TransferOptions } from '@das/remote-execution';
 import type { Complete } from './complete.js';
+import { type TransferFlags, planTransfer } from './transfer.js';
 
-/** How the items run: in the workspace or in a sandbox, and with which files of this machine. The flags need no parsing. */
+/** How the items run: in the workspace or in a sandbox, and with which files of this machine. */
 export interface ModePlan {
   /** `--sandbox` and `--no-sandbox`. Without them, the policy of the cluster decides. */
   readonly sandbox?: boolean | undefined;
@@ -13,8 +15,12 @@ export interface ModePlan {
   readonly include?: readonly string[] | undefined;
   readonly read?: readonly string[] | undefined;
   readonly write?: readonly string[] | undefined;
+  readonly transfer?: TransferOptions | undefined;
 }
 
-export function planMode({ sandbox, each, detach, yes, include, read, write }: ModePlan): Complete<ModePlan> {
-  return { sandbox, each, detach, yes, include, read, write };
+export type ModeFlags = Omit<ModePlan, 'transfer'> & TransferFlags;
+
+export function planMode(flags: ModeFlags): Complete<ModePlan> {
+  const { sandbox, each, detach, yes, include, read, write } = flags;
+  return { sandbox, each, detach, yes, include, read, write, transfer: planTransfer(flags) };
 }

@@ -57,7 +57,7 @@ const refusedForWorkspace: readonly Refusal[] = [
   },
 ];
 
-const refusedInSandbox = (['ownNodes', 'series', 'isUntrusted'] as const).map((field): Refusal => ({
+const refusedInSandbox = (['ownNodes', 'series', 'isUntrusted', 'hostPrograms'] as const).map((field): Refusal => ({
   field,
   applies: (submission) => submission[field] !== undefined,
   message: `${field}: this field applies only to a workspace job`,

@@ -176,7 +176,7 @@ export function planJob(
   earlier?: JobSpec,
 ): JobPlan {
   const { ownNodes: _nodes, series: _series, isUntrusted: _trust, workspace, ...others } = submission;
-  const { code, command, input: _, params: __, envFrom: _job, ...rest } = others;
+  const { code, command, input: _, params: __, envFrom: _job, hostPrograms: _programs, ...rest } = others;
   const { requiresMap, ...given } = rest;
   if (requiresMap === true) checkMap(defined, code);
   const selected = code.language === 'command' ? listCommandFunctions(submission) : selectFunctions(defined, code);

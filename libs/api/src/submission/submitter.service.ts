@@ -25,6 +25,7 @@ import { UserObjects } from '../objects/user-objects.js';
 import type { Caller } from '../shared/caller.js';
 import { MetricsService } from '../shared/metrics.service.js';
 import { OwnersService } from '../shared/owners.service.js';
+import { permitHostPrograms } from './host-programs.js';
 import { checkMode, checkRetryMode, checkVariableSource } from './job-modes.js';
 import { mayRunRemotely } from './submission-scopes.js';
 import { createJobName } from './command.js';
@@ -145,6 +146,7 @@ export class SubmitterService {
     const buckets =
       old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots(given)) || 4) : 1);
     const plan = planJob(known, defined, buckets, old);
+    const permitted = permitHostPrograms(given.hostPrograms, known.code.language, options.caller);
     const fieldUses = selectFieldUses(inspected.fieldUses, submission.command);
     const keyed =
       options.key === undefined
@@ -157,12 +159,13 @@ export class SubmitterService {
     const { blocks, fields } = await this.findFields(fieldUses, plan, cut, earlier);
     const used = resolveFields(fieldUses, fields);
     const own = {
-      ...this.toSpec({ ...submission, params }, code, plan, options),
+      ...this.toSpec({ ...submission, params, hostPrograms: permitted.hostPrograms }, code, plan, options),
       fields: used.fields,
       sealedEnv,
       notes: [
         ...notes,
         ...describeLateVariables(known),
+        ...permitted.notes,
         ...used.notes,
         ...listTypeNotes(submission, schema),
         ...earlierNotes,
@@ -236,7 +239,7 @@ export class SubmitterService {
     plan: JobPlan,
     { job, traceparent, caller }: SubmitOptions,
   ): JobSpec {
-    const { code, command, name, params, workspace } = submission;
+    const { code, command, name, params, workspace, hostPrograms } = submission;
     return {
       job,
       name: name ?? createJobName(code),
@@ -247,6 +250,7 @@ export class SubmitterService {
       ...plan,
       workspace: workspace && {
         ...workspace,
+        hostPrograms,
         mayCopy: workspace.isUntrusted !== true && mayRunRemotely(submission, caller.scopes),
       },
       params: toPlainJson(params),

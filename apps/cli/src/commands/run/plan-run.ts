@@ -11,7 +11,7 @@ import { readRunLine } from '../../input/run-line/run-line.js';
 import { type VariableOptions, readVariables } from '../../input/variables.js';
 import { type ItemFlags, type ItemPlan, planItems } from '../../plan/items.js';
 import { type MachineFlags, type MachinePlan, planMachines } from '../../plan/machines.js';
-import { type ModePlan, planMode } from '../../plan/mode.js';
+import { type ModeFlags, type ModePlan, planMode } from '../../plan/mode.js';
 import { type OutputFlags, type OutputPlan, planOutput } from '../../plan/output.js';
 import { type ProgramFlags, type ProgramPlan, planProgram } from '../../plan/program.js';
 
@@ -22,7 +22,7 @@ interface SpecFlags extends VariableOptions, Pick<ModePlan, 'read' | 'write'> {
 }
 
 /** The flags of `das run` and `das retry`, as the parser has stored them. */
-export type JobFlags = GlobalOptions & SpecFlags & ProgramFlags & ModePlan & MachineFlags & OutputFlags;
+export type JobFlags = GlobalOptions & SpecFlags & ProgramFlags & ModeFlags & MachineFlags & OutputFlags;
 export type RunFlags = JobFlags & ItemFlags & { readonly gnu?: Translated['options'] };
 
 /** Fields of a submission that go to the cluster as they are. The cluster validates them. */
@@ -45,13 +45,13 @@ export interface RunPlan extends JobPlan {
 
 /** Needs no cluster, so a mistake is reported before one starts. @throws UsageError. */
 export async function planRun({ options, io, note }: Context<RunFlags>, typed: readonly string[]): Promise<RunPlan> {
-  const { itemOptions, gnuNotes = [], ...gnu } = options.gnu ?? {};
+  const { itemOptions, transferFiles, gnuNotes = [], ...gnu } = options.gnu ?? {};
   for (const text of gnuNotes) note(text);
   const { words, options: implied } = readRunLine(typed, { ...options, itemOptions }, io, note);
   // `--results` must know to which lists the values of a group belong.
   const isGrouped = (itemOptions?.groupSize ?? itemOptions?.lineCount ?? itemOptions?.grouping) !== undefined;
   const groups = isGrouped && { groupedLists: implied.lists?.length ?? 1 };
-  const flags = { ...options, ...implied, itemOptions, gnu: { ...gnu, ...groups } };
+  const flags = { ...options, ...implied, itemOptions, transferFiles, gnu: { ...gnu, ...groups } };
   const plan = await planJob(flags, io);
   const items = planItems({ ...flags, follow: plan.output.follow }, plan.spec, io.piped);
   return { ...plan, words, items };

@@ -1,9 +1,18 @@
 /* The options of GNU parallel. The table in `gnu-options.ts` says what each one means for `das run` (ADR 98). */
 import type { ItemOptions } from './item-options.js';
 
+/** The files that the transfer options name. The paths can have placeholders. */
+export interface TransferFiles {
+  readonly inputs?: readonly string[];
+  readonly outputs?: readonly string[];
+  /** The item is an input too. A later `-I` can still change its placeholder. */
+  readonly sendsItem?: boolean | undefined;
+}
+
 /** The settings that only GNU options make. Their values are as the person typed them. */
 export interface GnuSettings {
   readonly itemOptions?: ItemOptions | undefined;
+  readonly transferFiles?: TransferFiles | undefined;
   /** Text with placeholders that precedes each line of output. */
   readonly tagString?: string | undefined;
   readonly verbose?: boolean | undefined;

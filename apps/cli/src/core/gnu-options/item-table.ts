@@ -1,6 +1,6 @@
 import { formatShellWords } from '@das/kernel';
-import { createValueError, parseInteger } from '../parse.js';
-import type { AcceptedGnuOption, GnuOption } from './gnu-option.js';
+import { UsageError, createValueError, parseInteger } from '../parse.js';
+import type { AcceptedGnuOption, GnuOption, TransferFiles } from './gnu-option.js';
 import { type ItemOptions, parseAmount, unescapeText } from './item-options.js';
 
 /** Returns the translation that adds settings to those of the earlier options. */
@@ -186,14 +186,15 @@ const blocks: readonly GnuOption[] = [
 const addPrelude = (toText: (value: string) => string): AcceptedGnuOption['translate'] =>
   add((value, { prelude = '' }) => ({ prelude: prelude + toText(value) }));
 
-/** `...` asks for a temporary folder on another machine, and `.` changes nothing. */
+/** `.` changes nothing. `...` promises each item an empty folder, so items with a scratch file of one name would collide here. */
 function formatChange(folder: string): string {
-  const word = formatShellWords([checkValue(folder, /^(?!\.\.\.$)./s, '--workdir', 'the path of a folder')]);
+  if (folder === '...')
+    throw new UsageError('--workdir ... gives each item a temporary folder, but here all items see your folder', {
+      hint: 'omit it, because hosts always clean up; name scratch files after the item, as in {#}.tmp',
+    });
+  const word = formatShellWords([checkValue(folder, /./s, '--workdir', 'the path of a folder')]);
   return folder === '.' ? '' : `mkdir -p -- ${word} && cd -- ${word} || exit 255; `;
 }
-
-const filesNote = 'files travel between the machines by themselves, so the options that transfer them have no effect';
-const filesOption = { meaning: 'A note says that files travel by themselves.', translate: () => ({ note: filesNote }) };
 
 const commands: readonly GnuOption[] = [
   {
@@ -227,9 +228,44 @@ const commands: readonly GnuOption[] = [
     meaning: 'Commands get the folder as `TMPDIR`.',
     translate: (folder) => ({ flags: [`--env=TMPDIR=${folder}`] }),
   },
-  { names: '--trc --return --transfer-file --transfer-files --tf --basefile --bf', value: 'FILE', ...filesOption },
-  { names: '--transfer --cleanup', ...filesOption },
+];
+
+/** Returns the translation that adds files to those of the earlier options. */
+const addFiles =
+  (toFiles: (value: string) => TransferFiles): AcceptedGnuOption['translate'] =>
+  (value, { transferFiles: before }) => {
+    const { inputs = [], outputs = [], sendsItem = before?.sendsItem } = toFiles(value);
+    return {
+      transferFiles: {
+        inputs: [...(before?.inputs ?? []), ...inputs],
+        outputs: [...(before?.outputs ?? []), ...outputs],
+        sendsItem,
+      },
+    };
+  };
+
+const transfers: readonly GnuOption[] = [
+  {
+    names: '--transfer-file --transfer-files --tf --basefile --bf',
+    value: 'FILE',
+    meaning: 'Hosts that cannot mount get the file, and use their own programs.',
+    translate: addFiles((file) => ({ inputs: [checkFilled(file, '--transfer-file')] })),
+  },
+  { names: '--transfer', meaning: 'Like `--transfer-file {}`.', translate: addFiles(() => ({ sendsItem: true })) },
+  {
+    names: '--return',
+    value: 'FILE',
+    meaning: 'Such hosts may change the file. New files always return.',
+    translate: addFiles((file) => ({ outputs: [checkFilled(file, '--return')] })),
+  },
+  {
+    names: '--trc',
+    value: 'FILE',
+    meaning: 'Like `--transfer --return FILE`.',
+    translate: addFiles((file) => ({ sendsItem: true, outputs: [checkFilled(file, '--trc')] })),
+  },
+  { names: '--cleanup', meaning: 'Hosts always clean up.', translate: () => ({}) },
 ];
 
 /** The GNU options that say what the items are, and how a command gets them. */
-export const itemTable: readonly GnuOption[] = [...sources, ...groups, ...blocks, ...commands];
+export const itemTable: readonly GnuOption[] = [...sources, ...groups, ...blocks, ...commands, ...transfers];

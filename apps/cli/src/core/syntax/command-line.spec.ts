@@ -71,7 +71,7 @@ describe('the flags of das run', () => {
     ['run --plus -kJ big --tmux gzip', 'does not have --plus, -J and --tmux of GNU parallel'],
     ['run -n x gzip', '"x" is not valid'],
     ['run --trim x gzip', '"x" is not valid'],
-    ['run --wd ... gzip', '"..." is not valid'],
+    ['run --wd ... gzip', 'gives each item a temporary folder'],
     ['run --joblog', '--joblog needs a value'],
     ['run --bar=1 gzip', '--bar takes no value'],
     ...['--files', '--files -k', '-o', '--limit io_9'].map((flag) => [`run ${flag} gzip ::: a`, 'of GNU parallel']),
