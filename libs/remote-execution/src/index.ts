@@ -27,7 +27,7 @@ export {
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
 export { credentialPlaces } from './core/remote/credentials.js';
 export { type Include, explainRefusal, includeFile } from './core/remote/refusals.js';
-export { combineVariables } from './core/variables.js';
+export { combineVariables, isLocalVariable } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ManifestFolder, createWorkspaceKey, toWorkspaceId } from './manifests/manifest-folder.js';
 export {

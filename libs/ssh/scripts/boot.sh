@@ -56,6 +56,10 @@
       stop_node
       why=$(printf '%s\n' "$plan" 2>&1 >"$own/plan") || fail_to_write "$why"
     fi
+    # A file has no limit of size, and the children of the node do not inherit it. A running node may read it meanwhile.
+    export DAS_LOGIN_FILE="$root/$own/run/login"
+    why=$({ umask 077 && printf %s "$das_login" >"$own/part-login" && mv -f "$own/part-login" "$DAS_LOGIN_FILE"; } 2>&1) ||
+      fail_to_write "$why"
     mv -f "$own/uses-next" "$own/uses"
     remove_unused_programs
     cd "$own/run" && exec node "$root/programs/$name/libs/ssh/scripts/attach.mjs" "$MARK"
@@ -109,15 +113,20 @@ END
 
   own= system=$(uname -s)
   [ "$system" = Linux ] || fail "system $system"
-  # The account has these settings for its own programs, and they can break ours. Only SETUP can set them again.
-  # shellcheck disable=SC2046
-  unset NODE_OPTIONS NODE_PATH NODE_DEBUG NODE_V8_COVERAGE TAR_OPTIONS GZIP GREP_OPTIONS CDPATH BASH_ENV \
-    $(env | sed -n 's/^\(PYTHON[A-Z0-9_]*\)=.*/\1/p')
-  # Node.js would reserve 10 GB of addresses for WebAssembly.
-  # shellcheck disable=SC3045
-  [ "$(ulimit -v)" = unlimited ] || export NODE_OPTIONS=--disable-wasm-trap-handler
+  # The account has these settings for its own programs, and they can break ours. So the node gets only those that SETUP changes.
+  das_settings="NODE_OPTIONS NODE_PATH NODE_DEBUG NODE_V8_COVERAGE TAR_OPTIONS GZIP GREP_OPTIONS CDPATH BASH_ENV
+    $(env | sed -n 's/^\(PYTHON[A-Z0-9_]*\)=.*/\1/p')"
+  for name in $das_settings; do eval "das_old_$name=\${$name-}"; done
   # A failure of a special built-in, such as `.`, would end sh without `command`.
   [ -z "$SETUP" ] || command eval "$SETUP" </dev/null >&2 || { say error setup; exit 1; }
+  # SETUP may have made sh export every variable.
+  set +a
+  # Items that use the programs of this host get all its settings (ADR 138).
+  das_login=$(env -0 | base64)
+  for name in $das_settings; do eval "[ \"\${$name-}\" != \"\$das_old_$name\" ]" || unset "$name"; done
+  # Node.js would reserve 10 GB of addresses for WebAssembly.
+  # shellcheck disable=SC3045
+  [ "$(ulimit -v)" = unlimited ] || export NODE_OPTIONS="--disable-wasm-trap-handler ${NODE_OPTIONS-}"
   own=
   umask 022
   if [ -n "$FOLDER" ]; then root=${FOLDER%/}/das-$(id -u); else root=${XDG_CACHE_HOME:-$HOME/.cache}/das/ssh; fi

@@ -38,6 +38,6 @@ it('ignores the options that the account has for Node.js and Python', () => {
     PYTHONHOME: '/missing',
     PATH: `${dirname(process.execPath)}:/usr/bin:/bin`,
   };
-  const { reply } = boot('true', 'a/b', { ...account, NODE_JS_MIN: '0', SETUP: '! printenv PYTHONHOME' });
+  const { reply } = boot('true', 'a/b', { ...account, NODE_JS_MIN: '0' });
   expect(reply).toMatch(/^mark hello \S+ -,node/);
 });

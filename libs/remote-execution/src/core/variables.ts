@@ -31,7 +31,7 @@ export function combineVariables({ submitted, defaults, otherHost }: VariableSou
 
 /** The processes of `das` pass these variables to each other. */
 const internal =
-  /^DAS_(ASKPASS_(FOLDER|NODE_JS|TICKET)|CALLER_VARIABLES|IGNORED_SIGNALS|LOCAL_URL|MULTIPROCESSING_KEY|NODE_PROGRAM)$/;
+  /^DAS_(ASKPASS_(FOLDER|NODE_JS|TICKET)|CALLER_VARIABLES|IGNORED_SIGNALS|LOCAL_URL|LOGIN_FILE|MULTIPROCESSING_KEY|NODE_PROGRAM)$/;
 /** These variables describe a login, or lead to programs of the desktop session. */
 const ofSession = [
   /^SSH_(AUTH_SOCK|AGENT_(PID|LAUNCHER)|ASKPASS(_REQUIRE)?|CLIENT|CONNECTION|ORIGINAL_COMMAND|TTY|TUNNEL|USER_AUTH)$/,
@@ -43,7 +43,9 @@ const ofSession = [
 export const isDasVariable = (name: string): boolean =>
   settingNames.includes(name) || internal.test(name) || ofWorker.test(name);
 
-const isLocal = (name: string): boolean => isDasVariable(name) || ofSession.some((pattern) => pattern.test(name));
+/** Returns whether a variable belongs to `das` or to one login session, so that it is useless elsewhere. */
+export const isLocalVariable = (name: string): boolean =>
+  isDasVariable(name) || ofSession.some((pattern) => pattern.test(name));
 
 /**
  * Returns the variables that reach a remote worker. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing
@@ -55,7 +57,7 @@ export function selectRemoteVariables(
   granted: readonly string[],
   tokens: readonly string[],
 ): { readonly variables: Variables; readonly withheld: readonly string[] } {
-  const wanted = Object.entries(all).filter(([name]) => granted.includes(name) || !isLocal(name));
+  const wanted = Object.entries(all).filter(([name]) => granted.includes(name) || !isLocalVariable(name));
   const withheld = wanted.filter(([, value]) => containsToken(value, tokens)).map(([name]) => name);
   return { variables: Object.fromEntries(wanted.filter(([name]) => !withheld.includes(name))), withheld };
 }
