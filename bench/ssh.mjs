@@ -1,4 +1,4 @@
-// Measures hosts over SSH: `node bench/ssh.mjs [--rounds 3] [--programs gzip,ffmpeg] [--cases start,speed,parallel,eight]`. The figures are added to
+// Measures hosts over SSH: `node bench/ssh.mjs [--rounds 3] [--programs gzip,ffmpeg] [--cases start,speed,parallel,eight,transfer]`. The figures are added to
 // bench/results/ssh.json. It needs what second-machine.mjs needs, sshd, GNU parallel and rsync. Run it as an ordinary user with a login shell: each host is an
 // sshd of that user, with a home of its own, behind a link with a round trip of 1 ms.
 import { execFileSync } from 'node:child_process';
@@ -13,7 +13,12 @@ import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 import { findFreePort, openSlowLink } from './lib/slow-link.mjs';
 import { createSite, withHost } from './lib/ssh-site.mjs';
 
-const options = readOptions({ rounds: 3, seconds: 30, programs: 'gzip,ffmpeg', cases: 'start,speed,parallel,eight' });
+const options = readOptions({
+  rounds: 3,
+  seconds: 30,
+  programs: 'gzip,ffmpeg',
+  cases: 'start,speed,parallel,eight,transfer',
+});
 /** A new node starts its services and tests its sandbox, which must not count as work of the job. */
 const settleMs = 2_000;
 
@@ -75,6 +80,25 @@ const measureNextToParallel = (site, job, expected) =>
     return { oneCoreSeconds: expected.seconds, firstSeconds, secondSeconds, parallelSeconds };
   });
 
+/** The numbers of files, and their sizes (MB). */
+const transferSizes = { smallFiles: [200, 1], largeFiles: [4, 250] };
+
+/** All items run on a host with its own programs and a running node. Each one reads a file, and writes one of the same size. */
+async function measureTransfer(site, [count, megabytes]) {
+  const fill = `for i in $(seq $COUNT); do head -c ${megabytes}MB /dev/urandom >in/$i; done`;
+  const job = { prepare: fill, command: 'cat {} > out/{}' };
+  await prepare(site, job, count);
+  const expected = await runXargs(site, job, [0]);
+  return withHost(site, { latencyMs: 0 }, async (login, name) => {
+    writeFileSync(join(site.folder, name, '.bashrc'), 'cd; mkdir -p out/in\n');
+    const flags = ['--host-programs', '-S', `0/:,2/${login}`];
+    const startSeconds = await time(() => site.laptop.das('run', ...flags, 'true', ':::', '1'));
+    const { seconds } = await runDas(site, job, expected, ...flags);
+    const gnu = await runParallel(site, job, expected, `--cleanup -S '2/${login}'`);
+    return { startSeconds, seconds, parallelSeconds: gnu.seconds, ofParallel: seconds / gnu.seconds };
+  });
+}
+
 /** On slow links, the logins and the uploads take most of the time. Hosts that waited for each other would need eight times as long. */
 async function measureEight(site) {
   const add = (count, logins = []) =>
@@ -96,6 +120,8 @@ await withFolder(async (folder, signal) => {
   try {
     if (cases.includes('start')) figures.start = await repeat('start', options.rounds, () => measureStart(site));
     if (cases.includes('eight')) figures.eight = await repeat('eight', options.rounds, () => measureEight(site));
+    for (const [name, size] of cases.includes('transfer') ? Object.entries(transferSizes) : [])
+      figures[name] = await repeat(name, options.rounds, () => measureTransfer(site, size));
     await site.laptop.stop();
     await site.laptop.das('up', '--bind', '127.0.0.1', '--relay-port', String(site.relayPort), '--detach');
     for (const name of cases.includes('speed') || cases.includes('parallel') ? options.programs.split(',') : []) {

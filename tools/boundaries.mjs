@@ -57,7 +57,7 @@ export const projects = {
   'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
   'libs/remote-execution': {
     das: ['kernel', 'contracts', 'platform', 'atomic-fs', 'bundles', 'sandbox'],
-    npm: ['zod', 'lru-cache'],
+    npm: ['zod', 'lru-cache', 'minimatch', 'unbash'],
     node: true,
   },
   'libs/workers': {

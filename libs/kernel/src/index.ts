@@ -34,3 +34,4 @@ export {
   tryOr,
 } from './errors.js';
 export { shareBatches, shareRuns } from './share-runs.js';
+export { groupBy } from './group-by.js';

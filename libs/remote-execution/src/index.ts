@@ -50,7 +50,6 @@ export {
   type Mount,
   type MountChange,
   type MountSource,
-  noWrites,
 } from './mount/ports.js';
 export { type InputFile, type Intent, findChangedInputs, findInDoubt, findUnflushed } from './core/intents.js';
 export { type NamedFile, NamedFiles, readInputStamp } from './machine/named-files.js';
@@ -73,3 +72,8 @@ export { type Frame, FrameError } from './stream/frames.js';
 export { acceptSession, offerSession } from './stream/session.js';
 export { StreamKey } from './stream/stream-key.js';
 export { markAnnounced } from './manifests/announcements.js';
+export { RefusalError } from './core/replay/dry-run.js';
+export { type HostEntry, type PlacedInput, isUntouched, listTransferChanges } from './core/transfer/changes.js';
+export { combineWithLogin, isOfHost, moveVariables } from './core/transfer/host-places.js';
+export type { CommandRenderer } from './service/inputs/item-words.js';
+export { getKind } from './service/inspector.js';

@@ -33,7 +33,7 @@ export type {
   WorkSink,
   WorkerJournal,
 } from './ports/work.js';
-export type { Inspection, ScriptJob, ScriptText } from './ports/script.js';
+export type { Inspection, ScriptJob, ScriptText, WorkerWorkspace } from './ports/script.js';
 export { probeWorker } from './pool/probe-worker.js';
 export { type Venv, findVenv } from './python/find-venv.js';
 export { VenvClosedError } from './python/venv-errors.js';

@@ -12,7 +12,7 @@ import type { CommandClaims } from '../commands/command-claims.js';
 import type { StartTimes } from './start-times.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { JobLogsService } from './job-logs.service.js';
-import type { RemoteEnvironments } from '../environments/remote-environments.js';
+import type { RemoteJobs } from '../environments/remote-jobs.js';
 import type { Environments } from '../environments/environment.js';
 import type { Workspaces } from '../environments/workspaces.js';
 
@@ -41,7 +41,7 @@ export interface AttemptContext {
   readonly environments: Environments;
   readonly workspaces: Workspaces;
   readonly flusher: Flusher;
-  readonly remoteEnvironments: RemoteEnvironments;
+  readonly remoteJobs: RemoteJobs;
   readonly claims: CommandClaims;
   readonly objects: ObjectClient;
   readonly outputStorage: OutputStorage;

@@ -33,6 +33,9 @@ import { ApiRoutes, RendezvousDialer } from '../remote/dialer.js';
 import { RemoteEnvironments } from '../environments/remote-environments.js';
 import { chooseEnvironments } from '../environments/choose-environment.js';
 import { ManifestChecker } from '../environments/manifest-checker.js';
+import { readLoginVariables } from '../environments/login-variables.js';
+import { RemoteJobs } from '../environments/remote-jobs.js';
+import { TransferEnvironments } from '../environments/transfer-environments.js';
 import { Sandboxes } from '../environments/sandboxes.js';
 import { Workspaces } from '../environments/workspaces.js';
 import { InputFiles, connectForInput } from '../files/input-files.js';
@@ -55,6 +58,7 @@ const lastFlushMs = 3_000;
 export class AttemptResourcesService {
   readonly #stopped = new AbortController();
   #workers: ScriptWorkers | undefined;
+  #mounts: RemoteEnvironments | undefined;
   #context: AttemptContext | undefined;
   #cancelTimer: Cancel = () => undefined;
 
@@ -153,9 +157,8 @@ export class AttemptResourcesService {
     variables: ScriptVariables,
     limits: AttemptContext['limits'],
     cluster: string | undefined,
-  ): Pick<AttemptContext, 'environments' | 'workspaces' | 'remoteEnvironments'> {
-    const { node, clock, env, settings, logs, common } = this;
-    const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_FOLDER);
+  ): Pick<AttemptContext, 'environments' | 'workspaces' | 'remoteJobs'> {
+    const { node, clock, env, logs } = this;
     const own = { node, limits, note: logs.note.bind(logs) };
     const warn = (job: JobId) => logs.note(job, 'proc', `on ${node}, ${sandboxWarning}`);
     const { refusal } = sandbox;
@@ -170,19 +173,26 @@ export class AttemptResourcesService {
       manifests,
       checker: new ManifestChecker(manifests, cluster, clock),
     });
-    const remoteEnvironments = new RemoteEnvironments({
-      ...own,
+    const jobs = this.#createRemoteJobs();
+    const remoteEnvironments = new RemoteEnvironments({ ...own, clock, folders, jobs, template: mountTemplate });
+    const transfers = new TransferEnvironments({ ...own, jobs, login: readLoginVariables(env) });
+    this.#mounts = remoteEnvironments;
+    return {
+      environments: chooseEnvironments({ node, sandboxes, workspaces, remoteEnvironments, transfers }),
+      workspaces,
+      remoteJobs: jobs,
+    };
+  }
+
+  #createRemoteJobs(): RemoteJobs {
+    const { node, clock, settings, common } = this;
+    const routes = new ApiRoutes(common.DAS_JOINED_URLS?.split(',') ?? [], common.DAS_TUNNEL_FOLDER);
+    return new RemoteJobs({
       clock,
-      folders,
-      template: mountTemplate,
       createLink: (spec) => new FileLink(new RendezvousDialer(this.bus, routes, spec), clock),
       openCache: () => ExtentCache.open(getRemoteCacheFolder(settings, node), cacheBytesMax.files, clock),
+      onForgotten: (job) => this.#mounts?.release(job),
     });
-    return {
-      environments: chooseEnvironments({ node, sandboxes, workspaces, remoteEnvironments }),
-      workspaces,
-      remoteEnvironments,
-    };
   }
 
   #connectStorage(): Pick<AttemptContext, 'objects' | 'outputStorage' | 'writePage'> {
@@ -218,7 +228,7 @@ export class AttemptResourcesService {
   async close(): Promise<void> {
     this.#stopped.abort();
     this.#cancelTimer();
-    const closing = this.#context?.remoteEnvironments.close();
+    const closing = Promise.all([this.#context?.remoteJobs.close(), this.#mounts?.close()]);
     await this.logs.flush();
     await Promise.all([this.#workers?.close(), closing]);
     await this.#context?.code.jobBundles.close();

@@ -493,7 +493,7 @@ it('lets a remote node fetch the inputs of a queued part, and start it while one
   );
   const tools = toolsWith(new FakeClock(), worker, {
     environments,
-    remoteEnvironments: { prefetch },
+    remoteJobs: { prefetch },
   } as unknown as AttemptContext);
   const context = { node, log: quietLog, bus: { publish: quiet, subscribe: async () => quiet } };
   const shell = new ExecutorShell(

@@ -83,11 +83,7 @@ export class ExecutorShell {
   forgetIdleJobs(): void {
     const active = new Set([...this.#state.attempts.values()].map(({ assignment }) => assignment.job));
     for (const [job, cancel] of this.#jobs) {
-      if (
-        active.has(job) ||
-        this.attemptContext.pools.hasIdle(job) ||
-        this.attemptContext.remoteEnvironments.keepIdle(job)
-      )
+      if (active.has(job) || this.attemptContext.pools.hasIdle(job) || this.attemptContext.remoteJobs.keepIdle(job))
         continue;
       this.#jobs.delete(job);
       this.#copied.delete(job);
@@ -107,7 +103,7 @@ export class ExecutorShell {
   #endJob(ended: BodyOf<typeof jobEnded>): void {
     this.#handle(toJobEndedEvent(ended));
     this.attemptContext.pools.endJob(ended.job, ended.belowGeneration, ended.state === 'cancelled');
-    this.attemptContext.remoteEnvironments.forget(ended.job);
+    this.attemptContext.remoteJobs.forget(ended.job);
     this.attemptContext.flusher.flushSoon();
     void this.attemptContext.code.jobBundles.forget(ended.job);
   }

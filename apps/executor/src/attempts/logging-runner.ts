@@ -53,7 +53,7 @@ export class LoggingRunner<Result> implements Runner<Result> {
     const { worker, environment } = request;
     const logs = new AttemptLogs(this.context, environment.mask);
     worker.onPrint = (stream, text) => {
-      if (stream === 'stderr') doubtRemotePart(environment);
+      if (stream === 'stderr') doubtRemotePart(environment, text);
       logs.hear(stream, text);
     };
     const outputs = (this.#outputs = openOutputs(this.context, environment, logs));
@@ -67,9 +67,10 @@ export class LoggingRunner<Result> implements Runner<Result> {
 }
 
 /** The kernel does not report that a process has reached a limit of `ulimit`, but a program usually prints it. */
-function doubtRemotePart({ remotePart, lowerLimits = [] }: JobEnvironment): void {
-  if (lowerLimits.length > 0)
-    remotePart?.doubt(`writes to standard error, and may have reached ${lowerLimits.join(' or ')}`);
+function doubtRemotePart({ remotePart, lowerLimits = [] }: JobEnvironment, errors: string): void {
+  const detail = `writes to standard error, and may have reached ${lowerLimits.join(' or ')}`;
+  if (lowerLimits.length > 0) remotePart?.doubt({ kind: 'unsupported', detail });
+  remotePart?.hearErrors?.(errors);
 }
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */
@@ -154,7 +155,7 @@ function openOutputs(context: OutputContext, environment: JobEnvironment, logs: 
     live: run === undefined ? undefined : new LiveOutput(clock, send),
     // A command that returns JSON has only a value as its result.
     log: (text) => {
-      doubtRemotePart(environment);
+      doubtRemotePart(environment, text);
       logs.hearItem(text, command?.results === 'text');
     },
   });

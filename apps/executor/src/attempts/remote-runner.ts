@@ -1,6 +1,7 @@
 import { recordedBytesMax } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
 import type { PartAttempt } from './parts/part-attempt.js';
+import type { PartInput } from './parts/part-input.js';
 import type { RunRequest, Runner } from './runner.js';
 
 export interface ReturningCommit {
@@ -15,6 +16,7 @@ export class RemoteRunner implements Runner<ReturningCommit> {
   constructor(
     private readonly inner: Runner,
     private readonly attempt: PartAttempt,
+    private readonly items: Pick<PartInput, 'readTexts'>,
   ) {}
 
   async run(request: RunRequest): Promise<ReturningCommit> {
@@ -22,7 +24,7 @@ export class RemoteRunner implements Runner<ReturningCommit> {
     const { remotePart } = environment;
     if (remotePart === undefined) return { commit: await this.inner.run(request) };
     this.attempt.part.output.keepRows(recordedBytesMax);
-    await remotePart.begin(worker);
+    await remotePart.begin(worker, this.items.readTexts());
     const commit = await this.inner.run(request);
     return new Promise((resolve, reject) => {
       const detach = (): void => resolve({ commit, returning });

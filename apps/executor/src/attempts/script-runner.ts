@@ -56,7 +56,14 @@ async function loadScript(context: ScriptContext, request: RunRequest): Promise<
     await worker.limit(bounds, environment.processLimits);
     const files = spec.input.kind === 'blocks' && spec.input.files === true ? context.code.files : undefined;
     const script = await bindScript(worker, spec, code, files);
-    const failure = await worker.runtime.load({ ...script, ...environment.script, node: context.node, limits: bounds });
+    const workspace = environment.locateWorkspace?.(worker.place.folder) ?? environment.script.workspace;
+    const failure = await worker.runtime.load({
+      ...script,
+      ...environment.script,
+      workspace,
+      node: context.node,
+      limits: bounds,
+    });
     worker.loaded = failure === undefined;
     return failure === undefined ? undefined : part.toImportFailureCommit(failure);
   } catch (error) {

@@ -32,7 +32,7 @@ interface WorkSources extends Pick<AttemptContext, 'store' | 'objects'> {
 export async function openWork(sources: WorkSources, attempt: PartAttempt, request: RunRequest): Promise<Work> {
   const { spec, items, journal, store, objects, signal } = sources;
   const { worker, environment } = request;
-  const pages = await items.open(worker, (stored) => environment.remotePart?.watchItems(stored) ?? stored);
+  const pages = await items.open(worker, (stored) => environment.remotePart?.watchItems?.(stored) ?? stored);
   const { stdin } = spec.command ?? {};
   return toWork(spec, attempt.assignment, {
     journal: environment.remotePart === undefined ? await journal?.handOver(worker.gone) : undefined,

@@ -19,6 +19,7 @@ function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' 
     sandboxes: { open: createOpen('sandbox') },
     workspaces: { open: isShared ? createOpen('local') : () => Promise.reject(new NotSharedError('no manifest')) },
     remoteEnvironments: { open: createOpen('remote'), findObstacle: async () => obstacle },
+    transfers: { open: createOpen('transfer') },
   });
   const assignment = { kind: 'map', from: 0, to: 1, ...part } as Assignment;
   return open({ workspace } as JobSpec, assignment, new AbortController().signal).catch(
@@ -27,12 +28,18 @@ function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' 
 }
 
 const workspace = { mayCopy: true };
+const permit = (when: string, arch: string = process.arch) => ({ ...workspace, hostPrograms: { when, arch } });
 
 it.each<[Case, string | RegExp]>([
   [{}, /^sandbox$/],
   [{ workspace, isShared: true }, /^local$/],
   [{ workspace }, /^remote$/],
   [{ workspace: { ...workspace, ownNodes: ['lab'] } }, /^no manifest$/],
+  [{ workspace: permit('always') }, /^transfer$/],
+  [{ workspace: permit('withoutMount') }, /^remote$/],
+  [{ workspace: permit('withoutMount', 'other') }, /^transfer$/],
+  [{ workspace: permit('withoutMount'), obstacle: 'it has no /dev/fuse' }, /^transfer$/],
+  [{ workspace: { ...permit('always'), mayCopy: false } }, 'lacks the scopes'],
   [{ workspace, part: {} }, /^no manifest$/],
   [{ workspace: { isUntrusted: true } }, 'no manifest, and you have not run das login --trust'],
   [{ workspace: {} }, 'lacks the scopes'],

@@ -1,4 +1,5 @@
-import { type Assignment, type JobSpec, getMode } from '@das/contracts';
+import process from 'node:process';
+import { type JobSpec, getMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeIncompatibleError } from '@das/workers';
 import { explainRefusal } from '@das/remote-execution';
@@ -11,10 +12,12 @@ interface Choices {
   readonly sandboxes: Environments;
   readonly workspaces: Environments;
   readonly remoteEnvironments: Pick<RemoteEnvironments, 'open' | 'findObstacle'>;
+  readonly transfers: Environments;
 }
 
 /** Runs a job in a sandbox if it asks for one, otherwise locally, or remotely if this node lacks the files of its submitter. */
-export function chooseEnvironments({ node, sandboxes, workspaces, remoteEnvironments }: Choices): Environments {
+export function chooseEnvironments(choices: Choices): Environments {
+  const { node, sandboxes, workspaces } = choices;
   return {
     async open(spec, assignment, ...rest) {
       if (getMode(spec) === 'sandbox') return sandboxes.open(spec, assignment, ...rest);
@@ -24,27 +27,26 @@ export function chooseEnvironments({ node, sandboxes, workspaces, remoteEnvironm
         throw error;
       });
       if (!(opened instanceof NotSharedError)) return opened;
-      await checkCopy(spec, assignment, opened.message, remoteEnvironments);
-      return remoteEnvironments.open(spec, assignment, ...rest);
+      const remote = await chooseRemote(spec, opened.message, choices);
+      if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', opened.message, '');
+      return remote.open(spec, assignment, ...rest);
     },
   };
 }
 
 /** `reason` is the obstacle to running the job locally. @throws NodeIncompatibleError if the part cannot run remotely either. */
-async function checkCopy(
-  { workspace }: JobSpec,
-  assignment: Assignment,
-  reason: string,
-  remoteEnvironments: Choices['remoteEnvironments'],
-): Promise<void> {
+async function chooseRemote({ workspace }: JobSpec, reason: string, choices: Choices): Promise<Environments> {
+  const { remoteEnvironments, transfers } = choices;
   if (workspace?.isUntrusted === true) {
     const { message, hint } = explainRefusal({ kind: 'untrusted' });
     throw createRefusal(`${reason}, and ${message}`, hint);
   }
   if (workspace?.mayCopy !== true)
     throw createRefusal(`${reason}, and your token lacks the scopes for remote execution`);
+  const { hostPrograms } = workspace;
+  if (hostPrograms && (hostPrograms.when === 'always' || hostPrograms.arch !== process.arch)) return transfers;
   const obstacle = await remoteEnvironments.findObstacle();
-  if (obstacle !== undefined)
-    throw createRefusal(`${reason}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
-  if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', reason, '');
+  if (obstacle === undefined) return remoteEnvironments;
+  if (hostPrograms) return transfers;
+  throw createRefusal(`${reason}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
 }

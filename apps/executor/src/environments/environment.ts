@@ -10,6 +10,8 @@ export interface JobEnvironment {
   readonly binding: Omit<LanguageBinding, 'job' | 'generation' | 'language'>;
   /** The worker applies these fields when it loads the code. */
   readonly script: Pick<ScriptJob, 'env' | 'umask' | 'workspace'>;
+  /** Replaces `script.workspace`, if that depends on the private folder of the worker. */
+  readonly locateWorkspace?: (workerFolder: string) => ScriptJob['workspace'];
   /** Limits that replace those which the worker has inherited. */
   readonly processLimits?: ProcessLimits | undefined;
   /** The names of the limits that are lower on this node than for the submitter. */

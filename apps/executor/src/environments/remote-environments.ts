@@ -8,38 +8,25 @@ import {
   addMountVariables,
   probeMount,
 } from '@das/remote-execution/mount';
-import type { ExtentCache } from '../remote/extent-cache.js';
-import { RemoteJob } from '../remote/remote-job.js';
-import { RemotePart, type LaunchInMount } from '../remote/remote-part.js';
-import type { FileLink } from '../remote/file-link.js';
-import { listItemPaths } from '../remote/item-paths.js';
-import { prefetchInputs } from '../remote/prefetch/inputs.js';
-import { Profiles } from '../remote/prefetch/profiles.js';
+import { type LaunchInMount, MountPart } from '../remote/mount-part.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { Environments, FirstPage, JobEnvironment } from './environment.js';
 import { type OwnContext, createOwnEnvironment } from './own-environments.js';
-import { createRefusal } from './manifest-checker.js';
+import type { RemoteJobs } from './remote-jobs.js';
 
 export interface RemoteEnvironmentsContext extends OwnContext {
   readonly clock: Clock;
   readonly template: MountTemplate;
-  readonly createLink: (spec: JobSpec) => FileLink;
+  readonly jobs: Pick<RemoteJobs, 'open'>;
   readonly folders: Pick<FolderAccess, 'grant'>;
-  readonly openCache: () => Promise<ExtentCache>;
 }
 
-/** The end of a job can go unnoticed. So a node forgets a job that has had no part and no worker here for this time (ms). */
-const idleMsMax = 60_000;
 /** A node that cannot create a FUSE mount tries again after this time (ms), so a repair needs no restart. */
 const probeAgainMs = 10_000;
 
 /** Runs jobs remotely: in a FUSE mount of the submitter's files (ADR 83). */
 export class RemoteEnvironments implements Environments {
-  readonly #jobs = new Map<JobId, RemoteJob>();
-  readonly #profiles = new Profiles();
   readonly #software: SoftwareMounts;
-  #deleting = Promise.resolve();
-  #cache: Promise<ExtentCache> | undefined;
   #obstacle: Promise<string | undefined> | undefined;
 
   constructor(private readonly context: RemoteEnvironmentsContext) {
@@ -52,7 +39,8 @@ export class RemoteEnvironments implements Environments {
     signal: AbortSignal,
     firstPage?: FirstPage,
   ): Promise<JobEnvironment> {
-    return this.#openCopy(spec, await this.#createPart(spec, assignment, signal), firstPage);
+    const job = await this.context.jobs.open(spec);
+    return this.#openMount(spec, new MountPart({ spec, assignment, job, signal }), firstPage);
   }
 
   /** Returns why this node cannot create a FUSE mount, or undefined if it can. */
@@ -60,31 +48,14 @@ export class RemoteEnvironments implements Environments {
     return (this.#obstacle ??= this.#probe());
   }
 
-  /** Fetches the inputs of a part that waits for its slot, until `signal` aborts. Does nothing before the first part of the job has begun. */
-  prefetch(spec: JobSpec, items: Uint8Array, signal: AbortSignal): void {
-    const job = this.#jobs.get(spec.job);
-    if (job?.settings !== undefined) prefetchInputs(job, listItemPaths(items, job.settings.folder, spec.input), signal);
-  }
-
-  /** Drops the variables of a job that has ended, and its files other than software. */
-  forget(job: JobId): void {
-    this.#deleting = Promise.all([this.#deleting, this.#jobs.get(job)?.close()]).then(() => undefined);
-    this.#jobs.delete(job);
+  /** Must be called when the node forgets a job. */
+  release(job: JobId): void {
     this.#software.release(job);
   }
 
-  /** Must be called regularly for a job that has no part and no worker here. Returns whether the node still has data of it. */
-  keepIdle(id: JobId): boolean {
-    const job = this.#jobs.get(id);
-    const now = this.context.clock.monotonic();
-    if (job !== undefined && now - (job.idleSince ??= now) >= idleMsMax) this.forget(id);
-    return this.#jobs.has(id);
-  }
-
-  /** Closes all streams at once. Resolves when the files are deleted, and the FUSE servers of the software mounts have exited. */
-  async close(): Promise<void> {
-    for (const job of this.#jobs.keys()) this.forget(job);
-    await Promise.all([this.#deleting, this.#software.close()]);
+  /** Resolves when the FUSE servers of the software mounts have exited. */
+  close(): Promise<void> {
+    return this.#software.close();
   }
 
   async #probe(): Promise<string | undefined> {
@@ -97,7 +68,7 @@ export class RemoteEnvironments implements Environments {
     return found.reason;
   }
 
-  async #openCopy(spec: JobSpec, remotePart: RemotePart, firstPage: FirstPage): Promise<JobEnvironment> {
+  async #openMount(spec: JobSpec, remotePart: MountPart, firstPage: FirstPage): Promise<JobEnvironment> {
     const { folders } = this.context;
     const settings = await remotePart.readSettings();
     const revision = await remotePart.renew(firstPage?.then((page) => page?.raw));
@@ -133,22 +104,6 @@ export class RemoteEnvironments implements Environments {
         keepsNames: language === 'command',
         joinSoftware: (plan) => this.#software.join({ job, owner, settings }, source, plan),
       }).launch(...start);
-  }
-
-  async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<RemotePart> {
-    const { clock, createLink } = this.context;
-    const shared = { cache: await this.#openCache(), profiles: this.#profiles, owner: spec.owner ?? '' };
-    const job = this.#jobs.get(spec.job) ?? new RemoteJob({ ...shared, clock, link: createLink(spec) });
-    this.#jobs.set(spec.job, job);
-    job.idleSince = undefined;
-    return new RemotePart({ spec, assignment, job, signal });
-  }
-
-  #openCache(): Promise<ExtentCache> {
-    return (this.#cache ??= this.context.openCache().catch(({ code }: NodeJS.ErrnoException) => {
-      this.#cache = undefined;
-      throw createRefusal(`it cannot open its cache (${code})`, 'Make room on its disk');
-    }));
   }
 }
 

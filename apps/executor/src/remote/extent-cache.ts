@@ -30,7 +30,7 @@ const readBootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id',
 
 /** The extents that this node has fetched for remote parts, one file each. At the limit, it deletes the least recently used ones. */
 export class ExtentCache {
-  /** The key of each extent, with its size (bytes). Only `#shrink` evicts, because it must wait until the files are deleted. */
+  /** The key of each extent, with its size (bytes). Only `shrink` evicts, because it must wait until the files are deleted. */
   readonly #keys = new LRUCache<string, string>({ maxSize: Number.MAX_SAFE_INTEGER });
   readonly #storing = new Set<Promise<void>>();
   #writes = 0;
@@ -39,7 +39,7 @@ export class ExtentCache {
 
   private constructor(
     private readonly folder: string,
-    private readonly bytesMax: number,
+    readonly bytesMax: number,
     private readonly clock: { monotonic(): number },
   ) {}
 
@@ -61,6 +61,10 @@ export class ExtentCache {
     const cache = new ExtentCache(folder, bytesMax, clock);
     await cache.#adoptFiles();
     return cache;
+  }
+
+  get bytes(): number {
+    return this.#keys.calculatedSize;
   }
 
   /** Counts as a use, because a mount reads an extent without the cache. */
@@ -89,6 +93,12 @@ export class ExtentCache {
     await storing.finally(() => this.#storing.delete(storing));
   }
 
+  /** Deletes the least recently used extents above this size. @throws file system errors. */
+  async shrink(bytesMax: number): Promise<void> {
+    while (this.#keys.calculatedSize > Math.max(0, bytesMax))
+      await rm(join(this.folder, this.#keys.pop()!), { force: true });
+  }
+
   /** Deletes the extents of a scope. Never rejects. */
   async removeScope(prefix: string): Promise<void> {
     await Promise.allSettled(this.#storing);
@@ -99,10 +109,10 @@ export class ExtentCache {
   }
 
   async #store(key: string, content: Uint8Array): Promise<void> {
-    await this.#shrink(this.bytesMax - content.length);
+    await this.shrink(this.bytesMax - content.length);
     await this.#write(key, content).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOSPC' && error.code !== 'EDQUOT') throw error;
-      await this.#shrink(this.#keys.calculatedSize / 2);
+      await this.shrink(this.#keys.calculatedSize / 2);
       await this.#write(key, content);
     });
     this.#record(key, content.length);
@@ -137,11 +147,6 @@ export class ExtentCache {
     }
     extents.sort((one, other) => one.facts.mtimeMs - other.facts.mtimeMs);
     for (const { name, facts } of extents) this.#record(name, facts.size);
-  }
-
-  async #shrink(bytesMax: number): Promise<void> {
-    while (this.#keys.calculatedSize > Math.max(0, bytesMax))
-      await rm(join(this.folder, this.#keys.pop()!), { force: true });
   }
 
   #record(key: string, size: number): void {

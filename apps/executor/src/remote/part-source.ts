@@ -8,7 +8,7 @@ import {
   fileMessagePaths,
   filePathCharsMax,
 } from '@das/contracts';
-import { type Extent, type Listing, type MountSource, listAncestors, measureClockOffset } from '@das/remote-execution';
+import { type Extent, type Listing, type MountSource, listAncestors } from '@das/remote-execution';
 import type { RemoteJob, Software } from './remote-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
 import { DerivedPathPrefetcher } from './prefetch/derived-paths.js';
@@ -137,15 +137,8 @@ export class PartSource implements MountSource {
   }
 
   async #sendBegin(questions: Questions): Promise<Begun> {
-    const { job } = this;
-    const changing = [...job.changing].slice(0, fileMessagePaths);
-    const committed = job.committed.splice(0, fileMessagePaths);
-    const asked = job.clock.now();
-    const begun = await this.line.ask({ ask: 'begin', changing, committed, ...questions }, 'begin');
-    this.clockOffsetMs = measureClockOffset(asked, begun.now, job.clock.now());
-    for (const path of changing) job.changing.delete(path);
-    job.adoptRevision(begun.revision);
-    job.hasBegun = true;
+    const begun = await this.line.begin(questions);
+    this.clockOffsetMs = begun.clockOffsetMs;
     return begun;
   }
 

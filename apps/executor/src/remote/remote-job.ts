@@ -60,6 +60,10 @@ export class RemoteJob {
     return this.context.clock;
   }
 
+  get cache(): ExtentCache {
+    return this.context.cache;
+  }
+
   get settings(): RemoteSettings | undefined {
     return this.#settings;
   }

@@ -7,100 +7,24 @@ import type { Command, LaunchContext } from '@das/sandbox';
 import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { PooledWorker } from '@das/workers';
-import {
-  FileService,
-  type WorkspaceManifest,
-  ManifestFolder,
-  type MountChange,
-  type MountSource,
-  readPlace,
-} from '@das/remote-execution';
-import { FakeDialer } from '../testing/streams.js';
+import type { MountChange, MountSource } from '@das/remote-execution';
+import { type Machines, closeMachines, createJob, createMachines } from '../testing/machines.js';
 import { ExtentCache } from './extent-cache.js';
-import { RemoteJob } from './remote-job.js';
-import { RemotePart } from './remote-part.js';
-import { FileLink } from './file-link.js';
+import { MountPart } from './mount-part.js';
 import { prefetchInputs } from './prefetch/inputs.js';
 import { Profiles } from './prefetch/profiles.js';
 
 const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
 const failed = { request: { failures: [{ item: 7, message: 'SIGILL' }] }, keepsOutput: true } as unknown as Commit;
 
-/** A service that has written files keeps a process until it is closed. */
-const closers: (() => Promise<void>)[] = [];
-afterEach(() => Promise.all(closers.splice(0).map((close) => close())));
-
-/** Creates a project with the real file service, and a node whose mounts are played by the test. */
-async function createMachines() {
-  const home = realpathSync(createTestFolder());
-  const node = createTestFolder();
-  const folder = join(home, 'project');
-  for (const path of [folder, join(home, 'bin/conda-meta')]) mkdirSync(path, { recursive: true });
-  for (const name of ['project/a.txt', 'project/b.txt', 'bin/a.py', 'bin/b.py', 'notes'])
-    writeFileSync(join(home, name), name);
-  const manifest: WorkspaceManifest = {
-    key: 'k',
-    cluster: '',
-    folder,
-    code: { language: 'command', filename: 'command', digest: 'd' },
-    params: {},
-    grants: { include: [], variables: [] },
-    place: await readPlace(folder),
-    variables: { HOME: home, PATH: join(home, 'bin') },
-    umask: 0o022,
-    limits: {},
-  };
-  const manifests = new ManifestFolder({ HOME: home });
-  (await manifests.create(manifest, new FakeClock()))();
-  const notes: string[] = [];
-  const note = (message: string): void => void notes.push(message);
-  const openService = () =>
-    FileService.open(manifest, {
-      manifests,
-      tokens: [],
-      note,
-      clock: new FakeClock(),
-      findNodes: async (all) => all.map(() => 'lab-2'),
-    });
-  const machines = {
-    profiles: new Profiles(),
-    home,
-    folder,
-    node,
-    notes,
-    asked: [] as FileRequest['ask'][],
-    cache: await ExtentCache.open(join(node, 'cache'), 1e9, { monotonic: () => 0 }),
-    service: await openService(),
-    before: async (_request: FileRequest): Promise<void> => undefined,
-    restart: async () => {
-      await machines.service.close();
-      machines.service = await openService();
-    },
-  };
-  closers.push(() => machines.service.close());
-  return machines;
-}
-type Machines = Awaited<ReturnType<typeof createMachines>>;
+afterEach(closeMachines);
 
 let attempts = 0;
-
-/** The requests pass a real stream, and reach the service in their order. */
-function createJob(machines: Machines, owner = 'ann'): RemoteJob {
-  const clock = new FakeClock();
-  const { cache, profiles } = machines;
-  let turn: Promise<unknown> = Promise.resolve();
-  const dialer = new FakeDialer(clock, async (call) => {
-    machines.asked.push(call.request.ask);
-    await (turn = turn.then(() => machines.before(call.request)));
-    return machines.service.answer({ ...call, node: 'lab-2' });
-  });
-  return new RemoteJob({ link: new FileLink(dialer, clock), cache, profiles, owner, clock });
-}
 
 async function startPart(machines: Machines, job = createJob(machines), items = ['a.txt'], copy = 'trial') {
   const attempt = { generation: 1, part: partIdSchema.parse(`map:${(attempts += 1)}-99`), attempt: 1 };
   const spec = { input: { kind: 'blocks', files: true } } as JobSpec;
-  const part = new RemotePart({
+  const part = new MountPart({
     spec,
     assignment: { ...attempt, copy } as Assignment,
     job,
@@ -461,7 +385,7 @@ it('falls back after a doubt, unless the attempt is final', async () => {
   const machines = await createMachines();
   const trial = await startPart(machines);
   const final = await startPart(machines, undefined, [], 'final');
-  for (const { part } of [trial, final]) part.doubt('prints');
+  for (const { part } of [trial, final]) part.doubt({ kind: 'unsupported', detail: 'prints' });
   await expect(trial.complete()).rejects.toMatchObject({ failure: 'COPY_REFUSED', message: 'an item prints' });
   await final.complete();
 });

@@ -1,4 +1,5 @@
 import { open } from 'node:fs/promises';
+import { encodeExactly } from '@das/bundles';
 import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { freeMemory } from '@das/platform/basics';
 import type { MountChange } from '@das/remote-execution';
@@ -93,7 +94,7 @@ async function* readPieces(
   change: number,
   { file, ranges }: NonNullable<MountChange['content']>,
 ): AsyncGenerator<Load> {
-  const handle = await open(file);
+  const handle = await open(encodeExactly(file));
   try {
     for (const [start, end] of ranges)
       for (let offset = start; offset < end; offset += fileMessageBytes) {
@@ -123,7 +124,7 @@ export interface HeldChanges {
 export async function holdChanges(changes: readonly MountChange[]): Promise<HeldChanges | undefined> {
   const files = [...new Set(changes.flatMap(({ content }) => (content?.ranges.length ? content.file : [])))];
   if (files.length > filesMax) return undefined;
-  const handles = await Promise.all(files.map((file) => open(file).catch(() => undefined)));
+  const handles = await Promise.all(files.map((file) => open(encodeExactly(file)).catch(() => undefined)));
   const close = (): Promise<unknown> => Promise.allSettled(handles.map(async (handle) => handle?.close()));
   if (handles.includes(undefined)) return close().then(() => undefined);
   const paths = new Map(files.map((file, at) => [file, toDescriptorPath(handles[at]!.fd)]));

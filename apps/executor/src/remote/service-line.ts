@@ -1,20 +1,22 @@
-import type {
-  Assignment,
-  AttemptRef,
-  RemoteRefusal,
-  RemoteSettings,
-  FileReply,
-  FileRequest,
-  RefusalTopic,
+import {
+  type Assignment,
+  type AttemptRef,
+  type RemoteRefusal,
+  type RemoteSettings,
+  type FileReply,
+  type FileRequest,
+  type RefusalTopic,
+  fileMessagePaths,
 } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
-import { explainRefusal } from '@das/remote-execution';
+import { explainRefusal, measureClockOffset } from '@das/remote-execution';
 import { RefusedError } from '../output/output.js';
 import type { RemoteJob } from './remote-job.js';
 import { RequestRefusedError } from './fact-batcher.js';
 import { createInvalidError } from './file-link.js';
+import type { Questions } from './prefetch/prefetcher.js';
 
 type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
 
@@ -46,6 +48,8 @@ export class ServiceLine {
   constructor(
     private readonly job: RemoteJob,
     private readonly onFailure: () => void,
+    /** Adds what only the part knows to a refusal. */
+    private readonly interpret = (refusal: RemoteRefusal) => refusal,
   ) {}
 
   get isOpen(): boolean {
@@ -90,6 +94,20 @@ export class ServiceLine {
     return this.expect(await this.guard(this.job.link.ask(request, this.#attempt)), ...expected);
   }
 
+  /** Sends the first request of a part. `clockOffsetMs`: how far the submitter's clock is ahead. @throws like {@link ask}. */
+  async begin(questions: Questions): Promise<Reply<'begin'> & { readonly clockOffsetMs: number }> {
+    const { job } = this;
+    const changing = [...job.changing].slice(0, fileMessagePaths);
+    const committed = job.committed.splice(0, fileMessagePaths);
+    const asked = job.clock.now();
+    const begun = await this.ask({ ask: 'begin', changing, committed, ...questions }, 'begin');
+    const clockOffsetMs = measureClockOffset(asked, begun.now, job.clock.now());
+    for (const path of changing) job.changing.delete(path);
+    job.adoptRevision(begun.revision);
+    job.hasBegun = true;
+    return { ...begun, clockOffsetMs };
+  }
+
   /** Returns the reply if it has an expected kind. @throws {@link failure}, which any other reply sets. */
   expect<Answer extends FileReply['answer']>(reply: FileReply, ...expected: Answer[]): Reply<Answer> {
     if (expected.some((answer) => answer === reply.answer)) return reply as Reply<Answer>;
@@ -101,7 +119,7 @@ export class ServiceLine {
   /** Stops the attempt because of a refusal, so that its part falls back. Returns {@link failure}. */
   refuse(refusal: RemoteRefusal): Error {
     const { settings } = this.job;
-    if (settings !== undefined) return this.fail(new RemoteRefusedError(refusal, settings));
+    if (settings !== undefined) return this.fail(new RemoteRefusedError(this.interpret(refusal), settings));
     // Without the settings, the refusal concerns the node and not an item.
     const { message, hint } = explainRefusal(refusal);
     return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint));

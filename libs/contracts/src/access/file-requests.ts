@@ -97,7 +97,7 @@ export const remoteRefusalSchema = z.object({
     'read',
     /** An item writes outside the work folders. */
     'write',
-    /** The file is no longer what the node has seen. `detail` is `written` if the part has changed it too. */
+    /** The file is no longer what the node has seen. `detail` is `written` if the part has changed it too, or `unsent` if it has never got it. */
     'changed',
     /** An item locks a file that it does not name, or rewrites a file that another process has open. */
     'shared',
@@ -110,6 +110,15 @@ export const remoteRefusalSchema = z.object({
     /** The disk of the submitter is full, or has failed. `detail` is the name of the error. */
     'submitterDisk',
     'nodeDisk',
+    /** The others concern a transfer folder (ADR 138). The word in `path` would mean something else on the host. */
+    'elsewhere',
+    /** The inputs do not fit. `detail` is their size. */
+    'oversized',
+    /** An item changes a file that neither a placeholder nor `--return` names. */
+    'unnamed',
+    'removed',
+    /** An item has printed the line in `detail` about a missing file. */
+    'missing',
   ]),
   path: z.string().max(4_096).optional(),
   detail: z.string().max(200).optional(),
@@ -178,6 +187,20 @@ const returned = {
   pieces: several(z.object({ change: z.int().min(0), offset: bytes, content })),
 };
 
+/** A transfer folder has at most this number of inputs. */
+export const transferInputsMax = 50_000;
+/** A request `inputs` has at most this number of items, and its reply at most that number of inputs. */
+export const transferRequestItems = 4_096;
+export const transferPageInputs = 512;
+
+/** An entry that a transfer folder gets before a part. */
+export const transferInputSchema = z.object({
+  path,
+  entry: fileEntrySchema,
+  mayChange: z.literal(true).optional().describe('`--return` or a word with a placeholder names the file'),
+});
+export type TransferInput = z.infer<typeof transferInputSchema>;
+
 export const fileRequestSchema = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('describe'), arch: z.string().max(32) }),
   /** Precedes each part (ADR 125). The last three fields are guesses, which the reply may omit. */
@@ -190,6 +213,14 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     paths: several(path).describe('as for `stat`'),
     inputs: several(path).describe('the `paths` whose content is wanted, if it is small'),
     folders: z.array(path).max(guessedFoldersMax).describe('as for `attributes`'),
+  }),
+  /** Returns what the items name, for a host without a mount (ADR 138). The paths ascend, and begin after `after`. */
+  z.object({
+    ask: z.literal('inputs'),
+    from: z.int().min(0).describe('the number of the first item, from 0'),
+    items: z.array(z.string()).max(transferRequestItems).describe('JSON texts'),
+    areFiles: z.boolean(),
+    after: path.optional(),
   }),
   z.object({ ask: z.literal('stat'), paths: several(path) }),
   /** Returns the names of a folder in pages, beginning at the index `from` of the names, which have their real order. */
@@ -257,6 +288,13 @@ export const remoteSettingsSchema = z.object({
   secrets: z.array(z.string()),
   /** Is equal for the jobs that run one program in one folder. No other user can guess it. */
   profile: digestSchema,
+  /** Set if the submitter lets hosts use their own programs. */
+  transfer: z
+    .object({
+      hostVariables: z.array(z.string()).describe('such a host takes them from its login'),
+      movedVariables: z.array(z.string()).describe('those of them that otherwise lead into the transfer folder'),
+    })
+    .optional(),
 });
 export type RemoteSettings = z.infer<typeof remoteSettingsSchema>;
 
@@ -284,6 +322,11 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     facts: several(pathFactsSchema),
     extents: several(z.object({ path, content })),
     plainFolders: z.array(path).max(guessedFoldersMax).describe('the `folders` that have no attributes'),
+  }),
+  z.object({
+    answer: z.literal('inputs'),
+    inputs: z.array(transferInputSchema).max(transferPageInputs),
+    hasMore: z.boolean(),
   }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
   z.object({

@@ -34,11 +34,14 @@ export class JobWords {
   readonly leadsOutside: boolean;
   readonly #templates: ReadonlyArray<{ readonly text: string; readonly isMoved: boolean }>;
 
-  constructor(private readonly job: Pick<WorkspaceManifest, 'code' | 'shellText' | 'params' | 'variables'>) {
-    const { code, shellText = '', params, variables } = job;
+  constructor(
+    private readonly job: Pick<WorkspaceManifest, 'code' | 'shellText' | 'params' | 'variables' | 'transfer'>,
+  ) {
+    const { code, shellText = '', params, variables, transfer } = job;
     const { words = [], values } = code.command ?? {};
     const settings = argumentVariables.flatMap((name) => splitShellWords(variables[name] ?? ''));
-    const typed = this.#listTexts([...words, ...splitShellWords(shellText)]);
+    const options = transfer === undefined ? [] : [...transfer.inputs, ...transfer.outputs];
+    const typed = this.#listTexts([...options, ...words, ...splitShellWords(shellText)]);
     const varies = (text: string): boolean =>
       text.includes('{') || findPlaceholders(text, { values }, 'word').length > 0;
     const others = this.#listTexts([...Object.values(params).map(toText), ...settings]);

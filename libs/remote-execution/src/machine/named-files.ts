@@ -90,7 +90,7 @@ export class NamedFiles {
     const text = removeOutputRedirections(job.shellText ?? '');
     // JobWords grants rights, so it omits patterns and the words after `cd`. Here a word too many does no harm.
     const shellText = text.replaceAll(/(?<![^\s;&|(])(?:cd|pushd)(?=\s)/g, ':').replaceAll('*', wildcard);
-    this.#inputWords = new JobWords({ ...job, shellText });
+    this.#inputWords = new JobWords({ ...job, shellText, transfer: undefined });
     const targets = splitShellWords(text).filter((_, at, words) => ['cd', 'pushd'].includes(words[at - 1] ?? ''));
     const moved = targets
       .flatMap((word) => listPathTexts(word, job.variables))

@@ -3,6 +3,8 @@ import type { RemoteSettings, FileReply, FileRequest, JobAttempt } from '@das/co
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { WorkspaceManifest } from '../core/manifest.js';
+import { listNamedVariables } from '../core/named-variables.js';
+import { classifyVariables } from '../core/transfer/host-places.js';
 import { explainWithheld, selectRemoteVariables } from '../core/variables.js';
 import { type ManifestFolder, readSalt } from '../manifests/manifest-folder.js';
 import { removeStagedLeftovers } from '../manifests/staging-journal.js';
@@ -10,6 +12,9 @@ import { AccessHints } from './access-hints.js';
 import { AttributeReader } from './attribute-reader.js';
 import { describeJob } from './describe-job.js';
 import { readFolderNames } from './folder-names.js';
+import type { InputLister } from './inputs/input-lister.js';
+import type { CommandRenderer } from './inputs/item-words.js';
+import { openOwnDisk } from './inputs/own-disk.js';
 import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
 import { LibraryHints } from './library-hints.js';
@@ -17,6 +22,7 @@ import { type FindNodes, LiveAttempts, toCaller } from './live-attempts.js';
 import { ReadLog, Reader } from './reader.js';
 import { RefusalError, toRefusedReply } from './refusal.js';
 import { Returns } from './returns.js';
+import { Snapshots } from './snapshots.js';
 import { Writer } from './writer.js';
 import { withWalker } from './walker.js';
 
@@ -34,6 +40,8 @@ export interface FileServiceOptions {
   readonly tokens: readonly string[];
   readonly note: (message: string) => void;
   readonly onEvent?: ((event: FileServiceEvent) => void) | undefined;
+  /** Is needed for hosts that use their own programs. `areFiles`: the items come from `--files`. */
+  readonly openRenderer?: ((areFiles: boolean) => Promise<CommandRenderer>) | undefined;
   readonly clock?: Clock | undefined;
   /** The folder of objects on this machine. As in the store, the random key of an unfinished upload is the permission to write it. */
   readonly storage?: { tryPut(key: string, page: number, bytes: Uint8Array): Promise<boolean> } | undefined;
@@ -62,10 +70,12 @@ export class FileService {
   readonly #attempts: LiveAttempts;
   readonly #writer: Writer;
   readonly #clock: Clock;
+  readonly #snapshots = new Snapshots();
+  #inputs: InputLister | undefined;
   #hasBegun = false;
 
   private constructor(
-    manifest: WorkspaceManifest,
+    private readonly manifest: WorkspaceManifest,
     private readonly options: FileServiceOptions,
     private readonly returns: Returns,
     private readonly rules: JobRules,
@@ -75,9 +85,11 @@ export class FileService {
     const { variables, withheld } = selectRemoteVariables(manifest.variables, manifest.grants.variables, tokens);
     if (withheld.length > 0) note(formatTokenNote(withheld));
     this.#obstacle = explainWithheld(manifest, variables, tokens);
-    this.#settings = describeJob(manifest, salt, rules.places, variables);
     this.#inspector = new Inspector(rules, salt, tokens);
-    this.#reader = new Reader(this.#inspector, new ReadLog(rules));
+    const names = { granted: manifest.grants.variables, named: listNamedVariables(manifest) };
+    const transfer = manifest.transfer && classifyVariables(variables, names, openOwnDisk(this.#inspector));
+    this.#settings = { ...describeJob(manifest, salt, rules.places, variables), ...(transfer && { transfer }) };
+    this.#reader = new Reader(this.#inspector, new ReadLog(rules), this.#snapshots);
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
     this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants);
@@ -117,6 +129,8 @@ export class FileService {
         return describe(this.#settings, request.arch, this.#obstacle);
       case 'begin':
         return this.#begin(node, attempt, request);
+      case 'inputs':
+        return this.#listInputs(request);
       case 'stat':
         return this.#reader.stat(request);
       case 'list':
@@ -154,6 +168,15 @@ export class FileService {
     return { answer: 'begin', revision, mustRecover, ...guessed, plainFolders: await plain, now: this.#clock.now() };
   }
 
+  async #listInputs(request: Request<'inputs'>): Promise<FileReply> {
+    const { manifest, options } = this;
+    if (manifest.transfer === undefined || options.openRenderer === undefined)
+      throw new RefusalError({ kind: 'unsupported', detail: 'may not use the programs of a host' });
+    const { InputLister } = await import('./inputs/input-lister.js');
+    this.#inputs ??= new InputLister(this.#inspector, this.#snapshots, manifest, this.#settings.variables);
+    return this.#inputs.list(request, await options.openRenderer(request.areFiles));
+  }
+
   async #return(node: string, attempt: JobAttempt, request: Request<'recover' | 'stage' | 'end'>): Promise<FileReply> {
     if (request.ask !== 'recover') return this.#writer.answer(node, attempt, request);
     const isLive = await this.#attempts.check(node, attempt, request.offset === 0);
@@ -176,7 +199,7 @@ const formatTokenNote = (names: readonly string[]): string =>
   `items on other machines do not get ${names.join(', ')}, because a token of the cluster never leaves your machine. Keep it only in DAS_TOKEN, and run items that need it on your machine`;
 
 function describe(settings: RemoteSettings, arch: string, obstacle: string | undefined): FileReply {
-  const detail = arch === process.arch ? obstacle : `needs the processor ${process.arch}`;
+  const detail = arch === process.arch || settings.transfer ? obstacle : `needs the processor ${process.arch}`;
   if (detail !== undefined) throw new RefusalError({ kind: 'unsupported', detail });
   return { answer: 'describe', settings };
 }

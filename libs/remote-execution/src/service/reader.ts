@@ -1,4 +1,4 @@
-import { constants, fstatSync, opendirSync, readSync } from 'node:fs';
+import { type BigIntStats, constants, fstatSync, opendirSync, readSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { brotliCompressSync, constants as zlibConstants } from 'node:zlib';
 import { decodeExactly } from '@das/bundles';
@@ -17,6 +17,7 @@ import type { FolderRead } from '../manifests/grant-folder.js';
 import type { Inspector } from './inspector.js';
 import type { JobRules } from './job-rules.js';
 import { RefusalError, getCode, toRefusal } from './refusal.js';
+import type { Snapshots } from './snapshots.js';
 import { type Walker, pathErrors, withWalker } from './walker.js';
 
 type Request<Ask> = Extract<FileRequest, { ask: Ask }>;
@@ -53,6 +54,7 @@ export class Reader {
   constructor(
     private readonly inspector: Inspector,
     private readonly log: ReadLog,
+    private readonly snapshots: Snapshots,
   ) {}
 
   /** @throws file system errors. */
@@ -134,6 +136,11 @@ export class Reader {
     return { answer: 'list', names, next };
   }
 
+  /** Returns the size of a version (bytes), or undefined if the file no longer has it. */
+  #findSize(version: string, stats: BigIntStats): number | undefined {
+    return this.inspector.toVersion(stats) === version ? Number(stats.size) : this.snapshots.findSize(version, stats);
+  }
+
   /** Returns the content of an extent, or the name of an error. */
   #readExtent(
     walker: Walker,
@@ -143,22 +150,23 @@ export class Reader {
   ): Buffer | string {
     const { zone, secret, stats } = this.inspector.look(walker, path, true);
     if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, ...secret });
-    if (stats === undefined || this.inspector.toVersion(stats) !== version) {
+    const size = stats && this.#findSize(version, stats);
+    if (stats === undefined || size === undefined) {
       // Local items renew caches at any time, and a program computes a missing cache again.
       if (zone === 'cache') return 'ENOENT';
       throw new RefusalError({ kind: 'changed', path });
     }
     if (!stats.isFile())
       throw new RefusalError({ kind: 'unsupported', path, detail: 'reads a pipe, a socket or a device' });
-    const start = Math.min(extent * fileExtentBytes, Number(stats.size));
-    const bytes = Math.min(fileExtentBytes, Number(stats.size) - start);
+    const start = Math.min(extent * fileExtentBytes, size);
+    const bytes = Math.min(fileExtentBytes, size - start);
     if (bytes > bytesMax) return 'EMSGSIZE';
     if (!this.#isSoftware(walker, path, zone)) this.log.add(node, path);
     return walker.open(path, constants.O_RDONLY, (file) => {
       const content = Buffer.allocUnsafe(bytes);
       const isComplete = readSync(file, content, 0, bytes, start) === bytes;
       // This also proves that the inspected file was opened.
-      if (isComplete && this.inspector.toVersion(fstatSync(file, { bigint: true })) === version) return content;
+      if (isComplete && this.#findSize(version, fstatSync(file, { bigint: true })) === size) return content;
       throw new RefusalError({ kind: 'changed', path });
     });
   }

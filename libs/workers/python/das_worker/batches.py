@@ -101,7 +101,7 @@ class Batch:
         """Runs the process. Returns the failure, or None if every item has its result. Raises Hopeless."""
         mapper = self._mapper
         try:
-            run = mapper.command.start(self._source, self._on_output, items=self._limit - self._first)
+            run = self._run = mapper.command.start(self._source, self._on_output, items=self._limit - self._first)
             run.tick, run.tick_ms = mapper.tick, TICK_MS
             mapper.command.finish(run)
             wait_for_shutdown(mapper.state, run)
@@ -174,7 +174,8 @@ class Batch:
             check_result(self._rest_bytes)
         if self._received > self.size and (self._given_all or self._ahead > AHEAD_BYTES):
             raise Mismatch
-        self._report_lines(self.size - 1)
+        if not self._run.find_missing_program():
+            self._report_lines(self.size - 1)
 
     def _line(self, line: bytes) -> None:
         if self._rest:

@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from .state import State
 
 NOT_EXECUTABLE, NOT_FOUND = 126, 127
+INSTALL_HINT = 'install it there, or put it on the PATH with DAS_SSH_SETUP'
 # The kernel converts the limit of CPU time to nanoseconds, in 64 bits.
 CPU_S_MAX = 2**31
 SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file', 128 + signal.SIGXFSZ: 'file'}
@@ -115,11 +116,16 @@ class Command:
         try:
             run.finish(self.is_workspace_job)
         finally:
+            if run.find_missing_program():
+                run.exit = NOT_FOUND
             self.temp_folders.release(run.env)
             self._slots.discard(int(run.env['PARALLEL_JOBSLOT']))
 
     def failure_of(self, run: Run, output: bytes = b'') -> JsonObject:
         """Returns the failure of a run, with a message for the user. `output`: the end of its standard output."""
+        if name := run.find_missing_program():
+            reason = '%s lacks %s' % (self.node, failures.short(name, 200))
+            return {**failed(reason), 'code': 'COMMAND_NOT_RUN', 'hint': INSTALL_HINT}
         errors = split_lines(run.tail)
         lines = errors or ([] if b'\0' in output else split_lines(output))
         words = choose_headline(errors)

@@ -9,6 +9,8 @@ import select
 import signal
 from time import monotonic
 
+from .missing_programs import MissingPrograms
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -60,6 +62,7 @@ class Run:
         self._enlarged: set[int] = set()
         self._pidfd = None
         self._is_reaped = self._is_finished = False
+        self._missing = MissingPrograms(env) if program.may_be_missing else None
         theirs = self._open(source is not None)
         try:
             self.pid = program.start(argv, theirs, env, cpu_s)
@@ -179,7 +182,12 @@ class Run:
 
     def _errors(self, piece: bytes) -> None:
         self.tail = (self.tail + piece)[-TAIL_BYTES:]
+        if self._missing:
+            self._missing.hear(piece)
         self.log(piece)
+
+    def find_missing_program(self) -> str | None:
+        return self._missing and self._missing.find_name()
 
     def _has_ended(self) -> bool:
         return os.waitid(os.P_PID, self.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is not None

@@ -57,6 +57,7 @@ class Program:
         if self.path is not None and self._is_workspace_job:
             self.text = read_first_line(self.path)
         self.shell = find_shell()
+        self.may_be_missing = bool(head.get('workspace', {}).get('mayLackPrograms'))
         self._may_be_plain = self.run == 'shell' and self.per_item and not head.get('runsItems')
 
     def prepare(

@@ -42,6 +42,7 @@ const modules = [
   'input_copies',
   'item_values',
   'program',
+  'missing_programs',
   'piping',
   'stderr',
   'temp_folders',

@@ -5,7 +5,9 @@ import { FolderObjectStorage } from '@das/objects/local';
 import { dialUpgrade, sleep } from '@das/platform/basics';
 import { dialSession } from '@das/ssh/session';
 import {
+  type CommandRenderer,
   FileService,
+  type WorkspaceManifest,
   StreamKey,
   StreamServer,
   markAnnounced,
@@ -73,6 +75,7 @@ export class NodeStreams {
         clock: client.clock,
         onEvent: ({ node, workFolders }) => this.#announce(node, workFolders),
         findNodes,
+        openRenderer: (areFiles) => openRenderer(manifest, areFiles),
         note,
         tokens: this.served.listTokens(),
         storage: tryOr(() => new FolderObjectStorage(join(this.served.getHome(), 'objects')), undefined),
@@ -116,6 +119,15 @@ export class NodeStreams {
       );
     this.#noted.add(node);
   }
+}
+
+/** A program that is a file runs from its copy, so only its arguments count. */
+async function openRenderer(
+  { code, shellText = 'program' }: WorkspaceManifest,
+  inputFiles: boolean,
+): Promise<CommandRenderer> {
+  const { createItemRenderer } = await import('../../core/items/render-item.js');
+  return createItemRenderer({ run: 'shell', ...code.command, text: shellText, inputFiles });
 }
 
 /** `--files` can grant many folders, which would hide the message. */

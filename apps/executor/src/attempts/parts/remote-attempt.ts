@@ -16,7 +16,7 @@ export class RemoteAttempt {
 
   /** `hasOtherEffects` returns whether the attempt has used a lock, or has sent live output. */
   constructor(
-    private readonly context: Pick<AttemptContext, 'clock' | 'environments' | 'remoteEnvironments'>,
+    private readonly context: Pick<AttemptContext, 'clock' | 'environments' | 'remoteJobs'>,
     private readonly spec: JobSpec,
     private readonly assignment: Assignment,
     private readonly signal: AbortSignal,
@@ -40,9 +40,7 @@ export class RemoteAttempt {
     this.#firstPage = firstPage;
     const isWaiting = (): boolean => this.assignment.copy === 'trial' && this.#meter === undefined;
     firstPage
-      ?.then(
-        (page) => page && isWaiting() && this.context.remoteEnvironments.prefetch(this.spec, page.raw, this.signal),
-      )
+      ?.then((page) => page && isWaiting() && this.context.remoteJobs.prefetch(this.spec, page.raw, this.signal))
       .catch(() => undefined);
   }
 

@@ -32,6 +32,7 @@ const gitHint = 'Run Git once before or after the job, and not in its items';
 const lockHint = 'Give each item its own build folder or file, for example with the number of the item in its name';
 const clashHint =
   'If several items write this file, results can be wrong: give each its own file, and run all again. An edit of your own does no harm';
+const returnHint = "Give each item its own file, and name it with --return, as in --return '{.}.out'";
 const editHint =
   'Either another item writes it, or you or a program changed it. In the first case, give each item its own file';
 
@@ -98,9 +99,34 @@ function explainAccess(refusal: RemoteRefusal, folders: Folders): Text {
   return [`an item ${kind}s ${abbreviate(path, folders)}, ${reason}`, hint];
 }
 
+function explainChange(shown: string, detail: string): Text {
+  if (detail === 'unsent')
+    return [`an item writes ${shown}, which exists on your machine but was not sent`, returnHint];
+  if (detail !== 'written') return [`${shown} has changed while an item used it`, editHint];
+  return [`an item writes ${shown}, which another item or program has changed at the same time`, clashHint];
+}
+
+/** Returns the texts for a host that uses its own programs. */
+const explainTransfer = ({ path = '/', detail = '' }: RemoteRefusal, shown: string) =>
+  ({
+    elsewhere: [
+      `an item names ${path}, which would mean something else there`,
+      path.startsWith('/') ? 'Use a path relative to your folder' : 'Use a name or an address that both machines reach',
+    ],
+    oversized: [`an item names ${shown} (${detail}), which is too large for it`, 'Name only the files that items need'],
+    unnamed: [`an item changes ${shown}, which no placeholder names`, returnHint],
+    removed: [
+      `an item moves or deletes ${shown}, and its content could stay there`,
+      'Let the items keep their inputs, as with gzip -k, and delete these after the job',
+    ],
+    missing: [`a file is missing there: ${detail}`, 'If your machine has it, add it with --include'],
+  }) satisfies Record<string, Text>;
+
 function classify(refusal: RemoteRefusal, folders: Folders, hint: string): RefusalTopic {
   const { kind, detail = '' } = refusal;
   if (hint === clashHint) return { kind: 'clash', topic: '' };
+  // These details differ from item to item, and the job needs only one note.
+  if (kind === 'missing' || kind === 'oversized') return { kind: 'refused', topic: kind };
   if (findInclude(refusal, folders) !== undefined) return { kind: 'access', topic: kind };
   return { kind: 'refused', topic: `${kind} ${detail} ${hint}` };
 }
@@ -112,10 +138,7 @@ export function explainRefusal(refusal: RemoteRefusal, folders: Folders = { fold
   const texts: Record<RemoteRefusal['kind'], Text> = {
     read: explainAccess(refusal, folders),
     write: explainAccess(refusal, folders),
-    changed:
-      detail === 'written'
-        ? [`an item writes ${shown}, which another item or program has changed at the same time`, clashHint]
-        : [`${shown} has changed while an item used it`, editHint],
+    changed: explainChange(shown, detail),
     shared:
       detail === 'open'
         ? [`an item overwrites ${shown}, which another process has open`, clashHint]
@@ -130,6 +153,7 @@ export function explainRefusal(refusal: RemoteRefusal, folders: Folders = { fold
           /^E(NOSPC|DQUOT)$/.test(detail) ? 'Make room on your disk' : noRemedy,
         ],
     nodeDisk: ['its disk is full', 'Make room on its disk'],
+    ...explainTransfer(refusal, shown),
   };
   const [message, hint] = texts[kind];
   return { message, hint, topic: classify(refusal, folders, hint) };

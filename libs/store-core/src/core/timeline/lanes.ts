@@ -1,5 +1,5 @@
 import { timelineLimits } from '@das/contracts';
-import { groupBy } from './group-by.js';
+import { groupBy } from '@das/kernel';
 import type { UsedSlot } from './slot-attempts.js';
 
 /** Returns the number of different slots of each node. */

@@ -1,7 +1,6 @@
 import type { AttemptOutcome, PartKind } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
+import { type NodeId, groupBy } from '@das/kernel';
 import { type JobEnd, type StoredAttempt, type StoredPart, listAttempts, outrunReason } from '../parts.js';
-import { groupBy } from './group-by.js';
 
 /** An ended attempt that used a slot. Times come from the clock of the store (ms). */
 export interface SlotAttempt {

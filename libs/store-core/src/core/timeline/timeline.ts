@@ -1,6 +1,5 @@
 import { type AttemptOutcome, type ReplyOf, type Spans, findAwayPeriods, type readTimeline } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
-import { groupBy } from './group-by.js';
+import { type NodeId, groupBy } from '@das/kernel';
 import { type SlotAttempt, placeAttempts } from './slot-attempts.js';
 import { measureSlot } from './slot-use.js';
 

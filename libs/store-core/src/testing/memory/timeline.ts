@@ -7,7 +7,7 @@ import {
   findBinStart,
 } from '../../core/timeline/bins.js';
 import { planLanes } from '../../core/timeline/lanes.js';
-import { groupBy } from '../../core/timeline/group-by.js';
+import { groupBy } from '@das/kernel';
 import { type SlotAttempt, listSlotAttempts } from '../../core/timeline/slot-attempts.js';
 import { createTimeline, toSlotKey } from '../../core/timeline/timeline.js';
 import { type MemoryOperation, requireJob } from './data.js';

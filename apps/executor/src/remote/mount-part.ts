@@ -1,0 +1,108 @@
+import type { Mount, MountChange, SoftwareUser } from '@das/remote-execution';
+import type { LaunchedProcess, Launcher } from '@das/sandbox';
+import type { Pages, PooledWorker } from '@das/workers';
+import { listItemPaths } from './item-paths.js';
+import { PartSource } from './part-source.js';
+import { RemotePart } from './remote-part.js';
+import { WorkerSource } from './worker-source.js';
+
+/** Starts a process whose root folder shows `source`. */
+export type LaunchInMount = (
+  source: SoftwareUser,
+  ...start: Parameters<Launcher['launch']>
+) => Promise<LaunchedProcess & { readonly mount: Mount }>;
+
+/** A worker outlives the part that has started it. */
+const mounts = new WeakMap<LaunchedProcess, { readonly mount: Mount; readonly source: WorkerSource }>();
+
+/** The items of a part beyond this size (bytes) name no files. */
+const itemBytesMax = 16 * 1024 * 1024;
+
+/** A remote part whose items run with the submitter's programs, in a mount of the submitter's files (ADR 83). */
+export class MountPart extends RemotePart {
+  readonly source = new PartSource(this.context.job, this.line);
+  #worker: WorkerSource | undefined;
+  readonly #items: Uint8Array[] = [];
+  #itemBytes = 0;
+  #hasPrefetched = false;
+  #mount: Mount | undefined;
+
+  override get isWaiting(): boolean {
+    return this.#worker?.isWaiting === true;
+  }
+
+  protected override get mayHaveEffects(): boolean {
+    return this.#mount?.hasUsedNetwork === true;
+  }
+
+  /** Returns the revision for the worker. The same request brings the files of the first items. @throws like {@link readSettings}. */
+  async renew(firstItems?: Promise<Uint8Array | undefined>): Promise<number> {
+    const page = firstItems && (await this.line.guard(firstItems.catch(() => undefined)));
+    this.#hasPrefetched = page !== undefined;
+    const { revision, mustRecover } = await this.source.begin(page && this.#listPaths(page));
+    if (!mustRecover) this.skipRecovery();
+    return revision;
+  }
+
+  /** Returns the launcher with which this part starts a worker if the job has no idle one. */
+  createLauncher(launch: LaunchInMount): Launcher {
+    return {
+      launch: async (...start) => {
+        this.line.check();
+        const source = (this.#worker = new WorkerSource());
+        source.connect(this.source, this.meter);
+        const launched = await launch(source, ...start).catch((error: unknown) => {
+          throw this.failure ?? error;
+        });
+        this.process = launched;
+        mounts.set(launched, { mount: launched.mount, source });
+        return launched;
+      },
+    };
+  }
+
+  override async begin(worker: PooledWorker): Promise<void> {
+    const { mount, source } = mounts.get((this.process = worker.process))!;
+    this.#worker = source;
+    this.#mount = mount;
+    source.connect(this.source, this.meter);
+    this.line.check();
+    if (worker.loaded) await mount.beginPart();
+  }
+
+  /** Begins to fetch the files that the first page of items names. Further calls do nothing. */
+  #prefetch(page: Uint8Array): void {
+    if (!this.#hasPrefetched) this.source.prefetch(this.#listPaths(page));
+    this.#hasPrefetched = true;
+  }
+
+  /** Learns which files the items name. */
+  override watchItems(pages: Pages): Pages {
+    return async () => {
+      const page = await pages();
+      if (page === undefined || (this.#itemBytes += page.raw.length) > itemBytesMax) return page;
+      this.#items.push(page.raw);
+      this.#prefetch(page.raw);
+      return page;
+    };
+  }
+
+  protected override async listChanges(worker: PooledWorker): Promise<readonly MountChange[]> {
+    const { mount, source } = mounts.get(worker.process)!;
+    const { changes, locked } = await mount.endPart().finally(() => source.connect());
+    this.#checkLocks(locked);
+    return changes;
+  }
+
+  /** Other machines do not see a lock. So only the file of an item may be locked, because no other item uses it. */
+  #checkLocks(locked: readonly string[]): void {
+    if (locked.length === 0) return;
+    const named = new Set(this.#items.flatMap((page) => this.#listPaths(page)));
+    const path = locked.find((one) => !named.has(one));
+    if (path !== undefined) throw this.line.refuse({ kind: 'shared', path });
+  }
+
+  #listPaths(page: Uint8Array): string[] {
+    return listItemPaths(page, this.context.job.settings?.folder ?? '/', this.context.spec.input);
+  }
+}

@@ -1,0 +1,151 @@
+import { readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import {
+  type FileItem,
+  type RemoteRefusal,
+  type TransferInput,
+  fileMessageBytes,
+  transferInputsMax,
+  transferRequestItems,
+} from '@das/contracts';
+import { formatBytes } from '@das/kernel';
+import { readSpareBytes } from '@das/platform/basics';
+import { RefusalError, type WantedExtent, listAncestors, listExtents } from '@das/remote-execution';
+import type { RemoteJob } from '../remote-job.js';
+import type { ServiceLine } from '../service-line.js';
+import type { TransferFolder } from './transfer-folder.js';
+
+/** Local items can change a named folder while it travels. It is listed again this many times. */
+const triesMax = 4;
+/** Between one and two times this number of extents are requested ahead. */
+const aheadExtents = 128;
+
+/** The items of a part, as the store has them. `from` is the number of the first one, from 0. */
+export interface PartItems {
+  readonly from: number;
+  readonly texts: readonly string[];
+  readonly areFiles: boolean;
+}
+
+/** Brings the inputs of one part into a transfer folder. They pass the cache of the node, so a file travels once for each job. */
+export class InputFetch {
+  #extents: readonly WantedExtent[] = [];
+  #fetched = 0;
+
+  constructor(
+    private readonly job: RemoteJob,
+    private readonly line: ServiceLine,
+    private readonly folder: TransferFolder,
+  ) {}
+
+  /** @throws RefusalError; the failure of the line; file system errors. */
+  async fill(items: PartItems): Promise<void> {
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await this.#place(await this.#list(items));
+      } catch (error) {
+        if (!(error instanceof RefusalError) || error.refusal.kind !== 'changed' || tries === triesMax) throw error;
+      }
+    }
+  }
+
+  async #list({ from, texts, areFiles }: PartItems): Promise<TransferInput[]> {
+    const inputs = new Map<string, TransferInput>();
+    for (const { start, items } of listBatches(areFiles ? texts.map(omitContent) : texts)) {
+      for (let after: string | undefined, hasMore = true; hasMore;) {
+        const request = { ask: 'inputs', from: from + start, items, areFiles, after } as const;
+        const reply = await this.line.ask(request, 'inputs', 'refused');
+        if (reply.answer === 'refused') throw new RefusalError(reply.refusal);
+        for (const input of reply.inputs) this.#add(inputs, input, after);
+        after = reply.inputs.at(-1)?.path;
+        hasMore = reply.hasMore && after !== undefined;
+      }
+    }
+    return [...inputs.values()];
+  }
+
+  /** An entry below a link could lie anywhere on this machine. */
+  #add(inputs: Map<string, TransferInput>, input: TransferInput, after = '/'): void {
+    const { path, entry } = input;
+    const known = inputs.get(path) ?? input;
+    if (path <= after) throw this.line.rejectReply();
+    const hasFolder = dirname(path) === '/' || inputs.get(dirname(path))?.entry.kind === 'folder';
+    if (!hasFolder || known.entry.kind !== entry.kind) throw new RefusalError({ kind: 'changed', path });
+    if (inputs.set(path, known.mayChange ? known : input).size > transferInputsMax)
+      throw new RefusalError({ kind: 'oversized', path: dirname(path), detail: `over ${transferInputsMax} files` });
+  }
+
+  async #place(inputs: readonly TransferInput[]): Promise<void> {
+    const missing = await this.folder.prune(inputs);
+    const files = missing.filter(({ entry }) => entry.kind === 'file');
+    await this.#makeRoom(files);
+    this.#extents = files.flatMap((file) => listExtents(file, 0, Infinity));
+    this.#fetched = 0;
+    for (const input of missing) await this.folder.place(input, this.#read(input));
+    await this.folder.seal(inputs);
+  }
+
+  /** The cache gets half of the space that the copies leave, and the outputs get the rest. */
+  async #makeRoom(files: readonly TransferInput[]): Promise<void> {
+    const { cache } = this.job;
+    const leftBytes = readSpareBytes(this.folder.root) + cache.bytes - sumBytes(files);
+    const cachedBytes = Math.min(sumBytes(files), cache.bytesMax);
+    if (leftBytes + sumBytes(files) <= 0) throw new RefusalError({ kind: 'nodeDisk' });
+    if (leftBytes < cachedBytes) throw new RefusalError(describeExcess(files));
+    await cache.shrink((leftBytes - cachedBytes) / 2);
+  }
+
+  async *#read(file: TransferInput): AsyncGenerator<Uint8Array> {
+    const { job, line } = this;
+    for (const extent of listExtents(file, 0, Infinity)) {
+      if (this.#fetched % aheadExtents === 0) {
+        const next = this.#extents.slice(this.#fetched, this.#fetched + 2 * aheadExtents);
+        job.extents.prefetch(next, { isSoftware: false, isWanted: () => line.isOpen });
+        job.extents.sendQueued();
+      }
+      this.#fetched += 1;
+      // Another part can make the cache give up an extent before it is read.
+      yield await readFile(await this.#fetch(extent)).catch(async () => readFile(await this.#fetch(extent)));
+    }
+  }
+
+  async #fetch(extent: WantedExtent): Promise<string> {
+    const { path } = extent;
+    const answer = await this.line.guard(this.job.extents.fetch(extent, false));
+    if ('file' in answer) return answer.file;
+    if ('refusal' in answer) throw new RefusalError(answer.refusal);
+    if (answer.error === 'ENOENT') throw new RefusalError({ kind: 'changed', path });
+    throw new RefusalError({ kind: 'unsupported', path, detail: 'names a file that you cannot read' });
+  }
+}
+
+/** A block of `--pipe` carries its content, and has no path. */
+function omitContent(json: string): string {
+  return JSON.stringify({ path: (JSON.parse(json) as FileItem).path ?? '' });
+}
+
+/** An item that exceeds a request fits into no command, so it names no file. */
+function listBatches(texts: readonly string[]): { readonly start: number; readonly items: string[] }[] {
+  const batches = [{ start: 0, items: [] as string[] }];
+  let chars = 0;
+  for (const [start, text] of texts.entries()) {
+    const item = text.length > fileMessageBytes ? '""' : text;
+    chars += item.length;
+    if (chars > fileMessageBytes || batches.at(-1)!.items.length === transferRequestItems) {
+      batches.push({ start, items: [] });
+      chars = item.length;
+    }
+    batches.at(-1)!.items.push(item);
+  }
+  return batches;
+}
+
+const sumBytes = (files: readonly TransferInput[]): number => files.reduce((sum, { entry }) => sum + entry.bytes, 0);
+
+/** Names the innermost path that has most of the bytes. */
+function describeExcess(files: readonly TransferInput[]): RemoteRefusal {
+  const largest = files.reduce((one, other) => (other.entry.bytes > one.entry.bytes ? other : one));
+  const measure = (place: string): number => sumBytes(files.filter(({ path }) => listAncestors(path).includes(place)));
+  const path = listAncestors(largest.path).find((place) => measure(place) > 0.75 * sumBytes(files)) ?? '/';
+  return { kind: 'oversized', path, detail: formatBytes(measure(path)) };
+}

@@ -1,0 +1,82 @@
+import type { RemoteRefusal } from '@das/contracts';
+import type { Commit } from '@das/executor-core';
+import { tryOr } from '@das/kernel';
+import { readSpareBytes } from '@das/platform/basics';
+import { type MountChange, RefusalError } from '@das/remote-execution';
+import { MountEndedError } from '@das/remote-execution/mount';
+import type { PooledWorker } from '@das/workers';
+import { noQuestions } from '../prefetch/early-answers.js';
+import { RemotePart } from '../remote-part.js';
+import { InputFetch } from './input-fetch.js';
+import { TransferFolder, getTransferRoot } from './transfer-folder.js';
+
+/** A worker outlives the part that has started it. */
+const folders = new WeakMap<PooledWorker, TransferFolder>();
+
+/** A remote part whose items run with the programs of this machine, on copies of the files that they name (ADR 138). */
+export class TransferPart extends RemotePart {
+  #folder: TransferFolder | undefined;
+  #clockOffsetMs = 0;
+  #hasStarted = false;
+  #isDiskFull = false;
+
+  /** Nothing watches what the items do outside their folder. */
+  protected override get mayHaveEffects(): boolean {
+    return this.#hasStarted;
+  }
+
+  /** Tells the file service that the part begins. @throws like {@link readSettings}. */
+  async announce(): Promise<void> {
+    const { mustRecover, clockOffsetMs } = await this.line.begin(noQuestions);
+    this.#clockOffsetMs = clockOffsetMs;
+    if (!mustRecover) this.skipRecovery();
+  }
+
+  override async begin(worker: PooledWorker, items: AsyncIterable<string>): Promise<void> {
+    const { job, assignment, spec } = this.context;
+    this.process = worker.process;
+    this.#folder = folders.get(worker) ?? new TransferFolder(getTransferRoot(worker.place.folder));
+    folders.set(worker, this.#folder);
+    const texts: string[] = [];
+    for await (const text of items) texts.push(text);
+    const areFiles = spec.input.kind === 'blocks' && spec.input.files === true;
+    const filling = new InputFetch(job, this.line, this.#folder).fill({ from: assignment.from, texts, areFiles });
+    await (this.meter?.measure(filling) ?? filling).catch((error: Error) => this.#fail(error));
+    this.line.check();
+    this.#hasStarted = true;
+  }
+
+  /** A pipeline can succeed although one of its programs has failed. A wrong match only costs time. */
+  override hearErrors(lines: string): void {
+    const missing = lines.split('\n').find((line) => line.includes('No such file or directory'));
+    if (missing !== undefined) this.doubt({ kind: 'missing', detail: missing.slice(0, 200) });
+    this.#isDiskFull ||= /No space left on device|Disk quota exceeded/.test(lines);
+  }
+
+  protected override checkResults(commit: Commit, worker: PooledWorker): void {
+    const isFull = worker.exceeded?.limit === 'disk' || tryOr(() => readSpareBytes(worker.place.folder) < 0, false);
+    if (isFull || this.#isDiskFull) throw this.line.refuse({ kind: 'nodeDisk' });
+    super.checkResults(commit, worker);
+  }
+
+  protected override async listChanges(worker: PooledWorker): Promise<readonly MountChange[]> {
+    const listing = this.#folder!.listChanges(this.#clockOffsetMs);
+    const changes = await listing.catch((error: Error) => (worker.alive ? this.#fail(error) : []));
+    // The folder is deleted with its worker, so the list can be incomplete.
+    if (!worker.alive) throw new MountEndedError();
+    return changes;
+  }
+
+  protected override interpret(refusal: RemoteRefusal): RemoteRefusal {
+    const { detail, path = '' } = refusal;
+    return detail === 'written' && this.#folder?.has(path) === false ? { ...refusal, detail: 'unsent' } : refusal;
+  }
+
+  #fail(error: Error): never {
+    const { code = '', syscall } = error as NodeJS.ErrnoException;
+    if (error instanceof RefusalError) throw this.line.refuse(error.refusal);
+    if (syscall === undefined) throw this.line.fail(error);
+    if (/^E(NOSPC|DQUOT)$/.test(code)) throw this.line.refuse({ kind: 'nodeDisk' });
+    throw this.line.refuse({ kind: 'unsupported', detail: `has files that the disk there cannot hold (${code})` });
+  }
+}

@@ -1,0 +1,85 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { type Assignment, type JobSpec, partIdSchema } from '@das/contracts';
+import type { Commit } from '@das/executor-core';
+import type { CommandRenderer, TransferOptions, WorkspaceManifest } from '@das/remote-execution';
+import { createTestFolder } from '@das/testing/folder';
+import type { PooledWorker } from '@das/workers';
+import { createRenderer, fillText } from '@das/workers/command';
+import { getTransferRoot } from '../remote/transfer/transfer-folder.js';
+import { TransferPart } from '../remote/transfer/transfer-part.js';
+import { createJob, createMachines } from './machines.js';
+
+export interface TransferJob extends Partial<TransferOptions>, Partial<Pick<WorkspaceManifest, 'variables'>> {
+  /** A line of bash that prepares the project. It has `a.txt` and `b.txt` already. */
+  readonly setup?: string;
+}
+
+const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
+const values = { count: 1 };
+/** Prints all entries with their content. Only old times count, because new ones differ between two runs. */
+const printTree = String.raw`(find . -printf '%p %y %m %l\n' ! -newermt 2020-01-01 -printf '%p %T@\n'; find . -type f -exec md5sum {} +) | sort`;
+
+function createCommandRenderer(text: string): CommandRenderer {
+  const { render, hasPlaceholder } = createRenderer({ run: 'shell', text, values });
+  const toItem = (json: string, number = 1) => ({ values: [JSON.parse(json) as string], run: { '#': `${number}` } });
+  return {
+    listValues: (json) => toItem(json).values,
+    hasPlaceholder: () => hasPlaceholder,
+    formatCommand: (json, number) => render(toItem(json, number)),
+    fillText: (template, json, number) => fillText(template, { values }, toItem(json, number)),
+  };
+}
+
+/** Creates a project with the real file service, and a host with one worker, which is played by bash. */
+export async function createTransferHost(
+  shellText: string,
+  { setup = '', variables = {}, ...options }: TransferJob = {},
+) {
+  const renderer = createCommandRenderer(shellText);
+  const transfer = { when: 'always', inputs: [], outputs: [], ...options } as const;
+  const machines = await createMachines({ shellText, variables, transfer }, renderer);
+  const job = createJob(machines);
+  const place = { folder: createTestFolder() };
+  const worker = { place, alive: true, process: { signal: () => undefined }, readLimitHits: async () => ({}) };
+  const copy = getTransferRoot(place.folder) + machines.folder;
+  const shell = (line: string): string =>
+    execFileSync('bash', ['-ec', line], { cwd: machines.folder }).toString('latin1');
+  const loop = (items: readonly string[], cwd = machines.folder) => {
+    const lines = items.map((item, at) => `(${renderer.formatCommand(JSON.stringify(item), at + 1)})`);
+    return spawnSync('bash', ['-c', lines.join('\n')], {
+      cwd,
+      env: { ...process.env, ...variables },
+      encoding: 'latin1',
+    });
+  };
+  let parts = 0;
+
+  /** Runs the items, and returns their output. The part is not complete yet. */
+  async function start(items: readonly string[]) {
+    const id = partIdSchema.parse(`map:${(parts += 1)}-99`);
+    const assignment = { generation: 1, part: id, attempt: 1, from: 0, copy: 'trial' } as Assignment;
+    const part = new TransferPart({
+      spec: { input: {} } as JobSpec,
+      assignment,
+      job,
+      signal: new AbortController().signal,
+    });
+    await part.readSettings();
+    await part.announce();
+    await part.begin(worker as unknown as PooledWorker, toTexts(items));
+    const { stdout, stderr } = loop(items, copy);
+    part.hearErrors(stderr);
+    return {
+      part,
+      complete: () => part.complete(succeeded, worker as unknown as PooledWorker, async () => []).then(() => stdout),
+    };
+  }
+
+  shell(setup);
+  const run = async (...items: string[]): Promise<string> => (await start(items)).complete();
+  return { machines, job, worker, copy, shell, loop, start, run, readTree: () => shell(printTree) };
+}
+
+async function* toTexts(items: readonly string[]): AsyncGenerator<string> {
+  for (const item of items) yield JSON.stringify(item);
+}

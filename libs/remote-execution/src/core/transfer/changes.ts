@@ -1,0 +1,93 @@
+/* Compares a transfer folder before and after a part, and writes the log that the file service replays (ADR 138). */
+import type { FileChange, FileEntry, TransferInput } from '@das/contracts';
+import { RefusalError } from '../replay/dry-run.js';
+
+/** An entry of a transfer folder, as the host sees it. */
+export interface HostEntry extends Pick<FileEntry, 'kind' | 'bytes' | 'mode' | 'links' | 'target'> {
+  readonly inode: bigint;
+  readonly modifiedNs: bigint;
+  readonly changedNs: bigint;
+}
+
+/** An input, and its entry before the first item. */
+export interface PlacedInput extends TransferInput {
+  readonly placed: HostEntry;
+}
+
+/** Both maps have the paths of the submitter as keys. In `after`, each folder precedes its content. */
+export interface FolderStates {
+  readonly before: ReadonlyMap<string, PlacedInput>;
+  readonly after: ReadonlyMap<string, HostEntry>;
+  /** The times of the host's disk at the start and at the end of the part. */
+  readonly periodNs: readonly [bigint, bigint];
+  /** How far the submitter's clock is ahead. */
+  readonly clockOffsetNs: bigint;
+}
+
+/** Python rebuilds these files, so a mount does not return them either. */
+const bytecode = /\/__pycache__(\/[^/]+\.(pyc|nbi|nbc))?$/;
+
+/** A program can restore every time but `changedNs`. That of a folder changes with its names, which are compared one by one. */
+export const isUntouched = (old: HostEntry, now: HostEntry): boolean =>
+  old.kind === now.kind &&
+  old.inode === now.inode &&
+  (now.kind === 'folder' ? old.mode === now.mode : old.changedNs === now.changedNs);
+
+const refuse = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
+
+/** Returns the log of a part. Each file expects what was sent: that version, or no file. @throws RefusalError if a change cannot return. */
+export function listTransferChanges(states: FolderStates): FileChange[] {
+  const { before, after } = states;
+  const removed = [...before.keys()].find((path) => !after.has(path) && !bytecode.test(path));
+  if (removed !== undefined) throw new RefusalError({ kind: 'removed', path: removed });
+  const changed = [...after].filter(([path, now]) => {
+    const old = before.get(path);
+    return !bytecode.test(path) && (old === undefined || !isUntouched(old.placed, now));
+  });
+  for (const [path, now] of changed) checkChange(path, now, before.get(path));
+  const convertTime = createTimeConverter(states);
+  const files = changed.filter(([, { kind }]) => kind !== 'folder');
+  // A new folder can be one with that of another part. So it gets only the attributes that its creation does not give it.
+  const marked = changed.filter(([, now]) => now.kind === 'folder' && !isPlainFolder(now, states));
+  return [
+    ...files.map(([path]): FileChange => ({ kind: 'expect', path, seen: before.get(path)?.entry.version })),
+    ...marked.map(([path]): FileChange => ({ kind: 'expect', path })),
+    ...changed.map(([path, now]) => describeChange(path, now, before.get(path)?.placed, convertTime(now))),
+    ...marked.toReversed().map(([path, now]): FileChange => {
+      return { kind: 'attributes', path, set: { mode: now.mode & 0o1777, modifiedNs: convertTime(now) } };
+    }),
+  ];
+}
+
+function checkChange(path: string, now: HostEntry, old: PlacedInput | undefined): void {
+  if (now.kind === 'other') throw refuse('leaves a pipe or a socket', path);
+  if (now.kind === 'file' && now.links > 1) throw refuse('creates a hard link', path);
+  if (now.kind === 'file' && now.mode > 0o777) throw refuse('sets a special bit of a mode', path);
+  if (old === undefined) return;
+  if (old.placed.kind !== 'file' || now.kind !== 'file') throw refuse('changes or replaces a folder or a link', path);
+  if (old.mayChange !== true) throw new RefusalError({ kind: 'unnamed', path });
+  if (old.entry.hasForeignGroup && old.placed.inode !== now.inode)
+    throw refuse('replaces a file of another group', path);
+}
+
+function describeChange(path: string, now: HostEntry, old: HostEntry | undefined, modifiedNs: string): FileChange {
+  const { kind, mode, bytes, target } = now;
+  if (kind === 'folder') return { kind, path, mode: mode & 0o777 };
+  if (target !== undefined) return { kind: 'symlink', path, target, set: { modifiedNs } };
+  const content = { path, bytes, dataBytes: bytes };
+  if (old?.inode !== now.inode) return { kind: 'create', ...content, set: { mode, modifiedNs }, attributes: [] };
+  return { kind: 'write', ...content, keptBytes: 0, set: { ...(mode !== old.mode && { mode }), modifiedNs } };
+}
+
+const isRecent = ({ modifiedNs }: HostEntry, { periodNs: [start, end] }: FolderStates): boolean =>
+  modifiedNs >= start && modifiedNs <= end;
+
+const isPlainFolder = (now: HostEntry, states: FolderStates): boolean =>
+  (now.mode & 0o1700) === 0o700 && isRecent(now, states);
+
+/** The host has rounded the times of the inputs. After `cp -p`, make would take the copy for older than its source. */
+function createTimeConverter(states: FolderStates): (entry: HostEntry) => string {
+  const exact = new Map([...states.before.values()].map(({ placed, entry }) => [placed.modifiedNs, entry.modifiedNs]));
+  return (entry) =>
+    exact.get(entry.modifiedNs) ?? `${entry.modifiedNs + (isRecent(entry, states) ? states.clockOffsetNs : 0n)}`;
+}

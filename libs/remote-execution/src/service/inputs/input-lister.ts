@@ -1,0 +1,89 @@
+/* Import this module only when it is needed, because it loads a parser of shell text. */
+import { hash } from 'node:crypto';
+import { resolve } from 'node:path';
+import {
+  type FileReply,
+  type FileRequest,
+  type TransferInput,
+  type Variables,
+  filePathCharsMax,
+  transferPageInputs,
+} from '@das/contracts';
+import { LRUCache } from 'lru-cache';
+import type { WorkspaceManifest } from '../../core/manifest.js';
+import { isOwnPath, namesLoopback } from '../../core/transfer/host-places.js';
+import type { Inspector } from '../inspector.js';
+import { RefusalError } from '../refusal.js';
+import type { Snapshots } from '../snapshots.js';
+import { withWalker } from '../walker.js';
+import { InputSet } from './input-set.js';
+import { type CommandRenderer, type InputWord, ItemWords } from './item-words.js';
+import { openOwnDisk } from './own-disk.js';
+
+type Request = Extract<FileRequest, { ask: 'inputs' }>;
+
+/** Number of lists whose later pages have not been requested yet. */
+const openListsMax = 16;
+
+/** Tells a host without a mount which files a part needs (ADR 138). The items come from the host, so they grant nothing. */
+export class InputLister {
+  readonly #lists = new LRUCache<string, readonly TransferInput[]>({ max: openListsMax });
+  readonly #words: ItemWords;
+
+  constructor(
+    private readonly inspector: Inspector,
+    private readonly snapshots: Snapshots,
+    private readonly manifest: WorkspaceManifest,
+    variables: Variables,
+  ) {
+    this.#words = new ItemWords(manifest, variables);
+  }
+
+  /** Returns the page after the path `after`, so a new service can continue a list. @throws RefusalError. */
+  list({ after, ...request }: Request, renderer: CommandRenderer): Extract<FileReply, { answer: 'inputs' }> {
+    const key = hash('sha256', JSON.stringify(request));
+    const all = (after && this.#lists.get(key)) || this.#collect(request, renderer);
+    const rest = all.filter(({ path }) => path > (after ?? ''));
+    const hasMore = rest.length > transferPageInputs;
+    this.#lists.set(key, hasMore ? rest : undefined);
+    return { answer: 'inputs', inputs: rest.slice(0, transferPageInputs), hasMore };
+  }
+
+  #collect({ items, from }: Request, renderer: CommandRenderer): TransferInput[] {
+    return withWalker((walker) => {
+      const set = new InputSet(this.inspector, this.snapshots, walker, this.manifest.folder);
+      for (const word of this.#words.fixed) this.#add(set, word);
+      for (const [at, json] of items.entries()) {
+        for (const word of this.#listWords(renderer, json, from + at + 1)) this.#add(set, word);
+        for (const value of renderer.listValues(json).filter(isRelativePath)) set.addSiblings(value);
+      }
+      return set.list();
+    });
+  }
+
+  #listWords(renderer: CommandRenderer, json: string, number: number): InputWord[] {
+    try {
+      return this.#words.list(renderer, json, number);
+    } catch {
+      throw new RefusalError({ kind: 'unsupported', detail: 'has too many words for a search of its files' });
+    }
+  }
+
+  #add(set: InputSet, word: InputWord): void {
+    const { text, names, isOption = false } = word;
+    if (text.length > filePathCharsMax) return;
+    if (isOption) return set.add(word);
+    const isAbsolute = names[0] === '';
+    if (namesLoopback(text) || (isAbsolute && isOwnPath(findFixedPath(word), openOwnDisk(this.inspector))))
+      throw new RefusalError({ kind: 'elsewhere', path: text });
+    if (!isAbsolute) set.add(word);
+  }
+}
+
+const isRelativePath = (text: string): boolean => /^[^/\0][^\0]*$/.test(text) && text.length <= filePathCharsMax;
+
+/** Returns the part of an absolute word before its first pattern. */
+function findFixedPath({ names }: InputWord): string {
+  const end = names.findIndex((name) => typeof name !== 'string');
+  return resolve('/', ...(names.slice(0, end < 0 ? undefined : end) as string[]));
+}

@@ -1,0 +1,156 @@
+import { join, parse } from 'node:path';
+import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts';
+import { groupBy } from '@das/kernel';
+import { getParent } from '../../core/path-names.js';
+import { isOfHost } from '../../core/transfer/host-places.js';
+import type { Inspector } from '../inspector.js';
+import { listNames } from '../reader.js';
+import { RefusalError, actOn } from '../refusal.js';
+import type { Snapshots } from '../snapshots.js';
+import type { Walker } from '../walker.js';
+import type { InputWord } from './item-words.js';
+import type { PathName } from './shell-words.js';
+
+/** MAXSYMLINKS of Linux. */
+const linksMax = 40;
+
+type Use = Pick<InputWord, 'text' | 'opensFolder' | 'mayChange'>;
+
+/**
+ * Collects the entries that words name. Every path passes the inspector, so a node learns nothing that a mount would not show it. All methods
+ * throw RefusalError.
+ */
+export class InputSet {
+  readonly #inputs = new Map<string, TransferInput>();
+  /** The folders whose content is in the set, each with its `mayChange`. */
+  readonly #opened = new Map<string, boolean>();
+  readonly #facts = new Map<string, PathFacts>();
+  readonly #names = new Map<string, readonly string[]>();
+  /** For each folder: its names, by their text before the first dot. */
+  readonly #stems = new Map<string, Map<string, string[]>>();
+  readonly #folder: string;
+
+  /** Relative words count from `folder`. */
+  constructor(
+    private readonly inspector: Inspector,
+    private readonly snapshots: Snapshots,
+    private readonly walker: Walker,
+    folder: string,
+  ) {
+    this.#folder = this.#resolve('/', folder.split('/'))[0] ?? folder;
+  }
+
+  /** Each folder precedes its content. */
+  list(): TransferInput[] {
+    return [...this.#inputs.values()].sort((one, other) => (one.path < other.path ? -1 : 1));
+  }
+
+  /** Adds what a word names, and the folders and links that lead there. */
+  add(word: InputWord): void {
+    for (const path of this.#resolve(this.#folder, word.names)) this.#addEntry(path, word);
+  }
+
+  /** Adds the files that a node may read, and that have the stem of a relative path: `a.srt` for `a.mp4`, and for `a`. */
+  addSiblings(text: string): void {
+    const { dir, base, name } = parse(text);
+    for (const folder of this.#resolve(this.#folder, ['.', ...dir.split('/'), '.'])) {
+      const stem = this.#describe(join(folder, base)).entry === undefined ? base : name;
+      const names = this.#listSimilar(folder, stem).filter((one) => `${one}.`.startsWith(`${stem}.`));
+      const paths = names.flatMap((one) => (this.#isOpen(join(folder, one)) ? this.#resolve(folder, [one]) : []));
+      for (const path of paths.filter((one) => this.#isOpen(one) && this.#describe(one).entry?.kind === 'file'))
+        this.#addEntry(path, { text, opensFolder: false });
+    }
+  }
+
+  /** Returns the existing paths, without links, to which the names lead. */
+  #resolve(from: string, names: readonly PathName[], links = { left: linksMax }): string[] {
+    let paths = [names[0] === '' ? '/' : from];
+    for (const name of names) {
+      const folders = paths.filter((path) => this.#describe(path).entry?.kind === 'folder');
+      const next = folders.flatMap((folder) => this.#match(folder, name).map((one) => join(folder, one)));
+      paths = [...new Set(next.flatMap((path) => this.#pass(path, next.length > 1 ? { ...links } : links)))];
+    }
+    return paths;
+  }
+
+  #match(folder: string, name: PathName): readonly string[] {
+    if (typeof name === 'string') return [name];
+    this.#checkOpen(folder);
+    return this.#listNames(folder).filter((one) => name.test(one));
+  }
+
+  /** Adds a folder or a link that lies on the way. Returns where the way continues. */
+  #pass(path: string, links: { left: number }): string[] {
+    const { entry } = this.#describe(path);
+    if (entry?.kind === 'folder' && path !== '/' && !this.#inputs.has(path)) this.#store(path, entry);
+    if (entry?.target === undefined) return entry === undefined ? [] : [path];
+    this.#store(path, entry);
+    links.left -= 1;
+    return links.left < 0 || isOfHost(entry.target)
+      ? []
+      : this.#resolve(getParent(path), entry.target.split('/'), links);
+  }
+
+  #addEntry(path: string, use: Use): void {
+    const entry = this.#describe(path).entry!;
+    if (entry.kind === 'folder') return use.opensFolder ? this.#addContent(path, use) : undefined;
+    this.#checkOpen(path);
+    if (entry.kind !== 'file')
+      throw new RefusalError({ kind: 'unsupported', path, detail: 'names a pipe, a socket or a device' });
+    this.#store(path, entry, use.mayChange === true || this.#inputs.get(path)?.mayChange === true);
+    this.#checkSize(use);
+  }
+
+  #addContent(folder: string, use: Use): void {
+    const mayChange = use.mayChange === true;
+    if (this.#opened.get(folder) === true || this.#opened.get(folder) === mayChange) return;
+    this.#checkOpen(folder);
+    this.#checkSize(use);
+    this.#opened.set(folder, mayChange);
+    for (const name of this.#listNames(folder))
+      for (const path of this.#resolve(folder, [name])) {
+        this.#addEntry(path, use);
+        const { stats } = this.walker.find(path);
+        if (stats?.isFile() === true) this.snapshots.add(this.#describe(path).entry!, stats);
+      }
+  }
+
+  #store(path: string, entry: FileEntry, mayChange = false): void {
+    this.#inputs.set(path, { path, entry, ...(mayChange && { mayChange }) });
+  }
+
+  #checkSize({ text }: Use): void {
+    if (this.#inputs.size > transferInputsMax)
+      throw new RefusalError({ kind: 'oversized', path: text, detail: `over ${transferInputsMax} files` });
+  }
+
+  #isOpen(path: string): boolean {
+    return !['hidden', 'private'].includes(this.#describe(path).zone);
+  }
+
+  #checkOpen(path: string): void {
+    if (this.#isOpen(path)) return;
+    const { entry, secret } = this.#describe(path);
+    throw new RefusalError({ kind: 'read', path, ...(entry?.kind === 'folder' && { detail: 'folder' }), ...secret });
+  }
+
+  #describe(path: string): PathFacts {
+    const facts = this.#facts.get(path) ?? actOn(path, () => this.inspector.describe(this.walker, path));
+    this.#facts.set(path, facts);
+    return facts;
+  }
+
+  #listNames(folder: string): readonly string[] {
+    const names = this.#names.get(folder) ?? actOn(folder, () => listNames(this.walker, folder));
+    this.#names.set(folder, names);
+    return names;
+  }
+
+  /** A search of the whole folder for each item would take quadratic time. */
+  #listSimilar(folder: string, stem: string): readonly string[] {
+    const toKey = (name: string): string => name.split('.', 1)[0]!;
+    const index = this.#stems.get(folder) ?? groupBy(this.#listNames(folder), toKey);
+    this.#stems.set(folder, index);
+    return index.get(toKey(stem)) ?? [];
+  }
+}

@@ -1,0 +1,67 @@
+import { resolve } from 'node:path';
+import type { Variables } from '@das/contracts';
+import { formatShellWords } from '@das/kernel';
+import type { WorkspaceManifest } from '../../core/manifest.js';
+import { listNamedVariables, toFunctionName } from '../../core/named-variables.js';
+import { type PathWord, listPatternWords, listShellWords, toPathWord } from './shell-words.js';
+
+/** Fills the placeholders of the job's command. An item is its JSON text, and its number counts from 1. */
+export interface CommandRenderer {
+  listValues(json: string): readonly string[];
+  /** Returns false if the command reads the item from standard input. */
+  hasPlaceholder(json: string): boolean;
+  /** Returns text for bash. */
+  formatCommand(json: string, number: number): string;
+  fillText(text: string, json: string, number: number): string;
+}
+
+/** A path that a transfer folder gets if it exists. */
+export interface InputWord extends PathWord {
+  /** An option names the path, so no item uses this text. */
+  readonly isOption?: boolean;
+  /** The changes of its existing files return. */
+  readonly mayChange?: boolean;
+}
+
+/** The paths that a job names for all its items, and for each one. All methods throw if a pattern is too large. */
+export class ItemWords {
+  readonly fixed: readonly InputWord[];
+  /** The words of the command before its placeholders are filled. */
+  readonly #typed: ReadonlySet<string>;
+
+  /** A node learns the expanded words, so `variables` must be those that it may get. */
+  constructor(
+    private readonly manifest: WorkspaceManifest,
+    private readonly variables: Variables,
+  ) {
+    const { shellText, code, codeFolder, grants, params } = manifest;
+    const typed = listShellWords(shellText ?? `: ${formatShellWords(code.command?.words ?? [])}`, variables);
+    const functions = [...listNamedVariables(manifest)].filter((name) => toFunctionName(name) && variables[name]);
+    const program = codeFolder === undefined ? [] : [resolve(codeFolder, code.filename)];
+    const options = [...program, ...grants.include].map((path) => toPathWord(path.replace(/:rw$/, '')));
+    this.#typed = new Set(typed.map(({ text }) => text));
+    this.fixed = [
+      ...options.map((word) => ({ ...word, isOption: true })),
+      ...functions.flatMap((name) => listShellWords(`f ${variables[name]}`, variables)),
+      ...Object.values(params).flatMap((value) => (typeof value === 'string' && value ? toPathWord(value) : [])),
+    ];
+  }
+
+  /** Returns the words of one item, also those that it shares with others. */
+  list(renderer: CommandRenderer, json: string, number: number): InputWord[] {
+    const { inputs = [], outputs = [] } = this.manifest.transfer ?? {};
+    const words = listShellWords(renderer.formatCommand(json, number), this.variables);
+    const piped = renderer.hasPlaceholder(json) ? [] : renderer.listValues(json).filter(Boolean);
+    const fillOption = (template: string, mayChange: boolean): InputWord[] => {
+      const text = renderer.fillText(template, json, number);
+      const matches = /[*?[]/.test(template) ? listPatternWords(text) : [];
+      return text === '' ? [] : [toPathWord(text), ...matches].map((word) => ({ ...word, isOption: true, mayChange }));
+    };
+    return [
+      ...words.map((word) => ({ ...word, mayChange: !this.#typed.has(word.text) })),
+      ...piped.map((value) => ({ ...toPathWord(value), mayChange: true })),
+      ...inputs.flatMap((template) => fillOption(template, false)),
+      ...outputs.flatMap((template) => fillOption(template, true)),
+    ];
+  }
+}

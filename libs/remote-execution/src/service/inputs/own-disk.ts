@@ -1,0 +1,13 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { encodeExactly } from '@das/bundles';
+import type { OwnDisk } from '../../core/transfer/host-places.js';
+import { resolveLinks } from '../../machine/resolve-links.js';
+import type { Inspector } from '../inspector.js';
+import { withWalker } from '../walker.js';
+
+/** Returns this machine as the rules for hosts see it. */
+export const openOwnDisk = (inspector: Inspector): OwnDisk => ({
+  exists: (path) => existsSync(encodeExactly(path)),
+  findZone: (path) => withWalker((walker) => inspector.look(walker, resolveLinks(resolve(path))).zone),
+});
