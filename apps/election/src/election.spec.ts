@@ -54,6 +54,17 @@ describe('the election service', () => {
 
   const askLeader = async (node: NodeId) => (await bus.request(getLeader, {}, { node })).body;
 
+  it('waits for a results-store that needs minutes to start', async () => {
+    hub = new MemoryHub(clock);
+    const starting = start(a);
+    while (!lines.join().includes('no results-store replies yet')) await clock.advanceAsync(1_000);
+    await clock.advanceAsync(120_000);
+    const late = new TypedServiceBus(hub.connect(), { node: b, service: 'results-store' }, clock, createId);
+    await new FakeTermStore(late, clock).start();
+    await clock.advanceAsync(10_000);
+    await expect(starting).resolves.toBeDefined();
+  });
+
   it('leads alone after one second without a leader, and names the instance of its job-splitter', async () => {
     await start(a);
     sendSplitterHeartbeats(bus, clock, [a]);

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { labelsSetting, limits, sandboxSchema, variableNameRule, variableNameSchema } from '@das/contracts';
+import { labelsSetting, limits, sandboxSchema, variableNameRule, variableNameSchema, sshLabel } from '@das/contracts';
 import { createSettings, integerSetting, optionalIntegerSetting, textSetting } from '@das/platform';
 import { countCores } from '@das/platform/basics';
 import { z } from 'zod';
@@ -156,3 +156,6 @@ export const getCommandFolder = ({ DAS_HOME }: ExecutorConfig, node: string): st
 
 /** Returns the directory in which output is kept while the store is unavailable. */
 export const getSpoolFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string => resolve(DAS_HOME, 'spool', node);
+
+/** Returns whether a supervisor on another machine runs this node over SSH. */
+export const isSshHost = ({ DAS_LABELS }: ExecutorConfig): boolean => DAS_LABELS['via'] === sshLabel.via;

@@ -264,7 +264,13 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     const attempts = this.shell.attempts.list();
     const warning = workerFault ?? pendingOutput?.warning;
     this.#supervisor.report(
-      { isConnected: this.bus.connected, slots, attempts: attempts.length, warning },
+      {
+        isConnected: this.bus.connected,
+        slots,
+        attempts: attempts.length,
+        warning,
+        ...(context.pools.sandboxRefusal && { lacksSandbox: true }),
+      },
       this.clock.monotonic(),
     );
     this.bus.publish(executorHeartbeat, {

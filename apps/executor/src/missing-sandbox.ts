@@ -1,15 +1,18 @@
 import { type FoundPython, InterpreterMissingError, NoSandboxError, type Sandbox, findPython } from '@das/sandbox';
 import { NodeIncompatibleError } from '@das/workers';
+import { type ExecutorConfig, isSshHost } from './config.js';
 
 /** The sandbox of a node. With `refusal`, the node has none, and answers each sandbox job with that error. */
 export type NodeSandbox = Sandbox & { readonly refusal?: NodeIncompatibleError };
 
 /** Returns the sandbox of a node on which no mode works. Its launcher starts nothing, so no caller can run code unconfined by mistake. */
-export function createMissingSandbox({ refused, advice }: NoSandboxError): NodeSandbox {
+export function createMissingSandbox({ refused, advice }: NoSandboxError, config: ExecutorConfig): NodeSandbox {
+  // The advice can name `das doctor`, which an SSH host lacks.
+  const alternative = isSshHost(config) ? 'use another host' : `change that machine, and restart its node: ${advice}`;
   const refusal = new NodeIncompatibleError(
     'NODE_NONE_FITS',
     `the node has no sandbox (${refused.join('; ')})`,
-    `run the job without a sandbox; or change that machine, and restart its node: ${advice}`,
+    `run the job without a sandbox; or ${alternative}`,
   );
   const launcher = { launch: () => Promise.reject(refusal) };
   return {

@@ -90,7 +90,7 @@ export class ScriptWorkers {
       const start = { clock, createId, reaper, scratch, onFault, gpus, limits: readNodeLimits(config, folder) };
       const forPython = { ...start, runtime: new PythonRuntime(python.path) };
       const sandbox = lack
-        ? createMissingSandbox(lack)
+        ? createMissingSandbox(lack, config)
         : await openSandboxFor(context, config, folder, python, forPython);
       const warning = isSandboxOptional(config) ? undefined : describeWeakSandbox(sandbox);
       logSandbox(context, sandbox, warning, { python: python.path, version: python.version, slots, ...node });
@@ -187,7 +187,7 @@ async function openSandboxFor(
     shared: { readable, writable },
     probe: (launcher) => probeWorker({ ...start, launcher }),
   }).catch((error: unknown) => {
-    if (error instanceof NoSandboxError && mayLackSandbox(config)) return createMissingSandbox(error);
+    if (error instanceof NoSandboxError && mayLackSandbox(config)) return createMissingSandbox(error, config);
     throw error;
   });
 }

@@ -16,7 +16,7 @@ def map(n):
  * Runs its arguments as on a login node that has neither namespaces nor Landlock. A seccomp filter fails `unshare`, `clone3`,
  * `landlock_create_ruleset`, and `clone` with CLONE_NEWUSER.
  */
-const restricted = `import ctypes, os, struct, sys
+export const restricted = `import ctypes, os, struct, sys
 clone, unshare = {'x86_64': (56, 272), 'aarch64': (220, 97)}[os.uname().machine]
 load, equals, has_bit, reply = 0x20, 0x15, 0x45, 0x06
 rules = [(load, 0, 0, 0), (equals, 5, 0, unshare), (equals, 4, 0, 435), (equals, 3, 0, 444), (equals, 0, 3, clone),

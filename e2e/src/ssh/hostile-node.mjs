@@ -42,4 +42,4 @@ const outcomes = {
   ),
 };
 writeFileSync(`${process.env.HOME}/outcomes.json`, JSON.stringify(outcomes));
-await post('/report', JSON.stringify({ kind: 'ready', slots: 1, warnings: ['\u001b[2Jhidden'] }));
+await post('/report', JSON.stringify({ kind: 'ready', slots: 1, mountObstacle: { reason: '\u001b[2Jhidden' } }));

@@ -27,6 +27,7 @@ import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './value
 import { attemptRefSchema } from './store/attempt.js';
 import { leaderRefSchema } from './store/leader.js';
 import type { commitPart } from './store/outputs.js';
+import { hostReportSchema } from './values/hosts.js';
 
 const inlineSchema = z.string().max(limits.inlineCharsMax);
 
@@ -274,6 +275,12 @@ export const workersExpected = defineAnnouncement(
   'execution.workers-expected',
   z.object({ language: languageSchema, network: z.boolean() }),
   { to: 'worker' },
+);
+
+/** The supervisor of an SSH host reports on its node. If this message is lost, the time limits of the leader apply. */
+export const hostReported = defineAnnouncement(
+  'execution.host-reported',
+  hostReportSchema.extend({ node: nodeIdSchema }),
 );
 
 /** Heartbeat of an executor with its attempts. Published when the executor starts, and then every second. */

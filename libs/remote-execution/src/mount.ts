@@ -5,3 +5,4 @@ export { addMountVariables } from './mount/mount-plan.js';
 export { MountLauncher } from './mount/mount-launcher.js';
 export { SoftwareMounts } from './mount/software-mounts.js';
 export { MountTemplate } from './mount/mount-template.js';
+export type { MountObstacle } from './mount/obstacles.js';

@@ -7,6 +7,7 @@ import { toDescriptorPath, tryOr } from '@das/kernel';
 import { z } from 'zod';
 import { hostStates } from './core/host-rules.js';
 import { targetsMax } from './core/targets.js';
+import { offerFields } from './link.js';
 
 const text = z.string().max(8_192);
 
@@ -18,6 +19,7 @@ const hostViewSchema = z.object({
   step: z.string().optional().describe('a slow step of the preparation'),
   obstacle: z.object({ cause: z.string(), hint: z.string().optional() }).optional(),
   slots: z.int().optional(),
+  ...offerFields,
   warnings: z.array(z.string()),
 });
 /** The state of a host. Its texts can come from that host. */

@@ -27,7 +27,7 @@ export class HostClient {
   removal: Extract<Reply, { kind: 'removed' }> | undefined;
   hasAsked = false;
   #failure: Error | undefined;
-  #wake = (): void => undefined;
+  readonly #waiters: Array<() => void> = [];
   #asking: Promise<unknown> = Promise.resolve();
   readonly #prompts = new Map<number, AbortController>();
   readonly #send: (request: Request) => void;
@@ -65,13 +65,13 @@ export class HostClient {
     return this.#prompts.size > 0;
   }
 
-  /** Resolves with the first value of `look` that is not undefined. Only one caller may wait. @throws Error from the supervisor. */
+  /** Resolves with the first value of `look` that is not undefined. @throws Error from the supervisor. */
   async waitFor<T>(look: (client: this) => T | undefined): Promise<T> {
     for (;;) {
       const found = look(this);
       if (found !== undefined) return found;
       if (this.#failure) throw this.#failure;
-      await new Promise<void>((resolve) => (this.#wake = resolve));
+      await new Promise<void>((resolve) => this.#waiters.push(resolve));
     }
   }
 
@@ -80,6 +80,10 @@ export class HostClient {
     for (const prompt of this.#prompts.values()) prompt.abort();
     this.socket.destroy();
     await this.#asking;
+  }
+
+  #wake(): void {
+    for (const resume of this.#waiters.splice(0)) resume();
   }
 
   #receive(reply: Reply): void {

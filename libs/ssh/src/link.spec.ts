@@ -7,7 +7,7 @@ import { SshUplink } from './host/ssh-uplink.js';
 import { type LinkPath, type Report, pingEveryMs } from './link.js';
 import { LinkServer } from './supervisor/serve-link.js';
 
-const ready: Report = { kind: 'ready', slots: 1, warnings: [] };
+const ready: Report = { kind: 'ready', slots: 1 };
 const cleanups: (() => void)[] = [];
 afterEach(() => cleanups.splice(0).forEach((cleanup) => cleanup()));
 

@@ -42,8 +42,15 @@ export type Enrolment = z.infer<typeof enrolmentSchema>;
 export const newKeyStatus = 409;
 
 const sentence = z.string().max(4_000);
+/** The kinds of jobs that a ready host can run. */
+export const offerFields = {
+  hasSandbox: z.boolean().optional(),
+  mountObstacle: z
+    .object({ reason: z.string(), remedy: z.string().optional(), command: z.string().optional() })
+    .optional(),
+};
 export const reportSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('ready'), slots: z.int().min(0), warnings: z.array(sentence).max(4) }),
+  z.object({ kind: z.literal('ready'), slots: z.int().min(0), ...offerFields }),
   z.object({ kind: z.literal('failed'), cause: sentence, hint: sentence.optional() }),
 ]);
 export type Report = z.infer<typeof reportSchema>;

@@ -296,7 +296,7 @@ describe('a local cluster', () => {
     expect(await readState(options().home)).toBeUndefined();
   });
 
-  /** Starts a node that never becomes ready, and lets a minute pass. */
+  /** Starts a node that never becomes ready, and lets its time limit pass. */
   function startSlowNode(more: Partial<ClusterOptions> = {}): Promise<Cluster> {
     const asked = join(folder, 'asked');
     const overtime: (() => void)[] = [];
@@ -312,7 +312,23 @@ describe('a local cluster', () => {
   }
 
   it('reports what a node is waiting for if it does not become ready in time', async () => {
-    await expect(startSlowNode()).rejects.toThrow('node-1 did not start: not ready after 60 s: leader: none is known');
+    await expect(startSlowNode()).rejects.toThrow('node-1 did not start: not ready after 600 s: leader: none is known');
+  });
+
+  it('notes what a slow start waits for, also in its state file', async () => {
+    class Hurried extends SystemClock {
+      override callEvery(ms: number, ring: () => void) {
+        return super.callEvery(ms === 30_000 ? 20 : ms, ring);
+      }
+    }
+    const abort = new AbortController();
+    const nodeEnv = () => ({ FAKE: 'hangs' });
+    const starting = startCluster(options({ nodeEnv, clock: new Hurried(), signal: abort.signal }));
+    const awaited = 'waits for node-1 (its services have not started)';
+    const isNoted = await become(async () => (await readState(options().home))?.startNote?.includes(awaited) === true);
+    abort.abort();
+    await expect(starting).rejects.toThrow(StartAbortedError);
+    expect(isNoted).toBe(true);
   });
 
   it('keeps waiting for a slow node in a container', async () => {

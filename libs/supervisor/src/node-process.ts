@@ -35,6 +35,8 @@ export interface NodeHandle {
   /** Base URL of the REST API. Undefined until it is known. It does not change when the node restarts. */
   readonly rest: string | undefined;
   readonly logFile: string;
+  /** The last report of the running process. */
+  readonly report: LocalReport | undefined;
   /** Resolves if the credential of the node was revoked. The node then exits, and is not restarted. */
   readonly refusal: Promise<CredentialError>;
   /** Resolves with the reason if the node is idle or its time is over. The caller must then stop it. */
@@ -88,7 +90,6 @@ export class NodeProcess implements NodeHandle {
   readonly retirement = new Promise<string>((resolve) => (this.#onRetired = resolve));
   /** Why the last start has failed. Undefined after a successful one. */
   fault: string | undefined;
-  /** The last report of the running process. */
   report: LocalReport | undefined;
   /** The process ID of each service that has started. */
   services: Readonly<Record<string, number>> = {};

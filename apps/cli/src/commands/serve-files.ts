@@ -1,4 +1,4 @@
-import { api } from '@das/contracts';
+import { api, type JobView } from '@das/contracts';
 import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/cluster-home';
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
@@ -10,6 +10,8 @@ import { findOwnManifest } from '../modes/serving/background.js';
 import { serveJob } from '../modes/serving/serve-job.js';
 import { tidyEveryMs, tidyJobs } from '../modes/tidy.js';
 import { createAdviser, pollNodeStatistics } from '../output/node-statistics.js';
+import { openMountNotes } from '../output/mount-notes.js';
+import { listOwnHosts } from './hosts/open-hosts.js';
 
 /** Interval at which the service checks that it is still wanted (ms). */
 const checkMs = 500;
@@ -86,7 +88,12 @@ export async function adviseProgram(
   { job, key }: WorkspaceManifest & { readonly job: string },
   signal: AbortSignal,
 ): Promise<void> {
-  const advise = createAdviser({ ...context, warn: context.note });
+  const printCauses = createAdviser({ ...context, warn: context.note });
+  const printMountNotes = await openMountNotes(context, toWorkspaceId(key));
+  const advise = async (view: JobView): Promise<void> => {
+    printMountNotes?.(view, await listOwnHosts(context, client));
+    printCauses(view);
+  };
   await pollNodeStatistics(
     client,
     { id: job, workspace: toWorkspaceId(key) },

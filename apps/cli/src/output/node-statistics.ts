@@ -15,9 +15,13 @@ type LateHosts = LocalCauses['lateHosts'];
 
 /** Returns what this machine has recorded about the other machines of a job. */
 export function readLocalCauses({ env }: Context['io'], { workspace }: JobView): LocalCauses {
-  const read = <T>(file: 'includes' | 'hosts'): T[] =>
+  const read = <T>(file: 'includes' | 'hosts' | 'mounts'): T[] =>
     workspace === undefined ? [] : tryOr(() => new ManifestFolder(env).getGrants(workspace).read<T>(file).values, []);
-  return { includes: read<LocalCauses['includes'][number]>('includes'), lateHosts: read<LateHosts[number]>('hosts') };
+  return {
+    includes: read<LocalCauses['includes'][number]>('includes'),
+    lateHosts: read<LateHosts[number]>('hosts'),
+    mountNotes: new Map(read<[string, string]>('mounts')),
+  };
 }
 
 /** Returns the notes for `das job`. */

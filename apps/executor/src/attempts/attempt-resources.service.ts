@@ -26,6 +26,7 @@ import {
   getCommandFolder,
   getRemoteCacheFolder,
   getScratchFolder,
+  isSshHost,
 } from '../config.js';
 import { ExtentCache } from '../remote/extent-cache.js';
 import { FileLink } from '../remote/file-link.js';
@@ -158,10 +159,11 @@ export class AttemptResourcesService {
     limits: AttemptContext['limits'],
     cluster: string | undefined,
   ): Pick<AttemptContext, 'environments' | 'workspaces' | 'remoteJobs'> {
-    const { node, clock, env, logs } = this;
+    const { node, clock, env, settings, logs } = this;
     const own = { node, limits, note: logs.note.bind(logs) };
     const warn = (job: JobId) => logs.note(job, 'proc', `on ${node}, ${sandboxWarning}`);
     const { refusal } = sandbox;
+    const traits = { isSshHost: isSshHost(settings), hasSandbox: refusal === undefined };
     const sandboxes = refusal
       ? { open: () => Promise.reject(refusal) }
       : new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
@@ -178,7 +180,7 @@ export class AttemptResourcesService {
     const transfers = new TransferEnvironments({ ...own, jobs, login: readLoginVariables(env) });
     this.#mounts = remoteEnvironments;
     return {
-      environments: chooseEnvironments({ node, sandboxes, workspaces, remoteEnvironments, transfers }),
+      environments: chooseEnvironments({ node, traits, sandboxes, workspaces, remoteEnvironments, transfers }),
       workspaces,
       remoteJobs: jobs,
     };

@@ -16,6 +16,7 @@ function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' 
   const createOpen = (name: string) => async () => name as unknown as JobEnvironment;
   const { open } = chooseEnvironments({
     node: parseNodeId('lab'),
+    traits: { isSshHost: true, hasSandbox: true },
     sandboxes: { open: createOpen('sandbox') },
     workspaces: { open: isShared ? createOpen('local') : () => Promise.reject(new NotSharedError('no manifest')) },
     remoteEnvironments: { open: createOpen('remote'), findObstacle: async () => obstacle },

@@ -6,9 +6,11 @@ import { explainRefusal } from '@das/remote-execution';
 import type { RemoteEnvironments } from './remote-environments.js';
 import type { Environments } from './environment.js';
 import { NotSharedError, createRefusal } from './manifest-checker.js';
+import { type NodeTraits, suggestWithoutMount } from './mount-hint.js';
 
 interface Choices {
   readonly node: NodeId;
+  readonly traits: NodeTraits;
   readonly sandboxes: Environments;
   readonly workspaces: Environments;
   readonly remoteEnvironments: Pick<RemoteEnvironments, 'open' | 'findObstacle'>;
@@ -35,8 +37,8 @@ export function chooseEnvironments(choices: Choices): Environments {
 }
 
 /** `reason` is the obstacle to running the job locally. @throws NodeIncompatibleError if the part cannot run remotely either. */
-async function chooseRemote({ workspace }: JobSpec, reason: string, choices: Choices): Promise<Environments> {
-  const { remoteEnvironments, transfers } = choices;
+async function chooseRemote({ workspace, language }: JobSpec, reason: string, choices: Choices): Promise<Environments> {
+  const { remoteEnvironments, transfers, traits } = choices;
   if (workspace?.isUntrusted === true) {
     const { message, hint } = explainRefusal({ kind: 'untrusted' });
     throw createRefusal(`${reason}, and ${message}`, hint);
@@ -48,5 +50,5 @@ async function chooseRemote({ workspace }: JobSpec, reason: string, choices: Cho
   const obstacle = await remoteEnvironments.findObstacle();
   if (obstacle === undefined) return remoteEnvironments;
   if (hostPrograms) return transfers;
-  throw createRefusal(`${reason}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
+  throw createRefusal(`${reason}, and ${obstacle}`, suggestWithoutMount({ language }, traits));
 }

@@ -15,6 +15,7 @@ import {
   type BodyOf,
   type ExecutorHeartbeat,
   type MemberReport,
+  hostReported,
 } from '@das/contracts';
 import { assertNever, type Cancel, type NodeId, type Clock } from '@das/kernel';
 import {
@@ -153,6 +154,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
         gate.forget(node);
         if (isReserved) scheduler.handle({ kind: 'nodeReserved', node });
       }),
+      listen(bus, hostReported, (report) => scheduler.handle({ kind: 'hostReported', ...report })),
       listen(bus, jobChanged, (changed) => scheduler.handle(toJobChangedEvent(changed))),
       listen(bus, jobEnded, (ended) => scheduler.handle(toJobEndedEvent(ended))),
       clock.callEvery(tickMs, () => scheduler.handle({ kind: 'tick', at: clock.monotonic() })),

@@ -13,6 +13,7 @@ import {
   type NodeView,
   type ReplyOf,
   type RequestOf,
+  hostReported,
 } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
@@ -159,6 +160,12 @@ export class JoiningController {
 
   get #brokerUrl(): string {
     return this.common.DAS_MQTT_URL ?? this.common.DAS_NATS_URL;
+  }
+
+  @Serves(api.reportHost)
+  async reportHost(report: RequestOf<typeof api.reportHost>) {
+    this.bus.publish(hostReported, report);
+    return {};
   }
 
   /** Revokes the credential first, so that the node cannot request the new gossip key. */

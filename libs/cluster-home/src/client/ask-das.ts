@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { createInterface } from 'node:readline';
 
 /** The output of `das env --for-client`. Clients of other versions read it, so fields may only be added. */
 export interface Credentials {
@@ -27,14 +28,22 @@ export async function askDas(
   try {
     const run = promisify(execFile)('das', ['env', '--for-client', ...flags], { env, timeout: startMs });
     run.child.stdin?.end();
-    const { stdout, stderr } = await run;
-    for (const line of stderr.split('\n').filter(Boolean)) note?.(line.replace(/^note: /, ''));
-    return parseCredentials(stdout);
+    if (note && run.child.stderr) forwardNotes(run.child.stderr, note);
+    return parseCredentials((await run).stdout);
   } catch (thrown) {
     const { code, stderr, message } = thrown as NodeJS.ErrnoException & { stderr?: string };
     if (code === 'ENOENT') return undefined;
     throw new Error(stderr?.trim().replace(/^error: /, '') || message, { cause: thrown });
   }
+}
+
+/** Passes each note on at once, because a slow start would look like a hang. The lines of an error belong to the exception. */
+function forwardNotes(input: NodeJS.ReadableStream, note: (message: string) => void): void {
+  let hasFailed = false;
+  createInterface({ input }).on('line', (line) => {
+    hasFailed ||= line.startsWith('error: ');
+    if (line !== '' && !hasFailed) note(line.replace(/^note: /, ''));
+  });
 }
 
 function parseCredentials(text: string): Credentials {

@@ -21,7 +21,7 @@ it.each([
   ['operate', 'drainNode resumeNode'],
   [
     'admin',
-    'changeGossipKeys checkCluster createToken getNodeLog inviteNode listGossipKeys listTokens removeNode revokeToken setPolicy',
+    'changeGossipKeys checkCluster createToken getNodeLog inviteNode listGossipKeys listTokens removeNode reportHost revokeToken setPolicy',
   ],
 ])('gives the scope %s to the reviewed operations', (scope, names) => {
   const found = operations.filter(([, operation]) => operation.scope === scope).map(([name]) => name);

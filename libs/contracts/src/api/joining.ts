@@ -7,6 +7,7 @@ import { nodeIdSchema } from '../values/ids.js';
 import { nodeRoleSchema } from '../values/node-credential.js';
 import { defineRoute } from './define.js';
 import { text } from './fields.js';
+import { hostReportSchema } from '../values/hosts.js';
 
 const hourMs = 3_600_000;
 const roleSchema = z.enum([...invitedRoleSchema.options, 'server']);
@@ -91,4 +92,13 @@ export const removeNode = defineRoute({
     warnings: z.array(text).describe('access that the machine still has, and how to end it'),
     wasRemoved: z.literal(true).optional().describe('an admin has removed the node before'),
   }),
+});
+
+export const reportHost = defineRoute({
+  summary:
+    'Tell the leader whether jobs should wait for the node of an SSH host. `das` sends this. The request can be repeated.',
+  http: 'POST /v1/nodes/{node}/report',
+  scope: 'admin',
+  request: z.strictObject({ node: nodeIdSchema, ...hostReportSchema.shape }),
+  reply: z.object({}),
 });

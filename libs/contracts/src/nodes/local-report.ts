@@ -3,6 +3,7 @@ import { z } from 'zod';
 /** The report of an executor for its supervisor, so that `das status` works without the cluster. */
 export const localReportSchema = z.object({
   version: z.string().max(100),
+  lacksSandbox: z.boolean().optional(),
   isConnected: z.boolean().describe('to the message bus'),
   slots: z.int(),
   attempts: z.int().describe('running or queued; up to 5 s old'),

@@ -8,6 +8,15 @@ const hostsMax = 1_000;
 /** The label of the nodes that a supervisor runs over SSH. */
 export const sshLabel = { via: 'ssh' } as const;
 
+/** What only the supervisor of an SSH host knows, because the node sends no heartbeat then. */
+export const hostReportSchema = z.object({
+  state: z
+    .enum(['starting', 'failed', 'died'])
+    .describe('failed: the node could not start; died: its process has ended'),
+  reason: z.string().max(limits.messageChars).optional(),
+});
+export type HostReport = z.infer<typeof hostReportSchema>;
+
 export const hostsSchema = z
   .record(
     z.string().regex(/^[A-Za-z0-9_-]{1,64}$/, 'expected the name of a node'),

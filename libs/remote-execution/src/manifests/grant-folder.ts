@@ -11,8 +11,9 @@ import { tryOr } from '@das/kernel';
  * - `reads`: the places outside the software that nodes have read.
  * - `includes`: the paths that nodes have needed, and that the submitter can permit.
  * - `hosts`: the reasons why SSH hosts were not ready when the job ended.
+ * - `mounts`: the notes about SSH hosts that cannot mount.
  */
-type GrantFile = 'items' | 'places' | 'granted' | 'begun' | 'reads' | 'includes' | 'hosts';
+type GrantFile = 'items' | 'places' | 'granted' | 'begun' | 'reads' | 'includes' | 'hosts' | 'mounts';
 
 /** A line of the file `items`: a word, or the number and the JSON text of a command's item. */
 export type StoredItem = string | readonly [number: number, json: string];

@@ -323,6 +323,7 @@ describe('probeMount', () => {
       `#!/bin/sh\nexec unshare --map-root-user --mount sh -c '${line} && exec ${python} "$@"' sh "$@"\n`,
       { mode: 0o755 },
     );
-    expect(await probeMount(path)).toEqual({ reason, remedy: expect.stringContaining(remedy) });
+    const found = await probeMount(path);
+    expect([found?.reason, found?.command ?? found?.remedy]).toEqual([reason, expect.stringContaining(remedy)]);
   });
 });

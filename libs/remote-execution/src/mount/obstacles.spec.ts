@@ -3,8 +3,10 @@ import { explainFailure } from './obstacles.js';
 
 const ubuntu = { 'kernel.apparmor_restrict_unprivileged_userns': '1' };
 const ada = { uid: 1_000, gid: 1_002, group: 'lab' };
-const explain = (step: 'namespaces' | 'mount', kernel: Record<string, string>, user = ada): string =>
-  explainFailure({ step, code: 'EACCES', message: 'denied' }, kernel, user).remedy;
+const explain = (step: 'namespaces' | 'mount', kernel: Record<string, string>, user = ada): string => {
+  const { remedy, command } = explainFailure({ step, code: 'EACCES', message: 'denied' }, kernel, user);
+  return `${remedy}: ${command}`;
+};
 
 it.each(['namespaces', 'mount'] as const)('names the group and one command if AppArmor denies the step %s', (step) => {
   const remedy = explain(step, ubuntu);

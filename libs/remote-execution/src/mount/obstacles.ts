@@ -5,6 +5,8 @@ import type { StartFailure } from './messages.js';
 export interface MountObstacle {
   readonly reason: string;
   readonly remedy: string;
+  /** The line for a shell that `remedy` introduces. */
+  readonly command?: string;
 }
 
 /** The settings of the kernel with which distributions forbid user namespaces. AppArmor stays on, and gets a profile. */
@@ -16,7 +18,7 @@ export const namespaceSettings = [
 
 const inContainer =
   'in a container, add --security-opt seccomp=infra/das-seccomp.json --security-opt apparmor=unconfined';
-const withDevice = '(in a container, add --device /dev/fuse)';
+const withDevice = 'start its container with --device /dev/fuse; without a container, run';
 
 /** The user of the node. `group` is the name of the group `gid`. */
 export interface NodeUser {
@@ -25,13 +27,20 @@ export interface NodeUser {
   readonly group: string;
 }
 
-/** Returns how to lift the setting that forbids user namespaces to this user, or undefined if none does. A command ends the text. */
-function findRemedy(kernel: Readonly<Record<string, string>>, { uid, gid, group }: NodeUser): string | undefined {
+/** Returns how to lift the setting that forbids user namespaces to this user, or undefined if none does. */
+function findRemedy(
+  kernel: Readonly<Record<string, string>>,
+  { uid, gid, group }: NodeUser,
+): Omit<MountObstacle, 'reason'> | undefined {
   const setting = namespaceSettings.find(({ name, forbidding }) => kernel[name] === forbidding);
-  if (setting?.permitting !== undefined) return `run: sudo sysctl ${setting.name}=${setting.permitting}`;
+  if (setting?.permitting !== undefined)
+    return { remedy: 'run', command: `sudo sysctl ${setting.name}=${setting.permitting}` };
   // AppArmor does not restrict root, except in a container.
   if (setting === undefined || uid === 0) return undefined;
-  return `install a launcher with an AppArmor profile, through which all members of the group ${group} gain user namespaces: ${formatLauncherInstall(gid)}`;
+  return {
+    remedy: `install a launcher with an AppArmor profile, through which all members of the group ${group} gain user namespaces`,
+    command: formatLauncherInstall(gid),
+  };
 }
 
 /** Explains a failed start. `kernel` has the values of {@link namespaceSettings}. */
@@ -42,7 +51,7 @@ export function explainFailure(
   isPod = false,
 ): MountObstacle {
   const obstacle = explainOnMachine(failure, kernel, user);
-  return isPod && failure.step !== 'connections' ? { ...obstacle, remedy: podRemedy } : obstacle;
+  return isPod && failure.step !== 'connections' ? { reason: obstacle.reason, remedy: podRemedy } : obstacle;
 }
 
 function explainOnMachine(
@@ -52,8 +61,8 @@ function explainOnMachine(
 ): MountObstacle {
   if (step === 'device')
     return code === 'EACCES' || code === 'EPERM'
-      ? { reason: 'it cannot open /dev/fuse', remedy: `run: sudo chmod 666 /dev/fuse ${withDevice}` }
-      : { reason: 'it has no /dev/fuse', remedy: `run: sudo modprobe fuse ${withDevice}` };
+      ? { reason: 'it cannot open /dev/fuse', remedy: withDevice, command: 'sudo chmod 666 /dev/fuse' }
+      : { reason: 'it has no /dev/fuse', remedy: withDevice, command: 'sudo modprobe fuse' };
   // Without /proc, `diff <(a) <(b)` fails, and a script can hide that.
   if (step === 'proc') return { reason: 'it cannot mount /proc', remedy: suggestProcFix() };
   if (step === 'connections')
@@ -64,6 +73,6 @@ function explainOnMachine(
   const remedy = findRemedy(kernel, user);
   // AppArmor lets a process create a user namespace, and then denies its mounts.
   if (step === 'namespaces' || (step === 'mount' && remedy !== undefined))
-    return { reason: 'it permits no user namespaces', remedy: remedy ?? inContainer };
+    return { reason: 'it permits no user namespaces', remedy: inContainer, ...remedy };
   return { reason: `it cannot mount your files: ${message}`, remedy: `use Linux 5.5 or newer; ${inContainer}` };
 }

@@ -152,7 +152,7 @@ describe('the fork server', () => {
     const late = launch();
     late.catch(() => undefined);
     while (clock.pending === 0) await flushPromises();
-    clock.advance(20_000);
+    clock.advance(600_000);
     await expect(late).rejects.toThrow(/did not connect/);
     process.kill(pid, 'SIGCONT');
     // The fork server handles requests in order. When this worker runs, the fork server has therefore also handled the request that timed

@@ -293,7 +293,8 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.assigner = new AssignerState(before.config, now);
   const { detector } = scheduler.assigner;
   detector.setConnected(before.detector.connected, now);
-  for (const [node, { reason, at }] of before.detector.lost) detector.recordLoss(node, reason, at);
+  for (const [node, { reason, at, isReserved }] of before.detector.lost)
+    detector.recordLoss(node, reason, at, isReserved);
   for (const event of queue) {
     if (event.kind === 'connection') detector.setConnected(event.up, now);
     else if (event.kind === 'nodeLost' && !isContradicted(before.nodes, event, now))

@@ -4,7 +4,7 @@ import { Obstacle, type ObstacleKind } from './obstacles.js';
 
 const loggedIn: ConnectionEvent = { kind: 'loggedIn' };
 const preparing: ConnectionEvent = { kind: 'progressed', state: 'preparing', step: 'sending das' };
-const ready: ConnectionEvent = { kind: 'ready', slots: 2, warnings: ['old'] };
+const ready: ConnectionEvent = { kind: 'ready', offer: { slots: 2 } };
 const ended = (kind: ObstacleKind): ConnectionEvent => ({ kind: 'ended', obstacle: new Obstacle(kind, kind) });
 const repeat = <T>(times: number, ...events: T[]): T[] => Array.from({ length: times }, () => events).flat();
 
@@ -19,9 +19,9 @@ function run(...events: (ConnectionEvent | number)[]): ConnectionStep {
 }
 
 describe('a connection', () => {
-  it('shows the steps of its first try, and then the slots and warnings of the node', () => {
-    expect(run(loggedIn, preparing).shown).toEqual({ state: 'preparing', step: 'sending das', warnings: [] });
-    expect(run(loggedIn, preparing, ready).shown).toEqual({ state: 'ready', slots: 2, warnings: ['old'] });
+  it('shows the steps of its first try, and then the slots of the node', () => {
+    expect(run(loggedIn, preparing).shown).toEqual({ state: 'preparing', step: 'sending das' });
+    expect(run(loggedIn, preparing, ready).shown).toEqual({ state: 'ready', slots: 2 });
   });
 
   it('fails at once if the host has never been reached', () => {

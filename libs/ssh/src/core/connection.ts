@@ -1,7 +1,7 @@
 /* Decides what commands see of the connection to a host, and whether the supervisor connects again. Times are monotonic (ms). */
 import { getBackoffMs } from '@das/kernel';
 import { type HostState, waitForLinkMs } from './host-rules.js';
-import type { Obstacle, ObstacleKind } from './obstacles.js';
+import type { MountObstacle, Obstacle, ObstacleKind } from './obstacles.js';
 
 const pauseMs = { first: 250, last: 10_000 };
 
@@ -15,13 +15,18 @@ const busyPausesMs = [1_500, 3_000, 6_000];
 /** After a link that has lasted for this time, the pauses between the tries begin with the shortest (ms). */
 const steadyMs = 10_000;
 
+/** What a ready host can run. */
+interface Offer {
+  readonly slots?: number | undefined;
+  readonly hasSandbox?: boolean | undefined;
+  readonly mountObstacle?: MountObstacle | undefined;
+}
+
 /** What commands see of a connection. */
-export interface LinkState {
+export interface LinkState extends Offer {
   readonly state: HostState;
   readonly step?: string | undefined;
-  readonly slots?: number | undefined;
   readonly obstacle?: Obstacle | undefined;
-  readonly warnings: string[];
 }
 
 const awaited: Partial<Record<HostState, string>> = {
@@ -49,7 +54,7 @@ export interface Connection {
 export type ConnectionEvent =
   | { readonly kind: 'loggedIn' }
   | { readonly kind: 'progressed'; readonly state: 'preparing' | 'starting'; readonly step?: string | undefined }
-  | { readonly kind: 'ready'; readonly slots: number; readonly warnings: string[] }
+  | { readonly kind: 'ready'; readonly offer: Offer }
   | { readonly kind: 'ended'; readonly obstacle: Obstacle };
 
 export interface ConnectionStep {
@@ -65,13 +70,13 @@ export function stepConnection(connection: Connection, event: ConnectionEvent, n
   if (event.kind === 'ended') return endTry(connection, event.obstacle, now);
   if (event.kind === 'loggedIn') return { connection: { ...connection, lostAt: connection.lostAt ?? now } };
   if (event.kind === 'ready') {
-    const shown: LinkState = { state: 'ready', slots: event.slots, warnings: event.warnings };
+    const shown: LinkState = { state: 'ready', ...event.offer };
     return { connection: { ...connection, readyAt: now, outage: undefined }, shown };
   }
   const { outage } = connection;
   return {
     connection,
-    shown: { state: outage ? 'lost' : event.state, step: event.step, obstacle: outage, warnings: [] },
+    shown: { state: outage ? 'lost' : event.state, step: event.step, obstacle: outage },
   };
 }
 
@@ -81,10 +86,10 @@ function endTry(connection: Connection, obstacle: Obstacle, now: number): Connec
   const kinds = [...(wasSteady ? [] : connection.kinds), obstacle.kind];
   const lostAt = readyAt === undefined ? connection.lostAt : now;
   const pause = planReconnection({ kinds, lostForMs: lostAt === undefined ? undefined : now - lostAt });
-  if (pause === undefined) return { connection, shown: { state: 'failed', obstacle, warnings: [] } };
+  if (pause === undefined) return { connection, shown: { state: 'failed', obstacle } };
   // Before its first login, the host is still connecting, so a command waits for its prompts.
   if (lostAt === undefined) return { connection: { kinds }, pauseMs: pause };
-  const shown: LinkState = { state: 'lost', obstacle, warnings: [] };
+  const shown: LinkState = { state: 'lost', obstacle };
   return { connection: { kinds, lostAt, outage: obstacle }, shown, pauseMs: pause };
 }
 

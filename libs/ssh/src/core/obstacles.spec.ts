@@ -1,4 +1,4 @@
-import { explainBootError, explainExit, explainPrompt, explainSilence } from './obstacles.js';
+import { explainBootError, explainExit, explainPrompt, explainSilence, adaptMountObstacle } from './obstacles.js';
 import { parseLogin } from './targets.js';
 
 const target = parseLogin('lab:2222', '');
@@ -42,5 +42,15 @@ it.each([
   ['damaged', '', 'dropped', 'damaged'],
   ['constructor x', '', 'unfit', 'its node did not start (x)'],
 ])('explains the error %s of a host', (text, errors, kind, message) => {
-  expect(explainBootError(text, errors)).toMatchObject({ kind, message: expect.stringContaining(message) });
+  expect(explainBootError(parseLogin('lab', ''), text, errors)).toMatchObject({
+    kind,
+    message: expect.stringContaining(message),
+  });
+});
+
+it('turns the command of a host into one quoted line with the login that the person has typed', () => {
+  const obstacle = { reason: 'no', command: "sudo sh -c 'a'\nb" };
+  expect(adaptMountObstacle(parseLogin('ssh -i key bob@lab:22', ''), obstacle).command).toBe(
+    "ssh -i key -p 22 -t bob@lab 'sudo sh -c '\\''a'\\'' b'",
+  );
 });

@@ -27,6 +27,25 @@ export class Obstacle extends Error {
 
 const formatSsh = ({ command, destination }: Target): string => `\`${formatShellWords([...command, destination])}\``;
 
+/** Returns a line for the person's shell that runs a command on the host. sudo needs the terminal for its prompt. */
+const formatHostCommand = ({ command, destination }: Target, line: string): string =>
+  formatShellWords([...command, '-t', destination, toOneLine(line)]);
+
+/** Why a host cannot run the programs of the submitter in a mount. */
+export interface MountObstacle {
+  readonly reason: string;
+  /** What would help. It introduces `command`, if there is one. */
+  readonly remedy?: string | undefined;
+  readonly command?: string | undefined;
+}
+
+/** Converts the report of a host, whose texts are not trusted, for use on the person's machine. */
+export const adaptMountObstacle = (target: Target, { reason, remedy, command }: MountObstacle): MountObstacle => ({
+  reason: toOneLine(reason),
+  remedy: remedy && toOneLine(remedy),
+  command: command && formatHostCommand(target, command),
+});
+
 const refusal = /Permission denied|Too many authentication failures|Authentication failed/;
 const networkFailure = /connect to host|open failed: connect failed|timed out during banner/;
 const earlyClose = /_exchange_identification|Connection (closed|reset) by/;
@@ -76,11 +95,12 @@ export const explainPrompt = (prompt: string): Obstacle =>
 const folderHint = 'set DAS_SSH_FOLDER to another folder of that host';
 
 /** Explains an error of scripts/boot.sh. */
-export function explainBootError(text: string, errors: string): Obstacle {
+export function explainBootError(target: Target, text: string, errors: string): Obstacle {
   const [code, ...words] = text.split(' ');
   const detail = words.join(' ');
   if (code === 'damaged') return new Obstacle('dropped', 'an upload has arrived damaged');
   const lastError = errors.trim().split('\n').at(-1);
+  const chmod = formatHostCommand(target, formatShellWords(['chmod', 'go-w', detail]));
   const known = new Map<string | undefined, [string, string?]>([
     ['unwritable', [`das cannot write to ${detail}`, `free 400 MB there, or ${folderHint}`]],
     ['foreign', [`${detail} belongs to another user`, folderHint]],
@@ -88,7 +108,7 @@ export function explainBootError(text: string, errors: string): Obstacle {
       'shared',
       [
         `another user can rename the folders in ${detail}, and so replace the programs of das`,
-        `if that folder is yours, run chmod go-w on it; or ${folderHint}, such as /var/tmp`,
+        `if that folder is yours, run \`${chmod}\`; or ${folderHint}, such as /var/tmp`,
       ],
     ],
     ['system', [`it runs ${detail}, and a node needs Linux`]],

@@ -5,7 +5,7 @@ const plan = (hello: string, slots?: number) => planPreparation(hello, { ...pars
 
 describe('a host', () => {
   it('gets only the programs that it lacks', () => {
-    expect(plan('x86_64 - glibc 2.28')).toEqual({ uploads: ['node', 'python'], warnings: [] });
+    expect(plan('x86_64 - glibc 2.28')).toEqual({ uploads: ['node', 'python'] });
     expect(plan('x86_64 -,python glibc 2.41').uploads).toEqual(['node']);
   });
 
@@ -15,10 +15,8 @@ describe('a host', () => {
     );
     expect(() => plan('x86_64')).toThrow('another C library');
     expect(() => plan('aarch64 -,node glibc 2.36')).toThrow('Python, and its processor is aarch64');
-    expect(plan('x86_64 -,node,python ').warnings).toEqual([]);
-    expect(plan('aarch64 -,node,python glibc 2.36').warnings).toEqual([
-      expect.stringContaining('only jobs with --sandbox'),
-    ]);
+    expect(plan('x86_64 -,node,python ').mountObstacle).toBeUndefined();
+    expect(plan('aarch64 -,node,python glibc 2.36').mountObstacle?.reason).toContain('its processor is aarch64');
   });
 
   it('is refused as a login node of Slurm, unless it is given slots', () => {

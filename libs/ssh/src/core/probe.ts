@@ -1,4 +1,4 @@
-import { Obstacle } from './obstacles.js';
+import { type MountObstacle, Obstacle } from './obstacles.js';
 import type { Target } from './targets.js';
 
 /** The programs that a node needs, apart from `das`. */
@@ -11,7 +11,7 @@ const glibcMinorMin = 28;
 /** The steps that prepare a host. */
 export interface Preparation {
   readonly uploads: readonly Runtime[];
-  readonly warnings: readonly string[];
+  readonly mountObstacle: MountObstacle | undefined;
 }
 
 /**
@@ -26,7 +26,7 @@ export function planPreparation(hello: string, { login, slots }: Target, ownArch
     throw new Obstacle(
       'unfit',
       'it has sbatch, so it may be a login node that others share',
-      `run \`das alloc add\` there to get nodes from Slurm; to run items on the host itself, give its slots: 2/${login}`,
+      `install das there, and run \`das alloc add\` to get nodes from Slurm; to run items on the host itself, give its slots: 2/${login}`,
     );
   const uploads = (['node', 'python'] as const).filter((runtime) => !has.includes(runtime));
   const refuse = (reason: string): Obstacle =>
@@ -40,5 +40,5 @@ export function planPreparation(hello: string, { login, slots }: Target, ownArch
   if (uploads.length > 0 && !isAlike) throw refuse(difference);
   if (uploads.length > 0 && !(Number(/^2\.(\d+)/.exec(glibc)?.[1]) >= glibcMinorMin))
     throw refuse(`an upload needs glibc 2.${glibcMinorMin}, but it has ${glibc || 'another C library'}`);
-  return { uploads, warnings: isAlike ? [] : [`it runs only jobs with --sandbox, because ${difference}`] };
+  return { uploads, mountObstacle: isAlike ? undefined : { reason: difference } };
 }

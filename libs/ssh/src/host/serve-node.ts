@@ -6,9 +6,10 @@ import { type NodePermit, sshLabel } from '@das/contracts';
 import { createHome, lockHome, readState } from '@das/cluster-home';
 import { type Clock, DasError, formatShellWords, getErrorMessage, withTimeout, startLimitMs } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
-import { type Env, countCores, unlessAborted } from '@das/platform/basics';
+import { type Env, countCores, unlessAborted, sleep } from '@das/platform/basics';
 import { type Cluster, startCluster } from '@das/supervisor';
 import { waitForLinkMs } from '../core/host-rules.js';
+import type { MountObstacle } from '../core/obstacles.js';
 import { type Plan, type Report, planSchema } from '../link.js';
 import { sessionScript } from '../session.js';
 import { enrol } from './enrol.js';
@@ -18,6 +19,8 @@ import { SshUplink } from './ssh-uplink.js';
 const checkEveryMs = 1_000;
 /** Time in which the last report must leave (ms). */
 const reportMs = 5_000;
+/** Pause between two tries of a host that cannot mount (ms). */
+const probeAgainMs = 10_000;
 
 export interface NodeOptions {
   /** The private folder in which scripts/attach.mjs has started this process. It must be the current folder. */
@@ -26,8 +29,8 @@ export interface NodeOptions {
   readonly clock: Clock;
   /** Returns the labels and slots that these settings need. */
   readonly planPermit: (env: Env) => NodePermit;
-  /** Returns the limits of this machine that the person should know. */
-  readonly listWarnings: () => Promise<string[]>;
+  /** Tries to create a mount. Never rejects. */
+  readonly findMountObstacle: () => Promise<MountObstacle | undefined>;
   readonly log: (line: string) => void;
   readonly stop: AbortController;
 }
@@ -92,11 +95,33 @@ async function runNode(options: NodeOptions, place: Place, announce: (report: Re
   const { signal } = options.stop;
   const slots = place.plan.slots ?? (Number(options.env['DAS_SLOTS']) || countCores());
   const cluster = await startNode(options, place, slots);
+  const ended = new AbortController();
   try {
-    void options.listWarnings().then((warnings) => announce({ kind: 'ready', slots, warnings }));
+    const hasSandbox = cluster.nodes[0]?.report?.lacksSandbox !== true;
+    void watchMount(options, ended.signal, (mountObstacle) =>
+      announce({ kind: 'ready', slots, hasSandbox, mountObstacle }),
+    );
     throw await unlessAborted(signal, cluster.refusal, () => new Error('it was stopped'));
   } finally {
+    ended.abort();
     await cluster.stop();
+  }
+}
+
+/** Reports whether this machine can mount, and each change until it can. So a repair needs no restart. */
+async function watchMount(
+  { clock, findMountObstacle }: NodeOptions,
+  signal: AbortSignal,
+  report: (obstacle: MountObstacle | undefined) => unknown,
+): Promise<void> {
+  let reported: MountObstacle | undefined;
+  while (!signal.aborted) {
+    const obstacle = await findMountObstacle();
+    if (signal.aborted) return;
+    if (obstacle === undefined) return void report(undefined);
+    if (obstacle.reason !== reported?.reason) report(obstacle);
+    reported = obstacle;
+    await sleep(clock, probeAgainMs, signal);
   }
 }
 

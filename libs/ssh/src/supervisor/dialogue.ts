@@ -119,7 +119,7 @@ export class Dialogue {
       const errors = this.ssh.errors;
       this.#isLoggedIn = true;
       this.ssh.errors = '';
-      if (reply.startsWith('error ')) this.fail(explainBootError(reply.slice('error '.length), errors));
+      if (reply.startsWith('error ')) this.fail(explainBootError(this.target, reply.slice('error '.length), errors));
       else this.#waiting?.resolve(reply);
     }
   };

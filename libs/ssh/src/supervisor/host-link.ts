@@ -19,7 +19,7 @@ import {
   stepConnection,
 } from '../core/connection.js';
 import { waitForLinkMs } from '../core/host-rules.js';
-import { Obstacle, explainSilence } from '../core/obstacles.js';
+import { type MountObstacle, Obstacle, adaptMountObstacle, explainSilence } from '../core/obstacles.js';
 import { planPreparation } from '../core/probe.js';
 import { parseLogin } from '../core/targets.js';
 import type { Report } from '../link.js';
@@ -43,6 +43,8 @@ export interface LinkOptions extends Omit<LinkHandlers, 'onReport'> {
   readonly uploads: Uploads;
   readonly clock: Clock;
   readonly onLogin: () => Promise<void>;
+  /** Is called if the node has ended while its connection worked. */
+  readonly onDeath: () => void;
   readonly onState: (state: LinkState) => void;
 }
 
@@ -72,7 +74,7 @@ export class HostLink {
 
   async #run(): Promise<void> {
     const { clock } = this.options;
-    this.#show({ state: 'connecting', warnings: [] });
+    this.#show({ state: 'connecting' });
     while (!this.#isStopping) {
       const obstacle = await this.#connect().catch(toObstacle);
       this.#cancelNote?.();
@@ -103,7 +105,7 @@ export class HostLink {
       const folder = await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
       this.master = login.master && { ...login.master, folder };
       this.#apply({ kind: 'progressed', state: 'starting' });
-      return await this.#serve(login, plan.warnings);
+      return await this.#serve(login, plan.mountObstacle);
     } catch (thrown) {
       // The person may choose another folder next, or never use this host again.
       const isUseless = toObstacle(thrown).kind === 'unfit' && !record.enrolment && !this.#isStopping;
@@ -132,29 +134,27 @@ export class HostLink {
     if (step !== undefined) this.#cancelNote = clock.callAfter(slowStartMs, () => onState({ ...shown, step }));
   }
 
-  async #serve({ ssh, dialogue }: Login, warnings: readonly string[]): Promise<Obstacle> {
+  async #serve({ ssh, dialogue }: Login, known: MountObstacle | undefined): Promise<Obstacle> {
     const { record, clock } = this.options;
+    const target = parseLogin(record.login, 'HOST');
     const fail = (obstacle: Obstacle): void => {
       dialogue.fail(obstacle);
       void ssh.close();
     };
-    const cancelLimit = clock.callAfter(nodeMs.start, () =>
-      fail(explainSilence(parseLogin(record.login, 'HOST'), nodeMs.start)),
-    );
+    const cancelLimit = clock.callAfter(nodeMs.start, () => fail(explainSilence(target, nodeMs.start)));
     const onReport = (report: Report): void => {
       cancelLimit();
       if (report.kind === 'failed') return fail(new Obstacle('unfit', report.cause, report.hint));
-      this.#apply({
-        kind: 'ready',
-        slots: report.slots,
-        warnings: warnings.length > 0 ? [...warnings] : report.warnings,
-      });
+      const { slots, hasSandbox } = report;
+      const mountObstacle = known ?? (report.mountObstacle && adaptMountObstacle(target, report.mountObstacle));
+      this.#apply({ kind: 'ready', offer: { slots, hasSandbox, mountObstacle } });
     };
     const enrol: LinkHandlers['enrol'] = (enrolment) =>
       this.options.enrol(enrolment).catch((thrown: unknown) => void fail(toObstacle(thrown)));
     this.#server = new LinkServer(ssh.socket, { ...this.options, enrol, onReport }, clock);
     await Promise.race([ssh.ended, this.#server.closed]).finally(cancelLimit);
     await withTimeout(clock, reasonMs, ssh.ended, () => undefined);
+    if (ssh.hasSucceeded && this.#connection.readyAt !== undefined && !this.#isStopping) this.options.onDeath();
     return dialogue.explainEnd();
   }
 }

@@ -1,4 +1,4 @@
-import { FakeClock } from '@das/testing';
+import { FakeClock, flushPromises } from '@das/testing';
 import { Obstacle } from '../core/obstacles.js';
 import { Host, type Surroundings } from './host.js';
 import type { HostRecord } from './host-records.js';
@@ -18,10 +18,16 @@ const createRecord = (more: Partial<HostRecord>): HostRecord => ({
 /** Starts a supervisor whose logins all meet the obstacle. */
 function start(record: HostRecord, obstacle: Obstacle) {
   let logins = 0;
+  const reports: unknown[] = [];
   let onFailure = (): void => undefined;
   const parts = {
     clock: new FakeClock(),
-    client: { call: async () => ({ nodes: [] }) },
+    client: {
+      call: async (_: unknown, { state }: { state?: string }) => {
+        if (state) reports.push(state);
+        return { nodes: [] };
+      },
+    },
     logins: { open: () => ((logins += 1), Promise.reject(obstacle)) },
     uploads: { findBuild: async () => undefined },
     save: async () => undefined,
@@ -35,7 +41,7 @@ function start(record: HostRecord, obstacle: Obstacle) {
     if (host.view.state !== 'failed') await failed;
     return logins;
   };
-  return { host, connect, clock: parts.clock };
+  return { host, connect, reports, logins: parts.logins, clock: parts.clock };
 }
 
 describe('a host', () => {
@@ -71,6 +77,21 @@ describe('a host', () => {
       clock.advance(1_000);
     }
     expect([await logins, ...states]).toEqual([4, 'connecting', 'failed']);
+  });
+
+  it('tells the leader that it starts, and that it could not', async () => {
+    const { connect, reports } = start(createRecord({}), new Obstacle('network', 'it is off'));
+    await connect(named);
+    await flushPromises();
+    expect(reports).toEqual(['starting', 'failed']);
+  });
+
+  it('says after 30 s what its start waits for', async () => {
+    const { host, clock, logins } = start(createRecord({}), new Obstacle('network', 'unused'));
+    logins.open = () => new Promise(() => undefined);
+    await host.connect(named, { env: {}, cwd: '/' });
+    clock.advance(30_000);
+    expect(host.view).toMatchObject({ state: 'connecting', step: 'still waiting for the login and its shell' });
   });
 
   it('is not saved if it has never joined', async () => {

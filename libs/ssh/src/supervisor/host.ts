@@ -11,6 +11,7 @@ import type { Enrolment } from '../link.js';
 import { admit, findNode, isOverSsh } from './admission.js';
 import { type LinkOptions, HostLink, toObstacle } from './host-link.js';
 import type { HostRecord } from './host-records.js';
+import { HostReporter } from './host-reporter.js';
 
 /** The parts that all hosts of a supervisor share. */
 export interface Surroundings extends Pick<LinkOptions, 'logins' | 'uploads' | 'clock' | 'openTunnel'> {
@@ -20,7 +21,7 @@ export interface Surroundings extends Pick<LinkOptions, 'logins' | 'uploads' | '
   readonly onChange: (host: Host) => void;
 }
 
-const off: LinkState = { state: 'off', warnings: [] };
+const off: LinkState = { state: 'off' };
 
 /** One host: its record, its link, and its node in the cluster. The commands that concern it run one after the other. */
 export class Host {
@@ -30,12 +31,16 @@ export class Host {
   /** Whether the host may join although the cluster does not list it. Only a command that names the host undoes a removal. */
   #mayJoin = false;
   #isStopped = false;
+  /** Whether the current link has never had a ready node. Otherwise the host counts as lost after a failure, and jobs wait for it. */
+  #isStarting = false;
+  readonly #reporter: HostReporter;
   readonly #enqueue = pLimit(1);
 
   constructor(
     readonly record: HostRecord,
     private readonly parts: Surroundings,
   ) {
+    this.#reporter = new HostReporter(parts.client, record.name);
     const { cause, hint } = record.refusal ?? {};
     if (cause !== undefined) this.#state = { ...off, state: 'failed', obstacle: new Obstacle('refused', cause, hint) };
   }
@@ -44,7 +49,7 @@ export class Host {
     const { name, login, saved } = this.record;
     const { obstacle, ...state } = this.#state;
     const explained = obstacle && { cause: obstacle.message, hint: obstacle.hint };
-    return { name, login, isSaved: saved !== undefined, ...state, obstacle: explained };
+    return { name, login, isSaved: saved !== undefined, ...state, obstacle: explained, warnings: [] };
   }
 
   get master(): Master | undefined {
@@ -71,7 +76,7 @@ export class Host {
       await this.#link?.stop();
       record.slots = slots;
       this.#mayJoin = wish.isNamed || record.enrolment === undefined;
-      this.#link = this.#createLink(slots);
+      await this.#start(slots);
       return [];
     });
   }
@@ -103,6 +108,14 @@ export class Host {
     const { ssh, dialogue } = await this.parts.logins.open(this.record, env, signal);
     await dialogue.ask('remove').finally(() => ssh.close());
     this.record.hasFiles = false;
+  }
+
+  /** The leader must forget an earlier failure before the command submits its job. */
+  async #start(slots: number | undefined): Promise<void> {
+    const reported = this.#reporter.send({ state: 'starting' });
+    this.#isStarting = true;
+    this.#link = this.#createLink(slots);
+    await reported;
   }
 
   async #disconnect(): Promise<void> {
@@ -148,6 +161,7 @@ export class Host {
         record.hasFiles = true;
         await parts.save();
       },
+      onDeath: () => void this.#reporter.send({ state: 'died' }),
       onState: (state) => this.#setState(state),
     });
   }
@@ -176,12 +190,16 @@ export class Host {
   #setState(state: LinkState): void {
     const isNews = JSON.stringify(state) !== JSON.stringify(this.#state) || state.obstacle !== this.#state.obstacle;
     this.#state = state;
-    if (state.state === 'ready') this.#mayJoin = false;
+    if (state.state === 'ready') {
+      this.#mayJoin = false;
+      this.#isStarting = false;
+    }
     if (state.state === 'failed' && state.obstacle) this.#recordFailure(state.obstacle);
     if (isNews) this.parts.onChange(this);
   }
 
   #recordFailure({ kind, message: cause, hint }: Obstacle): void {
+    if (this.#isStarting) void this.#reporter.send({ state: 'failed', reason: cause });
     // A mistyped host must not stay in all later jobs.
     if (!this.record.enrolment) this.record.saved = undefined;
     if (kind === 'refused') this.record.refusal = { cause, hint };

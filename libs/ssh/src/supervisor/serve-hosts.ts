@@ -126,7 +126,7 @@ class HostService {
     const sendHosts = (): void => {
       const hosts = [...wishes.keys()].map(({ view }, at) => ({
         ...view,
-        warnings: [...view.warnings, ...notes[at]!],
+        warnings: notes[at]!,
       }));
       session.send({ kind: 'hosts', hosts });
     };

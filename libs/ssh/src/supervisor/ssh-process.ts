@@ -62,6 +62,11 @@ export class SshProcess {
       });
   }
 
+  /** Whether the program on the host has ended in order. After a lost connection, ssh exits with 255. */
+  get hasSucceeded(): boolean {
+    return this.#child.exitCode === 0;
+  }
+
   /** Ends ssh, and the programs that it has started for a prompt or a proxy. */
   async close(): Promise<void> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) this.#killGroup('SIGKILL');

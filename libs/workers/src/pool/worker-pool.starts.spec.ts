@@ -114,7 +114,7 @@ describe('a machine that cannot start workers', () => {
     await until(() => clock.pending > 1);
     await clock.advanceAsync(600_000);
     wait.isOn = false;
-    await clock.advanceAsync(59_000);
+    await clock.advanceAsync(599_000);
     expect(cold.signals).toEqual([]);
     await clock.advanceAsync(1_000);
     expect(cold.signals).toContain('SIGKILL');

@@ -2,6 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { type Hosts, type JobView, formatList } from '@das/contracts';
 import { unlessAborted } from '@das/platform/basics';
 import { type HostView, type Targets, HostClient, readHostRecords } from '@das/ssh';
+import { succeeds } from '@das/kernel';
 import { type CliClient, findSupervisedHome } from '../../client/cli-client.js';
 import { listOwnNodes } from '../../client/own-cluster.js';
 import type { Context } from '../../context.js';
@@ -9,6 +10,7 @@ import { UsageError } from '../../core/parse.js';
 import { explainLateHost, listHostNotes } from '../../core/status/host-lines.js';
 import { describeCaller } from './ask-person.js';
 import type { NodeNames } from './jobs-per-node.js';
+import { openMountNotes } from '../../output/mount-notes.js';
 
 /** Returns the home whose supervisor connects to hosts. @throws UsageError if the command uses another cluster. */
 export function requireSupervisedHome(client: ClusterClient): string {
@@ -32,7 +34,7 @@ function followHosts({ clock, note }: Context, runsHere: boolean) {
   const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
     for (const [at, host] of hosts.entries()) {
       for (const text of listHostNotes(before[at], host)) note(text);
-      hadHost ||= hasNode(host);
+      hadHost ||= host.state === 'ready';
       if (host.state === 'ready' && before[at]?.state === 'starting')
         readyAfterMs.set(host.name, clock.monotonic() - began);
     }
@@ -92,6 +94,22 @@ export class JobHosts {
   async listNames(): Promise<NodeNames> {
     const hosts = await this.link.waitFor((link) => link.hosts);
     return { own: this.named.ownNodes, remote: hosts.map(({ name }) => name) };
+  }
+
+  /** From now on, prints a note for each host that cannot mount the files of the job, even if it gets no part. */
+  async explainMounts(job: JobView): Promise<void> {
+    const printNotes = await openMountNotes(this.context, job.workspace);
+    // This wait sees each change of a host, and ends with the link.
+    if (printNotes) void succeeds(this.link.waitFor(({ hosts = [] }) => printNotes(job, hosts)));
+  }
+
+  /** Resolves when the hosts that have refused a job have reported why, or at the signal. A node gets parts just before that report. */
+  async waitForRefusers({ nodeStatistics }: JobView, interrupted: AbortSignal): Promise<void> {
+    const names: string[] =
+      nodeStatistics?.causes.flatMap(({ kind, machines }) => (kind === 'refused' ? machines : [])) ?? [];
+    const isDue = ({ name, state }: HostView): boolean => state === 'starting' && names.includes(name);
+    const done = this.link.waitFor(({ hosts = [] }) => !hosts.some(isDue) || undefined);
+    await succeeds(unlessAborted(interrupted, done, () => new Error('interrupted')));
   }
 
   /** Resolves when ssh needs this command for no more prompts, or at the signal. */

@@ -116,6 +116,7 @@ export class JobRun {
       interrupt.onAccepted(job.id);
       for (const note of listNotes(job, output)) context.note(note);
       for (const note of (await mode.listChanges?.(job)) ?? []) context.note(note);
+      await this.hosts?.explainMounts(job);
       if (output.detach === true && (await this.#mayDetach())) await context.print(job, job.id);
       else await withJobHint(job.id, this.#follow(job, upload), formatNext(job.id, output));
     } catch (thrown) {
@@ -143,6 +144,7 @@ export class JobRun {
     const watching = watchJob(context, client, job, { ...watch, bar: output.gnu.bar });
     const ended = await interrupt.waitFor(Promise.race([watching, printing.then(() => watching)]));
     const lateHosts = this.hosts?.listLateHosts(ended);
+    await this.hosts?.waitForRefusers(ended, interrupt.pressed);
     await this.#recordEnd(ended);
     // The notes follow all output, which would otherwise bury them.
     await this.#printEnd(ended, await printing, results).finally(() => printCauses(context, ended, lateHosts));

@@ -1,7 +1,7 @@
 import { serveHosts, serveNode } from '@das/ssh';
 import type { Cluster } from '@das/supervisor';
 import type { Context } from '../../context.js';
-import { findMountWarning } from '../../output/cluster/mount-warning.js';
+import { findMountObstacle } from '../../output/cluster/mount-warning.js';
 import { connectToOwnCluster } from './idle-stop.js';
 import { planPermit } from './node-settings.js';
 import { runSupervised } from './up-detached.js';
@@ -21,10 +21,14 @@ export const serveHostNode = (given: Context): Promise<void> =>
   runSupervised(given, async ({ io, clock, say }) => {
     const stop = new AbortController();
     const close = io.onInterrupt(() => stop.abort());
-    const listWarnings = async (): Promise<string[]> => {
-      const warning = await findMountWarning(io.env, clock);
-      return warning === undefined ? [] : [warning.replace(/^this machine/, 'it')];
+    const options = {
+      runFolder: io.cwd,
+      env: io.env,
+      clock,
+      planPermit,
+      findMountObstacle: () => findMountObstacle(io.env, clock),
+      log: say,
+      stop,
     };
-    const options = { runFolder: io.cwd, env: io.env, clock, planPermit, listWarnings, log: say, stop };
     await serveNode(options).finally(close);
   });

@@ -15,6 +15,8 @@ export interface LocalCauses {
   readonly includes: readonly NodeInclude[];
   /** The name of each host that was not ready in time, with the reason. */
   readonly lateHosts: readonly (readonly [name: string, reason: string])[];
+  /** By the name of a host that cannot mount, the note that was printed for it. */
+  readonly mountNotes?: ReadonlyMap<string, string>;
 }
 
 export interface CauseNote {
@@ -26,11 +28,9 @@ export interface CauseNote {
 }
 
 /** Returns the notes, the most urgent one last. With `isBrief`, a harmless cause appears only for an idle or late host of `-S`. */
-export function listCauseNotes(job: JobView, { includes, lateHosts }: LocalCauses, isBrief: boolean): CauseNote[] {
-  // The failure of the job has its own lines.
-  const causes = (job.nodeStatistics?.causes ?? []).filter(
-    ({ message }) => job.failure?.message.includes(message) !== true,
-  );
+export function listCauseNotes(job: JobView, local: LocalCauses, isBrief: boolean): CauseNote[] {
+  const { includes, lateHosts, mountNotes = new Map<string, string>() } = local;
+  const causes = listUnexplainedCauses(job, mountNotes);
   const select = (...kinds: Cause['kind'][]): Cause[] => causes.filter(({ kind }) => kinds.includes(kind));
   const isShown = (name: string): boolean => !isBrief || (isNamed(job, name) && isIdle(job, name));
   const delays = select('slow', 'lost', 'unused', 'unasked').map((one) => ({
@@ -41,6 +41,7 @@ export function listCauseNotes(job: JobView, { includes, lateHosts }: LocalCause
   const isCredential = ({ risk }: NodeInclude): boolean => risk === 'credential';
   return [
     ...explainDelays(job, delays, new Map(lateHosts)),
+    ...(isBrief ? [] : [...mountNotes].map(([key, text]): CauseNote => ({ level: 'advice', text, key }))),
     ...refused.map((one) => quoteCause('advice', one, `${describeLoss(job, one.machines)}, because`)),
     // Credentials get their own note, so that the person does not paste them together with harmless paths.
     ...suggestIncludes(job, includes.filter(isCredential)),
@@ -50,6 +51,16 @@ export function listCauseNotes(job: JobView, { includes, lateHosts }: LocalCause
     ),
     ...select('clash').map((one) => quoteCause('warning', one, 'found that')),
   ];
+}
+
+/** The failure of the job has its own lines, and so has a host that runs nothing because it cannot mount. */
+function listUnexplainedCauses({ nodeStatistics, failure }: JobView, mountNotes: ReadonlyMap<string, string>): Cause[] {
+  const { causes = [], machines = [] } = nodeStatistics ?? {};
+  const needsNote = (machine: string): boolean =>
+    !mountNotes.has(machine) || machines.some(({ name, items }) => name === machine && items > 0);
+  return causes
+    .map((cause) => ({ ...cause, machines: cause.machines.filter(needsNote) }))
+    .filter((cause) => cause.machines.length > 0 && failure?.message.includes(cause.message) !== true);
 }
 
 /** The first machine has written the text, so its mark begins the note: `[m2] and m3 …`. */

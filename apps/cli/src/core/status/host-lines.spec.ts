@@ -1,4 +1,4 @@
-import { describeHost, explainLateHost, listHostNotes } from './host-lines.js';
+import { describeHost, explainLateHost, listHostNotes, explainMountObstacle } from './host-lines.js';
 
 type Host = Parameters<typeof describeHost>[0];
 const obstacle = { cause: 'it is off', hint: 'switch it on' };
@@ -47,4 +47,15 @@ describe('a host', () => {
       'm2: connecting again; it is off; switch it on',
     ]);
   });
+});
+
+it.each([
+  [true, false, '; add --host-programs to let m2 use its own programs'],
+  [false, true, '; add --sandbox to let m2 use its own programs'],
+  [false, false, ''],
+])('offers only a flag that works, before the repair (command: %s, sandbox: %s)', (isCommand, hasSandbox, offer) => {
+  const mountObstacle = { reason: 'it has no FUSE', remedy: 'run', command: 'ssh -t m2 repair' };
+  expect(explainMountObstacle(create('ready', { hasSandbox, mountObstacle }), isCommand)).toBe(
+    `m2 cannot use the programs of your machine, because it has no FUSE${offer}. To let it use yours, run:\n  ssh -t m2 repair`,
+  );
 });

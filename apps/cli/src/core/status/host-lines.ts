@@ -8,6 +8,10 @@ interface Host {
   readonly step?: string | undefined;
   readonly obstacle?: { readonly cause: string; readonly hint?: string | undefined } | undefined;
   readonly slots?: number | undefined;
+  readonly hasSandbox?: boolean | undefined;
+  readonly mountObstacle?:
+    | { readonly reason: string; readonly remedy?: string | undefined; readonly command?: string | undefined }
+    | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -24,6 +28,20 @@ export function listHostNotes(before: Host | undefined, host: Host): string[] {
     ...(step !== undefined && step !== before?.step ? [`${name}: ${step}`] : []),
     ...warnings.filter((warning) => !before?.warnings.includes(warning)).map((warning) => `${name}: ${warning}`),
   ];
+}
+
+/** Returns the one note for a host that cannot mount, or undefined if it can. The way that needs no administrator comes first. */
+export function explainMountObstacle(
+  { name, hasSandbox, mountObstacle }: Host,
+  isCommand: boolean,
+): string | undefined {
+  if (mountObstacle === undefined) return undefined;
+  const { reason, remedy, command } = mountObstacle;
+  const flag = isCommand ? '--host-programs' : hasSandbox && '--sandbox';
+  const offer = flag ? `; add ${flag} to let ${name} use its own programs` : '';
+  const repair = remedy ? `. To let it use yours, ${remedy}` : '';
+  const line = command ? `:\n  ${command}` : '';
+  return `${name} cannot use the programs of your machine, because ${reason}${offer}${repair}${line}`;
 }
 
 /** Returns why a host was not ready for a job that has just ended. `readyShare` is the share of the job's time that its start has taken. */
@@ -52,5 +70,5 @@ export function describeHost(host: Host): string {
     lost: `connecting again; ${explain(host)}`,
     failed: explain(host),
   };
-  return `${name}: ${[text[state], ...warnings].join('; ')}`;
+  return `${name}: ${[text[state], ...warnings, explainMountObstacle(host, true)].filter(Boolean).join('; ')}`;
 }

@@ -9,6 +9,7 @@ import {
   type OpenPart,
   describePart,
   toAttemptKey,
+  type HostReport,
 } from '@das/contracts';
 import { type JobId, type NodeId, type PartId, assertNever } from '@das/kernel';
 import type { AssignerState } from './state.js';
@@ -17,7 +18,14 @@ import type { LiveAttempt } from './tracker/tracked-node.js';
 import type { StopRequest } from './tracker/outbox.js';
 import { addSender, awaitSuccess } from './failed-items.js';
 import { addPart, addStartedPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
-import { type AdmittedHeartbeat, applyHeartbeat, applyLossReport, expireSilentNodes, setReserved } from './nodes.js';
+import {
+  type AdmittedHeartbeat,
+  applyHeartbeat,
+  applyLossReport,
+  expireSilentNodes,
+  setReserved,
+  applyHostReport,
+} from './nodes.js';
 import type { LossReport } from './tracker/failure-detector.js';
 import type { AddedItems } from './tracker/job-input.js';
 import { setDeadline } from './conditions/deadlines.js';
@@ -69,6 +77,7 @@ export type AssignerEvent =
   /** A reserved node was admitted. It need not send a heartbeat to get the parts for an earlier node of its name. */
   | { readonly kind: 'nodeReserved'; readonly node: NodeId }
   | ({ readonly kind: 'nodeLost' } & LossReport)
+  | ({ readonly kind: 'hostReported'; readonly node: NodeId } & HostReport)
   | ({ readonly kind: 'attemptsRefused' } & RefusedAttempts)
   /**
    * The store did not save the changes to these jobs, because the stored jobs differ from the jobs of this leader. So the leader must
@@ -125,6 +134,8 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
       return setReserved(state, event.node, true);
     case 'nodeLost':
       return applyLossReport(state, event, now);
+    case 'hostReported':
+      return applyHostReport(state, event.node, event, now);
     case 'attemptsRefused':
       return onAttemptsRejected(state, event, now);
     case 'jobsStale':

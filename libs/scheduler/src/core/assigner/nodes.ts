@@ -1,4 +1,4 @@
-import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toAttemptKey } from '@das/contracts';
+import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toAttemptKey, type HostReport } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { recordRemoteProgress } from './remote/take-backs.js';
 import type { AssignerState } from './state.js';
@@ -159,6 +159,13 @@ export function applyLossReport(state: AssignerState, report: LossReport, now: n
   else removeNode(state, report.node, report.reason, now);
 }
 
+/** Handles a report of the supervisor of an SSH host. It counts until the next report or heartbeat. */
+export function applyHostReport(state: AssignerState, node: NodeId, report: HostReport, now: number): void {
+  state.detector.recordHostReport(node, report);
+  if (report.state === 'died') removeNode(state, node, 'its node has ended', now);
+  reviewRestrictedJobs(state);
+}
+
 /**
  * Sets the slots of the attempts that started after the last heartbeat of a lost node, because no heartbeat reported these slots. Like the
  * executor, this function gives the free slots to the attempts in the order in which they arrived.
@@ -177,8 +184,8 @@ function assumeSlots({ live, slots }: TrackedNode): void {
  */
 function removeNode(state: AssignerState, name: NodeId, reason: string, now: number): void {
   state.stopping.confirm(name, []);
-  state.detector.recordLoss(name, reason, now);
   const node = state.nodes.get(name);
+  state.detector.recordLoss(name, reason, now, node?.isReserved);
   if (node === undefined) return;
   reviewRestrictedJobs(state);
   assumeSlots(node);

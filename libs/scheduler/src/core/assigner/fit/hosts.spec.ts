@@ -1,4 +1,4 @@
-import type { JobSpec } from '@das/contracts';
+import type { HostReport, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord } from '../../../testing/assigner.scenario.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
@@ -106,4 +106,61 @@ describe('a workspace job without a slot on its own node', () => {
     expect(run(4, { own: 0, host: null })).toEqual(run(0, { host: null }));
     expect(findFailure()?.code).toBe('WORKSPACE_UNAVAILABLE');
   });
+});
+
+const reportHost = (name: string, state: HostReport['state']): Plan =>
+  cluster.do({ kind: 'hostReported', node: parseNodeId(name), state, reason: 'it is off' });
+
+describe.each([
+  ['workspace', { workspace }, 'WORKSPACE_UNAVAILABLE'],
+  ['sandbox', {}, 'NODE_NONE_FITS'],
+])('a %s job that only two hosts may run', (_, spec, refusal) => {
+  beforeEach(() => {
+    report('own', 1);
+    submit({ hosts: { own: 0, a: null, b: null } }, spec);
+    reportHost('a', 'failed');
+  });
+
+  it('fails at once if neither could start, although the host of another job is lost', () => {
+    report('other', 1);
+    reportHost('other', 'died');
+    expect(findFailure()).toBeUndefined();
+    reportHost('b', 'failed');
+    expect(findFailure()?.message).toBe('no node can run this job: a: it is off; b: it is off');
+  });
+
+  it('fails at once if the second refuses', () => {
+    report('b', 1);
+    refuse('b', refusal);
+    expect(findFailure()?.message).toContain('b: no; a: it is off');
+  });
+
+  it('waits as long as a host starts again', () => {
+    reportHost('a', 'starting');
+    reportHost('b', 'failed');
+    cluster.wait(2 * awayMs);
+    report('own', 1);
+    expect(findFailure()).toBeUndefined();
+    expect(report('a', 1).attempts).toHaveLength(1);
+  });
+
+  it('takes the part from a host whose node has died, and waits for that host', () => {
+    report('b', 1);
+    reportHost('b', 'died');
+    expect(countOn('b')).toEqual([0]);
+    expect(findFailure()).toBeUndefined();
+  });
+});
+
+it('an SSH host is lost only after 30 s of silence, even if gossip declares it dead', () => {
+  const node = parseNodeId('host');
+  cluster.do({ kind: 'heartbeat', heartbeat: { ...createHeartbeat(node, 1, []), labels: { via: 'ssh' } } });
+  const isLostAfter = (seconds: number): boolean => {
+    for (let passed = 0; passed < seconds; passed++) cluster.wait(1_000).do({ kind: 'tick', at: cluster.now });
+    return cluster.state.detector.lost.has(node);
+  };
+  expect(isLostAfter(10)).toBe(false);
+  cluster.do({ kind: 'nodeLost', node, reason: 'it does not respond', unlessHeard: true });
+  expect(isLostAfter(20)).toBe(false);
+  expect(isLostAfter(1)).toBe(true);
 });

@@ -11,6 +11,7 @@ import {
   listNewOptions,
   nameItem,
   shortenList,
+  type HostReport,
 } from '@das/contracts';
 import { type NodeId, markSender, toOneLine } from '@das/kernel';
 import { awayMs } from '../config.js';
@@ -45,6 +46,12 @@ export const describeStrikes = ({ message, hint }: Failure): Failure => ({
   ...(hint && { hint }),
 });
 
+export const describeFailedStart = ({ reason = 'it could not start' }: HostReport): Failure => ({
+  code: 'NODE_NONE_FITS',
+  message: reason,
+  hint: 'das status shows the next step for each host',
+});
+
 export const lacksFiles = (fit: Fit): boolean => isHeld(fit) && fit.cause === 'files';
 
 export const describeMissingFiles = (job: TrackedJob): string =>
@@ -62,6 +69,8 @@ export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after
   if (cause === 'files') return [...job.fits.limited.values()].some(lacksFiles) ? undefined : describeMissingFiles(job);
   // Only the absent client would read a note.
   if (cause === 'client') return undefined;
+  // The node statistics give a host without a sandbox its note.
+  if (reason.code === 'NODE_NONE_FITS' && namesHosts(job)) return undefined;
   if (cause !== 'returns')
     return isHeld(before) ? undefined : markSender(node, `cannot run this job: ${reason.message}`);
   const isThird = returns === returnsMax && before.kind === 'paused';
@@ -122,7 +131,7 @@ export function describeFailure(state: AssignerState, job: TrackedJob, { kind, r
 }
 
 /** The nodes that have left come first, because their remedy helps most. */
-function describeMissingWorkspace({ record }: TrackedJob, refusals: readonly Refusal[]): Failure {
+function describeMissingWorkspace(job: TrackedJob, refusals: readonly Refusal[]): Failure {
   const left = refusals.filter(({ kind }) => kind === 'left');
   const groups = new Map<string, NodeId[]>();
   for (const { node, kind, reason } of new Set([...left, ...refusals])) {
@@ -130,8 +139,9 @@ function describeMissingWorkspace({ record }: TrackedJob, refusals: readonly Ref
     groups.set(text, [...(groups.get(text) ?? []), node]);
   }
   const reasons = shortenList([...groups].map(([text, nodes]) => `${formatList(nodes)}${text}`));
-  const advisor = left.find(({ reason }) => reason.hint);
-  const trust = record.spec.workspace?.isUntrusted === true ? '; das login --trust lets them use your files' : '';
+  // Only a host knows whether a sandbox would work there.
+  const advisor = [...left, ...(namesHosts(job) ? refusals : [])].find(({ reason }) => reason.hint);
+  const trust = job.record.spec.workspace?.isUntrusted === true ? '; das login --trust lets them use your files' : '';
   return {
     code: 'WORKSPACE_UNAVAILABLE',
     message: `no node can run items in your environment: ${reasons.join('; ')}`,

@@ -1,11 +1,11 @@
-import { getMode, isPermitted, listWantedHosts, namesNodes, toLabelledNode } from '@das/contracts';
+import { getMode, isPermitted, listWantedHosts, namesNodes, toLabelledNode, isWithheld } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { awayMs } from '../config.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isProbing, isRestricted, isSelective, isSuitable, listOwnNodes, takesWork } from './admission.js';
 import type { Refusal, Verdict } from '../tracker/job-fits.js';
-import { describeFailure, describeWaitNote } from './sentences.js';
+import { describeFailedStart, describeFailure, describeWaitNote } from './sentences.js';
 import { isExcluded, isHeld, toStoredFit } from '../tracker/fit-transitions.js';
 import type { Note } from '../tracker/outbox.js';
 
@@ -58,11 +58,27 @@ function decideVerdict(state: AssignerState, job: TrackedJob, now: number): Verd
   // Most nodes never get the environment of a submitter. So a workspace job waits for certain nodes without a limit, or fails at once.
   const awaited = isLocal ? findAwaited(state, job, now) : undefined;
   if (awaited !== undefined) return { away: [], ...awaited, refusals };
+  refusals.push(...listFailedHosts(state, job, now));
   const forHosts = awaitHosts(state, job, refusals, now);
   if (forHosts !== undefined) return forHosts;
   if (refusals.some(({ kind }) => kind !== 'refusing')) return { kind: 'failWorkspace', refusals, away: [] };
   if (isDrained || (refusals.length === 0 && !isSelective(job))) return undefined;
   return now < state.detector.graceUntil ? fits.verdict : limitWait(state, job, refusals, now);
+}
+
+const hasRefused = (refusals: readonly Refusal[], name: NodeId): boolean => refusals.some(({ node }) => node === name);
+
+function listAbsentHosts(state: AssignerState, { record, fits }: TrackedJob, now: number): NodeId[] {
+  const wanted = listWantedHosts(record.spec.options) as NodeId[];
+  return wanted.filter((node) => isDown(state, node, now) && !isExcluded(fits.get(node)));
+}
+
+/** A host whose node could not start counts as refusing. */
+function listFailedHosts(state: AssignerState, job: TrackedJob, now: number): Refusal[] {
+  return listAbsentHosts(state, job, now).flatMap((node): Refusal[] => {
+    const report = state.detector.hostReports.get(node);
+    return report?.state === 'failed' ? [{ node, kind: 'refusing', reason: describeFailedStart(report) }] : [];
+  });
 }
 
 /** The hosts of a job usually connect after its submission, and one after the other. So the refusal of the first must not end the job. */
@@ -72,9 +88,10 @@ function awaitHosts(
   refusals: readonly Refusal[],
   now: number,
 ): Verdict | undefined {
-  const wanted = listWantedHosts(job.record.spec.options) as NodeId[];
-  const away = wanted.filter((node) => isDown(state, node, now) && !isExcluded(job.fits.get(node)));
-  const since = job.fits.verdict?.since ?? now;
+  const away = listAbsentHosts(state, job, now).filter((node) => !hasRefused(refusals, node));
+  // The supervisor has its own limits for a start, and reports its failure.
+  const isStarting = away.some((node) => state.detector.hostReports.get(node)?.state === 'starting');
+  const since = isStarting ? now : (job.fits.verdict?.since ?? now);
   const until = since + awayMs;
   return away.length > 0 && now < until ? { kind: 'awaitHosts', refusals, away, since, until } : undefined;
 }
@@ -106,7 +123,11 @@ function findAwaited(state: AssignerState, job: TrackedJob, now: number) {
  */
 function limitWait(state: AssignerState, job: TrackedJob, refusals: readonly Refusal[], now: number): Verdict {
   const { fits, record } = job;
-  const lost = [...state.detector.lost].filter(([node, { at }]) => now - at < awayMs && !isExcluded(fits.get(node)));
+  const lost = [...state.detector.lost]
+    .filter(([node, { at }]) => now - at < awayMs && !isExcluded(fits.get(node)))
+    .filter(
+      ([name, { isReserved }]) => !hasRefused(refusals, name) && !isWithheld(record.spec.options, { name, isReserved }),
+    );
   const since = refusals.length === 0 ? (fits.verdict?.since ?? now) : undefined;
   const requestedAt = namesNodes(record.spec.options.placement) ? -Infinity : state.nodeRequests.heardAt;
   const starts =

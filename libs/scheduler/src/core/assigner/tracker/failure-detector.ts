@@ -1,4 +1,4 @@
-import { limits, sshLabel } from '@das/contracts';
+import { limits, sshLabel, type HostReport } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 import type { NodeTable } from './node-table.js';
 import type { TrackedNode } from './tracked-node.js';
@@ -9,6 +9,12 @@ export interface LossReport {
   readonly reason: string;
   /** True if the report may be wrong or outdated. For example, gossip can declare a busy node dead. */
   readonly unlessHeard?: boolean;
+}
+
+interface Loss {
+  readonly reason: string;
+  readonly at: number;
+  readonly isReserved: boolean | undefined;
 }
 
 /** A heartbeat outweighs a report of gossip for this time (ms). The next heartbeat is due after one second. */
@@ -40,9 +46,12 @@ export function isContradicted(nodes: NodeTable, { node, unlessHeard }: LossRepo
 
 /** Decides which nodes are lost. Missing heartbeats count only if this leader could have received them. */
 export class FailureDetector {
-  readonly #lost = new Map<NodeId, { readonly reason: string; readonly at: number }>();
+  readonly #lost = new Map<NodeId, Loss>();
   /** Lost nodes that have not sent a heartbeat since their loss. An attempt on such a node ends as soon as it is loaded. */
-  readonly lost: ReadonlyMap<NodeId, { readonly reason: string; readonly at: number }> = this.#lost;
+  readonly lost: ReadonlyMap<NodeId, Loss> = this.#lost;
+  readonly #hostReports = new Map<NodeId, HostReport>();
+  /** The latest report about each SSH host that has sent no heartbeat since. */
+  readonly hostReports: ReadonlyMap<NodeId, HostReport> = this.#hostReports;
   connected = true;
   /** No node is considered lost before this time. Set after an election, a reconnect or a pause of this process. */
   graceUntil: number;
@@ -73,13 +82,18 @@ export class FailureDetector {
   }
 
   /** Records why and when a node was lost. After several reports, the time of the first one counts. */
-  recordLoss(node: NodeId, reason: string, now: number): void {
+  recordLoss(node: NodeId, reason: string, now: number, isReserved = this.#lost.get(node)?.isReserved): void {
     const at = this.#lost.get(node)?.at ?? now;
     this.#lost.delete(node);
-    deleteOldest(this.#lost.set(node, { reason, at }), limits.nodesMax);
+    deleteOldest(this.#lost.set(node, { reason, at, isReserved }), limits.nodesMax);
+  }
+
+  recordHostReport(node: NodeId, report: HostReport): void {
+    deleteOldest(this.#hostReports.set(node, report), limits.nodesMax);
   }
 
   recordHeartbeat(node: NodeId): void {
+    this.#hostReports.delete(node);
     this.#lost.delete(node);
   }
 

@@ -3,7 +3,7 @@ import type { NodeId } from '@das/kernel';
 import { RemoteScores } from './remote-scores.js';
 import { type Fit, toStoredFit, untried } from './fit-transitions.js';
 
-export type Refusal = { readonly node: NodeId } & Extract<Fit, { reason: unknown }>;
+export type Refusal = { readonly node: NodeId } & Pick<Extract<Fit, { reason: unknown }>, 'kind' | 'reason'>;
 
 /** What happens to a job that no available node can run. */
 export interface Verdict {

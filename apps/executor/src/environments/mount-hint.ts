@@ -1,0 +1,17 @@
+import type { JobSpec } from '@das/contracts';
+
+/** The properties of a node that decide what it can offer instead of a mount. */
+export interface NodeTraits {
+  readonly isSshHost: boolean;
+  readonly hasSandbox: boolean;
+}
+
+/** Returns the next step for a job that this node cannot mount. An SSH host has no `das` that a person could run. */
+export function suggestWithoutMount(
+  { language }: Pick<JobSpec, 'language'>,
+  { isSshHost, hasSandbox }: NodeTraits,
+): string {
+  if (isSshHost && language === 'command') return 'Add --host-programs to let it use its own programs';
+  const repair = isSshHost ? 'Run das status to see how to repair it' : 'Run das doctor there';
+  return hasSandbox ? `${repair}, or use --sandbox` : repair;
+}
