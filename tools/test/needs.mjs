@@ -82,6 +82,8 @@ export const table = {
   mosquitto: { programs: ['mosquitto', 'mosquitto_sub'], apt: ['mosquitto', 'mosquitto-clients'] },
   chromium: { programs: ['chromium'], apt: ['chromium'] },
   parallel: { paths: ['/usr/bin/env_parallel'], apt: ['parallel'] },
+  rsync: { programs: ['rsync'], apt: ['rsync'] },
+  docker: { programs: ['docker', 'dockerd'], apt: ['docker.io'] },
   serf: { programs: ['serf'], apt: ['serf'] },
   memberlist: {
     programs: ['go'],

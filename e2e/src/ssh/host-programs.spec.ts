@@ -1,9 +1,8 @@
 // @tier ci
 import { needs } from '@das/testing/run';
-import { type Step, listSteps, readPage } from '../pages/page.js';
 import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';
-import { installPrograms, removeFuse } from './plain-hosts.js';
+import { expectSerialVideos, installPrograms, removeFuse } from './plain-hosts.js';
 import { SshSite } from './site.js';
 
 needs('ffmpeg', 'python');
@@ -16,21 +15,11 @@ describe('a host without /dev/fuse', () => {
     installPrograms(`/proc/${site.getServer('lab1').pid}/root`, 'ffmpeg');
   });
 
-  it('converts the videos of the README like a serial loop, also in a second run', async () => {
-    const { laptop } = site;
-    const [{ command }] = listSteps(readPage('README.md', 'A second machine')) as [Step];
-    const expected = await laptop.run(`mkdir videos; cd videos
-      for n in 1 2; do ffmpeg -v error -f lavfi -i testsrc=d=0.$n:s=64x64 -c:v mjpeg $n.mov; done
-      cp -r . ../serial; cd ../serial
-      for n in 1 2; do ffmpeg -v error -i $n.mov $n.mp4; done; sha256sum *`);
-
-    for (const before of [':', 'echo old >1.mp4']) {
-      const ended = await laptop.shell(`cd videos; ${before}; ${command.replace('das run -S lab1', onHost)}`);
-
-      expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining('uses its own programs') });
-      expect(await laptop.run('cd videos; sha256sum *')).toBe(expected);
-    }
-  }, 300_000);
+  it(
+    'converts the videos of the README like a serial loop, also in a second run',
+    () => expectSerialVideos(site.laptop, 'lab1'),
+    300_000,
+  );
 
   it('runs a script as its user, with its own paths and the other variables', async () => {
     const line = `mkdir script; cd script; echo 'echo $HOME $(id -un) $SCALE; echo $1 >$OUT/new' >run.sh

@@ -1,5 +1,6 @@
 // Turns the servers of a site into hosts that cannot mount, and that have their own programs.
 import { execFileSync } from 'node:child_process';
+import { type Step, listSteps, readPage } from '../pages/page.js';
 import type { Machine } from './machine.js';
 
 /** Gives a server the devices of a container. */
@@ -29,4 +30,19 @@ export function installPrograms(root: string, ...names: readonly string[]): void
       chmod -R a+rx "$0/opt/own" "$0/usr/local/bin"
     done`;
   execFileSync('sh', ['-ec', script, root, ...names]);
+}
+
+/** Runs the README's line for videos twice on one host, with its own ffmpeg, and compares the files with those of a serial loop. */
+export async function expectSerialVideos(laptop: Machine, host: string): Promise<void> {
+  const [{ command }] = listSteps(readPage('README.md', 'A second machine')) as [Step];
+  const line = command.replace('-S lab1', `--host-programs -S 0/:,1/${host}`);
+  const expected = await laptop.run(`mkdir videos; cd videos
+    for n in 1 2; do ffmpeg -v error -f lavfi -i testsrc=d=0.$n:s=64x64 -c:v mjpeg $n.mov; done
+    cp -r . ../serial; cd ../serial
+    for n in 1 2; do ffmpeg -v error -i $n.mov $n.mp4; done; sha256sum *`);
+  for (const before of [':', 'echo old >1.mp4']) {
+    const ended = await laptop.shell(`cd videos; ${before}; ${line}`);
+    expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining('uses its own programs') });
+    expect(await laptop.run('cd videos; sha256sum *')).toBe(expected);
+  }
 }
