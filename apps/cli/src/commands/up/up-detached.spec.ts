@@ -66,7 +66,7 @@ describe('a start in the background', () => {
   });
 
   it('is stopped after a timeout', async () => {
-    expect(await start(120_000)).toBe('late');
+    expect(await start(660_000)).toBe('late');
     expect(child.exitCode).toBe(0);
     expect(messages).toEqual(['stopping …']);
   });
