@@ -22,3 +22,7 @@ it.each(['device', 'namespaces', 'mount', 'proc'] as const)('names the chart if 
   const { remedy } = explainFailure({ step, code: 'EPERM', message: 'denied' }, ubuntu, ada, true);
   expect(remedy).toMatch(/^set the value worker.copies.device of the Helm chart/);
 });
+
+it('gives root a command without sudo', () => {
+  expect(explain('namespaces', { 'user.max_user_namespaces': '0' }, { ...ada, uid: 0 })).toMatch(/^run: sysctl /);
+});

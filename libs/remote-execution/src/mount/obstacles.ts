@@ -51,7 +51,10 @@ export function explainFailure(
   isPod = false,
 ): MountObstacle {
   const obstacle = explainOnMachine(failure, kernel, user);
-  return isPod && failure.step !== 'connections' ? { reason: obstacle.reason, remedy: podRemedy } : obstacle;
+  if (isPod && failure.step !== 'connections') return { reason: obstacle.reason, remedy: podRemedy };
+  // A machine on which people work as root often has no sudo.
+  const { command } = obstacle;
+  return command && user.uid === 0 ? { ...obstacle, command: command.replace(/^sudo /, '') } : obstacle;
 }
 
 function explainOnMachine(
