@@ -324,6 +324,7 @@ describe('probeMount', () => {
       { mode: 0o755 },
     );
     const found = await probeMount(path);
-    expect([found?.reason, found?.command ?? found?.remedy]).toEqual([reason, expect.stringContaining(remedy)]);
+    expect(found?.reason).toBe(reason);
+    expect(found?.command ?? found?.remedy).toContain(remedy);
   });
 });

@@ -1,13 +1,5 @@
 import { machine } from 'node:os';
-import {
-  type Clock,
-  DasError,
-  getErrorMessage,
-  withTimeout,
-  type Cancel,
-  slowStartMs,
-  startLimitMs,
-} from '@das/kernel';
+import { type Clock, DasError, getErrorMessage, withTimeout, type Cancel, startLimitMs } from '@das/kernel';
 import { type Env, sleep, unlessAborted } from '@das/platform/basics';
 import type { Master } from '../control-socket.js';
 import {
@@ -33,6 +25,8 @@ import type { Uploads } from './uploads.js';
 const nodeMs = { start: startLimitMs + 30_000, stop: 20_000 };
 /** ssh prints its reason after it has closed the link (ms). */
 const reasonMs = 500;
+/** Time after which a step gets a note (ms). ssh gives up on an unreachable host before, so that one gets no second note. */
+const slowStepMs = 40_000;
 
 export interface LinkOptions extends Omit<LinkHandlers, 'onReport'> {
   readonly record: HostRecord;
@@ -131,7 +125,7 @@ export class HostLink {
     this.#cancelNote?.();
     onState(shown);
     const step = describeSlowStep(shown);
-    if (step !== undefined) this.#cancelNote = clock.callAfter(slowStartMs, () => onState({ ...shown, step }));
+    if (step !== undefined) this.#cancelNote = clock.callAfter(slowStepMs, () => onState({ ...shown, step }));
   }
 
   async #serve({ ssh, dialogue }: Login, known: MountObstacle | undefined): Promise<Obstacle> {

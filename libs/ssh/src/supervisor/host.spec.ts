@@ -86,11 +86,11 @@ describe('a host', () => {
     expect(reports).toEqual(['starting', 'failed']);
   });
 
-  it('says after 30 s what its start waits for', async () => {
+  it('says after 40 s what its start waits for', async () => {
     const { host, clock, logins } = start(createRecord({}), new Obstacle('network', 'unused'));
     logins.open = () => new Promise(() => undefined);
     await host.connect(named, { env: {}, cwd: '/' });
-    clock.advance(30_000);
+    clock.advance(40_000);
     expect(host.view).toMatchObject({ state: 'connecting', step: 'still waiting for the login and its shell' });
   });
 
