@@ -14,6 +14,11 @@
 
   check_node() { node -e "const [a, b] = process.versions.node.split('.'); process.exit(a * 1000 + +b < $NODE_JS_MIN ? 1 : 0)"; }
   check_python() { python3 -I -S -c 'import ctypes, sys; sys.exit(sys.version_info < (3, 9))'; }
+  # Only the node can try a mount, but a short first job ends before that. With our launcher for AppArmor, unshare shows nothing.
+  seems_unable_to_mount() {
+    [ -w /dev/fuse ] || return 0
+    [ ! -d /usr/local/libexec/das-node ] && command -v unshare && ! unshare -m true && ! unshare -Urm true
+  }
 
   # The ID of a process can be reused, so its folder must confirm it.
   is_running() { [ "/proc/$pid/cwd" -ef "$own/run" ]; }
@@ -150,6 +155,7 @@ END
   check_node </dev/null >/dev/null 2>&1 && has=$has,node
   check_python </dev/null >/dev/null 2>&1 && has=$has,python
   [ -z "$SLURM_JOB_ID" ] && command -v sbatch >/dev/null && has=$has,sbatch
+  seems_unable_to_mount </dev/null >/dev/null 2>&1 && has=$has,nomount
   say "hello $(uname -m) -$has $(getconf GNU_LIBC_VERSION 2>/dev/null)"
 
   while read -r verb name size digest; do

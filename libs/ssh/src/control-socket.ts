@@ -19,6 +19,7 @@ const hostViewSchema = z.object({
   step: z.string().optional().describe('a slow step of the preparation'),
   obstacle: z.object({ cause: z.string(), hint: z.string().optional() }).optional(),
   slots: z.int().optional(),
+  mayLackMount: z.boolean().optional(),
   ...offerFields,
   warnings: z.array(z.string()),
 });

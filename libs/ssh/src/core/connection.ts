@@ -26,6 +26,8 @@ interface Offer {
 export interface LinkState extends Offer {
   readonly state: HostState;
   readonly step?: string | undefined;
+  /** The guess before the node has tried a mount. */
+  readonly mayLackMount?: boolean | undefined;
   readonly obstacle?: Obstacle | undefined;
 }
 
@@ -53,7 +55,10 @@ export interface Connection {
 
 export type ConnectionEvent =
   | { readonly kind: 'loggedIn' }
-  | { readonly kind: 'progressed'; readonly state: 'preparing' | 'starting'; readonly step?: string | undefined }
+  | ({ readonly kind: 'progressed'; readonly state: 'preparing' | 'starting' } & Pick<
+      LinkState,
+      'step' | 'mayLackMount'
+    >)
   | { readonly kind: 'ready'; readonly offer: Offer }
   | { readonly kind: 'ended'; readonly obstacle: Obstacle };
 
@@ -76,7 +81,12 @@ export function stepConnection(connection: Connection, event: ConnectionEvent, n
   const { outage } = connection;
   return {
     connection,
-    shown: { state: outage ? 'lost' : event.state, step: event.step, obstacle: outage },
+    shown: {
+      state: outage ? 'lost' : event.state,
+      step: event.step,
+      mayLackMount: event.mayLackMount,
+      obstacle: outage,
+    },
   };
 }
 

@@ -5,7 +5,8 @@ const plan = (hello: string, slots?: number) => planPreparation(hello, { ...pars
 
 describe('a host', () => {
   it('gets only the programs that it lacks', () => {
-    expect(plan('x86_64 - glibc 2.28')).toEqual({ uploads: ['node', 'python'] });
+    expect(plan('x86_64 - glibc 2.28')).toEqual({ uploads: ['node', 'python'], mayLackMount: false });
+    expect(plan('x86_64 -,nomount glibc 2.28').mayLackMount).toBe(true);
     expect(plan('x86_64 -,python glibc 2.41').uploads).toEqual(['node']);
   });
 

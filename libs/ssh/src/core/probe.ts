@@ -12,6 +12,8 @@ const glibcMinorMin = 28;
 export interface Preparation {
   readonly uploads: readonly Runtime[];
   readonly mountObstacle: MountObstacle | undefined;
+  /** A guess, which only changes a note. */
+  readonly mayLackMount: boolean;
 }
 
 /**
@@ -40,5 +42,6 @@ export function planPreparation(hello: string, { login, slots }: Target, ownArch
   if (uploads.length > 0 && !isAlike) throw refuse(difference);
   if (uploads.length > 0 && !(Number(/^2\.(\d+)/.exec(glibc)?.[1]) >= glibcMinorMin))
     throw refuse(`an upload needs glibc 2.${glibcMinorMin}, but it has ${glibc || 'another C library'}`);
-  return { uploads, mountObstacle: isAlike ? undefined : { reason: difference } };
+  const mayLackMount = !isAlike || has.includes('nomount');
+  return { uploads, mayLackMount, mountObstacle: isAlike ? undefined : { reason: difference } };
 }

@@ -90,7 +90,8 @@ export class HostLink {
       this.#apply({ kind: 'loggedIn' });
       await this.options.onLogin();
       const plan = planPreparation(login.hello, { ...parseLogin(record.login, 'HOST'), slots }, machine());
-      const onStep = (step?: string): void => void this.#apply({ kind: 'progressed', state: 'preparing', step });
+      const progress = { kind: 'progressed', mayLackMount: plan.mayLackMount } as const;
+      const onStep = (step?: string): void => void this.#apply({ ...progress, state: 'preparing', step });
       onStep();
       const idleMs = Number(env['DAS_SSH_IDLE_MS']) || waitForLinkMs.idle;
       const delivery = { dialogue: login.dialogue, uploads, env, onStep };
@@ -98,7 +99,7 @@ export class HostLink {
       // A download or an archive may serve other hosts, so it continues.
       const folder = await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
       this.master = login.master && { ...login.master, folder };
-      this.#apply({ kind: 'progressed', state: 'starting' });
+      this.#apply({ ...progress, state: 'starting' });
       return await this.#serve(login, plan.mountObstacle);
     } catch (thrown) {
       // The person may choose another folder next, or never use this host again.

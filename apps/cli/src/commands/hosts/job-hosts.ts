@@ -55,6 +55,8 @@ export interface WantedHosts {
 
 /** The hosts of one job. While it is open, the person gets their prompts and their notes. */
 export class JobHosts {
+  #needsMount = false;
+
   private constructor(
     private readonly context: Context,
     private readonly link: HostClient,
@@ -99,6 +101,7 @@ export class JobHosts {
   /** From now on, prints a note for each host that cannot mount the files of the job, even if it gets no part. */
   async explainMounts(job: JobView): Promise<void> {
     const printNotes = await openMountNotes(this.context, job.workspace);
+    this.#needsMount = printNotes !== undefined;
     // This wait sees each change of a host, and ends with the link.
     if (printNotes) void succeeds(this.link.waitFor(({ hosts = [] }) => printNotes(job, hosts)));
   }
@@ -134,7 +137,7 @@ export class JobHosts {
   /** Returns the hosts that were not ready for a job, with the reason. Must be called when the job ends. */
   listLateHosts({ wallMs = Infinity }: JobView): [name: string, reason: string][] {
     return (this.link.hosts ?? []).flatMap((host) => {
-      const reason = explainLateHost(host, (this.readyAfterMs.get(host.name) ?? 0) / wallMs);
+      const reason = explainLateHost(host, (this.readyAfterMs.get(host.name) ?? 0) / wallMs, this.#needsMount);
       return reason === undefined ? [] : [[host.name, reason]];
     });
   }

@@ -8,6 +8,7 @@ interface Host {
   readonly step?: string | undefined;
   readonly obstacle?: { readonly cause: string; readonly hint?: string | undefined } | undefined;
   readonly slots?: number | undefined;
+  readonly mayLackMount?: boolean | undefined;
   readonly hasSandbox?: boolean | undefined;
   readonly mountObstacle?:
     | { readonly reason: string; readonly remedy?: string | undefined; readonly command?: string | undefined }
@@ -45,8 +46,13 @@ export function explainMountObstacle(
 }
 
 /** Returns why a host was not ready for a job that has just ended. `readyShare` is the share of the job's time that its start has taken. */
-export function explainLateHost({ state, obstacle }: Host, readyShare: number): string | undefined {
-  const next = 'the next job need not wait for that';
+export function explainLateHost(host: Host, readyShare: number, needsMount = true): string | undefined {
+  const { state, obstacle, mayLackMount, mountObstacle } = host;
+  if (needsMount && mountObstacle !== undefined) return undefined;
+  const next =
+    needsMount && mayLackMount === true
+      ? 'it seems unable to use your programs, so add --host-programs to a command, or --sandbox to a script'
+      : 'the next job need not wait for that';
   return {
     off: 'there was no connection',
     connecting: 'the job ended during the login; das status shows its outcome',
