@@ -295,6 +295,7 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   detector.setConnected(before.detector.connected, now);
   for (const [node, { reason, at, isReserved }] of before.detector.lost)
     detector.recordLoss(node, reason, at, isReserved);
+  for (const [node, report] of before.detector.hostReports) detector.recordHostReport(node, report);
   for (const event of queue) {
     if (event.kind === 'connection') detector.setConnected(event.up, now);
     else if (event.kind === 'nodeLost' && !isContradicted(before.nodes, event, now))
