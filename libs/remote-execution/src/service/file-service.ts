@@ -13,6 +13,7 @@ import { AttributeReader } from './attribute-reader.js';
 import { describeJob } from './describe-job.js';
 import { readFolderNames } from './folder-names.js';
 import type { InputLister } from './inputs/input-lister.js';
+import type { InputContext } from './inputs/input-set.js';
 import type { CommandRenderer } from './inputs/item-words.js';
 import { openOwnDisk } from './inputs/own-disk.js';
 import { Inspector } from './inspector.js';
@@ -70,7 +71,7 @@ export class FileService {
   readonly #attempts: LiveAttempts;
   readonly #writer: Writer;
   readonly #clock: Clock;
-  readonly #snapshots = new Snapshots();
+  readonly #reading: InputContext;
   #inputs: InputLister | undefined;
   #hasBegun = false;
 
@@ -89,7 +90,8 @@ export class FileService {
     const names = { granted: manifest.grants.variables, named: listNamedVariables(manifest) };
     const transfer = manifest.transfer && classifyVariables(variables, names, openOwnDisk(this.#inspector));
     this.#settings = { ...describeJob(manifest, salt, rules.places, variables), ...(transfer && { transfer }) };
-    this.#reader = new Reader(this.#inspector, new ReadLog(rules), this.#snapshots);
+    this.#reading = { inspector: this.#inspector, log: new ReadLog(rules), snapshots: new Snapshots() };
+    this.#reader = new Reader(this.#inspector, this.#reading.log, this.#reading.snapshots);
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
     this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants);
@@ -130,7 +132,7 @@ export class FileService {
       case 'begin':
         return this.#begin(node, attempt, request);
       case 'inputs':
-        return this.#listInputs(request);
+        return this.#listInputs(request, node);
       case 'stat':
         return this.#reader.stat(request);
       case 'list':
@@ -168,13 +170,13 @@ export class FileService {
     return { answer: 'begin', revision, mustRecover, ...guessed, plainFolders: await plain, now: this.#clock.now() };
   }
 
-  async #listInputs(request: Request<'inputs'>): Promise<FileReply> {
+  async #listInputs(request: Request<'inputs'>, node: string): Promise<FileReply> {
     const { manifest, options } = this;
     if (manifest.transfer === undefined || options.openRenderer === undefined)
       throw new RefusalError({ kind: 'unsupported', detail: 'may not use the programs of a host' });
     const { InputLister } = await import('./inputs/input-lister.js');
-    this.#inputs ??= new InputLister(this.#inspector, this.#snapshots, manifest, this.#settings.variables);
-    return this.#inputs.list(request, await options.openRenderer(request.areFiles));
+    this.#inputs ??= new InputLister(this.#reading, manifest, this.#settings.variables);
+    return this.#inputs.list(request, node, await options.openRenderer(request.areFiles));
   }
 
   async #return(node: string, attempt: JobAttempt, request: Request<'recover' | 'stage' | 'end'>): Promise<FileReply> {

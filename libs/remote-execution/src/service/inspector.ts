@@ -137,7 +137,8 @@ export class Inspector {
   }
 }
 
-function hasRight(address: Buffer, right: number): boolean {
+/** Asks the kernel whether this process has a right, such as `W_OK`. */
+export function hasRight(address: Buffer, right: number): boolean {
   try {
     accessSync(address, right);
     return true;

@@ -10,7 +10,7 @@ HANDLER = """() { printf %s "$1" >|"$DAS_WORKER_FOLDER/missing-$PARALLEL_JOBSLOT
 printf '%s: %s: command not found\\n' "$0" "$1" >&2; return 127; }"""
 # The messages of the shells, of the programs that start others, and of the dynamic loader.
 MESSAGES = rb"""(?mx) ^(?:
-      (?: [^:\n]+:\ (?:line\ )?\d+ | \S*sh ):\ (?:exec:\ |eval:\ )?([^:\n]+):\ (?:
+      (?: [^:\n]+:\ (?:line\ )?\d+ | (?:\S*/)?(?:ba|da|a|k)?sh ):\ (?:exec:\ |eval:\ )?([^:\n]+):\ (?:
         (?:command\ )?not\ found | cannot\ execute.* | .*bad\ interpreter.* | Exec\ format\ error )
     | [^:\n]+:\ line\ \d+:\ (/\S*bin/[^:\n]+):\ No\ such\ file\ or\ directory
     | [^:\n]+:\d+:\ command\ not\ found:\ (.+)

@@ -30,6 +30,11 @@ it.each<[string, TransferJob?, string[]?]>([
   ['cat "$IN"/{} ${IN}/x', { setup: 'mkdir in; cp *.txt in; echo 1 >in/x', variables: { IN: 'in' } }],
   ['f {}', { setup: 'echo 1 >ref', variables: { 'BASH_FUNC_f%%': '() { cat ref $1\n}' } }],
   ['sed /x/d {} 2>/dev/null | /usr/bin/awk /t/ | tr / _; echo http://example.org/a'],
+  ['f={}; test -e out/$f || echo missing $f', { setup: 'mkdir out; touch out/a.txt' }],
+  ['echo $FILES {}', { variables: { FILES: '*.txt' } }, ['x']],
+  ['ls -1 | grep {}', {}, ['txt']],
+  ['grep -rl {} | sort', {}, ['ject']],
+  ['./run {}', { setup: `echo 1 >'[1]_en'; ${script('cat "$1"_en')}`, inputs: ['{}_*'] }, ['[1]']],
   ['ls {} | wc -l', { setup: 'mkdir d; cd d; touch $(seq 600)' }, ['d']],
 ])('gives the output and the files of a serial loop, also in a second run: %s', async (...row) => {
   const [command, job, items = ['a.txt', 'b.txt']] = row;
@@ -60,9 +65,19 @@ it.each<[string, string, string?]>([
   ['./run {}', 'writes ~/new, which other machines may not change', script('echo 1 >../new')],
   ['./run {}', 'which only your machine may change', script('mkdir .git; echo 1 >.git/config')],
   ['cat {} big', 'names big (8', 'truncate -s 8T big'],
-  ...['~/x', '$HOME/x', '--out=/tmp/x', '/tmp/$$', '/var/tmp/*', '/dev/shm/x', 'http://localhost:80/'].map(
-    (word): [string, string] => [`: {} ${word}`, 'would mean something else there'],
-  ),
+  ...[
+    '~/new/x',
+    '~bob/x',
+    '${HOME%/}/x',
+    '; cd',
+    '<<E\nopen("/tmp/x")\nE\n',
+    '$HOME/x',
+    '--out=/tmp/x',
+    '/tmp/$$',
+    '/var/tmp/*',
+    '/dev/shm/x',
+    'http://localhost:80/',
+  ].map((word): [string, string] => [`: {} ${word}`, 'would mean something else there']),
 ])('falls back, and changes nothing: %s: %s', async (...[command, reason, setup = '']) => {
   const host = await createTransferHost(command, { setup });
   const list = (): string => host.shell('find . -type f -printf "%p %s %C@\n"');

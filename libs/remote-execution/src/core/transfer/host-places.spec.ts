@@ -8,15 +8,16 @@ import {
   namesLoopback,
 } from './host-places.js';
 
-const paths = ['/', '/dev', '/dev/shm', '/home/ann', '/opt/project', '/tmp', '/usr/bin'];
+const paths = ['/', '/dev', '/dev/shm', '/home', '/home/ann', '/opt/project', '/tmp', '/usr/bin'];
 const disk: OwnDisk = {
   exists: (path) => paths.includes(path),
+  isWritable: (path) => path === '/home/ann',
   findZone: (path) => (/^\/usr|venv/.test(path) ? 'software' : 'work'),
 };
 
 it('keeps the places of the submitter apart from those of the host', () => {
-  const own = ['/tmp', '/tmp/new', '/home/ann/x', '/dev/shm/x', '/opt/project/x'];
-  const others = ['/', '/error', '/data/db/nt', '/usr/bin/env', '/dev/null'];
+  const own = ['/tmp', '/tmp/new', '/home/ann/new/x', '/dev/shm/x', '/opt/project/x'];
+  const others = ['/', '/error', '/home/bob/db', '/data/db/nt', '/usr/bin/env', '/dev/null'];
   expect([...own, ...others].filter((path) => isOwnPath(path, disk))).toEqual(own);
 });
 
@@ -26,12 +27,23 @@ it('finds the names of the own machine', () => {
 });
 
 it('gives a host its own paths, and never an empty variable for a folder of data', () => {
-  const sent = { SCALE: '2', CFLAGS: '-O2 -I/usr/bin', DB: '/data/db/nt', CC: '/usr/bin/cc', LD_PRELOAD: 'granted' };
-  const dropped = { PATH: '/x', LD_LIBRARY_PATH: 'lib', VIRTUAL_ENV: '/home/ann/venv', PERL5LIB: 'a:/home/ann/b' };
-  const variables = { ...sent, ...dropped, OUT: '/home/ann/out' };
-  const transfer = classifyVariables(variables, { granted: ['LD_PRELOAD'], named: new Set(['CC', 'PATH']) }, disk);
+  const sent = {
+    USER: 'ann',
+    SCALE: '2',
+    CFLAGS: '-O2 -I/usr/bin',
+    DB: '/data/db/nt',
+    CC: '/usr/bin/cc',
+    LD_PRELOAD: 'granted',
+  };
+  const dropped = { PATH: '/x', LD_LIBRARY_PATH: 'lib', VIRTUAL_ENV: '/home/ann/venv', LOGNAME: 'ann' };
+  const variables = { ...sent, ...dropped, OUT: '/home/ann/.out', LIBS: 'a:/usr/bin:/tmp' };
+  const transfer = classifyVariables(
+    variables,
+    { granted: ['LD_PRELOAD'], named: new Set(['USER', 'CC', 'PATH']) },
+    disk,
+  );
   const settings = { variables, transfer } as unknown as RemoteSettings;
   const login = { PATH: '/host', CUDA_HOME: '/cuda' };
   expect(combineWithLogin(settings, { ...login, SCALE: '1' })).toEqual({ ...sent, ...login });
-  expect(moveVariables(settings, '/root')).toEqual({ OUT: '/root/home/ann/out' });
+  expect(moveVariables(settings, '/root')).toEqual({ OUT: '/root/home/ann/.out', LIBS: 'a:/usr/bin:/root/tmp' });
 });

@@ -12,11 +12,9 @@ import {
 import { LRUCache } from 'lru-cache';
 import type { WorkspaceManifest } from '../../core/manifest.js';
 import { isOwnPath, namesLoopback } from '../../core/transfer/host-places.js';
-import type { Inspector } from '../inspector.js';
 import { RefusalError } from '../refusal.js';
-import type { Snapshots } from '../snapshots.js';
 import { withWalker } from '../walker.js';
-import { InputSet } from './input-set.js';
+import { type InputContext, InputSet } from './input-set.js';
 import { type CommandRenderer, type InputWord, ItemWords } from './item-words.js';
 import { openOwnDisk } from './own-disk.js';
 
@@ -31,8 +29,7 @@ export class InputLister {
   readonly #words: ItemWords;
 
   constructor(
-    private readonly inspector: Inspector,
-    private readonly snapshots: Snapshots,
+    private readonly context: InputContext,
     private readonly manifest: WorkspaceManifest,
     variables: Variables,
   ) {
@@ -40,18 +37,22 @@ export class InputLister {
   }
 
   /** Returns the page after the path `after`, so a new service can continue a list. @throws RefusalError. */
-  list({ after, ...request }: Request, renderer: CommandRenderer): Extract<FileReply, { answer: 'inputs' }> {
-    const key = hash('sha256', JSON.stringify(request));
-    const all = (after && this.#lists.get(key)) || this.#collect(request, renderer);
+  list(
+    { after, ...request }: Request,
+    node: string,
+    renderer: CommandRenderer,
+  ): Extract<FileReply, { answer: 'inputs' }> {
+    const key = hash('sha256', JSON.stringify([node, request]));
+    const all = (after && this.#lists.get(key)) || this.#collect(request, node, renderer);
     const rest = all.filter(({ path }) => path > (after ?? ''));
     const hasMore = rest.length > transferPageInputs;
     this.#lists.set(key, hasMore ? rest : undefined);
     return { answer: 'inputs', inputs: rest.slice(0, transferPageInputs), hasMore };
   }
 
-  #collect({ items, from }: Request, renderer: CommandRenderer): TransferInput[] {
+  #collect({ items, from }: Request, node: string, renderer: CommandRenderer): TransferInput[] {
     return withWalker((walker) => {
-      const set = new InputSet(this.inspector, this.snapshots, walker, this.manifest.folder);
+      const set = new InputSet(this.context, node, walker, this.manifest.folder);
       for (const word of this.#words.fixed) this.#add(set, word);
       for (const [at, json] of items.entries()) {
         for (const word of this.#listWords(renderer, json, from + at + 1)) this.#add(set, word);
@@ -74,7 +75,7 @@ export class InputLister {
     if (text.length > filePathCharsMax) return;
     if (isOption) return set.add(word);
     const isAbsolute = names[0] === '';
-    if (namesLoopback(text) || (isAbsolute && isOwnPath(findFixedPath(word), openOwnDisk(this.inspector))))
+    if (namesLoopback(text) || (isAbsolute && isOwnPath(findFixedPath(word), openOwnDisk(this.context.inspector))))
       throw new RefusalError({ kind: 'elsewhere', path: text });
     if (!isAbsolute) set.add(word);
   }

@@ -4,7 +4,7 @@ import { groupBy } from '@das/kernel';
 import { getParent } from '../../core/path-names.js';
 import { isOfHost } from '../../core/transfer/host-places.js';
 import type { Inspector } from '../inspector.js';
-import { listNames } from '../reader.js';
+import { type ReadLog, listNames } from '../reader.js';
 import { RefusalError, actOn } from '../refusal.js';
 import type { Snapshots } from '../snapshots.js';
 import type { Walker } from '../walker.js';
@@ -13,6 +13,16 @@ import type { PathName } from './shell-words.js';
 
 /** MAXSYMLINKS of Linux. */
 const linksMax = 40;
+
+/** Limits the time of one request. Each step compares a name, and an inspection costs many steps. */
+const work = { stepsMax: 50_000_000, inspectionSteps: 250 };
+
+/** The parts of a file service that list inputs. */
+export interface InputContext {
+  readonly inspector: Inspector;
+  readonly snapshots: Snapshots;
+  readonly log: ReadLog;
+}
 
 type Use = Pick<InputWord, 'text' | 'opensFolder' | 'mayChange'>;
 
@@ -29,11 +39,12 @@ export class InputSet {
   /** For each folder: its names, by their text before the first dot. */
   readonly #stems = new Map<string, Map<string, string[]>>();
   readonly #folder: string;
+  #steps = 0;
 
   /** Relative words count from `folder`. */
   constructor(
-    private readonly inspector: Inspector,
-    private readonly snapshots: Snapshots,
+    private readonly context: InputContext,
+    private readonly node: string,
     private readonly walker: Walker,
     folder: string,
   ) {
@@ -75,8 +86,7 @@ export class InputSet {
 
   #match(folder: string, name: PathName): readonly string[] {
     if (typeof name === 'string') return [name];
-    this.#checkOpen(folder);
-    return this.#listNames(folder).filter((one) => name.test(one));
+    return this.#readFolder(folder).filter((one) => name.test(one));
   }
 
   /** Adds a folder or a link that lies on the way. Returns where the way continues. */
@@ -104,14 +114,13 @@ export class InputSet {
   #addContent(folder: string, use: Use): void {
     const mayChange = use.mayChange === true;
     if (this.#opened.get(folder) === true || this.#opened.get(folder) === mayChange) return;
-    this.#checkOpen(folder);
     this.#checkSize(use);
     this.#opened.set(folder, mayChange);
-    for (const name of this.#listNames(folder))
+    for (const name of this.#readFolder(folder))
       for (const path of this.#resolve(folder, [name])) {
         this.#addEntry(path, use);
         const { stats } = this.walker.find(path);
-        if (stats?.isFile() === true) this.snapshots.add(this.#describe(path).entry!, stats);
+        if (stats?.isFile() === true) this.context.snapshots.add(this.#describe(path).entry!, stats);
       }
   }
 
@@ -134,8 +143,22 @@ export class InputSet {
     throw new RefusalError({ kind: 'read', path, ...(entry?.kind === 'folder' && { detail: 'folder' }), ...secret });
   }
 
+  #spend(steps: number, path: string): void {
+    this.#steps += steps;
+    if (this.#steps > work.stepsMax) throw new RefusalError({ kind: 'oversized', path, detail: 'too many names' });
+  }
+
+  /** Returns names that the node will learn. */
+  #readFolder(folder: string): readonly string[] {
+    this.#checkOpen(folder);
+    this.#spend(this.#listNames(folder).length, folder);
+    this.context.log.add(this.node, folder);
+    return this.#listNames(folder);
+  }
+
   #describe(path: string): PathFacts {
-    const facts = this.#facts.get(path) ?? actOn(path, () => this.inspector.describe(this.walker, path));
+    this.#spend(this.#facts.has(path) ? 1 : work.inspectionSteps, getParent(path));
+    const facts = this.#facts.get(path) ?? actOn(path, () => this.context.inspector.describe(this.walker, path));
     this.#facts.set(path, facts);
     return facts;
   }

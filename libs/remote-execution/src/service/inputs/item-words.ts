@@ -3,6 +3,7 @@ import type { Variables } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import type { WorkspaceManifest } from '../../core/manifest.js';
 import { listNamedVariables, toFunctionName } from '../../core/named-variables.js';
+import { escapePattern } from './expansions.js';
 import { type PathWord, listPatternWords, listShellWords, toPathWord } from './shell-words.js';
 
 /** Fills the placeholders of the job's command. An item is its JSON text, and its number counts from 1. */
@@ -54,7 +55,9 @@ export class ItemWords {
     const piped = renderer.hasPlaceholder(json) ? [] : renderer.listValues(json).filter(Boolean);
     const fillOption = (template: string, mayChange: boolean): InputWord[] => {
       const text = renderer.fillText(template, json, number);
-      const matches = /[*?[]/.test(template) ? listPatternWords(text) : [];
+      const pieces = template.split(/([*?]|\[[^[\]]+\])/);
+      const pattern = pieces.map((one, at) => (at % 2 ? one : escapePattern(renderer.fillText(one, json, number))));
+      const matches = pieces.length > 1 ? listPatternWords(pattern.join(''), text) : [];
       return text === '' ? [] : [toPathWord(text), ...matches].map((word) => ({ ...word, isOption: true, mayChange }));
     };
     return [

@@ -1,8 +1,8 @@
 /* Finds the words of shell text that can be paths, without running it. A word too many only costs time. */
-import { decodeExactly } from '@das/bundles';
 import type { Variables } from '@das/contracts';
 import { Minimatch } from 'minimatch';
-import { type Command, type SyntaxNode, type Word, type WordPart, forEachChild, parse } from 'unbash';
+import { type Command, type SyntaxNode, type Word, forEachChild, parse } from 'unbash';
+import { type Piece, escapePattern, expandTilde, expandWord, unknown } from './expansions.js';
 
 /** One name of a path, or the pattern for it. */
 export type PathName = string | Pick<RegExp, 'test'>;
@@ -16,10 +16,10 @@ export interface PathWord {
   readonly opensFolder: boolean;
 }
 
-/** Stands for a text that only the running shell knows. No word contains it. */
-const unknown = '\0';
 /** These programs read no folder, and often get one as an argument: `mkdir -p out`, `jq . a.json`, `cut -d .`. */
 const ignoresFolders = /^(mkdir|jq|cut|tr|sort)$/;
+/** These commands search the current folder, because they name no other. */
+const readsOwnFolder = [/^(ls|du|tree|find)( -\S+)*$/, /^find -[a-z]/, /^grep(?=.* -[a-z]*r)( -\S+)* [^\s-]\S*$/i];
 const optionName = /^-?-?[\w-]+=|^-[A-Za-z]|^@/;
 /** These characters surround a path within a word, as in `subtitles=a.srt:si=0` and `open('a.txt')`. */
 const separators = /[\s=,:;'"()<>|&[\]]+/;
@@ -38,8 +38,8 @@ export function listPatternWords(pattern: string, text = pattern, opensFolder = 
 
 function toWord(text: string, names: readonly PathName[], opensFolder: boolean): PathWord {
   const end = names.findIndex((name) => typeof name === 'string' && name.includes(unknown));
-  if (end < 0) return { text, names, opensFolder };
-  return { text: text.replaceAll(unknown, '…'), names: names.slice(0, end), opensFolder: false };
+  const known = end < 0 ? names : names.slice(0, end);
+  return { text: text.replaceAll(unknown, '…'), names: known, opensFolder: opensFolder && end < 0 };
 }
 
 /** Returns the possible paths of shell text. A word after `cd` also counts from that folder. @throws Error if it is too large. */
@@ -50,6 +50,7 @@ export function listShellWords(text: string, variables: Variables): PathWord[] {
     word.names[0] === '' ? [word] : folders.map((folder) => ({ ...word, names: [...folder, ...word.names] }));
   const visit = (node: SyntaxNode, parent?: SyntaxNode): void => {
     forEachChild(node, (child) => visit(child, node));
+    words.push(...listImplied(node, variables).flatMap(locate));
     if (node.type !== 'Word') return;
     const command = parent?.type === 'Command' ? parent : undefined;
     const found = readWord(node, command, variables).flatMap(locate);
@@ -68,14 +69,41 @@ function readWord(word: Word, command: Command | undefined, variables: Variables
   if (text === '' || (word === command?.name && !text.includes('/'))) return [];
   if (command !== undefined && isScript(word, command)) return listShellWords(text, variables);
   const opensFolder = !ignoresFolders.test(command?.name?.value ?? '');
-  const pattern = pieces.map((piece) => (piece.isPattern ? piece.text : escapePattern(piece.text))).join('');
   const whole = new Set([text, expandTilde(text.replace(optionName, ''), variables)].filter(Boolean));
-  const inner = text.split(separators).filter((one) => !whole.has(one) && !/^[./]*$|^\/\/[^/]/.test(one));
+  const pattern = toPattern(pieces);
   return [
     ...[...whole].map((one) => toPathWord(one, opensFolder)),
-    ...inner.map((one) => toPathWord(expandTilde(one, variables), false)),
-    ...(pieces.some(({ isPattern }) => isPattern) ? listPatternWords(pattern, text, opensFolder) : []),
+    ...(separators.test(text) ? listInnerWords(text, variables) : []),
+    ...(pattern === undefined ? [] : listPatternWords(pattern, text, opensFolder)),
   ];
+}
+
+/** `out/$name` can be any file of `out`. Without a known beginning, a word could be any file at all, so it names none. */
+function toPattern(pieces: readonly Piece[]): string | undefined {
+  const pattern = pieces.map(({ text, isPattern }) => (isPattern ? text : escapePattern(text))).join('');
+  const [beginning = '', ...rest] = pattern.split(unknown);
+  if (rest.length > 0 && /[^./]/.test(beginning)) return [beginning, ...rest].join('*');
+  return pieces.some(({ isPattern }) => isPattern) ? pattern : undefined;
+}
+
+/** A text that begins with two slashes is the rest of a URL. */
+const listInnerWords = (text: string, variables: Variables): PathWord[] =>
+  [...new Set(text.split(separators))]
+    .filter((one) => !/^[./]*$/.test(one))
+    .map((one) => toPathWord(expandTilde(one.replace(/^\/\/(?!\/)/, ''), variables), false));
+
+/** Returns the paths that the shell text uses without a word for them. */
+function listImplied(node: SyntaxNode, variables: Variables): PathWord[] {
+  if (node.type === 'HereDocBody') {
+    const pieces = expandWord({ parts: node.parts, text: '', value: node.text }, variables);
+    return listInnerWords(pieces.map(({ text }) => text).join(''), variables);
+  }
+  if (node.type === 'ParameterExpansion' && node.operation && Object.hasOwn(variables, node.parameter))
+    return listInnerWords(variables[node.parameter]!, variables);
+  if (node.type !== 'Command') return [];
+  const line = [node.name, ...node.args].map((word) => word?.text.replaceAll(/\s/g, '_')).join(' ');
+  if (line === 'cd') return [toPathWord(expandTilde('~', variables))];
+  return readsOwnFolder.some((pattern) => pattern.test(line)) ? [toPathWord('.')] : [];
 }
 
 /** Returns whether a second shell runs the word. */
@@ -86,48 +114,3 @@ function isScript(word: Word, { name, args }: Command): boolean {
     name?.value === 'eval' || (/(^|\/)(ba|da|k|z)?sh$/.test(program?.text ?? '') && /^-\w*c$/.test(option?.text ?? ''))
   );
 }
-
-interface Piece {
-  readonly text: string;
-  readonly isPattern?: boolean;
-}
-
-function expandWord({ parts, value, text }: Word, variables: Variables): Piece[] {
-  const pieces = parts?.flatMap((part) => expandPart(part, variables)) ?? [{ text: value }];
-  const [first, ...rest] = pieces;
-  return first && text.startsWith('~') ? [{ text: expandTilde(first.text, variables) }, ...rest] : pieces;
-}
-
-function expandPart(part: WordPart, variables: Variables): Piece[] {
-  const read = (name: string): string => (Object.hasOwn(variables, name) ? variables[name]! : unknown);
-  switch (part.type) {
-    case 'Literal':
-    case 'SingleQuoted':
-    case 'AnsiCQuoted':
-      return [{ text: part.type === 'AnsiCQuoted' ? decodeBytes(part.text, part.value) : part.value }];
-    case 'DoubleQuoted':
-    case 'LocaleString':
-      return part.parts.flatMap((inner) => expandPart(inner, variables));
-    case 'Glob':
-    case 'ExtendedGlob':
-    case 'BraceExpansion':
-      return [{ text: part.text, isPattern: true }];
-    case 'SimpleExpansion':
-      return [{ text: read(part.text.slice(1)) }];
-    case 'ParameterExpansion':
-      return [{ text: /^\$\{\w+(\}|:?[-=?])/.test(part.text) ? read(part.parameter) : unknown }];
-    default:
-      return [{ text: unknown }];
-  }
-}
-
-/** In `$'\xe4'`, the escape is a byte, but the parser takes it for a character. The values of items have no other escapes. */
-function decodeBytes(text: string, value: string): string {
-  if (/\\[^x]/.test(text)) return value;
-  const decode = (escapes: string): string => decodeExactly(Buffer.from(escapes.replaceAll('\\x', ''), 'hex'));
-  return text.slice(2, -1).replaceAll(/(?:\\x[\da-f]{2})+/gi, decode);
-}
-
-const expandTilde = (text: string, { HOME = unknown }: Variables): string => text.replace(/^~(?=\/|$)/, () => HOME);
-
-const escapePattern = (text: string): string => text.replaceAll(/[*?[\]{}(),\\]/g, '\\$&');
