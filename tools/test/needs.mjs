@@ -93,6 +93,7 @@ export const table = {
   apparmor: { programs: ['apparmor_parser'], apt: ['apparmor'] },
   nftables: { programs: ['nft'], apt: ['nftables'] },
   iproute: { programs: ['ip'], apt: ['iproute2'] },
+  bindfs: { programs: ['bindfs'], apt: ['bindfs'] },
   ext4: { paths: ['/sbin/mkfs.ext4'], apt: ['e2fsprogs'] },
   ssh: { programs: ['ssh', 'ssh-agent', 'ssh-keyscan'], apt: ['openssh-client'] },
   wget: { programs: ['wget'], apt: ['wget'] },

@@ -16,8 +16,10 @@ const mirrorPort = 8_062;
 interface SiteOptions {
   /** The names of the servers. */
   readonly servers: readonly string[];
-  /** Servers that have the homes of the first one. */
+  /** Servers that have the homes of `homesOf`. */
   readonly sharing?: readonly string[];
+  /** A server, or `laptop`. @default the first server */
+  readonly homesOf?: string;
   /** The timeouts after which the cluster considers a node lost. @default patient ones */
   readonly detectors?: NodeJS.ProcessEnv;
 }
@@ -102,7 +104,7 @@ export class SshSite {
   }
 
   async #start(): Promise<void> {
-    const { servers, sharing = [], detectors = patientDetectors } = this.options;
+    const { servers, sharing = [], homesOf = servers[0], detectors = patientDetectors } = this.options;
     const lines = ['127.0.0.1 localhost', ...['laptop', ...servers].map((name) => `${this.getAddress(name)} ${name}`)];
     const place = (name: string, homeOf = name) => ({
       folder: join(this.#folder, name),
@@ -114,7 +116,7 @@ export class SshSite {
     this.laptop = await new Machine('laptop', { ...place('laptop'), user: 'ada', env }).boot();
     const key = await this.#setUpLaptop();
     for (const name of servers) {
-      const homeOf = sharing.includes(name) ? servers[0] : name;
+      const homeOf = sharing.includes(name) ? homesOf : name;
       const server = new Machine(name, { ...place(name, homeOf), root: getBareDebian(), user: 'bob' });
       this.#servers.set(name, await server.boot());
       const link = ['link', 'add', `to-${name}`, 'up', 'master', 'br0', 'type', 'veth', 'peer', 'name', 'eth0'];

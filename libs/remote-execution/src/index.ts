@@ -40,7 +40,8 @@ export {
   selectRivals,
 } from './core/series.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
-export { listNamedVariables, toFunctionName } from './core/named-variables.js';
+export { listNamedPrograms } from './core/named-programs.js';
+export { listNamedVariables, shellVariables, toFunctionName } from './core/named-variables.js';
 export { isNotedVariable, isSessionVariable } from './core/environment/session-variables.js';
 export { ClientWatch } from './service/client-watch.js';
 export {

@@ -74,7 +74,8 @@ async function submitRetry(context: Context, client: ClusterClient, job: JobView
     ...program,
     spec: withCommandFields(program.spec, isCommand(program) ? fields : undefined),
   };
-  const jobRun = await JobRun.open(context, mode, { ...output, gnuOutput }, plan.machines, named ? {} : job.hosts);
+  const machines = mode.narrowMachines?.(plan.machines, program) ?? plan.machines;
+  const jobRun = await JobRun.open(context, mode, { ...output, gnuOutput }, machines, named ? {} : job.hosts);
   const submitting = jobRun.submit({ retryOf: job.id, program: sent, input: undefined, spec });
   await jobRun.complete(submitting.then((accepted) => ({ job: accepted })));
 }

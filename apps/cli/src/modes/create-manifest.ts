@@ -22,6 +22,7 @@ import type { Program } from '../input/program.js';
 import { inheritTransfer } from '../plan/transfer.js';
 import type { ProcessIo } from '../process-io.js';
 import type { Draft } from './mode.js';
+import { findLackingProgram, listNeededPrograms } from './needed-programs.js';
 import { toSeriesKey } from './series/other-series.js';
 
 /** All that a workspace manifest needs besides the job. */
@@ -75,7 +76,22 @@ export async function createManifest(
     variables,
     ...readProcessSettings(),
   };
-  return { ...manifest, series: code.command?.once === true ? undefined : findSeries(manifest, earlier, joblog?.path) };
+  const series = code.command?.once === true ? undefined : findSeries(manifest, earlier, joblog?.path);
+  return { ...manifest, series, programs: listNeededPrograms(manifest) };
+}
+
+/** Like {@link findLackingProgram}, for a job that has no manifest yet. */
+export function predictLackingProgram(program: Program | undefined, source: ManifestSource): string | undefined {
+  const { io, earlier } = source;
+  const transfer = inheritTransfer(earlier?.transfer, source.transfer);
+  if (transfer === undefined) return undefined;
+  const folder = earlier?.folder ?? io.cwd;
+  return findLackingProgram({
+    ...describeProgram(program, earlier),
+    transfer,
+    folder,
+    variables: readShellVariables(io),
+  });
 }
 
 /** A retry stays in the series of its job, even with other code. A job of Python has none, so its retries form one. */

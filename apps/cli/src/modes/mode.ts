@@ -6,6 +6,7 @@ import type { Work } from '../input/run-line/open-values.js';
 import type { FileList } from '../input/list-files.js';
 import type { Program } from '../input/program.js';
 import type { JoblogStart } from '../output/items/log-stamp.js';
+import type { MachinePlan } from '../plan/machines.js';
 import type { ProgramPlan } from '../plan/program.js';
 
 /** A job that is ready to be submitted. */
@@ -31,6 +32,8 @@ export interface JobMode {
   completeWork?(work: Work): Promise<Work>;
   /** For a retry: returns how the command of the old job runs. `stored` comes from the cluster. */
   recallCommand(stored: OldCommand | undefined): OldCommand | undefined;
+  /** Returns the machines that can run the program. It is undefined for a retry with the old code. */
+  narrowMachines?(machines: MachinePlan, program: Program | undefined): MachinePlan;
   submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView>;
   /** The headers with which the client adds items to the submitted job. */
   readonly headers: Readonly<Record<string, string>>;

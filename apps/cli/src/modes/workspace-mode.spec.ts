@@ -188,3 +188,20 @@ describe('the retry of a workspace job', () => {
     expect((await das('retry', 'j-1', '--sandbox')).err).toContain('ran without a sandbox, and so must its retry');
   });
 });
+
+describe('the programs of hosts', () => {
+  it.each([
+    ['--cleanup', undefined],
+    ['--host-programs', { when: 'always', inputs: [], outputs: [] }],
+    ['--trc @.out --bf db --return log -I @', { when: 'withoutMount', inputs: ['@', 'db'], outputs: ['@.out', 'log'] }],
+  ])('with %s have the permission %j', async (flags, transfer) => {
+    await das('run', ...flags.split(' '), 'cat', ':::', 'a');
+    expect(manifests.map((manifest) => manifest?.transfer)).toEqual([transfer]);
+    expect(/"hostPrograms":\{"when":"(\w+)"/.exec(stub.uploads.join())?.[1]).toBe(transfer?.when);
+  });
+
+  it('must include those that the command names and this machine has', async () => {
+    await das('run', 'cat {} | missing | wc -l; echo sort', ':::', 'a');
+    expect(manifests).toMatchObject([{ programs: ['cat', 'wc'] }]);
+  });
+});

@@ -31,8 +31,9 @@ import { askIfTerminal } from '../input/ask-terminal.js';
 import { createCodeParts } from '../input/code.js';
 import type { Program } from '../input/program.js';
 import type { JoblogStart } from '../output/items/log-stamp.js';
+import type { MachinePlan } from '../plan/machines.js';
 import type { ProgramPlan } from '../plan/program.js';
-import { type ManifestSource, createManifest } from './create-manifest.js';
+import { type ManifestSource, createManifest, predictLackingProgram } from './create-manifest.js';
 import { grantItems, readPathItems } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
@@ -84,6 +85,13 @@ export class WorkspaceMode implements JobMode {
   /** The new manifest vouches for these words, so the cluster must not choose them. */
   recallCommand(): OldCommand | undefined {
     return this.source.earlier?.code.command;
+  }
+
+  narrowMachines(machines: MachinePlan, program: Program | undefined): MachinePlan {
+    const lacking = predictLackingProgram(program, this.source);
+    if (lacking === undefined || machines.named?.ownSlots === 0) return machines;
+    this.note(`this machine lacks ${lacking}, so only the hosts run items`);
+    return { ...machines, named: { targets: [], ...machines.named, ownSlots: 0 } };
   }
 
   async submit(client: ClusterClient, given: Draft, submission: Submission): Promise<JobView> {

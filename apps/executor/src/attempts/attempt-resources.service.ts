@@ -38,6 +38,7 @@ import { readLoginVariables } from '../environments/login-variables.js';
 import { RemoteJobs } from '../environments/remote-jobs.js';
 import { TransferEnvironments } from '../environments/transfer-environments.js';
 import { Sandboxes } from '../environments/sandboxes.js';
+import { SharedStorage } from '../environments/shared-storage.js';
 import { Workspaces } from '../environments/workspaces.js';
 import { InputFiles, connectForInput } from '../files/input-files.js';
 import { FileSpool } from '../files/file-spool.js';
@@ -168,16 +169,19 @@ export class AttemptResourcesService {
       ? { open: () => Promise.reject(refusal) }
       : new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
     const manifests = new ManifestFolder(env);
+    const login = readLoginVariables(env);
+    const canMount = async (): Promise<boolean> => (await remoteEnvironments.findObstacle()) === undefined;
     const workspaces = new Workspaces({
       ...own,
       env,
       clock,
       manifests,
+      sharedStorage: new SharedStorage(login, canMount),
       checker: new ManifestChecker(manifests, cluster, clock),
     });
     const jobs = this.#createRemoteJobs();
     const remoteEnvironments = new RemoteEnvironments({ ...own, clock, folders, jobs, template: mountTemplate });
-    const transfers = new TransferEnvironments({ ...own, jobs, login: readLoginVariables(env) });
+    const transfers = new TransferEnvironments({ ...own, jobs, login });
     this.#mounts = remoteEnvironments;
     return {
       environments: chooseEnvironments({ node, traits, sandboxes, workspaces, remoteEnvironments, transfers }),

@@ -2,10 +2,7 @@ import { readFileSync } from 'node:fs';
 import { decodeExactly } from '@das/bundles';
 import type { Variables } from '@das/contracts';
 import type { Env } from '@das/platform';
-import { isLocalVariable } from '@das/remote-execution';
-
-/** These variables describe the shell that has started the node. */
-const ofShell = new Set(['_', 'OLDPWD', 'PWD', 'SHLVL']);
+import { isLocalVariable, shellVariables } from '@das/remote-execution';
 
 /**
  * Returns the variables of the login on an SSH host, as `libs/ssh/scripts/boot.sh` has saved them after `DAS_SSH_SETUP`. Those of `das`
@@ -17,7 +14,7 @@ export function readLoginVariables({ DAS_LOGIN_FILE: file }: Env): Variables | u
   return Object.fromEntries(
     entries.flatMap((entry) => {
       const [name, value] = entry.split(/=(.*)/s);
-      return !name || value === undefined || ofShell.has(name) || isLocalVariable(name) ? [] : [[name, value]];
+      return !name || value === undefined || shellVariables.has(name) || isLocalVariable(name) ? [] : [[name, value]];
     }),
   );
 }

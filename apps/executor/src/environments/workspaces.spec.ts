@@ -4,7 +4,8 @@ import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { type WorkspaceManifest, ManifestFolder, readNodePlace } from '@das/remote-execution';
-import { ManifestChecker } from './manifest-checker.js';
+import { ManifestChecker, NotSharedError } from './manifest-checker.js';
+import { SharedStorage } from './shared-storage.js';
 import { Workspaces } from './workspaces.js';
 
 const assignment = { attempt: 1 } as Assignment;
@@ -19,7 +20,11 @@ const spec = {
 } as unknown as JobSpec;
 
 /** Returns a node that has the manifest of `spec`. `ofNode` changes the place in which the node finds itself. */
-async function createNode(changes: Partial<WorkspaceManifest> = {}, ofNode = {}) {
+async function createNode(
+  changes: Partial<WorkspaceManifest> = {},
+  ofNode = {},
+  sharedStorage = new SharedStorage(undefined, async () => true),
+) {
   const place = await readNodePlace('/');
   const stored = new Map<string, WorkspaceManifest>().set('w', {
     ...{ key: 'k', cluster: 'c', folder: '/', place, params: {}, umask: 0o27, limits: {}, interpreter: '/bin/py' },
@@ -38,6 +43,7 @@ async function createNode(changes: Partial<WorkspaceManifest> = {}, ofNode = {})
     limits: { ...testNodeLimits, fileBytes: testNodeLimits.total.diskBytes },
     checker: new ManifestChecker({ readManifest: async (id) => stored.get(id) }, 'c', clock, readPlace),
     manifests,
+    sharedStorage,
     clock,
     note: (_job, _topic, message) => void notes.push(message),
   });
@@ -108,4 +114,43 @@ it('starts no part after the client of the job has ended', async () => {
   await workspaces.open(spec, assignment).finally(release);
   clock.advance(100);
   await expect(workspaces.open(spec, assignment)).rejects.toMatchObject({ failure: 'CLIENT_ABSENT' });
+});
+
+describe('a host that shares the folder', () => {
+  const otherHost = { boot: 'other', host: 'other', isNetworkFolder: true };
+  const trusting = { ...spec, workspace: { id: 'w', mayCopy: true } };
+  const transfer = { when: 'always', inputs: [], outputs: [] } as const;
+  const createSshHost = async (changes: Partial<WorkspaceManifest> = {}, canMount = async () => true) =>
+    (await createNode(changes, otherHost, new SharedStorage({ PATH: '/bin' }, canMount))).workspaces;
+
+  it('uses the mount over SSH, and leaves the journals alone', async () => {
+    const host = await createSshHost({ programs: ['missing'], transfer: { ...transfer, when: 'withoutMount' } });
+    await expect(host.open(trusting, assignment)).rejects.toThrow(NotSharedError);
+    await expect(host.findJournals(trusting)).rejects.toThrow(NotSharedError);
+  });
+
+  it.each([
+    ['with --host-programs', () => createSshHost({ transfer }), trusting],
+    [
+      'with another processor',
+      async () => createSshHost({ place: { ...(await readNodePlace('/')), arch: 'other' } }),
+      trusting,
+    ],
+    ['if the job may not run remotely', () => createSshHost(), spec],
+    ['under Slurm', async () => (await createNode({}, otherHost)).workspaces, trusting],
+  ])('works directly %s', async (_, createHost, job) =>
+    expect(await (await createHost()).open(job, assignment)).toHaveProperty('binding.isOwnEnvironment'),
+  );
+
+  it('keeps working directly after its mount was repaired', async () => {
+    const host = await createSshHost({}, jest.fn(async () => true).mockResolvedValueOnce(false));
+    await host.open(trusting, assignment);
+    expect(await host.open(trusting, assignment)).toHaveProperty('binding.isOwnEnvironment');
+  });
+
+  it('takes no part if it lacks a program, not even in a transfer folder', async () => {
+    const opening = (await createSshHost({ transfer, programs: ['sh', 'missing'] })).open(trusting, assignment);
+    await expect(opening).rejects.toThrow('it shares your files, but lacks missing');
+    await expect(opening).rejects.not.toBeInstanceOf(NotSharedError);
+  });
 });

@@ -14,12 +14,14 @@ import {
 import type { Environments, JobEnvironment } from './environment.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedManifest, type ManifestChecker, createRefusal } from './manifest-checker.js';
+import type { SharedStorage } from './shared-storage.js';
 
 export interface WorkspacesContext extends OwnContext {
   readonly env: Env;
   readonly clock: Clock;
   readonly checker: Pick<ManifestChecker, 'check'>;
   readonly manifests: ManifestFolder;
+  readonly sharedStorage: SharedStorage;
 }
 
 /** Where the journals of a job are, as this node sees it. */
@@ -79,6 +81,8 @@ export class Workspaces implements Environments {
     const forgery = findForgery(checked.manifest, spec);
     if (forgery !== undefined)
       throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
+    // This also guards the journals, which an attempt in a mount must not take over.
+    if (checked.shares === 'files') await this.context.sharedStorage.check(spec, checked.manifest);
     // A job runs only while its client wants it (ADR 121). The leader retries until the job is cancelled or paused.
     if ((await this.#clients.observe(checked.manifest)) === 'present') return checked;
     throw new NodeIncompatibleError('CLIENT_ABSENT', 'it has no contact to the client of the job', '');
@@ -98,8 +102,9 @@ export class Workspaces implements Environments {
   }
 
   #toSettings({ manifest, shares }: CheckedManifest): OwnSettings {
-    const otherHost = shares === 'files' ? this.context.env : undefined;
-    return { ...manifest, secrets: manifest.grants.variables, otherHost };
+    const { env, sharedStorage } = this.context;
+    const ofHost = shares === 'files' && { otherHost: env, variables: sharedStorage.extendPath(manifest) };
+    return { ...manifest, secrets: manifest.grants.variables, ...ofHost };
   }
 }
 

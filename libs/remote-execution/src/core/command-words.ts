@@ -17,11 +17,28 @@ export function listCommandWords(text: string): string[] {
 const shellWord = /(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s;&|()<>'"\\`])+/gs;
 const quoting = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs;
 
+const removeComments = (text: string): string => text.replace(literal, (found) => (found.startsWith('#') ? '' : found));
+
 /** Returns the words of shell text without their quotes. Comments are omitted. */
 export function splitShellWords(text: string): string[] {
-  const code = text.replace(literal, (found) => (found.startsWith('#') ? '' : found));
+  const code = removeComments(text);
   // In `$(pwd)/data`, the rest of the word is no absolute path.
   return (code.replace(/[)`](?=["']?\/)/g, ' ?').match(shellWord) ?? []).map((word) => word.replace(quoting, '$1$2$3'));
+}
+
+/** Returns the words of each simple command in shell text, with their quotes. Redirections are omitted. */
+export function splitCommands(text: string): string[][] {
+  const code = removeComments(text).replaceAll('\\\n', '');
+  const commands: string[][] = [[]];
+  let end = 0;
+  for (const { 0: word, index } of code.matchAll(shellWord)) {
+    const operators = code.slice(end, index);
+    end = index + word.length;
+    if (/[;()`\n]|(?<![<>])[&|]/.test(operators)) commands.push([]);
+    const isDescriptor = /^\d[<>]$/.test(code.slice(index, end + 1));
+    if (!isDescriptor && !/[<>][&|]?$/.test(operators.trimEnd())) commands.at(-1)!.push(word);
+  }
+  return commands;
 }
 
 /** Returns shell text without the files of `> FILE` and `>> FILE`. */

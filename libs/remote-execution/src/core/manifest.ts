@@ -103,6 +103,8 @@ export interface JobNote {
 export interface WorkspaceManifest extends JobNote {
   readonly key: string;
   readonly place: Place;
+  /** The programs that another host must have before it runs the command directly on shared files. */
+  readonly programs?: readonly string[] | undefined;
   /** The program that runs a script. Omitted for a command. */
   readonly interpreter?: string | undefined;
   /** Replaces `sys.path` of a Python worker. */

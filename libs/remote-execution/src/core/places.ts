@@ -10,6 +10,8 @@ export interface Place {
   readonly boot: string;
   /** The host name and the text of /etc/machine-id, separated by a space. */
   readonly host: string;
+  /** The processor, as `process.arch` names it. Version 0.1.0 does not record it. */
+  readonly arch?: string | undefined;
   readonly root: Inode;
   readonly usr: Inode;
   /** The working directory of the job. */

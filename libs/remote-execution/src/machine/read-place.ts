@@ -41,6 +41,7 @@ export async function readPlace(folder: string): Promise<Place> {
   return {
     boot: readText('/proc/sys/kernel/random/boot_id'),
     host: `${hostname()} ${readText('/etc/machine-id')}`,
+    arch: process.arch,
     root: await readInode('/'),
     usr: await readInode('/usr'),
     folder: await readInode(folder),

@@ -57,8 +57,16 @@ export const jobNoteSchema = z.object({
 
 export const manifestSchema = jobNoteSchema.extend({
   key: z.string(),
-  place: z.object({ boot: z.string(), host: z.string(), root: inode, usr: inode, folder: inode }),
+  place: z.object({
+    boot: z.string(),
+    host: z.string(),
+    arch: z.string().optional(),
+    root: inode,
+    usr: inode,
+    folder: inode,
+  }),
   interpreter: path.optional(),
+  programs: z.array(z.string()).optional(),
   modulePath: z.array(z.string()).optional(),
   variables: z.record(z.string(), z.string()),
   umask: z.int().min(0).max(0o777),

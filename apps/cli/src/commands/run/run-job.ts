@@ -76,7 +76,8 @@ export class JobRun {
     const hosts = await openJobHosts(context, client, { named: machines.named, names: Object.keys(oldHosts) });
     const run = new JobRun(context, mode, output, client, hosts);
     try {
-      run.#hostOption = hosts && (await run.interrupt.waitFor(hosts.toOption()));
+      const named = hosts && (await run.interrupt.waitFor(hosts.toOption()));
+      run.#hostOption = named && { ...oldHosts, ...named };
       if (hosts === undefined || machines.jobs === undefined) return run;
       const names = await run.interrupt.waitFor(hosts.listNames());
       run.#concurrency = await run.interrupt.waitFor(

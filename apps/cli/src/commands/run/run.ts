@@ -19,7 +19,7 @@ import { type Submitted, JobRun } from './run-job.js';
 /** `das run`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
 export async function run(given: Context<RunFlags>, _: string, typed: readonly string[]): Promise<void> {
   const plan = await planRun(given, typed);
-  const { words, program, items, machines, output } = plan;
+  const { words, program, items, output } = plan;
   const context = withOneClient(withoutFlags(given));
   await checkProgram(context.io, plan.mode, words, program);
   const spec = completeSpec(context, plan);
@@ -31,6 +31,7 @@ export async function run(given: Context<RunFlags>, _: string, typed: readonly s
   const mode = await chooseMode(context, plan.mode, program.script);
   const found = await mode.resolveProgram(words, program);
   const code = gnuOutput ? requireCommand(found) : found;
+  const machines = mode.narrowMachines?.(plan.machines, code) ?? plan.machines;
   const jobRun = await JobRun.open(context, mode, { ...output, gnuOutput }, machines);
   await jobRun.complete(submitRun(jobRun, { spec, items, script: program.script }, code, named));
 }

@@ -58,8 +58,10 @@ function listUnexplainedCauses({ nodeStatistics, failure }: JobView, mountNotes:
   const { causes = [], machines = [] } = nodeStatistics ?? {};
   const needsNote = (machine: string): boolean =>
     !mountNotes.has(machine) || machines.some(({ name, items }) => name === machine && items > 0);
+  // A host that shares the folder needs no mount, so its refusal has another reason.
+  const isOfSharedStorage = ({ message }: Cause): boolean => message.startsWith('it shares your files');
   return causes
-    .map((cause) => ({ ...cause, machines: cause.machines.filter(needsNote) }))
+    .map((cause) => (isOfSharedStorage(cause) ? cause : { ...cause, machines: cause.machines.filter(needsNote) }))
     .filter((cause) => cause.machines.length > 0 && failure?.message.includes(cause.message) !== true);
 }
 

@@ -70,8 +70,14 @@ function createEndsFiles(place: Place): (word: string) => boolean {
 /** Returns whether a word is the path of a file that the shell can run. */
 export const isProgramFile = (word: string, place: Place): boolean => word.includes('/') && canRun(word, place);
 
-/** @throws UsageError if shell text begins with a program that does not exist. */
-export function checkFirstProgram(text: string, place: Place): void {
+/** Returns the first program of shell text, if this machine lacks it and a host can have it. A relative path is a file of the job. */
+export function findHostOnlyProgram(text: string, place: Place): string | undefined {
+  const name = findMissingProgram(text, place);
+  return name === undefined || name.indexOf('/') > 0 || examine(name, place)?.isFile() === true ? undefined : name;
+}
+
+/** `hasHosts` says whether the job names SSH hosts. @throws UsageError if shell text begins with a program that does not exist. */
+export function checkFirstProgram(text: string, place: Place, hasHosts: boolean): void {
   const name = findMissingProgram(text, place);
   if (name === undefined) return;
   if (examine(name, place) !== undefined)
@@ -79,11 +85,14 @@ export function checkFirstProgram(text: string, place: Place): void {
       hint: `name its interpreter, as in bash ${name}, or make it executable and write ${name.includes('/') ? '' : './'}${name}`,
     });
   const similar = listNames(dirname(name), place).find((file) => isSimilar(file, basename(name)));
-  throw new UsageError(`${name} is neither a file nor a program`, {
-    hint:
-      similar === undefined
-        ? `check the name; if only other machines have the program, write --command '${name} {}'`
-        : `did you mean ${join(dirname(name), similar)}?`,
+  const message = `${name} is neither a file nor a program`;
+  const question = similar && `did you mean ${join(dirname(name), similar)}?`;
+  if (hasHosts && findHostOnlyProgram(text, place) !== undefined)
+    throw new UsageError(message, {
+      hint: `${question ?? 'check the name.'} If only the hosts have the program, add --host-programs`,
+    });
+  throw new UsageError(message, {
+    hint: question ?? `check the name; if only other machines have the program, write --command '${name} {}'`,
   });
 }
 
@@ -96,11 +105,15 @@ function findMissingProgram(text: string, place: Place): string | undefined {
 const getProgram = (text: string): string | undefined =>
   /^\s*([\p{L}\p{N}_./+@-]+)(?=$|[\s;&|])(?!\s*\()/u.exec(text)?.[1];
 
-function canRun(name: string, { cwd, env, callerVariables }: Place): boolean {
+const canRun = (name: string, place: Place): boolean =>
+  isOfShell(name, place) || findShellProgram(name, place.cwd, place.env['PATH']) !== undefined;
+
+/** Returns whether the shell runs a name itself: as a keyword, a built-in command or an exported function. */
+export function isOfShell(name: string, { env, callerVariables }: Place): boolean {
   // The shell of the launcher drops exported functions from `env`.
   const variable = `BASH_FUNC_${name}%%`;
   const isFunction = env[variable] !== undefined || callerVariables?.includes(`${variable}=`) === true;
-  return ofTheShell.has(name) || isFunction || findShellProgram(name, cwd, env['PATH']) !== undefined;
+  return ofTheShell.has(name) || isFunction;
 }
 
 const examine = (word: string, { cwd }: Place): Stats | undefined =>

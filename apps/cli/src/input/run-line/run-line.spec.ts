@@ -18,6 +18,9 @@ describe('das run', () => {
   it.each([
     [['panama.pyy', '--range', '0:3'], /^error: panama.pyy is neither a file nor a program\n.*mean panama.py\?\n$/],
     [['gzpi -k', ':::', 'a'], /gzpi is neither a file nor a program/],
+    [['-S', 'lab', '--transfer', 'gzpi', ':::', 'a'], /If only the hosts have the program, add --host-programs/],
+    [['-S', 'lab', '--host-programs', './gzpi', ':::', 'a'], /gzpi is neither a file nor a program/],
+    [['--sandbox', '--host-programs', 'echo', ':::', 'a'], /--host-programs does not apply to a job in a sandbox/],
     [['echo', '{}', '--range', '0:3'], /--range must come before the command/],
     [['echo', '{}'], /the command has no items/],
     [['', ':::', 'ls'], /no script or command/],

@@ -6,12 +6,14 @@ import { splitLists } from '../../core/syntax/lists.js';
 import { createLateFlagError } from '../../core/syntax/mark-command.js';
 import { type ItemUse, isPlain, namesItem } from '../../core/syntax/placeholders.js';
 import type { ItemFlags } from '../../plan/items.js';
+import type { MachineFlags } from '../../plan/machines.js';
+import type { ModeFlags } from '../../plan/mode.js';
 import type { ProgramFlags } from '../../plan/program.js';
 import type { ProcessIo } from '../../process-io.js';
 import { programs } from '../program.js';
-import { checkFirstProgram, isProgramFile, isScript } from './first-word.js';
+import { checkFirstProgram, findHostOnlyProgram, isProgramFile, isScript } from './first-word.js';
 
-type Options = ItemFlags & ProgramFlags & { readonly perItem?: boolean };
+type Options = ItemFlags & ProgramFlags & MachineFlags & ModeFlags & { readonly perItem?: boolean };
 
 interface RunLine {
   /** The script and its arguments, or the words of `--command --`. */
@@ -52,7 +54,7 @@ export function readRunLine(
   if (isFile && !needsShell && hasItems && (quotes || more.every(isPlain)))
     return { words, options: { ...options, script: first } };
   const text = words.join(' ');
-  checkFirstProgram(text, io);
+  checkProgram(text, given, io);
   if (!quotes) noteSplitWord(more, note);
   if (hasItems) return { words: [], options: { ...options, command: text, quotedWords: quotes ? words : undefined } };
   checkSingleRun(words, options.itemUse);
@@ -71,6 +73,11 @@ function checkBare(words: readonly string[], { input, files, range, grid, itemOp
     field: 'SCRIPT',
     expected: 'das run COMMAND ::: ITEM…, or das run SCRIPT',
   });
+}
+
+function checkProgram(text: string, { hostPrograms, sandbox, sshlogin, sshloginfile }: Options, io: ProcessIo): void {
+  if (hostPrograms === true && findHostOnlyProgram(text, io) !== undefined) return;
+  checkFirstProgram(text, io, sandbox !== true && (sshlogin ?? sshloginfile) !== undefined);
 }
 
 function noteSplitWord(words: readonly string[], note: (message: string) => void): void {

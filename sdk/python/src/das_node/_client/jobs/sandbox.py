@@ -14,7 +14,7 @@ from das_node._client.api.connection import Connection
 from das_node._client.api.models import Node
 from das_node._transfer.bundle import VERSIONS, Bundle, list_versions
 from das_node._transfer.modules import Modules, Project, list_files, list_included
-from das_node.errors import NoPython, Refused
+from das_node.errors import NoPython, Refused, warn
 
 from .options import merge_options
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, is_archive, submit_job
@@ -62,8 +62,14 @@ class Sandbox:
         return nodes if 'venv' in self._options else _list_fitting(nodes, PYTHON)
 
     def check_nodes(self, nodes: Sequence[Node]) -> None:
-        if 'venv' not in self._options and not _list_fitting(nodes, PYTHON):
+        if 'venv' in self._options:
+            return
+        fitting = _list_fitting(nodes, PYTHON)
+        if not fitting:
             raise _explain_no_python(nodes, PYTHON)
+        for node in nodes:
+            if node.get('isReserved') and node['name'] in self.hosts and 'python' in node and node not in fitting:
+                warn(_explain_other_python(node))
 
     def get_bundle(self, code: Iterable[CodeType]) -> Bundle:
         return self._project.get_bundle(code, _describe_versions)
@@ -124,6 +130,15 @@ def _list_folder(folder: Path) -> dict[str, Path]:
 def _list_fitting(nodes: Sequence[Node], version: str) -> list[Node]:
     """Returns the nodes whose own interpreter has a version such as `3.11`."""
     return [node for node in nodes if f'{node.get("python")}.'.startswith(f'{version}.')]
+
+
+def _explain_other_python(host: Node) -> str:
+    """Returns the warning for an SSH host with another minor version, which cannot run the bytecode of this one."""
+    theirs = '.'.join(host['python'].split('.')[:2])
+    return (
+        f'{host["name"]} has Python {theirs}, so it runs no calls. Run this program with Python {theirs}. '
+        f"Or install Python {PYTHON} in a FOLDER there, run `das down`, and export DAS_SSH_SETUP='PATH=FOLDER/bin:$PATH'"
+    )
 
 
 def _explain_no_python(nodes: Sequence[Node], version: str) -> NoPython:
