@@ -28,6 +28,12 @@ describe('a host without /dev/fuse', () => {
     expect(await site.laptop.run(line)).toBe('/home/bob bob 2\n1');
   });
 
+  it('finds an included file of the home', async () => {
+    const line = `echo mine >.toolrc; cd script; echo 'cat ~/.toolrc' >tool; ${onHost} --include ~/.toolrc sh tool ::: 1`;
+
+    expect(await site.laptop.run(line)).toBe('mine');
+  });
+
   it('fails each item that lacks a program, whatever its exit code is', async () => {
     const lines = ['python3 2>/dev/null | wc -l', 'sh -c "node; :"', 'env gcc | cat', '/usr/bin/jq || :', 'echo fine'];
     await site.laptop.shell(`cd script; ${onHost} --joblog log ::: '${lines.join("' '")}'`);
@@ -50,11 +56,12 @@ describe('a host without /dev/fuse', () => {
     expect(await laptop.run('cat /var/tmp/[12]')).toBe('1\n2');
   });
 
-  it('keeps neither a process nor a file of a cancelled job', async () => {
+  it('keeps neither a process nor a file of a finished or cancelled job', async () => {
     const { laptop } = site;
     const host = site.getServer('lab1');
     const held = new HeldItems([host]);
     const findContent = async () => (await host.shell('grep -rls content-of-ada .cache/das/ssh/nodes')).stdout;
+    await laptop.run(`cd script; seq -f content-of-ada%g 3000 | ${onHost} --pipe wc -l`);
     const job = laptop.shell(`cd script; echo content-of-ada >1; ${onHost} 'cp {} {}.out; setsid ${hold}' ::: 1`);
     await held.waitOn(job, host);
     expect(await findContent()).toContain('/home/ada/script/1.out');

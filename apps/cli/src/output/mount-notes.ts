@@ -8,19 +8,28 @@ import { explainMountObstacle } from '../core/status/host-lines.js';
 /** Takes the newest state of hosts, and prints one note for each host of a job that cannot mount. */
 export type MountNotes = (job: JobView, hosts: readonly HostView[]) => void;
 
+/** Returns the flag with which a job would need no mount, or undefined if it needs none. */
+export async function findMountlessFlag(
+  { env }: Context['io'],
+  workspace: string | undefined,
+): Promise<string | undefined> {
+  const manifest = workspace && (await new ManifestFolder(env).readManifest(workspace).catch(() => undefined));
+  if (!manifest || manifest.transfer !== undefined) return undefined;
+  return manifest.code.language === 'command' ? '--host-programs' : '--sandbox';
+}
+
 /** Returns undefined if the job needs no mount. The notes are recorded, so that they replace the refusals of these hosts. */
 export async function openMountNotes(
   { io, note }: Context,
   workspace: string | undefined,
 ): Promise<MountNotes | undefined> {
-  if (workspace === undefined) return undefined;
+  const flag = await findMountlessFlag(io, workspace);
+  if (workspace === undefined || flag === undefined) return undefined;
   const folder = new ManifestFolder(io.env);
-  const manifest = await folder.readManifest(workspace).catch(() => undefined);
-  if (manifest === undefined || manifest.transfer !== undefined) return undefined;
   const explained = new Set<string>();
   return (job, hosts) => {
     for (const host of hosts.filter(({ name, isSaved }) => isSaved || Object.hasOwn(job.hosts ?? {}, name))) {
-      const text = explainMountObstacle(host, manifest.code.language === 'command');
+      const text = explainMountObstacle(host, flag === '--host-programs');
       if (text === undefined || explained.has(host.name)) continue;
       explained.add(host.name);
       note(text);

@@ -113,7 +113,9 @@ export class AttemptResourcesService {
     this.#workers = await ScriptWorkers.open({ node, clock, createId, log, env }, settings, folder);
     const { pools, python, sandbox } = this.#workers;
     const input = connectForInput({ clock, createId }, store, this.#stopped.signal, this.direct);
-    const files = await InputFiles.open({ node, clock, createId, log }, settings, sandbox.layer, input);
+    // An SSH host is only borrowed, so it keeps no input of a job.
+    const keepsObjects = readLoginVariables(env) === undefined;
+    const files = await InputFiles.open({ node, clock, createId, log }, settings, sandbox.layer, input, keepsObjects);
     const code = await openJobCode(
       { node, clock, createId, log },
       settings,

@@ -41,14 +41,17 @@ export class TransferEnvironments implements Environments {
 }
 
 const formatNote = (node: string): string =>
-  `${node} uses its own programs. Files that your command does not name look missing there; add them with --include. Files that items write outside your folders stay there`;
+  `${node} uses its own programs and their settings. Files that your command does not name look missing there, also settings in your home; add them with --include. Files that a script writes to an absolute path stay there`;
 
 function moveWorkspace(workspace: WorkerWorkspace, settings: RemoteSettings, root: string): WorkerWorkspace {
   const folder = root + workspace.folder;
+  const { HOME, XDG_CACHE_HOME = `${HOME}/.cache` } = workspace.variables ?? {};
+  // The caches stay those of the host, because a change of the submitter's home could not return.
+  const home = settings.transfer?.movesHome === true && { HOME: root + settings.home, XDG_CACHE_HOME };
   return {
     folder,
     codeFolder: workspace.codeFolder && root + workspace.codeFolder,
-    variables: { ...moveVariables(settings, root), ...workspace.variables, PWD: folder },
+    variables: { ...moveVariables(settings, root), ...workspace.variables, ...home, PWD: folder },
     isRemote: true,
     mayLackPrograms: true,
   };

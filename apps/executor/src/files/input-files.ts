@@ -22,6 +22,7 @@ interface BoundFiles {
 /** The input files of jobs on this node: a cache of objects, and a folder for each worker that needs files. */
 export class InputFiles {
   readonly #workers = new WeakMap<PooledWorker, Promise<BoundFiles>>();
+  #liveWorkers = 0;
 
   private constructor(
     private readonly root: string,
@@ -29,14 +30,19 @@ export class InputFiles {
     private readonly objects: ObjectClient,
     private readonly sandbox: SandboxMode,
     private readonly createId: () => string,
+    private readonly keepsObjects: boolean,
   ) {}
 
-  /** Opens the cache. Deletes the folders of earlier workers. @throws the system error if the folder cannot be created. */
+  /**
+   * Opens the cache. Deletes the folders of earlier workers. Without `keepsObjects`, the cache is empty while no worker has files.
+   * @throws the system error if the folder cannot be created.
+   */
   static async open(
     { clock, createId, log, node }: Pick<ServiceContext, 'node' | 'clock' | 'createId' | 'log'>,
     config: ExecutorConfig,
     sandbox: SandboxMode,
     objects: ObjectClient,
+    keepsObjects = true,
   ): Promise<InputFiles> {
     // Sandboxes can mount only folders that are in the code cache.
     const root = join(getCodeCacheFolder(config, node), 'workers');
@@ -54,7 +60,8 @@ export class InputFiles {
       onFault: (message) => log.warn({}, message),
     });
     await cache.open();
-    return new InputFiles(root, cache, objects, sandbox, createId);
+    if (!keepsObjects) await cache.deleteUnused();
+    return new InputFiles(root, cache, objects, sandbox, createId, keepsObjects);
   }
 
   /**
@@ -107,9 +114,16 @@ export class InputFiles {
 
   async #create(worker: PooledWorker): Promise<BoundFiles> {
     const files = await WorkerFiles.create(this.root, this.createId(), this.cache, this.sandbox);
+    this.#liveWorkers += 1;
     // After an error, the next start of the node deletes the folder.
-    worker.gone.then(() => files.remove()).catch(() => undefined);
+    worker.gone.then(() => this.#release(files)).catch(() => undefined);
     return { files, path: await worker.process.bind(files.folder, 'files') };
+  }
+
+  async #release(files: WorkerFiles): Promise<void> {
+    this.#liveWorkers -= 1;
+    await files.remove();
+    if (this.#liveWorkers === 0 && !this.keepsObjects) await this.cache.deleteUnused();
   }
 
   /** Fetches the first files of a part in advance, while the part waits for a slot. @throws the errors of {@link ObjectCache.lease}. */

@@ -21,11 +21,14 @@ const printTree = String.raw`(find . -printf '%p %y %m %l\n' ! -newermt 2020-01-
 
 function createCommandRenderer(text: string): CommandRenderer {
   const { render, hasPlaceholder } = createRenderer({ run: 'shell', text, values });
-  const toItem = (json: string, number = 1) => ({ values: [JSON.parse(json) as string], run: { '#': `${number}` } });
+  const toItem = (json: string, number = 1, slot = 2) => ({
+    values: [JSON.parse(json) as string],
+    run: { '#': `${number}`, '%': `${slot}` },
+  });
   return {
     listValues: (json) => toItem(json).values,
     hasPlaceholder: () => hasPlaceholder,
-    formatCommand: (json, number) => render(toItem(json, number)),
+    formatCommand: (...item) => render(toItem(...item)),
     fillText: (template, json, number) => fillText(template, { values }, toItem(json, number)),
   };
 }

@@ -293,6 +293,7 @@ export const remoteSettingsSchema = z.object({
     .object({
       hostVariables: z.array(z.string()).describe('such a host takes them from its login'),
       movedVariables: z.array(z.string()).describe('those of them that otherwise lead into the transfer folder'),
+      movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
     })
     .optional(),
 });

@@ -78,6 +78,11 @@ export class ObjectCache {
     return this.#folders.ensure(sha256, this.#createFetcher(sha256));
   }
 
+  /** Deletes the objects without a lease. @throws file system errors. */
+  deleteUnused(): Promise<void> {
+    return this.#folders.shrink(Number.MAX_SAFE_INTEGER);
+  }
+
   #createFetcher(sha256: string): MakeFolder<Facts> {
     return async (empty) => {
       for (let tries = 1; ; tries += 1) {

@@ -7,8 +7,14 @@ import { selectAccounts } from '../core/remote/accounts.js';
 import { listSharedFolders } from '../core/remote/shared-folders.js';
 import type { PathRules } from '../core/remote/zones.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
+import { listNamedVariables } from '../core/named-variables.js';
+import { contains } from '../core/path-names.js';
+import { classifyVariables } from '../core/transfer/host-places.js';
+import { readProject } from '../machine/read-path-rules.js';
 import { tryRead } from '../machine/try-read.js';
 import { readUser } from '../machine/read-place.js';
+import { openOwnDisk } from './inputs/own-disk.js';
+import type { Inspector } from './inspector.js';
 
 /** Describes a job for the nodes that run it remotely. @throws file system errors. */
 export function describeJob(
@@ -35,6 +41,21 @@ export function describeJob(
     variables,
     secrets: [...grants.variables],
     profile: nameProfile(manifest, salt),
+  };
+}
+
+/** Describes a job for the hosts that use their own programs. @throws file system errors. */
+export function describeTransfer(
+  manifest: WorkspaceManifest,
+  variables: Variables,
+  inspector: Inspector,
+): RemoteSettings['transfer'] {
+  const { include, variables: granted } = manifest.grants;
+  const project = readProject(manifest);
+  const outside = include.filter((path) => project === undefined || !contains(project, path.replace(/:rw$/, '')));
+  return {
+    ...classifyVariables(variables, { granted, named: listNamedVariables(manifest) }, openOwnDisk(inspector)),
+    movesHome: outside.some((path) => contains(getUserFolder(manifest.variables), path)),
   };
 }
 

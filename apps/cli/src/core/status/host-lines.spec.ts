@@ -32,8 +32,10 @@ describe('a host', () => {
     expect(explainLateHost(create('connecting'), 0)).toContain('during the login');
     expect(explainLateHost(create('failed', { obstacle }), 0)).toContain('it is off');
     expect(explainLateHost(create('ready'), 0.9)).toContain("much of the job's time");
-    expect(explainLateHost(create('preparing', { mayLackMount: true }), 0)).toContain('add --host-programs');
-    expect(explainLateHost(create('preparing', { mayLackMount: true }), 0, false)).toContain('need not wait');
+    expect(explainLateHost(create('preparing', { mayLackMount: true }), 0, '--host-programs')).toContain(
+      'add --host-programs',
+    );
+    expect(explainLateHost(create('preparing', { mayLackMount: true }), 0)).toContain('need not wait');
     expect(explainLateHost(create('ready'), 0.1)).toBeUndefined();
   });
 

@@ -45,13 +45,16 @@ export function explainMountObstacle(
   return `${name} cannot use the programs of your machine, because ${reason}${offer}${repair}${line}`;
 }
 
-/** Returns why a host was not ready for a job that has just ended. `readyShare` is the share of the job's time that its start has taken. */
-export function explainLateHost(host: Host, readyShare: number, needsMount = true): string | undefined {
+/**
+ * Returns why a host was not ready for a job that has just ended. `readyShare` is the share of the job's time that its start has taken. If
+ * the job needs a mount, `flag` is the one that avoids it.
+ */
+export function explainLateHost(host: Host, readyShare: number, flag?: string): string | undefined {
   const { state, obstacle, mayLackMount, mountObstacle } = host;
-  if (needsMount && mountObstacle !== undefined) return undefined;
+  if (flag && mountObstacle !== undefined) return undefined;
   const next =
-    needsMount && mayLackMount === true
-      ? 'it seems unable to use your programs, so add --host-programs to a command, or --sandbox to a script'
+    flag && mayLackMount === true
+      ? `it also seems unable to use your programs, so add ${flag} next time`
       : 'the next job need not wait for that';
   return {
     off: 'there was no connection',

@@ -35,6 +35,9 @@ it.each<[string, TransferJob?, string[]?]>([
   ['ls -1 | grep {}', {}, ['txt']],
   ['grep -rl {} | sort', {}, ['ject']],
   ['./run {}', { setup: `echo 1 >'[1]_en'; ${script('cat "$1"_en')}`, inputs: ['{}_*'] }, ['[1]']],
+  [`perl -e 'print glob("g/*.c"); system("ls", "{}")'`, { setup: 'mkdir d g; touch d/1 g/2.c' }, ['d']],
+  ['shopt -s globstar; echo d/**/x; cat s{%}', { setup: 'mkdir -p d/e/f; touch d/e/f/x s1 s2' }],
+  ['cat {}', { setup: `printf -- '-----BEGIN PRIVATE KEY-----\\n${'A'.repeat(64)}' >a.key` }],
   ['ls {} | wc -l', { setup: 'mkdir d; cd d; touch $(seq 600)' }, ['d']],
 ])('gives the output and the files of a serial loop, also in a second run: %s', async (...row) => {
   const [command, job, items = ['a.txt', 'b.txt']] = row;
@@ -56,6 +59,8 @@ it.each<[string, string, string?]>([
   ['cp -p b.txt {}.t; echo x 1<>b.txt; touch -r {}.t b.txt', 'changes b.txt'],
   ['./run {}', 'a file is missing there: cat: b.txt', script('cat b.txt | wc -l >$1.n')],
   ['cat {} >/dev/full; : >{}.out', 'its disk is full'],
+  ['lacking {} 2>&- | sort -o {}', 'empties a file'],
+  ['./run {}', 'would replace a file after an error', script('cat b.txt | wc -l >$1')],
   ['ln {} {}.2', 'creates a hard link'],
   ['sed -i s/a/b/ l; : {}', 'replaces a folder or a link', 'ln -s b.txt l'],
   ['mkfifo {}.pipe', 'leaves a pipe'],

@@ -13,12 +13,18 @@ import { TransferFolder, getTransferRoot } from './transfer-folder.js';
 /** A worker outlives the part that has started it. */
 const folders = new WeakMap<PooledWorker, TransferFolder>();
 
+/** The messages of the C library, Python, Perl, Node.js, R and Ruby. */
+const missingFile =
+  /No such file or directory|No module named|Can't locate |Cannot find module|no package called|cannot load such file/;
+
 /** A remote part whose items run with the programs of this machine, on copies of the files that they name (ADR 138). */
 export class TransferPart extends RemotePart {
   #folder: TransferFolder | undefined;
   #clockOffsetMs = 0;
   #hasStarted = false;
   #isDiskFull = false;
+  /** A sign that this machine may have spoiled the files. Even without a local node, they then replace nothing. */
+  #trouble: string | undefined;
 
   /** Nothing watches what the items do outside their folder. */
   protected override get mayHaveEffects(): boolean {
@@ -48,7 +54,8 @@ export class TransferPart extends RemotePart {
 
   /** A pipeline can succeed although one of its programs has failed. A wrong match only costs time. */
   override hearErrors(lines: string): void {
-    const missing = lines.split('\n').find((line) => line.includes('No such file or directory'));
+    const missing = lines.split('\n').find((line) => missingFile.test(line));
+    this.#trouble ??= missing;
     if (missing !== undefined) this.doubt({ kind: 'missing', detail: missing.slice(0, 200) });
     this.#isDiskFull ||= /No space left on device|Disk quota exceeded/.test(lines);
   }
@@ -56,6 +63,7 @@ export class TransferPart extends RemotePart {
   protected override checkResults(commit: Commit, worker: PooledWorker): void {
     const isFull = worker.exceeded?.limit === 'disk' || tryOr(() => readSpareBytes(worker.place.folder) < 0, false);
     if (isFull || this.#isDiskFull) throw this.line.refuse({ kind: 'nodeDisk' });
+    this.#trouble ??= commit.request.failures[0]?.message;
     super.checkResults(commit, worker);
   }
 
@@ -64,7 +72,10 @@ export class TransferPart extends RemotePart {
     const changes = await listing.catch((error: Error) => (worker.alive ? this.#fail(error) : []));
     // The folder is deleted with its worker, so the list can be incomplete.
     if (!worker.alive) throw new MountEndedError();
-    return changes;
+    const replaced = changes.find(({ change }) => change.kind === 'expect' && change.seen !== undefined)?.change;
+    if (replaced === undefined || this.#trouble === undefined) return changes;
+    const detail = `would replace a file after an error there: ${this.#trouble.slice(0, 150)}`;
+    throw this.line.refuse({ kind: 'unsupported', path: replaced.path, detail });
   }
 
   protected override interpret(refusal: RemoteRefusal): RemoteRefusal {

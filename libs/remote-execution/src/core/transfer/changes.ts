@@ -54,7 +54,7 @@ export function listTransferChanges(states: FolderStates): FileChange[] {
     ...marked.map(([path]): FileChange => ({ kind: 'expect', path })),
     ...changed.map(([path, now]) => describeChange(path, now, before.get(path)?.placed, convertTime(now))),
     ...marked.toReversed().map(([path, now]): FileChange => {
-      return { kind: 'attributes', path, set: { mode: now.mode & 0o1777, modifiedNs: convertTime(now) } };
+      return { kind: 'attributes', path, set: { mode: now.mode & 0o3777, modifiedNs: convertTime(now) } };
     }),
   ];
 }
@@ -66,6 +66,8 @@ function checkChange(path: string, now: HostEntry, old: PlacedInput | undefined)
   if (old === undefined) return;
   if (old.placed.kind !== 'file' || now.kind !== 'file') throw refuse('changes or replaces a folder or a link', path);
   if (old.mayChange !== true) throw new RefusalError({ kind: 'unnamed', path });
+  // That is what `tool a | sponge a` leaves if the host lacks something, and it can hide every other sign.
+  if (now.bytes === 0 && old.placed.bytes > 0) throw refuse('empties a file', path);
   if (old.entry.hasForeignGroup && old.placed.inode !== now.inode)
     throw refuse('replaces a file of another group', path);
 }
@@ -83,7 +85,7 @@ const isRecent = ({ modifiedNs }: HostEntry, { periodNs: [start, end] }: FolderS
   modifiedNs >= start && modifiedNs <= end;
 
 const isPlainFolder = (now: HostEntry, states: FolderStates): boolean =>
-  (now.mode & 0o1700) === 0o700 && isRecent(now, states);
+  (now.mode & 0o3700) === 0o700 && isRecent(now, states);
 
 /** The host has rounded the times of the inputs. After `cp -p`, make would take the copy for older than its source. */
 function createTimeConverter(states: FolderStates): (entry: HostEntry) => string {

@@ -44,7 +44,7 @@ export function classifyVariables(
   variables: Variables,
   { granted, named }: { readonly granted: readonly string[]; readonly named: ReadonlySet<string> },
   disk: OwnDisk,
-): NonNullable<RemoteSettings['transfer']> {
+): Record<'hostVariables' | 'movedVariables', string[]> {
   const names = Object.keys(variables).filter((name) => !granted.includes(name) && toFunctionName(name) === undefined);
   const listPaths = (name: string): string[] =>
     variables[name]!.split(':').filter((text) => /^\/[^/]/.test(text) && !isOfHost(text) && isKnown(text, disk));

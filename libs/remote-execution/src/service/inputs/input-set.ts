@@ -68,7 +68,7 @@ export class InputSet {
       const stem = this.#describe(join(folder, base)).entry === undefined ? base : name;
       const names = this.#listSimilar(folder, stem).filter((one) => `${one}.`.startsWith(`${stem}.`));
       const paths = names.flatMap((one) => (this.#isOpen(join(folder, one)) ? this.#resolve(folder, [one]) : []));
-      for (const path of paths.filter((one) => this.#isOpen(one) && this.#describe(one).entry?.kind === 'file'))
+      for (const path of paths.filter((one) => this.#isOpenFile(one)))
         this.#addEntry(path, { text, opensFolder: false });
     }
   }
@@ -135,6 +135,12 @@ export class InputSet {
 
   #isOpen(path: string): boolean {
     return !['hidden', 'private'].includes(this.#describe(path).zone);
+  }
+
+  /** Only the content shows that a file is a key. */
+  #isOpenFile(path: string): boolean {
+    const { zone, stats } = actOn(path, () => this.context.inspector.look(this.walker, path, true));
+    return zone !== 'private' && stats?.isFile() === true;
   }
 
   #checkOpen(path: string): void {

@@ -12,7 +12,7 @@ export interface CommandRenderer {
   /** Returns false if the command reads the item from standard input. */
   hasPlaceholder(json: string): boolean;
   /** Returns text for bash. */
-  formatCommand(json: string, number: number): string;
+  formatCommand(json: string, number: number, slot?: number): string;
   fillText(text: string, json: string, number: number): string;
 }
 
@@ -23,6 +23,9 @@ export interface InputWord extends PathWord {
   /** The changes of its existing files return. */
   readonly mayChange?: boolean;
 }
+
+/** Marks the places of `{%}`, whose value only the worker knows. */
+const anySlot = Number.MAX_SAFE_INTEGER;
 
 /** The paths that a job names for all its items, and for each one. All methods throw if a pattern is too large. */
 export class ItemWords {
@@ -51,7 +54,8 @@ export class ItemWords {
   /** Returns the words of one item, also those that it shares with others. */
   list(renderer: CommandRenderer, json: string, number: number): InputWord[] {
     const { inputs = [], outputs = [] } = this.manifest.transfer ?? {};
-    const words = listShellWords(renderer.formatCommand(json, number), this.variables);
+    const command = renderer.formatCommand(json, number, anySlot).replaceAll(`${anySlot}`, '${PARALLEL_JOBSLOT}');
+    const words = listShellWords(command, this.variables);
     const piped = renderer.hasPlaceholder(json) ? [] : renderer.listValues(json).filter(Boolean);
     const fillOption = (template: string, mayChange: boolean): InputWord[] => {
       const text = renderer.fillText(template, json, number);

@@ -19,7 +19,11 @@ export interface PathWord {
 /** These programs read no folder, and often get one as an argument: `mkdir -p out`, `jq . a.json`, `cut -d .`. */
 const ignoresFolders = /^(mkdir|jq|cut|tr|sort)$/;
 /** These commands search the current folder, because they name no other. */
-const readsOwnFolder = [/^(ls|du|tree|find)( -\S+)*$/, /^find -[a-z]/, /^grep(?=.* -[a-z]*r)( -\S+)* [^\s-]\S*$/i];
+const readsOwnFolder = [
+  /^(ls|du|tree|find)( -\S+| \d+)*$/,
+  /^find -[a-z]/,
+  /^grep(?=.* -[a-z]*r)( -\S+)* [^\s-]\S*( -\S+)*$/i,
+];
 const optionName = /^-?-?[\w-]+=|^-[A-Za-z]|^@/;
 /** These characters surround a path within a word, as in `subtitles=a.srt:si=0` and `open('a.txt')`. */
 const separators = /[\s=,:;'"()<>|&[\]]+/;
@@ -32,7 +36,8 @@ export const toPathWord = (text: string, opensFolder = true): PathWord => toWord
 
 /** Returns one word for each alternative of a pattern. @throws Error if it is too large. */
 export function listPatternWords(pattern: string, text = pattern, opensFolder = true): PathWord[] {
-  const { set } = new Minimatch(pattern, asInBash);
+  // `**` can match at any depth, so its whole folder counts.
+  const { set } = new Minimatch(pattern.replace(/(?<![^/])\*\*(\/.*)?$/s, '.'), asInBash);
   return set.map((names) => toWord(text, names as PathName[], opensFolder));
 }
 
@@ -73,7 +78,7 @@ function readWord(word: Word, command: Command | undefined, variables: Variables
   const pattern = toPattern(pieces);
   return [
     ...[...whole].map((one) => toPathWord(one, opensFolder)),
-    ...(separators.test(text) ? listInnerWords(text, variables) : []),
+    ...listInnerWords(text, variables, opensFolder),
     ...(pattern === undefined ? [] : listPatternWords(pattern, text, opensFolder)),
   ];
 }
@@ -86,11 +91,14 @@ function toPattern(pieces: readonly Piece[]): string | undefined {
   return pieces.some(({ isPattern }) => isPattern) ? pattern : undefined;
 }
 
-/** A text that begins with two slashes is the rest of a URL. */
-const listInnerWords = (text: string, variables: Variables): PathWord[] =>
+/** Returns the paths in code and in settings. Programs expand patterns such as `*.txt` themselves. Two slashes begin the rest of a URL. */
+const listInnerWords = (text: string, variables: Variables, opensFolder = true): PathWord[] =>
   [...new Set(text.split(separators))]
     .filter((one) => !/^[./]*$/.test(one))
-    .map((one) => toPathWord(expandTilde(one.replace(/^\/\/(?!\/)/, ''), variables), false));
+    .map((one) => expandTilde(one.replace(/^\/\/(?!\/)/, ''), variables))
+    .flatMap((one) =>
+      /\*\.\w|\w\/\*/.test(one) ? listPatternWords(one, one, opensFolder) : toPathWord(one, opensFolder),
+    );
 
 /** Returns the paths that the shell text uses without a word for them. */
 function listImplied(node: SyntaxNode, variables: Variables): PathWord[] {

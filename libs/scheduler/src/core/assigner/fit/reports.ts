@@ -115,7 +115,7 @@ export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: C
     job.fits.scores.addConfirmation(node, exitCode);
   const isOpen = commit.children.some((child) => child.tries > tries || child.pin?.suspicion !== undefined);
   if (commit.failed.length > 0 || isOpen) return;
-  const reason = describeDisproof(suspicion);
+  const reason = describeDisproof(suspicion, job);
   recordCause(state, job, node, toRefusal(reason, { kind: 'refused', topic: 'differs' }));
   addStrike(state, job, { node, sentAt: former?.node === node ? former.sentAt : now }, reason, now);
 }

@@ -32,9 +32,15 @@ export const unnamedRemoteNode: Failure = {
   message: 'it does not share your files, and a command runs remotely only if --node names the node',
 };
 
-export const describeDisproof = ({ item, message }: NonNullable<Pin['suspicion']>): Failure => ({
+export const describeDisproof = (
+  { item, message }: NonNullable<Pin['suspicion']>,
+  { record }: TrackedJob,
+): Failure => ({
   code: 'WORKSPACE_UNAVAILABLE',
   message: `${item === undefined ? 'the script' : nameItem(item)} failed there, but succeeded on your machine: ${message}`,
+  ...(record.spec.workspace?.hostPrograms && {
+    hint: 'Add a missing file with --include FILE, or install a missing program there',
+  }),
 });
 
 export const describeStrikes = ({ message, hint }: Failure): Failure => ({
