@@ -9,7 +9,7 @@ const tableFile = join(import.meta.dirname, 'costs.json');
 /** The number of tasks that run at once. Tests often wait, so two tasks would leave two cores partly idle. Four overload them. */
 export const lanes = 3;
 
-/** The minutes for the tests of each tier. The build and the static checks come on top. */
+/** The minutes for the tests of each tier. The build and the static checks come on top. `systems` has no budget. */
 const budgetMinutes = { fast: 4.5, ci: 33.5, release: 75 };
 
 /** Returns the seconds by tier and by entry. */
@@ -43,7 +43,7 @@ export function updateCosts(suites, costs, results) {
 
 /** Returns a text for each tier that exceeds its budget, and for each entry without a cost. */
 export function checkBudgets(suites, costs) {
-  return tiers.flatMap((tier) => {
+  return Object.keys(budgetMinutes).flatMap((tier) => {
     const entries = groupByEntry(suites, tier).map(([entry]) => entry);
     const unknown = entries.filter((entry) => costs[tier][entry] === undefined);
     const used = sumOf(entries, (entry) => costs[tier][entry] ?? 0);

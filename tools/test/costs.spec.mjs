@@ -7,7 +7,7 @@ const suites = [
   ...parseSuites('e2e/a.ts', '// @tier ci', 'e2e'),
   ...['libs/x/a.ts', 'libs/x/b.ts'].flatMap((file) => parseSuites(file, '', 'libs/x')),
 ];
-const costs = { fast: { 'libs/x': 7 }, ci: { 'e2e/a.ts': 9 }, release: {} };
+const costs = { fast: { 'libs/x': 7 }, ci: { 'e2e/a.ts': 9 }, release: {}, systems: {} };
 const toResult = (name, more) => ({ name, failures: [], skips: [], seconds: 2, ...more });
 
 test('the recorded costs of each tier are within its budget', () =>
@@ -22,7 +22,7 @@ test('an expensive file exceeds the budget, and a file without a cost cannot eva
 test('a complete run replaces the costs, and forgets deleted files', () => {
   const results = suites.map(({ name }) => toResult(name));
   const updated = updateCosts(suites, { ...costs, release: { 'e2e/deleted.ts': 1 } }, results);
-  assert.deepEqual(updated, { fast: { 'libs/x': 4 }, ci: { 'e2e/a.ts': 2 }, release: {} });
+  assert.deepEqual(updated, { fast: { 'libs/x': 4 }, ci: { 'e2e/a.ts': 2 }, release: {}, systems: {} });
 });
 
 test('a run that has failed or has left out tests lowers no cost', () => {

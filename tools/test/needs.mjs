@@ -49,6 +49,7 @@ export const programEnv = {
   DAS_TEST_OTHER_PG_BIN: process.env.DAS_TEST_OTHER_PG_BIN ?? join(otherPostgres, 'bin'),
   DAS_TEST_DOWNLOADS: chooseFolder('downloads'),
   DAS_TEST_BARE_DEBIAN: chooseFolder('bare-debian'),
+  DAS_TEST_SYSTEMS: chooseFolder('systems'),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
@@ -59,6 +60,18 @@ const hasProgram = (name) => folders.some((folder) => existsSync(join(folder, na
 const hasPostgres = () => Boolean(process.env.DAS_PG_BIN) || hasProgram('initdb') || existsSync('/usr/lib/postgresql');
 const toModules = (...names) => names.map((name) => `/usr/lib/python3/dist-packages/${name}`);
 const fromConda = (packages, prefix = condaFolder) => ({ prefix, packages });
+
+function toSystemImage(name, suite) {
+  const folder = join(programEnv.DAS_TEST_SYSTEMS, name);
+  const command = ['sh', join(root, 'tools/test/system-image.sh'), folder, suite];
+  return { paths: [folder], apt: ['debootstrap', 'e2fsprogs'], command };
+}
+
+/** What `das doctor --install` would download in a virtual machine, where unpacking is slow. */
+export const systemPrograms = {
+  folder: join(programEnv.DAS_TEST_SYSTEMS, 'programs'),
+  pins: ['postgres-17', 'nats-server', 'bubblewrap'].flatMap((name) => pins[name] ?? []),
+};
 
 /** The programs that the mirror of the tests serves. */
 const mirrored = ['node', 'python', 'bubblewrap', 'nats-server', 'postgres-17', `postgres-${otherPostgresVersion}`];
@@ -191,6 +204,12 @@ export const table = {
     apt: ['debootstrap'],
     command: ['sh', join(root, 'tools/test/bare-debian.sh'), programEnv.DAS_TEST_BARE_DEBIAN],
   },
+  qemu: { programs: ['qemu-system-x86_64', 'qemu-img'], apt: ['qemu-system-x86', 'qemu-utils'] },
+  'debian-11': toSystemImage('debian-11', 'bullseye'),
+  'debian-12': toSystemImage('debian-12', 'bookworm'),
+  'debian-13': toSystemImage('debian-13', 'trixie'),
+  'system-programs': { paths: systemPrograms.pins.map(({ id }) => join(systemPrograms.folder, id)) },
+  x64: { ability: 'an x86-64 processor', isMet: () => process.arch === 'x64' },
   root: { ability: 'the rights of root', isMet: () => isRoot },
   // Root in a container usually may not mount.
   mount: {

@@ -10,6 +10,12 @@ test('each kind of run has its tiers', () =>
     ['fast', 'fast ci', 'release', 'release', 'fast ci release'],
   ));
 
+test('only --systems boots virtual machines', () => {
+  for (const line of ['--systems', '--systems nfs']) assert.deepEqual(parse(line).tiers, ['systems']);
+  assert.deepEqual(parse('nfs').tiers, ['fast', 'ci', 'release']);
+  for (const line of ['--systems --release', '--systems --nightly']) assert.throws(() => parse(line));
+});
+
 test('only a nightly run changes the seed, unless a person chooses it', () => {
   for (const line of ['', '--ci', '--release']) assert.deepEqual(parse(line).env, { DAS_TEST_SEED: '1' });
   assert.notEqual(parse('--nightly').env.DAS_TEST_SEED, '1');

@@ -66,14 +66,16 @@ async function runTask(suites, { scratch, args, env, isAlone, report }) {
 
 /** Runs suites, and resolves with their results and the branches of their coverage. */
 export async function runQueue(selected, context) {
-  const waiting = planTasks(selected, readCosts());
-  const isAlone = waiting.length === 1;
+  // An emulated machine needs a whole core all the time.
+  const isSerial = selected.some(({ tier }) => tier === 'systems');
+  const waiting = isSerial ? selected.map((suite) => [suite]) : planTasks(selected, readCosts());
+  const isAlone = isSerial || waiting.length === 1;
   const report = createProgress([...waiting], console.log);
   const outcomes = [];
   const runLane = async () => {
     while (waiting.length > 0) outcomes.push(await runTask(waiting.shift(), { ...context, isAlone, report }));
   };
-  await Promise.all(Array.from({ length: lanes }, runLane));
+  await Promise.all(Array.from({ length: isAlone ? 1 : lanes }, runLane));
   return {
     results: outcomes.flatMap(({ results }) => results),
     branches: outcomes.flatMap(({ branches }) => branches),

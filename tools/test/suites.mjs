@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { root } from './needs.mjs';
 
 /** The tiers, from the one that runs most often. */
-export const tiers = ['fast', 'ci', 'release'];
+export const tiers = ['fast', 'ci', 'release', 'systems'];
 
 /** The variables that make a variant of an end-to-end file. */
 export const variants = { split: { DAS_E2E_PROCESSES: 'split' }, mqtt: { DAS_TEST_BUS: 'mqtt' } };

@@ -4,7 +4,12 @@ import { groupBy, sumOf } from './lists.mjs';
 import { otherTitle, parseReason, table } from './needs.mjs';
 
 const namesMax = 6;
-const tierCommands = { fast: 'npm test', ci: '.ci/run', release: 'npm test -- --release' };
+const tierCommands = {
+  fast: 'npm test',
+  ci: '.ci/run',
+  release: 'npm test -- --release',
+  systems: 'npm test -- --systems',
+};
 
 const formatNames = (names) =>
   names.slice(0, namesMax).join(', ') + (names.length > namesMax ? ` and ${names.length - namesMax} more` : '');

@@ -10,7 +10,7 @@ import { readLines } from '../support/processes.js';
 import { Machine, type UserName } from './machine.js';
 
 export const password = 'correct horse';
-const network = '10.62.0';
+export const network = '10.62.0';
 const mirrorPort = 8_062;
 
 interface SiteOptions {
@@ -97,10 +97,8 @@ export class SshSite {
       `install -d -m 700 /home/${user}; cp -r /home/.ssh /home/${user}; chown -R ${user} /home/${user}`,
       'root',
     );
-    await this.laptop.run(
-      `echo '${config}' >.ssh/config; ssh-keyscan ${this.options.servers.join(' ')} >.ssh/known_hosts`,
-      user,
-    );
+    const scans = this.options.servers.map((name) => `ssh-keyscan ${name} >>.ssh/known_hosts`);
+    await this.laptop.run([`echo '${config}' >.ssh/config`, ...scans].join('\n'), user);
   }
 
   async #start(): Promise<void> {

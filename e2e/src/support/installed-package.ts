@@ -12,6 +12,12 @@ async function getOutput(ended: Promise<Ended>): Promise<string> {
   return stdout;
 }
 
+/** Writes the npm package into a folder, and resolves with its path. */
+export async function packClone(folder: string): Promise<string> {
+  const pack = ['npm', 'run', '--silent', 'package', '--', folder];
+  return (await getOutput(startProcess(pack, repository, { ...process.env, NODE_ENV: undefined }).ended)).trim();
+}
+
 /** The package in the home of an ordinary user, who sees an empty folder in place of the clone. Requires root. */
 export class InstalledPackage {
   readonly folder: string;
@@ -28,8 +34,7 @@ export class InstalledPackage {
 
   /** Packs the clone, and installs the tarball without a registry. */
   async install(): Promise<void> {
-    const pack = ['npm', 'run', '--silent', 'package', '--', this.home];
-    const tarball = await getOutput(startProcess(pack, repository, { ...process.env, NODE_ENV: undefined }).ended);
+    const tarball = await packClone(this.home);
     await chown(this.home, nobody, nobody);
     await this.run(`npm install --global --offline --prefix ~/.local ${tarball}`);
   }
