@@ -3,11 +3,12 @@ import { CommanderError } from 'commander';
 import { addImplicitCluster } from './commands/up/implicit-cluster.js';
 import { type GlobalOptions, createContext, withOneClient } from './context.js';
 import { changeNames } from './core/changes.js';
+import { shouldOutliveLogin } from './core/logout.js';
 import { UsageError } from './core/parse.js';
 import { formatOverview, getPath, takesJob } from './definitions/command-tree.js';
 import { exitCodes, toExitCode } from './errors.js';
 import { chooseForm } from './form.js';
-import type { ProcessIo } from './process-io.js';
+import { type ProcessIo, getIgnoredSignals } from './process-io.js';
 import { type ChosenCommand, buildProgram } from './program.js';
 
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */
@@ -46,6 +47,7 @@ async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Prom
   const path = getPath(command);
   const options = command.optsWithGlobals<GlobalOptions>();
   checkUrlApplies(path, options);
+  await prepareForLogout(path, options, io);
   const action = await load();
   const { context: given, release } = addImplicitCluster(createContext(io, options), path);
   const context = jobCommands.test(path)
@@ -61,6 +63,14 @@ async function runCommand({ command, load }: ChosenCommand, io: ProcessIo): Prom
   } finally {
     release();
   }
+}
+
+/** This must precede the start of other processes, which would stay in the login session. */
+async function prepareForLogout(path: string, options: GlobalOptions, io: ProcessIo): Promise<void> {
+  if (!shouldOutliveLogin(path, options, getIgnoredSignals(io.env).includes('SIGHUP'))) return;
+  const warning = await io.outliveLogin?.();
+  // The output of a host's node is quoted as the cause of a failed start. The next login starts that node again anyway.
+  if (warning !== undefined && path !== 'serve-ssh') chooseForm(options, io).warn(warning);
 }
 
 /** The commands that show or continue jobs. */

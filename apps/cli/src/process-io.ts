@@ -57,6 +57,8 @@ export interface ProcessIo {
    * function that removes the listener. Without a listener, these signals end the process.
    */
   readonly onInterrupt: (listener: (signal?: NodeJS.Signals) => void) => () => void;
+  /** Lets this process and its later children continue after a logout. Resolves with a warning if the user has to do more. */
+  readonly outliveLogin?: () => Promise<string | undefined>;
   /** Calls the listener before Ctrl-Z suspends the process. Returns a function that removes it. Undefined without a terminal. */
   readonly onSuspend?: ((listener: () => void) => () => void) | undefined;
 }
@@ -218,6 +220,7 @@ export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: Proce
     terminal: process.stderr.isTTY,
     screen: process.stdin.isTTY && process.stdout.isTTY ? { input: process.stdin, output: process.stdout } : undefined,
     ...createOutput(),
+    outliveLogin: async () => (await import('./outlive-login.js')).outliveLogin(env, new SystemClock()),
     onSuspend: process.stderr.isTTY ? callBeforeSuspension : undefined,
     onInterrupt: (listener) => {
       for (const signal of handled) process.on(signal, listener);
