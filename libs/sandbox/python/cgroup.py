@@ -191,8 +191,23 @@ def handed_over(path: str) -> bool:
     while path not in ('', '/'):
         path, name = os.path.split(path)
         if name.endswith(UNITS):
-            return name.startswith('session-') or any(marked(os.path.join(path, name), mark) for mark in DELEGATED)
+            is_marked = any(marked(os.path.join(path, name), mark) for mark in DELEGATED)
+            return name.startswith('session-') or is_marked or is_delegated(name, '/user@' in path)
     return True
+
+
+def is_delegated(unit: str, is_of_user: bool) -> bool:
+    """Asks systemd. The manager of a user marks no cgroup, and that of the system does so only since version 251."""
+    # Most starts do not need this module, which loads slowly.
+    import subprocess
+
+    command = ['systemctl', '--user' if is_of_user else '--system', 'show', '--property=Delegate', '--', unit]
+    env = {'PATH': os.environ.get('PATH', os.defpath), 'XDG_RUNTIME_DIR': '/run/user/%d' % os.getuid()}
+    try:
+        reply = subprocess.run(command, env=env, cwd='/', stdin=subprocess.DEVNULL, capture_output=True, check=False)
+    except OSError:
+        return False
+    return reply.stdout == b'Delegate=yes\n'
 
 
 def marked(path: str, name: str) -> bool:
