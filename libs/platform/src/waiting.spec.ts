@@ -1,6 +1,20 @@
 import { getEventListeners } from 'node:events';
 import { FakeClock, flushPromises } from '@das/testing';
-import { sleep, unlessAborted } from './waiting.js';
+import { sleep, unlessAborted, waitUntil } from './waiting.js';
+
+describe('waitUntil', () => {
+  it('looks often at first, rarely in a long wait, and last at its limit', async () => {
+    const clock = new FakeClock();
+    const began = clock.monotonic();
+    const times: number[] = [];
+    const waiting = waitUntil(async () => void times.push(clock.monotonic() - began), { clock, withinMs: 60_000 });
+    for (await flushPromises(); clock.pending > 0; await flushPromises()) clock.advance(50);
+    await waiting;
+    expect(times.slice(0, 3)).toEqual([0, 50, 100]);
+    expect(times.length).toBeLessThan(120);
+    expect(times.at(-1)).toBe(60_000);
+  });
+});
 
 describe('sleep', () => {
   it('resolves after the time and removes its listener from the signal', async () => {

@@ -42,9 +42,13 @@ export async function unlessAborted<T>(
 /** Lets timers, signals and I/O run. Call it regularly in a long series of synchronous calls. */
 export const yieldTurn = (): Promise<void> => setImmediate();
 
+/** A pause grows to this share of the time so far. Fixed pauses of 50 ms took half of an emulated processor from the awaited start. */
+const pauseShare = 0.05;
+const pauseMsMax = 2_000;
+
 /**
  * Calls `look` repeatedly until its result is truthy, or until `withinMs` has passed. Returns the last result. Use it for the state of
- * other processes, because they send no notification.
+ * other processes, because they send no notification. `everyMs` is the shortest pause.
  */
 export async function waitUntil<T>(
   look: () => Promise<T>,
@@ -53,7 +57,8 @@ export async function waitUntil<T>(
   const began = clock.monotonic();
   for (;;) {
     const found = await look();
-    if (found || clock.monotonic() - began >= withinMs) return found;
-    await sleep(clock, everyMs);
+    const waitedMs = clock.monotonic() - began;
+    if (found || waitedMs >= withinMs) return found;
+    await sleep(clock, Math.max(everyMs, Math.min(waitedMs * pauseShare, pauseMsMax, withinMs - waitedMs)));
   }
 }

@@ -7,7 +7,8 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
-const dialEveryMs = 20;
+/** The pause grows with the age of this process, because on a slow host the tries would take the processor from the node. */
+const choosePauseMs = () => Math.min(Math.max(20, performance.now() / 20), 2_000);
 const [mark] = process.argv.slice(2);
 const say = (text) => process.stdout.write(`\n${mark} ${text}\n`);
 
@@ -26,7 +27,7 @@ async function startNode() {
     const hasEnded = child.exitCode !== null || child.signalCode !== null;
     const socket = await dial();
     if (socket || hasEnded) return socket;
-    await sleep(dialEveryMs);
+    await sleep(choosePauseMs());
   }
 }
 

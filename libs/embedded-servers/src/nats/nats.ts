@@ -11,7 +11,7 @@ import {
   findProgram,
   installCommand,
   readEnvironment,
-  sleep,
+  waitUntil,
 } from '@das/platform/basics';
 import { createServerEnvironment } from '../processes/server-environment.js';
 import type { Server } from '../processes/server-watch.js';
@@ -143,14 +143,14 @@ class NatsProcess implements NatsServer {
 
   async #waitUntilReady(name: string, host: string, child: ChildProcess, output: () => string): Promise<void> {
     const { port, dir } = this.settings;
-    const deadline = this.#clock.monotonic() + startLimitMs;
-    while (this.#clock.monotonic() < deadline) {
+    const isReady = async (): Promise<boolean> => {
       const info = await readNatsInfo(host, port, this.#clock);
-      if (info?.server_name === name) return;
+      if (info?.server_name === name) return true;
       if (info !== undefined) throw createPortInUseError(port);
       if (this.#child !== child) throw toStartError(output(), port, dir);
-      await sleep(this.#clock, probeEveryMs);
-    }
+      return false;
+    };
+    if (await waitUntil(isReady, { clock: this.#clock, withinMs: startLimitMs, everyMs: probeEveryMs })) return;
     throw new StartError(`nats-server did not accept connections on port ${port} within ${startLimitMs / 1000} s`, {
       hint: `see ${join(dir, 'nats.log')}`,
     });
