@@ -13,28 +13,21 @@ let host: VirtualMachine;
 
 beforeAll(async () => {
   host = await site.boot('lab', 'debian-13');
-  await host.run(addNodeJs);
+  await host.run(
+    [addNodeJs, serveHomes, mountHomes('localhost'), formatLauncherInstall(1600), killAtLogout].join('\n'),
+  );
 });
 
-it('runs a job on Debian 13', async () => {
-  expect(await runHostJob(site.laptop, 'lab')).toMatch(/^6\.12\.[^,]*$/);
-});
-
-describe('with a home on NFS, the AppArmor profile and KillUserProcesses=yes', () => {
-  beforeAll(async () => {
-    await site.laptop.run('das node remove lab');
-    await host.run([serveHomes, mountHomes('localhost'), formatLauncherInstall(1600), killAtLogout].join('\n'));
-  });
-
+describe('Debian 13 with a home on NFS, the AppArmor profile and KillUserProcesses=yes', () => {
   it('runs a job', async () => {
-    await runHostJob(site.laptop, 'lab');
+    expect(await runHostJob(site.laptop, 'lab')).toMatch(/^6\.12\.[^,]*$/);
     expect(await host.run('stat -f -c %T .cache/das/ssh/nodes')).toBe('nfs');
   });
 
   // The kernel of Debian lacks the restriction of Ubuntu, so the job would also run without the profile.
   it('runs items through the launcher, outside the login session', async () => {
     const output = await site.laptop.run(
-      'mkdir label; cd label; das run -S 0/:,lab "cat /proc/self/attr/current #" ::: 1',
+      'mkdir label; cd label; das run -S 0/:,lab ": {}; cat /proc/self/attr/current" ::: 1',
     );
     expect(output).toBe('das-node (unconfined)');
     expect(await host.run('ps -o uunit= $(cat .cache/das/ssh/nodes/*/run/pid)')).toMatch(/^das-.*\.scope$/);

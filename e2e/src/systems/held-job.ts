@@ -18,11 +18,9 @@ export class HeldJob {
     this.folder = `/home/bob/${name}`;
   }
 
-  /** Submits the job with `--detach`, runs another line, and logs out. Resolves with the messages, which are also in a file. */
-  detach(beforeLogout = ''): Promise<string> {
-    return this.#runOnTerminal(`das run --detach -j 1 '${command}' ::: 1 2 3 2>messages || { cat messages; exit 1; }
-      ${beforeLogout}
-      cat messages`);
+  /** Submits the job with `--detach`, logs out, and resolves with the messages. */
+  detach(): Promise<string> {
+    return this.#runOnTerminal(`das run --detach -j 1 '${command}' ::: 1 2 3`);
   }
 
   /** Starts the job under `nohup`, logs out when it waits, and resolves with the messages so far. */

@@ -18,7 +18,7 @@ it('passes the tests of reads, writes and connections in a mount', async () => {
     mkdir -p ${clone}
     mount /dev/vdc ${clone}
     cd ${clone}/libs/remote-execution
-    node ../../node_modules/jest/bin/jest.js --runInBand --verbose --runTestsByPath ${files.join(' ')} 2>&1 | tee /tmp/report`,
+    node ../../node_modules/jest/bin/jest.js --runInBand --runTestsByPath ${files.join(' ')} 2>&1`,
     'root',
   );
   expect(report).toMatch(/^Test Suites: 3 passed, 3 total\nTests: +(\d+) passed, \1 total$/m);

@@ -16,7 +16,7 @@ function createDisk(folder: string): string {
   return file;
 }
 
-/** The constructor adds the hooks that prepare the laptop. All timeouts of `das` have their defaults. */
+/** The constructor adds the hooks that prepare the laptop. Only the laptop has patient failure detectors. */
 export class SystemSite {
   readonly #site: SshSite;
   #disk = '';
@@ -25,7 +25,7 @@ export class SystemSite {
   constructor() {
     jest.setTimeout(stepMsMax);
     needs('x64', 'tun', 'qemu', 'ext4', 'system-programs');
-    this.#site = new SshSite({ servers: [], detectors: {} });
+    this.#site = new SshSite({ servers: [] });
     beforeAll(() => this.#install());
   }
 

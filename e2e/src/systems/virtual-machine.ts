@@ -23,12 +23,15 @@ export interface VirtualMachineOptions {
 
 type User = 'bob' | 'root';
 
-/** Returns the options of QEMU for the processor. It emulates the vector instructions of newer models slowly. */
+/**
+ * Returns the options of QEMU for the processor. It emulates the vector instructions of newer models slowly. With `-icount`, an instruction
+ * takes 1 ns on the clock of the machine. So its timeouts and periodic tasks are those of a slow computer, however busy the real one is.
+ */
 const chooseProcessor = (): string[] =>
   tryOr(() => {
     closeSync(openSync('/dev/kvm', 'r+'));
     return ['-accel', 'kvm', '-cpu', 'host'];
-  }, ['-accel', 'tcg,thread=single', '-cpu', 'Nehalem']);
+  }, ['-accel', 'tcg,thread=single', '-cpu', 'Nehalem', '-icount', 'shift=0']);
 
 const listLogs = 'find /home/bob/.local/state/das /home/bob/.cache/das/ssh/nodes -name "*.log" -o -path "*/run/log"';
 
@@ -69,7 +72,9 @@ export class VirtualMachine {
   async boot(): Promise<void> {
     // Linux shares the cores between sessions, and the machine should not have to divide its share with the test.
     const enter = ['nsenter', '-t', String(this.laptop.pid), '-n', 'setsid', 'setpriv', '--pdeathsig', 'KILL'];
-    const qemu = startProcess([...enter, 'qemu-system-x86_64', ...this.#listArguments()], '/', process.env);
+    // The table of translated code is large, and faster in huge pages.
+    const env = { ...process.env, GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1' };
+    const qemu = startProcess([...enter, 'qemu-system-x86_64', ...this.#listArguments()], '/', env);
     this.#qemu = qemu;
     const hasEnded = (): boolean => (qemu.child.exitCode ?? qemu.child.signalCode) !== null;
     const isReady = async (): Promise<boolean> => (await this.shell('test ! -e /run/nologin', 'root')).code === 0;
@@ -106,7 +111,7 @@ export class VirtualMachine {
 
   #formatLogin(line: string, user: User, flags: readonly string[]): string {
     // The probes end a login whose machine has lost its power and booted again.
-    const options = ['-oBatchMode=yes', '-oStrictHostKeyChecking=accept-new', '-oServerAliveInterval=30', '-q'];
+    const options = ['-oBatchMode=yes', '-oStrictHostKeyChecking=accept-new', '-oServerAliveInterval=60', '-q'];
     return formatShellWords(['ssh', ...options, ...flags, `${user}@${this.name}`, line]);
   }
 
@@ -120,7 +125,8 @@ export class VirtualMachine {
       ['-m', '3G', '-nodefaults', '-no-reboot', '-display', 'none', '-serial', 'stdio', '-device', 'virtio-rng-pci'],
       ['-kernel', join(this.#image, 'kernel'), '-initrd', join(this.#image, 'initrd')],
       ['-append', `${system} ${speed} test.name=${this.name} test.address=${this.address}`],
-      ['-drive', `file=${this.#disk},if=virtio`],
+      // The cache of the real machine outlives a power cut of the virtual one.
+      ['-drive', `file=${this.#disk},if=virtio,cache=unsafe`],
       ...disks.map((file) => ['-drive', `file=${file},if=virtio,format=raw,snapshot=on`]),
       ['-netdev', `tap,id=lan,ifname=${this.name},script=no,downscript=no`],
       ['-device', `virtio-net-pci,netdev=lan,romfile=,mac=52:54:00:00:00:${number}`],
