@@ -15,8 +15,8 @@ test('a file has one tier, and its variants do not slow down `npm test`', () => 
 });
 
 test('a declaration with which a file would never run is an error', () => {
-  assert.throws(() => listTiers('// @tier nightly\n', 'e2e'), /fast, ci, release$/);
-  assert.throws(() => listTiers('', 'e2e'), /fast, ci, release$/);
+  assert.throws(() => listTiers('// @tier nightly\n', 'e2e'), /fast, ci, release, systems$/);
+  assert.throws(() => listTiers('', 'e2e'), /fast, ci, release, systems$/);
   assert.throws(() => listTiers('// @tier fast\n// @also splt\n', 'e2e'), /takes: split, mqtt/);
   assert.throws(() => listTiers('// @also split\n', 'libs/api'), /is for end-to-end files/);
 });

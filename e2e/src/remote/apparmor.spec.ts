@@ -1,5 +1,5 @@
 // @tier release
-// The command that gives one group user namespaces on Ubuntu. No profile is loaded here; the job `apparmor` of the workflow does that.
+// The command that gives one group user namespaces on Ubuntu. No profile is loaded here; systems/debian-13-host.spec.ts does that.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
