@@ -10,9 +10,10 @@ import { SshSite } from './site.js';
 
 const site = new SshSite({ servers: ['mount', 'plain'], detectors: {} });
 const faultCount = 50;
-const items = Array.from({ length: 5 * faultCount }, (_, at) => at + 1);
+const items = Array.from({ length: 7 * faultCount }, (_, at) => at + 1);
 /** A fault comes at most this long after the end of the items, so that it often meets the return of their files (ms). */
 const delayMsMax = 150;
+const localItemMs = 3_000;
 const outageMs = 2_000;
 /** A second run of an item would add a line to one of its files. */
 const command = `echo $DAS_NODE >>{}.a; ${hold} head -c 2M /dev/zero >{}.large; echo $DAS_NODE >>{}.b; echo {}`;
@@ -28,12 +29,12 @@ async function freeze(machine: Machine, pattern: RegExp): Promise<number> {
 /** Each fault returns the number of its victims. None interrupts an item of the laptop, which has no transaction. */
 const faults: Record<string, (host: Machine) => number | Promise<number>> = {
   'kill its workers': (host) => kill(host, /^das: .*worker/),
-  'kill its node': (host) => kill(host, /^das: node/),
+  'kill its node': (host) => kill(host, /^das: \S+: node /),
   'kill all its processes': (host) => kill(host, /./),
   'pause it': (host) => freeze(host, /./),
   'kill its ssh': ({ name }) => kill(site.laptop, new RegExp(`^ssh .* ${name} sh$`)),
   'cut its link': (host) => host.run('ip link set eth0 down; sleep 2; ip link set eth0 up', 'root').then(() => 1),
-  'pause the client': () => freeze(site.laptop, /das\.js run /),
+  'pause the client': () => freeze(site.laptop, /^node .*das\.js run /),
   'kill NATS': () => kill(site.laptop, /^\S*nats-server /),
 };
 
@@ -45,10 +46,13 @@ it(`gives the files of each item once, under ${faultCount} faults`, async () => 
   await removeFuse(hosts[1]!);
   const held = new HeldItems([laptop, ...hosts]);
   const flags = '-S 1/mount,1/plain --return {}.a --set items-per-part=1';
-  const job = laptop.shell(`mkdir job; cd job; das run ${flags} '${command}' ::: ${items.join(' ')}`);
+  // nsenter would stop together with its child, and never continue.
+  const job = laptop.shell(`mkdir job; cd job; das run ${flags} '${command}' ::: ${items.join(' ')} & wait`);
 
   for (let count = 0; count < faultCount; count++) {
-    await held.waitOn(job, laptop, ...hosts);
+    // A host whose item has failed gets the next one when the laptop has run that item.
+    const timer = setInterval(() => count > 0 && held.release(laptop), localItemMs);
+    await held.waitOn(job, ...hosts).finally(() => clearInterval(timer));
     held.release();
     await pause(rng() * delayMsMax);
     const [name, fault] = choose(Object.entries(faults));
