@@ -1,4 +1,4 @@
-// Runs ordinary programs remotely, compares each with a serial loop, and prints the table of docs/internals/programs.md.
+// Runs ordinary programs remotely, compares each with a serial loop, and prints the results for docs/internals/programs.md.
 // `node tools/survey.mjs [TITLE]`. It needs root for its two machines, and installs the programs.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
