@@ -1,6 +1,6 @@
 // A separate entry point, because it loads the sandbox library, which most commands of `das` do not need.
 export { hidesSockets, probeMount } from './mount/probe-mount.js';
-export { MountEndedError } from './mount/ports.js';
+export { WorkerFilesLostError } from './mount/ports.js';
 export { addMountVariables } from './mount/mount-plan.js';
 export { MountLauncher } from './mount/mount-launcher.js';
 export { SoftwareMounts } from './mount/software-mounts.js';

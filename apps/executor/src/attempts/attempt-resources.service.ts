@@ -31,7 +31,7 @@ import {
 import { ExtentCache } from '../remote/extent-cache.js';
 import { FileLink } from '../remote/file-link.js';
 import { ApiRoutes, RendezvousDialer } from '../remote/dialer.js';
-import { RemoteEnvironments } from '../environments/remote-environments.js';
+import { MountEnvironments } from '../environments/mount-environments.js';
 import { chooseEnvironments } from '../environments/choose-environment.js';
 import { ManifestChecker } from '../environments/manifest-checker.js';
 import { readLoginVariables } from '../environments/login-variables.js';
@@ -60,7 +60,7 @@ const lastFlushMs = 3_000;
 export class AttemptResourcesService {
   readonly #stopped = new AbortController();
   #workers: ScriptWorkers | undefined;
-  #mounts: RemoteEnvironments | undefined;
+  #mounts: MountEnvironments | undefined;
   #context: AttemptContext | undefined;
   #cancelTimer: Cancel = () => undefined;
 
@@ -114,7 +114,7 @@ export class AttemptResourcesService {
     const { pools, python, sandbox } = this.#workers;
     const input = connectForInput({ clock, createId }, store, this.#stopped.signal, this.direct);
     // An SSH host is only borrowed, so it keeps no input of a job.
-    const keepsObjects = readLoginVariables(env) === undefined;
+    const keepsObjects = !isSshHost(settings);
     const files = await InputFiles.open({ node, clock, createId, log }, settings, sandbox.layer, input, keepsObjects);
     const code = await openJobCode(
       { node, clock, createId, log },
@@ -172,7 +172,7 @@ export class AttemptResourcesService {
       : new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
     const manifests = new ManifestFolder(env);
     const login = readLoginVariables(env);
-    const canMount = async (): Promise<boolean> => (await remoteEnvironments.findObstacle()) === undefined;
+    const canMount = async (): Promise<boolean> => (await mounts.findObstacle()) === undefined;
     const workspaces = new Workspaces({
       ...own,
       env,
@@ -182,11 +182,11 @@ export class AttemptResourcesService {
       checker: new ManifestChecker(manifests, cluster, clock),
     });
     const jobs = this.#createRemoteJobs();
-    const remoteEnvironments = new RemoteEnvironments({ ...own, clock, folders, jobs, template: mountTemplate });
+    const mounts = new MountEnvironments({ ...own, clock, folders, jobs, template: mountTemplate });
     const transfers = new TransferEnvironments({ ...own, jobs, login });
-    this.#mounts = remoteEnvironments;
+    this.#mounts = mounts;
     return {
-      environments: chooseEnvironments({ node, traits, sandboxes, workspaces, remoteEnvironments, transfers }),
+      environments: chooseEnvironments({ node, traits, sandboxes, workspaces, mounts, transfers }),
       workspaces,
       remoteJobs: jobs,
     };

@@ -19,7 +19,7 @@ function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' 
     traits: { isSshHost: true, hasSandbox: true },
     sandboxes: { open: createOpen('sandbox') },
     workspaces: { open: isShared ? createOpen('local') : () => Promise.reject(new NotSharedError('no manifest')) },
-    remoteEnvironments: { open: createOpen('remote'), findObstacle: async () => obstacle },
+    mounts: { open: createOpen('remote'), findObstacle: async () => obstacle },
     transfers: { open: createOpen('transfer') },
   });
   const assignment = { kind: 'map', from: 0, to: 1, ...part } as Assignment;

@@ -3,7 +3,7 @@ import { type JobSpec, getMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeIncompatibleError } from '@das/workers';
 import { explainRefusal } from '@das/remote-execution';
-import type { RemoteEnvironments } from './remote-environments.js';
+import type { MountEnvironments } from './mount-environments.js';
 import type { Environments } from './environment.js';
 import { NotSharedError, createRefusal } from './manifest-checker.js';
 import { type NodeTraits, suggestWithoutMount } from './mount-hint.js';
@@ -13,7 +13,7 @@ interface Choices {
   readonly traits: NodeTraits;
   readonly sandboxes: Environments;
   readonly workspaces: Environments;
-  readonly remoteEnvironments: Pick<RemoteEnvironments, 'open' | 'findObstacle'>;
+  readonly mounts: Pick<MountEnvironments, 'open' | 'findObstacle'>;
   readonly transfers: Environments;
 }
 
@@ -38,7 +38,7 @@ export function chooseEnvironments(choices: Choices): Environments {
 
 /** `reason` is the obstacle to running the job locally. @throws NodeIncompatibleError if the part cannot run remotely either. */
 async function chooseRemote({ workspace, language }: JobSpec, reason: string, choices: Choices): Promise<Environments> {
-  const { remoteEnvironments, transfers, traits } = choices;
+  const { mounts, transfers, traits } = choices;
   if (workspace?.isUntrusted === true) {
     const { message, hint } = explainRefusal({ kind: 'untrusted' });
     throw createRefusal(`${reason}, and ${message}`, hint);
@@ -47,8 +47,8 @@ async function chooseRemote({ workspace, language }: JobSpec, reason: string, ch
     throw createRefusal(`${reason}, and your token lacks the scopes for remote execution`);
   const { hostPrograms } = workspace;
   if (hostPrograms && (hostPrograms.when === 'always' || hostPrograms.arch !== process.arch)) return transfers;
-  const obstacle = await remoteEnvironments.findObstacle();
-  if (obstacle === undefined) return remoteEnvironments;
+  const obstacle = await mounts.findObstacle();
+  if (obstacle === undefined) return mounts;
   if (hostPrograms) return transfers;
   throw createRefusal(`${reason}, and ${obstacle}`, suggestWithoutMount({ language }, traits));
 }

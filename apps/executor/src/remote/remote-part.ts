@@ -13,7 +13,7 @@ import type { WritePage } from '@das/objects';
 import type { LaunchedProcess } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
 import type { MountChange } from '@das/remote-execution';
-import { MountEndedError } from '@das/remote-execution/mount';
+import { WorkerFilesLostError } from '@das/remote-execution/mount';
 import type { RemoteJob } from './remote-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
 import { recoverResults } from './recorded-results.js';
@@ -146,7 +146,7 @@ export abstract class RemotePart {
     this.checkResults(commit, worker);
     const changes = await this.listChanges(worker).catch((error: unknown) => {
       // The files of a worker end with it, so only a commit without results is still true.
-      if (commit.keepsOutput || !(error instanceof MountEndedError)) throw error;
+      if (commit.keepsOutput || !(error instanceof WorkerFilesLostError)) throw error;
       return [];
     });
     await this.#checkLimits(worker);
@@ -158,7 +158,7 @@ export abstract class RemotePart {
     this.process = undefined;
   }
 
-  /** Returns the log of the part. @throws MountEndedError if the worker has exited; {@link failure}. */
+  /** Returns the log of the part. @throws WorkerFilesLostError if the worker has exited; {@link failure}. */
   protected abstract listChanges(worker: PooledWorker): Promise<readonly MountChange[]>;
 
   /** Adds what only the part knows to a refusal. */

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 import { tryOr } from '@das/kernel';
-import { MountEndedError } from './ports.js';
+import { WorkerFilesLostError } from './ports.js';
 import type { Notice, Reply, Request, Start } from './messages.js';
 
 /** The socket to the daemon or to the init of a mount, with one JSON message in each line. */
@@ -33,14 +33,14 @@ export class Connection {
     if (this.socket.writable) this.socket.write(`${JSON.stringify(message)}\n`);
   }
 
-  /** @throws MountEndedError; Error with the text of the reply. */
+  /** @throws WorkerFilesLostError; Error with the text of the reply. */
   async request(request: Request): Promise<unknown> {
-    if (!this.socket.writable) throw new MountEndedError();
+    if (!this.socket.writable) throw new WorkerFilesLostError();
     const id = (this.#requests += 1);
     this.send({ id, ...request });
     const reply = await new Promise<Reply | undefined>((resolve) => this.#waiting.set(id, resolve));
     this.#waiting.delete(id);
-    if (reply === undefined) throw new MountEndedError();
+    if (reply === undefined) throw new WorkerFilesLostError();
     if (reply.error !== undefined) throw new Error(reply.error);
     return reply.value;
   }

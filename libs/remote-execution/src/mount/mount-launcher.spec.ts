@@ -9,7 +9,7 @@ import { NotStartedError } from '@das/sandbox';
 import { isRunning, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { type NodeKind, MountBench, hostUid, python } from '../testing/mount-bench.js';
-import { MountEndedError } from './ports.js';
+import { WorkerFilesLostError } from './ports.js';
 import { hidesSockets, probeMount } from './probe-mount.js';
 
 let bench: MountBench;
@@ -166,7 +166,7 @@ for path in ('exe', 'mem', 'environ', 'maps', 'fd/3'):
       await until(() => !all.some(isRunning));
       expect(listStores()).toEqual([]);
       expect(readFileSync('/proc/self/mountinfo', 'utf8')).not.toContain(bench.root);
-      await expect(mount.endPart()).rejects.toThrow(MountEndedError);
+      await expect(mount.endPart()).rejects.toThrow(WorkerFilesLostError);
     },
   );
 });

@@ -63,8 +63,8 @@ export interface Mount {
   endPart(): Promise<PartWrites>;
 }
 
-/** The worker has exited. Its mount has ended with it, and the changes of its part are lost. */
-export class MountEndedError extends DasError {
+/** The worker has exited. Its mount or transfer folder has ended with it, so the changes of its part are lost. */
+export class WorkerFilesLostError extends DasError {
   readonly code = 'EXECUTION_MOUNT_ENDED';
   readonly retryable = true;
   constructor() {

@@ -20,7 +20,7 @@ export interface SharedSoftware {
   beginPart(): void;
   /** The worker may wait for an answer, and can exit only after it. */
   markKilled(): void;
-  /** @throws MountEndedError, because the part can have got errors instead of its software. */
+  /** @throws WorkerFilesLostError, because the part can have got errors instead of its software. */
   endPart(): Promise<SoftwareUse>;
   leave(): void;
 }
@@ -118,23 +118,23 @@ export class RunningMount implements LaunchedProcess, Mount {
     return this.#changeMounts({ ask: 'resize', bytes });
   }
 
-  /** @throws MountEndedError. */
+  /** @throws WorkerFilesLostError. */
   async beginPart(): Promise<void> {
     this.worker?.software?.beginPart();
     await this.#daemon.request({ ask: 'beginPart', clockOffsetMs: this.source.clockOffsetMs });
   }
 
-  /** Resolves when the daemon has handled all earlier messages. @throws MountEndedError. */
+  /** Resolves when the daemon has handled all earlier messages. @throws WorkerFilesLostError. */
   async ping(): Promise<void> {
     await this.#daemon.request({ ask: 'ping' });
   }
 
-  /** Only for a software mount. @throws MountEndedError. */
+  /** Only for a software mount. @throws WorkerFilesLostError. */
   async describeUse(): Promise<SoftwareUse> {
     return (await this.#daemon.request({ ask: 'endPart' })) as SoftwareUse;
   }
 
-  /** Returns no changes after a refusal. @throws MountEndedError. */
+  /** Returns no changes after a refusal. @throws WorkerFilesLostError. */
   async endPart(): Promise<PartWrites> {
     const [reply, leftover] = await Promise.all([this.#askWrites(), findLeftover(this.worker!.tempFolder)]);
     if (leftover === undefined) return { ...noWrites, ...(reply as Partial<PartWrites>) };

@@ -8,7 +8,7 @@ import { FakeClock, isRunning, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { LocalSource } from '../testing/local-source.js';
 import { MountBench, python } from '../testing/mount-bench.js';
-import { type SoftwareUser, MountEndedError, type MountSource } from './ports.js';
+import { type SoftwareUser, WorkerFilesLostError, type MountSource } from './ports.js';
 import { softwareIdleMs } from './software-mount.js';
 import { SoftwareMounts } from './software-mounts.js';
 
@@ -169,7 +169,7 @@ describe('the workers of a job', () => {
   it('end with their mount, and return no part', async () => {
     const { user, mount, worker } = await start('j');
     process.kill(findDaemon(), 'SIGKILL');
-    await expect(mount.endPart()).rejects.toThrow(MountEndedError);
+    await expect(mount.endPart()).rejects.toThrow(WorkerFilesLostError);
     await worker.exited;
     expect(user.refusals).toEqual([]);
   });

@@ -41,7 +41,7 @@ describe('a start in the background', () => {
       return () => (interrupt = undefined);
     };
     const say = (line: string) => void messages.push(line);
-    return waitForStart(child, home, { io: { onInterrupt }, say, clock: new JumpingClock(aheadMs) });
+    return waitForStart(child, home, { io: { onInterrupt }, say, note: say, clock: new JumpingClock(aheadMs) });
   };
 
   it('is stopped by an interrupt', async () => {

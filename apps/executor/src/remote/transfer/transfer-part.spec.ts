@@ -41,7 +41,8 @@ it.each<[string, TransferJob?, string[]?]>([
   ['ls {} | wc -l', { setup: 'mkdir d; cd d; touch $(seq 600)' }, ['d']],
 ])('gives the output and the files of a serial loop, also in a second run: %s', async (...row) => {
   const [command, job, items = ['a.txt', 'b.txt']] = row;
-  const [host, serial] = [await createTransferHost(command, job), await createTransferHost(command, job)];
+  const host = await createTransferHost(command, job);
+  const serial = await createTransferHost(command, job);
   for (let run = 0; run < 2; run++) {
     expect(serial.loop(items)).toMatchObject({ stderr: '', stdout: await host.run(...items) });
     expect(host.readTree()).toBe(serial.readTree());
@@ -94,7 +95,7 @@ it.each<[string, string, string?]>([
 it('fetches a shared file once, and lets no item change the cached one', async () => {
   const host = await createTransferHost('cat ref; test {} = keep || echo bad >ref', { setup: 'echo good >ref' });
   await expect(host.run('spoil')).rejects.toThrow('changes ref');
-  expect([await host.run('keep'), await host.run('keep')]).toEqual(['good\n', 'good\n']);
+  for (let run = 0; run < 2; run++) expect(await host.run('keep')).toBe('good\n');
   expect(host.machines.asked.filter((ask) => ask === 'read')).toHaveLength(1);
   host.shell('echo newer >ref');
   expect(await host.run('keep')).toBe('newer\n');

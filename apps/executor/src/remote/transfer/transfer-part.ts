@@ -3,7 +3,7 @@ import type { Commit } from '@das/executor-core';
 import { tryOr } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import { type MountChange, RefusalError } from '@das/remote-execution';
-import { MountEndedError } from '@das/remote-execution/mount';
+import { WorkerFilesLostError } from '@das/remote-execution/mount';
 import type { PooledWorker } from '@das/workers';
 import { noQuestions } from '../prefetch/early-answers.js';
 import { RemotePart } from '../remote-part.js';
@@ -71,7 +71,7 @@ export class TransferPart extends RemotePart {
     const listing = this.#folder!.listChanges(this.#clockOffsetMs);
     const changes = await listing.catch((error: Error) => (worker.alive ? this.#fail(error) : []));
     // The folder is deleted with its worker, so the list can be incomplete.
-    if (!worker.alive) throw new MountEndedError();
+    if (!worker.alive) throw new WorkerFilesLostError();
     const replaced = changes.find(({ change }) => change.kind === 'expect' && change.seen !== undefined)?.change;
     if (replaced === undefined || this.#trouble === undefined) return changes;
     const detail = `would replace a file after an error there: ${this.#trouble.slice(0, 150)}`;

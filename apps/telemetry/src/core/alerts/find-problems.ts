@@ -66,7 +66,7 @@ function findNodeProblems(
   if (free !== undefined && free < Math.min(diskFree.bytes, diskFree.share * (machine?.diskAllBytes ?? 0)))
     texts.DISK_FULL = `the disk of ${node} is nearly full (${formatBytes(free)} free)`;
   if (lateHeartbeats(node) >= lateHeartbeatsMax)
-    texts.HEARTBEATS_LATE = `heartbeats of ${node} are late; after 3 s without one, its work moves to other nodes`;
+    texts.HEARTBEATS_LATE = `heartbeats of ${node} are late; after 3 s without one (30 s over SSH), its work moves to other nodes`;
   const ends = attempts(node);
   // It is normal that a node returns attempts without a result while it stops or is drained.
   if (!draining && drained !== true && haveMostFailed(ends))

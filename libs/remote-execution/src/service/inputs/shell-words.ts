@@ -78,7 +78,7 @@ function readWord(word: Word, command: Command | undefined, variables: Variables
   const pattern = toPattern(pieces);
   return [
     ...[...whole].map((one) => toPathWord(one, opensFolder)),
-    ...listInnerWords(text, variables, opensFolder),
+    ...(separators.test(text) || text.includes('*') ? listInnerWords(text, variables, opensFolder) : []),
     ...(pattern === undefined ? [] : listPatternWords(pattern, text, opensFolder)),
   ];
 }

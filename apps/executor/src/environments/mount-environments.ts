@@ -14,7 +14,7 @@ import type { Environments, FirstPage, JobEnvironment } from './environment.js';
 import { type OwnContext, createOwnEnvironment } from './own-environments.js';
 import type { RemoteJobs } from './remote-jobs.js';
 
-export interface RemoteEnvironmentsContext extends OwnContext {
+export interface MountEnvironmentsContext extends OwnContext {
   readonly clock: Clock;
   readonly template: MountTemplate;
   readonly jobs: Pick<RemoteJobs, 'open'>;
@@ -25,11 +25,11 @@ export interface RemoteEnvironmentsContext extends OwnContext {
 const probeAgainMs = 10_000;
 
 /** Runs jobs remotely: in a FUSE mount of the submitter's files (ADR 83). */
-export class RemoteEnvironments implements Environments {
+export class MountEnvironments implements Environments {
   readonly #software: SoftwareMounts;
   #obstacle: Promise<string | undefined> | undefined;
 
-  constructor(private readonly context: RemoteEnvironmentsContext) {
+  constructor(private readonly context: MountEnvironmentsContext) {
     this.#software = new SoftwareMounts(context.template, context.clock);
   }
 

@@ -1,11 +1,10 @@
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Assignment, type FileRequest, type JobSpec, partIdSchema } from '@das/contracts';
+import { type Assignment, type JobSpec, partIdSchema } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
 import type { Command, LaunchContext } from '@das/sandbox';
 import { FakeClock, flushPromises } from '@das/testing';
-import { createTestFolder } from '@das/testing/folder';
 import type { PooledWorker } from '@das/workers';
 import type { MountChange, MountSource } from '@das/remote-execution';
 import { type Machines, closeMachines, createJob, createMachines } from '../testing/machines.js';
@@ -13,6 +12,7 @@ import { ExtentCache } from './extent-cache.js';
 import { MountPart } from './mount-part.js';
 import { prefetchInputs } from './prefetch/inputs.js';
 import { Profiles } from './prefetch/profiles.js';
+import type { RemoteJob } from './remote-job.js';
 
 const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
 const failed = { request: { failures: [{ item: 7, message: 'SIGILL' }] }, keepsOutput: true } as unknown as Commit;
