@@ -1,6 +1,9 @@
 #!/bin/sh
 # Runs as root at each boot of a virtual machine. The command line of the kernel has the name and the address of the machine.
 set -eu
+# After a failure, the machine would never answer. The test notices its end, and shows its console.
+exec 2>/dev/console
+trap '[ $? = 0 ] || poweroff -ff' EXIT
 read_argument() { tr ' ' '\n' </proc/cmdline | sed -n "s/^test\.$1=//p"; }
 name=$(read_argument name) address=$(read_argument address)
 hostname "$name"
@@ -15,6 +18,8 @@ if [ ! -e /home/bob ]; then
   done
   sync
 fi
+# udev may not have loaded the driver yet.
+modprobe virtio_net
 # The machine answers only when it is ready.
 ip address add "$address/24" dev eth0
 ip link set eth0 up
