@@ -66,7 +66,7 @@ describe('after a reboot during a job, with KillUserProcesses=yes', () => {
 
 describe('as a service', () => {
   it('starts', async () => {
-    expect(await desk.run('das service install; sync')).toContain('ready; systemd runs `das up`');
+    expect(await desk.run('das up --detach; das service install; sync')).toContain('ready; systemd runs `das up`');
   });
 
   it('lets the kernel limit the memory of an item with cgroup v2, and continues', async () => {
