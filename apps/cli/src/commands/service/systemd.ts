@@ -63,8 +63,10 @@ export class SystemdService {
   }
 
   /** Lets the services of the user run without a login. Returns false if the machine does not permit this. */
-  enableLingering(user: string): Promise<boolean> {
-    return succeeds(this.#run('loginctl', ['--no-ask-password', 'enable-linger', user]));
+  async enableLingering(user: string): Promise<boolean> {
+    if (await succeeds(this.#run('loginctl', ['--no-ask-password', 'enable-linger', user]))) return true;
+    // An administrator may have done it already.
+    return (await this.#run('loginctl', ['show-user', '--property=Linger', user]).catch(() => '')) === 'Linger=yes';
   }
 
   async #run(program: string, args: readonly string[]): Promise<string> {
