@@ -330,7 +330,7 @@ export const folders = {
   },
   'libs/cluster-home': { processes: [], files: ['processes'], client: ['files', 'processes'] },
   'libs/relay': { core: [] },
-  'libs/embedded-servers': { core: [], processes: ['core'], nats: ['processes'], postgres: ['processes'] },
+  'libs/embedded-servers': { core: [], processes: ['core'], nats: ['processes'], postgres: ['core', 'processes'] },
   'libs/replication': { core: [] },
   'libs/supervisor': { joined: [], machines: ['joined'], setup: [] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
