@@ -67,7 +67,7 @@ function toSystemImage(name, suite) {
   return { paths: [folder], apt: ['debootstrap', 'e2fsprogs'], command };
 }
 
-/** What `das doctor --install` would download in a virtual machine, where unpacking is slow. */
+/** The programs that `das doctor --install` would download in a virtual machine, where unpacking is slow. */
 export const systemPrograms = {
   folder: join(programEnv.DAS_TEST_SYSTEMS, 'programs'),
   pins: ['postgres-17', 'nats-server', 'bubblewrap'].flatMap((name) => pins[name] ?? []),

@@ -29,7 +29,7 @@ export function createMissingSandbox({ refused, advice }: NoSandboxError, config
 
 /**
  * Finds the Python of a node that may lack a sandbox. The sandbox of root runs scripts as other users. If they can run no Python, as with
- * one below /root, returns that of root, and the reason why the sandbox is missing.
+ * one below /root, returns root's Python, and the reason why the sandbox is missing.
  * @throws InterpreterMissingError.
  */
 export async function findAnyPython(

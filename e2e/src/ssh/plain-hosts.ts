@@ -32,7 +32,7 @@ export function installPrograms(root: string, ...names: readonly string[]): void
   execFileSync('sh', ['-ec', script, root, ...names]);
 }
 
-/** Runs the README's line for videos twice on one host, with its own ffmpeg, and compares the files with those of a serial loop. */
+/** Runs the README's line for videos twice on one host, with its own ffmpeg, and compares the result with a serial loop. */
 export async function expectSerialVideos(laptop: Machine, host: string): Promise<void> {
   const [{ command }] = listSteps(readPage('README.md', 'A second machine')) as [Step];
   const line = command.replace('-S lab1', `--host-programs -S 0/:,1/${host}`);

@@ -197,7 +197,7 @@ def handed_over(path: str) -> bool:
 
 
 def is_delegated(unit: str, is_of_user: bool) -> bool:
-    """Asks systemd. The manager of a user marks no cgroup, and that of the system does so only since version 251."""
+    """Asks systemd. The manager of a user marks no cgroup, and the system's manager does so only since version 251."""
     # Most starts do not need this module, which loads slowly.
     import subprocess
 

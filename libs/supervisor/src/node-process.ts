@@ -109,7 +109,7 @@ export class NodeProcess implements NodeHandle {
   get pid(): number {
     return this.#child?.pid ?? 0;
   }
-  /** What the first start of this node waits for. */
+  /** The step that the first start of this node waits for. */
   get waitsFor(): string {
     if (this.#probe) return `${this.name} (${this.#probe.waitsFor})`;
     return this.#child ? 'Postgres' : `the credential of ${this.name}`;

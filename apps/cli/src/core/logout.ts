@@ -7,7 +7,7 @@ export interface LoginUnit {
   readonly uid: string;
 }
 
-/** What systemd-logind does when a user logs out. */
+/** The behaviour of systemd-logind at a logout. */
 export interface LogoutPolicy {
   readonly user: string;
   /** The processes of a session end with it. */
@@ -23,7 +23,7 @@ export function parseLoginUnit(cgroups: string): LoginUnit | undefined {
   return uid === undefined ? undefined : { uid, kind: name === 'user@' ? 'manager' : 'session' };
 }
 
-/** Reads the properties of logind and of a user, as `loginctl` prints them. The rules are those of `manager_shall_kill` in systemd. */
+/** Reads the properties of logind and of a user, as `loginctl` prints them. The rules follow `manager_shall_kill` in systemd. */
 export function parseLogoutPolicy(properties: string): LogoutPolicy {
   const read = (name: string): string | undefined => new RegExp(`^${name}=(.+)$`, 'm').exec(properties)?.[1];
   const user = read('Name') ?? '';

@@ -14,7 +14,7 @@ export class SharedStorage {
   /** A job keeps its decision. Otherwise a repaired mount would cut a running attempt off from its journal. */
   readonly #decisions = new LRUCache<JobId, Promise<void>>({ max: decisionsMax });
 
-  /** `login` has the variables of the login on an SSH host. It is undefined on other nodes, such as those of Slurm. */
+  /** `login` has the variables of the login on an SSH host. It is undefined on other nodes, for example under Slurm. */
   constructor(
     private readonly login: Variables | undefined,
     private readonly canMount: () => Promise<boolean>,

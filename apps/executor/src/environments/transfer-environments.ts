@@ -46,7 +46,7 @@ const formatNote = (node: string): string =>
 function moveWorkspace(workspace: WorkerWorkspace, settings: RemoteSettings, root: string): WorkerWorkspace {
   const folder = root + workspace.folder;
   const { HOME, XDG_CACHE_HOME = `${HOME}/.cache` } = workspace.variables ?? {};
-  // The caches stay those of the host, because a change of the submitter's home could not return.
+  // The host keeps its own caches, because a change of the submitter's home could not return.
   const home = settings.transfer?.movesHome === true && { HOME: root + settings.home, XDG_CACHE_HOME };
   return {
     folder,

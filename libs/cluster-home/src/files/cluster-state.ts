@@ -33,7 +33,7 @@ const clusterStateSchema = z.object({
   version: z.literal(1),
   state: z.enum(['starting', 'waiting', 'ready', 'stopping']).describe('waiting: for other server machines'),
   supervisor: identitySchema,
-  /** What a slow start waits for. */
+  /** The step that a slow start waits for. */
   startNote: z.string().optional(),
   tokenFile: z.string(),
   isLoopback: z.boolean().optional().describe('a loopback cluster, whose own clients use no TLS'),

@@ -292,7 +292,7 @@ export const remoteSettingsSchema = z.object({
   transfer: z
     .object({
       hostVariables: z.array(z.string()).describe('such a host takes them from its login'),
-      movedVariables: z.array(z.string()).describe('those of them that otherwise lead into the transfer folder'),
+      movedVariables: z.array(z.string()).describe('the host variables that otherwise lead into the transfer folder'),
       movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
     })
     .optional(),

@@ -8,7 +8,7 @@ const hostsMax = 1_000;
 /** The label of the nodes that a supervisor runs over SSH. */
 export const sshLabel = { via: 'ssh' } as const;
 
-/** What only the supervisor of an SSH host knows, because the node sends no heartbeat then. */
+/** A state that only the supervisor of an SSH host knows, because the node sends no heartbeat then. */
 export const hostReportSchema = z.object({
   state: z
     .enum(['starting', 'failed', 'died'])

@@ -15,7 +15,7 @@ const busyPausesMs = [1_500, 3_000, 6_000];
 /** After a link that has lasted for this time, the pauses between the tries begin with the shortest (ms). */
 const steadyMs = 10_000;
 
-/** What a ready host can run. */
+/** The abilities of a ready host. */
 interface Offer {
   readonly slots?: number | undefined;
   readonly hasSandbox?: boolean | undefined;

@@ -34,7 +34,7 @@ const formatHostCommand = ({ command, destination }: Target, line: string): stri
 /** Why a host cannot run the programs of the submitter in a mount. */
 export interface MountObstacle {
   readonly reason: string;
-  /** What would help. It introduces `command`, if there is one. */
+  /** The repair. It introduces `command`, if there is one. */
   readonly remedy?: string | undefined;
   readonly command?: string | undefined;
 }

@@ -5,7 +5,7 @@ import pLimit from 'p-limit';
 /** Time for the reply of the cluster (ms). */
 const replyMs = 10_000;
 
-/** Tells the leader whether jobs should wait for a host. */
+/** Reports to the leader whether jobs should wait for a host. */
 export class HostReporter {
   readonly #enqueue = pLimit(1);
 

@@ -15,7 +15,7 @@ export interface ScriptText {
 export interface WorkerWorkspace {
   /** The worker is remote. A part of a command then ends only after all processes of its items, because they can still write. */
   readonly isRemote?: boolean | undefined;
-  /** The programs are those of a host. A command that lacks one fails, whatever its exit code is. */
+  /** The host uses its own programs. A command that lacks one fails, whatever its exit code is. */
   readonly mayLackPrograms?: boolean | undefined;
   /** The working directory. */
   readonly folder: string;

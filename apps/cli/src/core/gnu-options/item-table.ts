@@ -230,7 +230,7 @@ const commands: readonly GnuOption[] = [
   },
 ];
 
-/** Returns the translation that adds files to those of the earlier options. */
+/** Returns the translation that extends the files of the earlier options. */
 const addFiles =
   (toFiles: (value: string) => TransferFiles): AcceptedGnuOption['translate'] =>
   (value, { transferFiles: before }) => {

@@ -120,7 +120,7 @@ export class TransferFolder {
     };
   }
 
-  /** Returns the time of the file system, which can be that of another machine (ns). */
+  /** Returns the time of the file system, whose clock can be on a server (ns). */
   async #readClock(): Promise<bigint> {
     await lutimes(this.root, 0, 0);
     return (await lstat(this.root, { bigint: true })).ctimeNs;

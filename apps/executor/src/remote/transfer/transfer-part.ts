@@ -31,7 +31,7 @@ export class TransferPart extends RemotePart {
     return this.#hasStarted;
   }
 
-  /** Tells the file service that the part begins. @throws like {@link readSettings}. */
+  /** Announces the part to the file service. @throws like {@link readSettings}. */
   async announce(): Promise<void> {
     const { mustRecover, clockOffsetMs } = await this.line.begin(noQuestions);
     this.#clockOffsetMs = clockOffsetMs;

@@ -27,7 +27,7 @@ export interface FolderStates {
 /** Python rebuilds these files, so a mount does not return them either. */
 const bytecode = /\/__pycache__(\/[^/]+\.(pyc|nbi|nbc))?$/;
 
-/** A program can restore every time but `changedNs`. That of a folder changes with its names, which are compared one by one. */
+/** A program can restore every time but `changedNs`. For a folder, it changes with the entries, which are compared one by one. */
 export const isUntouched = (old: HostEntry, now: HostEntry): boolean =>
   old.kind === now.kind &&
   old.inode === now.inode &&
@@ -47,7 +47,7 @@ export function listTransferChanges(states: FolderStates): FileChange[] {
   for (const [path, now] of changed) checkChange(path, now, before.get(path));
   const convertTime = createTimeConverter(states);
   const files = changed.filter(([, { kind }]) => kind !== 'folder');
-  // A new folder can be one with that of another part. So it gets only the attributes that its creation does not give it.
+  // Several parts can create the same folder. So it gets only the attributes that its creation does not give it.
   const marked = changed.filter(([, now]) => now.kind === 'folder' && !isPlainFolder(now, states));
   return [
     ...files.map(([path]): FileChange => ({ kind: 'expect', path, seen: before.get(path)?.entry.version })),

@@ -39,7 +39,7 @@ export function isOwnPath(path: string, disk: OwnDisk): boolean {
   return findSystemFolder(path) === undefined || disk.findZone(path) === 'work';
 }
 
-/** Returns the variables that a host does not take as they are. `granted` are those of `--env`, and the command has the `named` ones. */
+/** Returns the variables that a host does not take as they are. `--env` names the `granted` ones, and the command the `named` ones. */
 export function classifyVariables(
   variables: Variables,
   { granted, named }: { readonly granted: readonly string[]; readonly named: ReadonlySet<string> },
