@@ -80,11 +80,10 @@ const measureNextToParallel = (site, job, expected) =>
     return { oneCoreSeconds: expected.seconds, firstSeconds, secondSeconds, parallelSeconds };
   });
 
-/** The numbers of files, and their sizes (MB). */
-const transferSizes = { smallFiles: [200, 1], largeFiles: [4, 250] };
+const transferSizes = { smallFiles: { count: 200, megabytes: 1 }, largeFiles: { count: 4, megabytes: 250 } };
 
 /** All items run on a host with its own programs and a running node. Each one reads a file, and writes one of the same size. */
-async function measureTransfer(site, [count, megabytes]) {
+async function measureTransfer(site, { count, megabytes }) {
   const fill = `for i in $(seq $COUNT); do head -c ${megabytes}MB /dev/urandom >in/$i; done`;
   const job = { prepare: fill, command: 'cat {} > out/{}' };
   await prepare(site, job, count);
