@@ -2,7 +2,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { type Assignment, type JobSpec, partIdSchema } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
 import type { CommandRenderer, TransferOptions, WorkspaceManifest } from '@das/remote-execution';
+import { removeFolder } from '@das/sandbox';
 import { createTestFolder } from '@das/testing/folder';
+import { afterFile } from '@das/testing/run';
 import type { PooledWorker } from '@das/workers';
 import { createRenderer, fillText } from '@das/workers/command';
 import { getTransferRoot } from '../remote/transfer/transfer-folder.js';
@@ -43,6 +45,8 @@ export async function createTransferHost(
   const machines = await createMachines({ shellText, variables, transfer }, renderer);
   const job = createJob(machines);
   const place = { folder: createTestFolder() };
+  // As for a real worker: the copy of a folder that the person cannot list has the same mode.
+  afterFile(() => removeFolder(place.folder));
   const worker = { place, alive: true, process: { signal: () => undefined }, readLimitHits: async () => ({}) };
   const copy = getTransferRoot(place.folder) + machines.folder;
   const shell = (line: string): string =>
