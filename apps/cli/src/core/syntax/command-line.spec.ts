@@ -30,6 +30,7 @@ describe('the flags of das run', () => {
     'run | ./f.py {.} -o x',
     'run --command wc_-l | ::: a',
     'run | echo ::: -o -q',
+    'run | echo ::: a -n -file ::: -v --tag -o',
     'run | echo :::: list',
     'run --limit a=1 --files a -ogzip | gzip',
   ])('end at the bar: %s', (line) => expect(mark(line.replace('| ', ''))).toEqual(split(line.replace('|', '--'))));
@@ -67,6 +68,10 @@ describe('the flags of das run', () => {
     ['run rm ::: a --dry-run', '--dry-run must come before'],
     ['run rm_{} --dry-run', '--dry-run must come before'],
     ['run f.py ::: a -o x', '-o must come before'],
+    ...['-o x', '-ox', '-f', '-j4', '-j 4', '--jobs=4', '--tag', '--joblog x'].flatMap((flag) => [
+      [`run rm ::: a ${flag}`, 'must come before'],
+      [`run rm_{} ${flag} ::: a`, 'must come before'],
+    ]),
     ['run rm ::: a --dryrun', '--dryrun must come before'],
     ['run --plus -kJ big --tmux gzip', 'does not have --plus, -J and --tmux of GNU parallel'],
     ['run -n x gzip', '"x" is not valid'],

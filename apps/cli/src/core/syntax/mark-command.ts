@@ -94,12 +94,24 @@ function mark({ rest, ...read }: Reading, vocabulary: Vocabulary): Reading {
   const lists = rest.findIndex(isSeparator);
   // The arguments of a program can have any name, but a command in quotes is complete.
   const checked = /\s/.test(rest[0] ?? '') ? rest : lists < 0 ? [] : rest.slice(lists);
-  const isLate = (word: string): boolean =>
-    (word.startsWith('--') || (lists === 0 && isFlag(word))) &&
-    (vocabulary.flags.has(toFlag(word)) || findGnuOption(word) === findGnuOption('--dry-run'));
-  const late = checked.find(isLate);
+  let listsFlags = false;
+  const late = checked.find((word, at) => {
+    // In `ls ::: -l -S`, the items are the flags of the program.
+    if (isSeparator(word)) listsFlags = lists > 0 && /^(-|$)/.test(checked[at + 1] ?? '');
+    return isFlag(word) && (isOwnLongFlag(word, vocabulary) || (!listsFlags && isCommonFlag(word, vocabulary)));
+  });
   if (late === undefined) return { ...read, rest: ['--', ...rest] };
   throw createLateFlagError(toFlag(late));
+}
+
+const isOwnLongFlag = (word: string, { flags }: Vocabulary): boolean =>
+  word.startsWith('--') && (flags.has(toFlag(word)) || findGnuOption(word) === findGnuOption('--dry-run'));
+
+/** GNU parallel uses nearly every letter, so only `-j` counts among its short options. */
+function isCommonFlag(word: string, { flags }: Vocabulary): boolean {
+  const flag = toFlag(word);
+  if (flags.has(flag)) return word === flag || flags.get(flag) !== 'none';
+  return word.startsWith('--') ? findGnuOption(flag) !== undefined : /^-j[\d%+-]*$/.test(word);
 }
 
 /** Returns the error for a flag of `das run` after a command or after `:::`. */

@@ -90,6 +90,11 @@ function noteSplitWord(words: readonly string[], note: (message: string) => void
 function checkSingleRun(words: readonly string[], { stdinFlag }: ItemUse): void {
   const late = words.find((word) => ['--input', '--files', '--range', '--grid'].includes(word));
   if (late !== undefined) throw createLateFlagError(late);
+  const joined = words.find((word) => /^:::+\+?[^\s:+]\S*$|[^\s:]:::+\+?$/.test(word));
+  if (joined !== undefined)
+    throw new UsageError(`::: needs a space on each side, but the line has ${joined}`, {
+      hint: `write ${joined.replace(/:::+\+?/, ' $& ').trim()}; if it is an argument, quote the whole command`,
+    });
   if (stdinFlag === undefined && !namesItem(words.join(' '), 'shell')) return;
   throw new UsageError('the command has no items', { hint: 'add ::: ITEM…, or pipe lines into das run' });
 }
