@@ -19,7 +19,7 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
   // The parser can print its errors only as text.
   const parserIo = { out: io.out, err: (line: string) => void (isJson() || io.err(line)) };
   try {
-    const program = buildProgram(parserIo, softwareVersion, args[0], (found) => (chosen = found));
+    const program = buildProgram(parserIo, softwareVersion, args, (found) => (chosen = found));
     if (args.length === 0) return await io.out(formatOverview(program)).then(() => exitCodes.succeeded);
     // Only `das run` and `das retry` need this module, which would delay every other command.
     if (args.includes('run') || args.includes('retry'))

@@ -1,5 +1,5 @@
 import { locateFile } from '@das/kernel/installation';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { Action, Bind, GlobalOptions } from './context.js';
 import { addAccessCommands, addConfigCommands, addMaintenanceCommands } from './definitions/admin-commands.js';
 import {
@@ -8,10 +8,12 @@ import {
   addStartCommands,
   addStatusCommands,
 } from './definitions/cluster-commands.js';
-import { getPath, listBelow, suggestCommands } from './definitions/command-tree.js';
+import { getPath, listBelow } from './definitions/command-tree.js';
+import { addIntroduction } from './definitions/help-texts.js';
 import { addJobCommands } from './definitions/job-commands.js';
 import { addCompletionCommand, addServiceCommands } from './definitions/setup-commands.js';
 import { addSubmitCommands } from './definitions/submit-commands.js';
+import { HintingCommand } from './definitions/usage-hints.js';
 import type { ProcessIo } from './process-io.js';
 
 const docsFolder = locateFile('docs');
@@ -33,17 +35,17 @@ export interface ChosenCommand {
 }
 
 /**
- * Defines the command line `das`. The parser prints help and usage errors itself, and then throws a CommanderError. If `firstWord` is `run`,
+ * Defines the command line `das`. The parser prints help and usage errors itself, and then throws a CommanderError. If `args` begin with `run`,
  * the other groups are omitted, because their options would delay each job. The parser runs no command, but passes it to `onChosen`.
  */
 export function buildProgram(
   io: Pick<ProcessIo, 'out' | 'err'>,
   version: string,
-  firstWord?: string,
+  args: readonly string[] = [],
   onChosen?: (chosen: ChosenCommand) => void,
 ): Command {
-  const program = new Command('das')
-    .description('Run a script on all your machines.')
+  const program = new HintingCommand('das', args)
+    .description('Run a command or a script on all your machines.')
     .version(version)
     .option('--home <dir>', 'folder of the local cluster (default: DAS_HOME, or ~/.local/state/das/HOST)')
     .option(
@@ -62,13 +64,10 @@ export function buildProgram(
     function (this: Command): void {
       onChosen?.({ command: this, load: load as ChosenCommand['load'] });
     };
-  for (const [heading, definitions] of Object.entries(firstWord === 'run' ? { Run: groups.Run } : groups))
+  for (const [heading, definitions] of Object.entries(args[0] === 'run' ? { Run: groups.Run } : groups))
     for (const define of definitions) define(program.commandsGroup(`${heading}:`), bindAction);
   for (const command of listBelow(program)) command.showHelpAfterError(formatHelpHint(`das ${getPath(command)}`));
-  return program.helpCommand(true).on('command:*', ([word = '']: string[]) => {
-    const meant = suggestCommands(program, word).map((path) => `das ${path}`);
-    program.error(`error: unknown command '${word}'${meant.length > 0 ? `; did you mean ${meant.join(' or ')}?` : ''}`);
-  });
+  return addIntroduction(program).helpCommand(true);
 }
 
 const formatHelpHint = (command: string): string => `(run \`${command} --help\` for details)`;

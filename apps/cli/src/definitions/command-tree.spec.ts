@@ -31,9 +31,28 @@ describe('the commands', () => {
     ['whoami', 'status'],
     ['members --wide', 'nodes --wide'],
     ['sample', 'run --sample'],
+    ['stop', 'cancel last or das down'],
+    ['retry', 'retry last'],
+    ['wc ::: a', 'run wc ::: a'],
+    ['rm ::: a', 'run rm ::: a'],
+    ['gzip -k', 'run gzip -k'],
+    ['rnu wc ::: a', 'run wc ::: a'],
+    ['job.py --range 0:3', 'run job.py --range 0:3'],
+    ['-S m2 run wc ::: a', 'run -S m2 wc ::: a'],
   ])('answer das %s with das %s', async (line, meant) =>
     expect(await das(line)).toMatchObject({ code: 2, err: expect.stringContaining(`did you mean das ${meant}?`) }),
   );
+
+  it.each(['run --host m2 wc ::: a', 'run job.py --hosts=m2', 'retry last --on m2'])(
+    'answer das %s with -S',
+    async (line) => expect((await das(line)).err).toMatch(/did you mean -S HOST\?\n\(run/),
+  );
+
+  it.each(['--help', 'run --help'])('begin das %s like das run -h', async (line) => {
+    const readStart = async (typed: string) => (await das(typed)).out.split('\n', 10).join('\n');
+    expect(await readStart(line)).toBe(await readStart('run -h'));
+    expect(await readStart(line)).toMatch(/-S lab1.*SSH.*\{\/\.\}/s);
+  });
 
   it.each([
     ['pause', { concurrency: 2 }, 0],

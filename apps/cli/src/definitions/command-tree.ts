@@ -1,9 +1,5 @@
-import { isSimilar } from '@das/kernel';
 import type { Command, Option } from 'commander';
-
-const examples = `Examples:
-  das run gzip -k ::: *.txt        run a command for each file
-  das run job.py --range 0:1000    call map(item) of a script for each number`;
+import { examples } from './help-texts.js';
 
 /** Returns the words of a command after `das`, such as `node drain`. */
 export const getPath = (command: Command): string =>
@@ -26,33 +22,15 @@ export function formatOverview(program: Command): string {
     const members = commands.filter((one) => one.helpGroup() === heading);
     const plain = members.filter((one) => one.commands.length === 0).map((one) => one.name());
     const nested = members.filter((one) => one.commands.length > 0).map((one) => `${one.name()} ${joinNames(one)}`);
-    return [plain.join('  '), ...nested].map((line, at) => (at === 0 ? heading : '').padEnd(11) + line);
+    return [plain.join('  '), ...nested].filter(Boolean).map((line, at) => (at === 0 ? heading : '').padEnd(11) + line);
   });
-  return `${examples}\n\n${groups.join('\n')}\n\n\`das --help\` describes the commands, and \`das COMMAND -h\` their flags.\n`;
+  return `Examples:\n${examples}\n\n${groups.join('\n')}\n\n\`das --help\` describes the commands, and \`das COMMAND -h\` their flags.\n`;
 }
 
 const joinNames = (group: Command): string =>
   listSubcommands(group)
     .map((one) => one.name())
     .join('|');
-
-/**
- * Returns the commands that a person may mean by an unknown first word: all with that name or a similar one, also in groups. Otherwise
- * it returns the first command or flag whose description has the word.
- */
-export function suggestCommands(program: Command, word: string): string[] {
-  const commands = listBelow(program);
-  const equal = commands.filter((one) => one.name() === word);
-  const named = equal.length > 0 ? equal : commands.filter((one) => isSimilar(word, one.name()));
-  if (named.length > 0) return named.map(getPath);
-  const mentions = (text: string): boolean => text.split(/[^\w-]+/).includes(word);
-  const flags = commands.flatMap((one) =>
-    one.options
-      .filter((option) => !option.hidden && (option.name() === word || mentions(option.description)))
-      .map(({ long }) => `${getPath(one)} ${long}`),
-  );
-  return [...commands.filter((one) => mentions(one.description())).map(getPath), ...flags].slice(0, 1);
-}
 
 /** The completions of a value: the names of files or folders, or fixed words. An empty list offers nothing. */
 export type Values = 'files' | 'folders' | readonly string[];

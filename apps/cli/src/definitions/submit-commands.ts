@@ -1,6 +1,7 @@
 import { type Command, CommanderError, Option } from 'commander';
 import type { Bind } from '../context.js';
 import { execFields } from '../core/options.js';
+import { addIntroduction, shortRunHelp } from './help-texts.js';
 import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
 
 const exitCodesHelp = `
@@ -35,13 +36,13 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     .usage('[options] COMMAND… [::: ITEM…]…  |  SCRIPT [options] [::: ITEM…]…')
     .summary('run a script, a program or a command')
     .description(
-      'Run a command for each item, as GNU parallel does: {} stands for the item, which is otherwise appended. Options come before the command. ' +
+      'Run a command for each item, as GNU parallel does: without a placeholder, the item is appended. {#} is its number. Options come before the command. ' +
         'Or run a script, a folder or an archive that defines map(item) or main(params). ' +
         'Items run in your folder, with your programs and variables. With --sandbox, they have only what you send.',
     )
     .addHelpText('after', exitCodesHelp)
     .action(bound(async () => (await import('../commands/run/run.js')).run));
-  addShortHelp(run);
+  addShortHelp(addIntroduction(run));
   addRetryCommand(program, bound);
   addExecCommand(program, bound);
 }
@@ -90,38 +91,12 @@ function addRetryCommand(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('../commands/retry.js')).retry));
 }
 
-/** The text of `das run -h`. It fits on a screen of 24 lines and 80 columns. */
-const shortHelp = `Usage: das run [flags] COMMAND [::: ITEM...]
-       das run SCRIPT [flags] [::: ITEM...]
-
-  das run gzip -k ::: *.txt                 one process for each item
-  ls *.png | das run 'convert {} {.}.jpg'   each line is an item
-  das run job.py --range 0:1000             calls map(item) of the script
-
-{} is the item, {.} without extension, {/} without folder, {#} its number.
-
-  --input FILE...       items are the lines or rows of these files
-  --range A:B           items are the integers from A to B-1
-  --param NAME=VALUE    parameter of the script
-  -o, --output FILE     write the result to a file; .csv gets a table
-  --dry-run             show what would run, and run nothing
-  --resume              skip the items that have succeeded before
-  --timeout TIME        time limit for one item, such as 10m
-  -j, --jobs N          run N items at once (default: one for each core)
-  -S, --sshlogin HOSTS  also use these machines; they need only SSH
-  --include PATH[:rw]   let other machines read this path, or also change it
-  --sandbox             give the items only what you send
-  --detach              print the ID of the job and exit
-
-das run --help shows all our flags. Those of GNU parallel work too: --tag, -0, …
-`;
-
 /** Lets `das run -h` print the short text. `--help` still prints everything. */
 const addShortHelp = (command: Command): Command =>
   command
     .helpOption('--help', 'show this help; -h shows the common flags')
     .addOption(new Option('-h').hideHelp())
     .on('option:h', () => {
-      command.configureOutput().writeOut?.(shortHelp);
+      command.configureOutput().writeOut?.(shortRunHelp);
       throw new CommanderError(0, 'commander.helpDisplayed', '(outputHelp)');
     });
