@@ -1,8 +1,8 @@
 /* Everything that a command prints passes one `Form`, except the unchanged output of a job. The options choose the form once. */
-import type { JobEvent } from '@das/contracts';
+import type { JobEvent, Shares } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { FieldFlag } from './core/cli-errors.js';
-import { type JobProgress, formatBar, formatLogLines, formatProgress, toJobProgress } from './core/progress.js';
+import { formatBar, formatLogLines, formatProgress, toJobProgress } from './core/progress.js';
 import { formatErrorAsJson, formatErrorAsText } from './errors.js';
 import type { ProcessIo } from './process-io.js';
 
@@ -45,12 +45,12 @@ interface ProgressOptions {
   readonly bar?: boolean | undefined;
   /** The results of a pipe show its progress. In a file, lines of progress would interrupt the output of a command. */
   readonly output?: 'pipe' | 'command' | undefined;
+  /** Returns the text of each machine in the bar. */
+  readonly formatShares?: (shares: Shares) => readonly string[];
 }
 
-export interface ProgressView {
+interface ProgressView {
   showEvent(event: JobEvent): void;
-  /** Adds the items of each machine to the bar. `done` is their sum, which replaces the count of the events. Undefined if there is no bar. */
-  readonly showShares?: ((shares: readonly string[], done: number) => void) | undefined;
   /** Removes the progress bar, so that other lines can follow. */
   close(): void;
 }
@@ -100,7 +100,7 @@ function createJsonForm(io: Streams): Form {
 const toQuietForm = (form: Form): Form => ({ ...form, jobErrors: 'hidden' });
 
 /** Shows the progress as a bar on a terminal, and otherwise as lines. */
-function openHumanProgress(io: Streams, { clock, bar, output }: ProgressOptions): ProgressView {
+function openHumanProgress(io: Streams, { clock, bar, output, formatShares }: ProgressOptions): ProgressView {
   const hasBar = io.terminal || bar === true;
   const showsProgress = bar === true || output === undefined || (output === 'command' && hasBar);
   let lastLine = '';
@@ -111,18 +111,12 @@ function openHumanProgress(io: Streams, { clock, bar, output }: ProgressOptions)
     lastLine = line;
     lastAt = clock.monotonic();
   };
-  const shown: { progress?: JobProgress; shares?: readonly string[]; done?: number } = {};
-  const showBar = (change: typeof shown): void => {
-    const { progress, shares, done } = Object.assign(shown, change);
-    if (progress !== undefined) io.showStatus?.(formatBar({ ...progress, done: done ?? progress.done }, shares), bar);
-  };
   return {
-    showShares: hasBar && showsProgress ? (shares, done) => showBar({ shares, done }) : undefined,
     showEvent(event) {
       if (event.event === 'log') io.err(formatLogLines(event));
       if (event.event === 'note') io.err(`note: ${event.message}`);
       if (event.event !== 'progress' || !showsProgress) return;
-      if (hasBar) showBar({ progress: toJobProgress(event) });
+      if (hasBar) io.showStatus?.(formatBar(toJobProgress(event), event.shares && formatShares?.(event.shares)), bar);
       else showLine(formatProgress(toJobProgress(event)));
     },
     close: () => void (hasBar && io.showStatus?.(undefined, bar)),

@@ -4,6 +4,7 @@ import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { failureSchema, jobStateSchema } from './job.js';
 import { alertSchema } from './telemetry.js';
 import { defineAnnouncement, defineNodeOperation } from './operation.js';
+import { sharesSchema } from './values/node-statistics.js';
 import { outputStreams } from './values/output/frames.js';
 import { waitingSchema } from './values/waiting.js';
 
@@ -47,6 +48,7 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     running: z.number().describe('live attempts'),
     waiting: waitingSchema.optional(),
     etaMs: z.number().optional(),
+    shares: sharesSchema.optional().describe('the busiest machines; only `nodeStatistics` is exact after a fault'),
   }),
   z.object({
     event: z.literal('note'),

@@ -12,7 +12,7 @@ import { UsageError, parseInteger } from '../core/parse.js';
 import { countOtherSlots } from '../core/status/job-lines.js';
 import { listInterrupted } from '../modes/series/leftovers.js';
 import { continueOpenJob } from '../modes/serving/background.js';
-import { isSubmittedHere, listAllCauses } from '../output/node-statistics.js';
+import { hasOwnSubmitter, listAllCauses, listNodesHere } from '../output/node-statistics.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine, readRepeatNotes } from '../output/event.js';
 import { formatJob, hasItems, shortenDigest } from '../output/job.js';
@@ -101,7 +101,7 @@ export async function printJob(
     const text = formatJob(
       running ? { ...view, running: [] } : view,
       submission,
-      await isSubmittedHere(context, client, view),
+      hasOwnSubmitter(view.nodeStatistics, await listNodesHere(context, client)),
     );
     await context.print(value, running ? `${text}\n\n${formatRunningItems(running)}` : text);
   };

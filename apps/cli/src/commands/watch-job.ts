@@ -5,8 +5,13 @@ import { CliClient } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { listShares } from '../core/status/share-lines.js';
-import type { ProgressView } from '../form.js';
-import { createAdviser, earlyNotesMs, isSubmittedHere, pollNodeStatistics } from '../output/node-statistics.js';
+import {
+  createAdviser,
+  earlyNotesMs,
+  hasOwnSubmitter,
+  listNodesHere,
+  pollNodeStatistics,
+} from '../output/node-statistics.js';
 import type { CommandResults } from '../output/items/command-results.js';
 import type { Opening } from '../output/opening.js';
 import { StallWatch } from '../output/stall-watch.js';
@@ -33,33 +38,6 @@ async function learnNodes(client: ClusterClient, signal: AbortSignal): Promise<v
   void sleep(client.clock, learnAfterMs, signal).then(() => (signal.aborted ? undefined : client.learn(signal)));
 }
 
-/** Pause between two requests for the shares in a bar (ms). */
-const sharesMs = 1_000;
-
-/** Keeps the shares in the bar up to date, and prints the advice for a long job. */
-function followNodeStatistics(
-  context: Context,
-  client: ClusterClient,
-  job: JobView,
-  { showShares }: ProgressView,
-  signal: AbortSignal,
-): void {
-  const { clock } = context;
-  const advise = createAdviser(context);
-  let adviceDueMs = clock.monotonic() + earlyNotesMs;
-  let isHere: boolean | undefined;
-  void pollNodeStatistics(client, job, { everyMs: showShares ? sharesMs : earlyNotesMs, signal }, async (view) => {
-    if (showShares === undefined) return advise(view);
-    if (clock.monotonic() >= adviceDueMs) {
-      adviceDueMs = clock.monotonic() + earlyNotesMs;
-      advise(view);
-    }
-    isHere ??= await isSubmittedHere(context, client, view).catch(() => false);
-    const shares = listShares(view, isHere);
-    if (!signal.aborted && shares.length > 0) showShares(shares, view.items.committed);
-  });
-}
-
 /**
  * Shows the progress, the notes and the standard error of a job, and resolves with the ended job.
  * @throws ProblemError, NoClusterError; the reason of `signal`.
@@ -71,7 +49,9 @@ export async function watchJob(
   { signal, opening, results, bar, ...wait }: Watch,
 ): Promise<JobView> {
   const { clock, openProgress, jobErrors } = context;
+  const ownNodes = await listNodesHere(context, client);
   const view = openProgress({
+    formatShares: (shares) => listShares({ ...job, nodeStatistics: shares }, hasOwnSubmitter(shares, ownNodes)),
     clock,
     bar,
     output: job.open === undefined ? results && 'command' : 'pipe',
@@ -93,7 +73,8 @@ export async function watchJob(
   };
   const note = (message: string): void => show({ event: 'note', job: job.id, at: clock.now(), message });
   const over = new AbortController();
-  followNodeStatistics(context, client, job, view, AbortSignal.any([signal, over.signal]));
+  const polling = { everyMs: earlyNotesMs, signal: AbortSignal.any([signal, over.signal]) };
+  void pollNodeStatistics(client, job, polling, createAdviser(context));
   const follow = async (): Promise<JobView> => {
     await learnNodes(client, AbortSignal.any([signal, over.signal]));
     return followJob(client, job.id, onEvent, signal, {

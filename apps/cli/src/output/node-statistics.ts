@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/api-client';
-import { type JobView, api, hasNodeStatistics, isJobEnded } from '@das/contracts';
+import { type JobView, type Shares, api, hasNodeStatistics, isJobEnded } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { ManifestFolder, includeFile } from '@das/remote-execution';
@@ -30,13 +30,13 @@ export function listAllCauses(io: Context['io'], job: JobView): string[] {
   return [...listCauseNotes(job, local, false).map(({ text }) => text), ...suggestSaving(local.includes, includeFile)];
 }
 
-/** Returns whether a job was submitted from this machine. */
-export async function isSubmittedHere({ io, options }: Context, client: ClusterClient, job: JobView): Promise<boolean> {
-  const own = client instanceof CliClient ? await listOwnNodes(client.endpoint, options, io) : [];
-  return (
-    job.nodeStatistics?.machines.some(({ name, isSubmitter }) => isSubmitter === true && own.includes(name)) === true
-  );
-}
+/** Returns the nodes that a person knows as "this machine". Never rejects, because only texts depend on them. */
+export const listNodesHere = async ({ io, options }: Context, client: ClusterClient): Promise<string[]> =>
+  client instanceof CliClient ? listOwnNodes(client.endpoint, options, io).catch(() => []) : [];
+
+/** Returns whether a job was submitted from the machine of these nodes. */
+export const hasOwnSubmitter = (shares: Shares | undefined, ownNodes: readonly string[]): boolean =>
+  shares?.machines.some(({ name, isSubmitter }) => isSubmitter === true && ownNodes.includes(name)) === true;
 
 const printNote = ({ warn, note }: Context, { level, text }: CauseNote): void =>
   (level === 'warning' ? warn : note)(text);

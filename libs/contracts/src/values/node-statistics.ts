@@ -1,5 +1,7 @@
 /* The node statistics of a job say what each machine has done, and why it has not done more (ADR 123). All clients show this one record. */
+import type { NodeId } from '@das/kernel';
 import { z } from 'zod';
+import { listWantedHosts } from './hosts.js';
 import { count, nodeIdSchema } from './ids.js';
 
 /** The limits of node statistics: the listed machines, the causes of one kind, and the characters of a text. */
@@ -39,10 +41,7 @@ export type MachineShare = z.infer<typeof machineShareSchema>;
 
 export const nodeStatisticsSchema = z.object({
   machines: z.array(machineShareSchema).describe("the submitter's machine, and then the others by their items"),
-  unlisted: z
-    .object({ machines: z.int(), items: z.int() })
-    .optional()
-    .describe(`the sum of the machines beyond the first ${nodeStatisticsLimits.machinesMax}`),
+  unlisted: z.object({ machines: z.int(), items: z.int() }).optional().describe('the sum of all further machines'),
   causes: z
     .array(
       causeSchema
@@ -52,3 +51,36 @@ export const nodeStatisticsSchema = z.object({
     .describe('why machines have not run items, the most urgent cause first'),
 });
 export type NodeStatistics = z.infer<typeof nodeStatisticsSchema>;
+
+export const sharesSchema = nodeStatisticsSchema.omit({ causes: true });
+export type Shares = z.infer<typeof sharesSchema>;
+
+interface SharedJob {
+  readonly contact: NodeId;
+  readonly workspace?: { readonly ownNodes?: readonly NodeId[] | undefined } | undefined;
+  readonly options: Parameters<typeof listWantedHosts>[0];
+}
+
+/** Only the cluster of the submitter's machine has hosts, so its node has received a sandbox job. */
+export const listSubmitterNodes = ({ workspace, contact }: SharedJob): readonly NodeId[] =>
+  workspace === undefined ? [contact] : (workspace.ownNodes ?? []);
+
+/** Sorts by items, the largest share first. `lab2` precedes `lab10`. */
+export const compareShares = (one: MachineShare, other: MachineShare): number =>
+  other.items - one.items || one.name.length - other.name.length || (one.name < other.name ? -1 : 1);
+
+const sumItems = (shares: readonly MachineShare[]): number => shares.reduce((sum, { items }) => sum + items, 0);
+
+/** Turns the shares of nodes into those of the submitter's machine and at most `max` others. A host appears even if it has never connected. */
+export function summarizeShares(job: SharedJob, ofNodes: readonly MachineShare[], max: number): Shares {
+  const ownNodes = listSubmitterNodes(job);
+  const hosts = listWantedHosts(job.options).map((name) => ({ name: name as NodeId, items: 0 }));
+  const all = [...new Map([...hosts, ...ofNodes].map((share) => [share.name, share])).values()];
+  const items = sumItems(all.filter(({ name }) => ownNodes.includes(name)));
+  const others = all.filter(({ name }) => !ownNodes.includes(name)).sort(compareShares);
+  const rest = others.slice(max);
+  return {
+    machines: [...ownNodes.slice(0, 1).map((name) => ({ name, isSubmitter: true, items })), ...others.slice(0, max)],
+    ...(rest.length > 0 && { unlisted: { machines: rest.length, items: sumItems(rest) } }),
+  };
+}

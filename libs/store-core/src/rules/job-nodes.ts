@@ -30,7 +30,9 @@ export function addNodeWork(before: NodeWork | undefined, request: CommitRequest
 /** Returns the states for a new leader. A commit shows that a node is local, even if its leader ended before it could save that. */
 export function listFits(rows: Iterable<JobNode>): { fits?: NodeFit[] } {
   const fits = [...rows].flatMap(({ node, work, saved }): NodeFit[] =>
-    saved !== undefined || work?.fetchedBytes === undefined ? [{ node, fit: { kind: 'inPlace' }, ...saved }] : [],
+    saved !== undefined || work?.fetchedBytes === undefined
+      ? [{ node, fit: { kind: 'inPlace' }, ...saved, ...(work && { items: work.items }) }]
+      : [],
   );
   return fits.length === 0 ? {} : { fits: takeFittingJson(fits, limits.pageBytesMax / 2) };
 }

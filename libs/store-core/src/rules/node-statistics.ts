@@ -6,41 +6,32 @@ import {
   nodeStatisticsLimits,
   backlogMsMin,
   causeSchema,
+  compareShares,
   fitsAnySlot,
+  listSubmitterNodes,
   listWantedHosts,
+  summarizeShares,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { JobNode } from './job-nodes.js';
 
 /** Returns what each machine has done for a job, and why it has not done more. A host appears even if it has never connected. */
 export function createNodeStatistics(job: JobRecord, stored: readonly JobNode[]): NodeStatistics {
-  const { workspace, contact, options } = job.spec;
-  // Only the cluster of the submitter's machine has hosts, so its node has received a sandbox job.
-  const ownNodes = workspace === undefined ? [contact] : (workspace.ownNodes ?? []);
-  const hosts = listWantedHosts(options).map((node): JobNode => ({ node: node as NodeId }));
+  const ownNodes = listSubmitterNodes(job.spec);
+  const hosts = listWantedHosts(job.spec.options).map((node): JobNode => ({ node: node as NodeId }));
   const rows = [...new Map([...hosts, ...stored].map((row) => [row.node, row])).values()];
   const own = rows.filter(({ node }) => ownNodes.includes(node));
-  const others = rows.filter(({ node }) => !ownNodes.includes(node)).sort(compareShares);
-  const rest = others.slice(nodeStatisticsLimits.machinesMax);
+  const others = rows
+    .filter(({ node }) => !ownNodes.includes(node))
+    .sort((one, other) => compareShares(toShare(one), toShare(other)));
   return {
-    machines: [
-      ...ownNodes.slice(0, 1).map((name) => ({ name, isSubmitter: true, items: sumItems(own) })),
-      ...others.slice(0, nodeStatisticsLimits.machinesMax).map(toShare),
-    ],
-    ...(rest.length > 0 && { unlisted: { machines: rest.length, items: sumItems(rest) } }),
+    ...summarizeShares(job.spec, stored.map(toShare), nodeStatisticsLimits.machinesMax),
     causes: groupCauses([
       ...own.map((row) => [row.node, listReturns(row)] as const),
       ...others.map((row) => [row.node, listCauses(job, row)] as const),
     ]),
   };
 }
-
-const countItems = ({ work }: JobNode): number => work?.items ?? 0;
-const sumItems = (rows: readonly JobNode[]): number => rows.reduce((sum, row) => sum + countItems(row), 0);
-
-/** `lab2` precedes `lab10`. */
-const compareShares = (one: JobNode, other: JobNode): number =>
-  countItems(other) - countItems(one) || one.node.length - other.node.length || (one.node < other.node ? -1 : 1);
 
 const toShare = ({ node: name, work }: JobNode): MachineShare => ({
   name,

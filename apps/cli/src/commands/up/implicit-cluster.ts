@@ -82,6 +82,7 @@ async function ensureCluster(context: Context, home: string, isExported: boolean
   await prepareMachine(saved, 'up', home);
   // DAS_TOKEN can be the token of a user, which must not replace the one of the cluster.
   const env = existsSync(getTokenFile(home)) ? { ...context.io.env, DAS_TOKEN: undefined } : context.io.env;
+  context.showBar('starting a cluster on this machine …');
   try {
     // The background process would convert too, but within the time limit of its start.
     await adaptToPostgres(saved, home);
@@ -97,6 +98,8 @@ async function ensureCluster(context: Context, home: string, isExported: boolean
     await warnOfNoexec(await withSavedSettings(context), home);
   } catch (thrown) {
     if (thrown instanceof ExitError || !(await waitForRunningCluster(context, home))) throw thrown;
+  } finally {
+    context.showBar(undefined);
   }
 }
 

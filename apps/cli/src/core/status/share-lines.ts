@@ -1,12 +1,12 @@
 /* The texts about the items that each machine has run. */
-import { type NodeStatistics, type JobView, type MachineShare, formatList } from '@das/contracts';
+import { type NodeStatistics, type JobView, type MachineShare, type Shares, formatList } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatCount, formatNumber } from '../format.js';
 
 /** One line has room for this number of machines. */
 const namedMax = 3;
 
-type Job = Pick<JobView, 'nodeStatistics' | 'hosts' | 'keptItems'>;
+type Job = Pick<JobView, 'hosts' | 'keptItems'> & { readonly nodeStatistics?: Shares | undefined };
 
 /** `isHere`: the job was submitted from the machine of the reader. */
 const nameMachine = ({ name, isSubmitter }: MachineShare, isHere: boolean): string =>

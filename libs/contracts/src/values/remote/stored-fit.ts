@@ -34,6 +34,7 @@ export const nodeFitSchema = z.object({
   node: nodeIdSchema,
   fit: storedFitSchema,
   causes: z.array(causeSchema).readonly().optional().describe('all causes for which the node has not run items'),
+  items: z.int().optional().describe('only from the store: the items that have succeeded on the node'),
 });
 export type NodeFit = z.infer<typeof nodeFitSchema>;
 

@@ -1,4 +1,4 @@
-import { toEpochMs } from '@das/kernel';
+import { parseNodeId, toEpochMs } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord } from '../../testing/assigner.scenario.js';
 import { collectProgress } from './progress.js';
 
@@ -26,6 +26,19 @@ describe('collectProgress', () => {
       return collectProgress(cluster.state, at, cluster.now).map(({ etaMs }) => etaMs ?? 'none');
     };
     expect([0, 5_000, 5_001, 9_000].map(collectAfter)).toEqual([[420], [], ['none'], []]);
+  });
+
+  it('has the items of each machine, including those under an earlier leader', () => {
+    const cluster = Scenario.withNode(2);
+    const plain = createJobRecord('j', 100);
+    const record = { ...plain, spec: { ...plain.spec, options: { ...plain.spec.options, hosts: { idle: null } } } };
+    const earlier = { node: parseNodeId('m2'), fit: { kind: 'inPlace' }, items: 7 } as const;
+    const [attempt] = cluster.load(record, [], { committed: 7 }, 0, [earlier]).attempts;
+    cluster.finish(attempt!, { items: 16 });
+    const [{ shares } = {}] = collectProgress(cluster.state, at, cluster.now);
+    expect(shares?.machines.map(({ name, items }) => `${name} ${items}`)).toEqual(
+      expect.arrayContaining([`${attempt!.node} 16`, 'm2 7', 'idle 0']),
+    );
   });
 
   it('gives no estimate while `split` still adds items', () => {

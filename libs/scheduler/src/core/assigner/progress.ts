@@ -1,4 +1,4 @@
-import { type JobEvent, calculateStartGapMs } from '@das/contracts';
+import { type JobEvent, calculateStartGapMs, hasNodeStatistics, summarizeShares } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
 import { countJobSlots } from './slots.js';
 import type { AssignerState } from './state.js';
@@ -30,9 +30,20 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
       running: job.attempts.count - countQueued(state, job),
       waiting: explainWaiting(state, job, context),
       ...(etaMs !== undefined && { etaMs }),
+      ...listShares(job),
     });
   }
   return events;
+}
+
+/** One line of progress has no room for more machines. */
+const sharesMax = 5;
+
+function listShares({ record: { spec }, results }: TrackedJob): Pick<ProgressEvent, 'shares'> {
+  if (!hasNodeStatistics(spec)) return {};
+  const ofNodes = [...results.shares].map(([name, items]) => ({ name, items }));
+  const shares = summarizeShares(spec, ofNodes, sharesMax);
+  return shares.machines.every(({ isSubmitter }) => isSubmitter) ? {} : { shares };
 }
 
 /** The time per item is measured locally, so a slot of a remote node counts only with its pace. */

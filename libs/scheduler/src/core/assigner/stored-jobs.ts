@@ -91,6 +91,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   const reloaded = known?.record.generation === record.generation ? known.reads.reload : undefined;
   const job = new TrackedJob(record, event.counts, known);
   job.input.bytesPerItem = event.bytesPerItem;
+  for (const { node, items } of event.fits ?? []) if (items !== undefined) job.results.shares.set(node, items);
   setDeadline(job, now);
   if (known !== undefined) keepChangedOptions(known, job);
   // The reply is older than the items that an open job has received since.

@@ -32,7 +32,11 @@ export function timingRules(given: NewScenario): void {
       const saved = [{ node: left, fit: { kind: 'inPlace' } } as const, ...fits].map((one) => ({ job, ...one }));
       await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended: [], fits: saved });
       const loaded = await s.other.loadParts({ job, generation: 1 });
-      expect(loaded.fits).toEqual([{ node: node1, fit: { kind: 'inPlace' } }, ...fits]);
+      expect(loaded.fits).toEqual([
+        { node: node1, fit: { kind: 'inPlace' }, items: 2 },
+        { ...fits[0], items: 8 },
+        ...fits.slice(1),
+      ]);
       expect((await s.store.getJob({ job, withAccount: true })).account).toEqual({
         machines: [
           { name: node1, isSubmitter: true, items: 2 },

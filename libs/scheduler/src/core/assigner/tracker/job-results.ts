@@ -1,4 +1,5 @@
 import { type CommittedAttempt, type Failure, type JobCounts, inDoubtFailure, limits } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
 
 /**
  * Number of failed items after which a job ends if none of its items has succeeded. The script is then probably wrong. For a command such
@@ -9,6 +10,8 @@ export const hopelessFailures = 20;
 /** The counts that the store reported when the parts of a job were loaded, plus the results that have arrived since then. */
 export class JobResults {
   committed = 0;
+  /** The committed items by node. Only clients read them, so the items of a lost report may be missing. */
+  readonly shares = new Map<NodeId, number>();
   firstFailure: Failure | undefined;
   /** The reason why the whole job must fail. */
   fatal: Failure | undefined;
@@ -33,9 +36,10 @@ export class JobResults {
     this.fatal ??= failure && { ...failure, message: failure.message.slice(0, limits.messageChars) };
   }
 
-  addCommit({ kind, items, failed, fatal }: CommittedAttempt): void {
+  addCommit({ node, kind, items, failed, fatal }: CommittedAttempt): void {
     if (kind === 'map') {
       this.committed += items;
+      this.shares.set(node, items + (this.shares.get(node) ?? 0));
       this.#reportedFailures += failed.length;
     } else this.fail(failed[0]);
     for (const failure of failed) {
