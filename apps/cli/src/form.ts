@@ -21,6 +21,8 @@ export interface Form {
   readonly report: (value: unknown, ...lines: string[]) => void;
   /** Prints a note. A note is not an error. */
   readonly note: (message: string) => void;
+  /** Prints what is true of every good run, such as its success. `--quiet` hides it, so that cron sends no mail. */
+  readonly routine: Pick<Form, 'note' | 'report'>;
   /** Prints a warning, which is text in every form. */
   readonly warn: (message: string) => void;
   /** Prints a question or a step of the command, which is text in every form. */
@@ -60,10 +62,13 @@ export function chooseForm(
   io: Streams,
 ): Form {
   const form = json === true ? createJsonForm(io) : createHumanForm(io);
-  return quiet === true ? toQuietForm(form) : form;
+  if (quiet !== true) return { ...form, routine: form };
+  return json === true ? { ...form, routine: form, jobErrors: 'hidden' } : toQuietForm(form);
 }
 
-const createHumanForm = (io: Streams): Form => ({
+type PlainForm = Omit<Form, 'routine'>;
+
+const createHumanForm = (io: Streams): PlainForm => ({
   print: (_, text) => io.out(`${text}\n`),
   printEither: ({ text }) => text(),
   report: (_, ...lines) => lines.forEach((line) => io.err(line)),
@@ -78,7 +83,7 @@ const createHumanForm = (io: Streams): Form => ({
   jobErrors: 'bytes',
 });
 
-function createJsonForm(io: Streams): Form {
+function createJsonForm(io: Streams): PlainForm {
   const { warn, say } = createHumanForm(io);
   const report = (value: unknown): void => void (value !== undefined && io.err(JSON.stringify(value)));
   return {
@@ -97,7 +102,13 @@ function createJsonForm(io: Streams): Form {
   };
 }
 
-const toQuietForm = (form: Form): Form => ({ ...form, jobErrors: 'hidden' });
+const toQuietForm = (form: PlainForm): Form => ({
+  ...form,
+  routine: { note: () => undefined, report: () => undefined },
+  // As for a command, only a bar shows the progress.
+  openProgress: (options) => form.openProgress({ ...options, output: options.output ?? 'command' }),
+  jobErrors: 'hidden',
+});
 
 /** Shows the progress as a bar on a terminal, and otherwise as lines. */
 function openHumanProgress(io: Streams, { clock, bar, output, formatShares }: ProgressOptions): ProgressView {

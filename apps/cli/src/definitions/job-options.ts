@@ -64,7 +64,7 @@ export const outputHelp =
   'file for the complete result; .csv, .tsv and .parquet get a table, .gz compresses (default: -, standard output)';
 export const unorderedHelp =
   'like --follow, but print {"item":…,"value":…} or {"item":…,"error":…} as soon as an item is done';
-export const quietHelp = 'do not show the standard error of the job while it runs';
+export const quietHelp = 'hide the standard error of the job, and the report of a success';
 export const withItemsHelp = 'write each result with the fields of its item';
 
 /** Flags for the code, the parameters and the result of a job. */

@@ -66,7 +66,9 @@ export class SandboxMode implements JobMode {
     // The job runs already, so an error must not end the command. The next command continues this work.
     this.#housework = Promise.allSettled([tidyOpenJobs(client, new ManifestFolder(io.env))]);
     if (job.reused !== undefined)
-      note(`resumed ${job.reused.items} of ${formatCount(job.items.total, 'item')} from job ${job.reused.of}`);
+      this.context.routine.note(
+        `resumed ${job.reused.items} of ${formatCount(job.items.total, 'item')} from job ${job.reused.of}`,
+      );
     return job;
   }
 
@@ -79,7 +81,7 @@ export class SandboxMode implements JobMode {
     const { files, bytes } = await items.send(client, signal, spec.sample);
     // The upload of a few small files takes no time that needs an explanation.
     if (bytes > limits.packedFileBytesMax)
-      this.context.note(`sent ${formatCount(files, 'file')} (${formatBytes(bytes)})`);
+      this.context.routine.note(`sent ${formatCount(files, 'file')} (${formatBytes(bytes)})`);
     return toFileInput(list, () => items.readLines());
   }
 }

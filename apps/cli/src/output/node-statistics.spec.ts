@@ -19,7 +19,7 @@ const createJob = (...causes: object[]) =>
 function createReader() {
   const env = { HOME: createTestFolder() };
   const note = jest.fn();
-  return { env, note, context: { io: { env }, note } as unknown as Context };
+  return { env, note, context: { io: { env }, note, routine: { note } } as unknown as Context };
 }
 
 it('das job keeps the reason for a late host', () => {
@@ -51,6 +51,16 @@ it('the line for all jobs works if it is pasted, and omits credentials', () => {
 
 describe('das run', () => {
   const stub = StubCluster.forTests();
+
+  it.each([
+    [0, /^$/],
+    [1, /1 failed/],
+  ])('with --quiet reports only a problem: %d failed items', async (failed, expected) => {
+    const items = { total: 3, final: true, committed: 3 - failed, failed };
+    const job = JSON.stringify({ ...createJob(short), items, keptItems: 3 - failed, notes: ['resumed'] });
+    for (const route of ['POST /v1/jobs', 'GET /v1/jobs/j-1']) stub.routes[route] = (_, response) => response.end(job);
+    expect((await stub.das(['run', 'job.py', '--quiet', '--range', '0:3'])).err).toMatch(expected);
+  });
 
   it.each([1, 16])('ends with two lines for %d idle hosts', async (count) => {
     const hosts = createHosts(count, () => 0);

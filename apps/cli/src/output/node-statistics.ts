@@ -38,8 +38,8 @@ export const listNodesHere = async ({ io, options }: Context, client: ClusterCli
 export const hasOwnSubmitter = (shares: Shares | undefined, ownNodes: readonly string[]): boolean =>
   shares?.machines.some(({ name, isSubmitter }) => isSubmitter === true && ownNodes.includes(name)) === true;
 
-const printNote = ({ warn, note }: Context, { level, text }: CauseNote): void =>
-  (level === 'warning' ? warn : note)(text);
+const printNote = ({ warn, note, routine }: Context, { level, text }: CauseNote): void =>
+  ({ warning: warn, advice: note, idle: routine.note })[level](text);
 
 /** Prints the closing notes of a job. Keeps the reasons for late hosts for `das job`. */
 export function printCauses(context: Context, job: JobView, lateHosts: LateHosts = []): void {

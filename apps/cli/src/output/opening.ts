@@ -46,16 +46,16 @@ export class JobAnnouncer {
 
   /** Prints the ID and the input of a job. Unless a program reads these lines, or a pipe feeds the job, they wait until it has run for a while. */
   constructor(
-    private readonly context: Pick<Context, 'clock' | 'isBrief' | 'report'>,
+    private readonly context: Pick<Context, 'clock' | 'isBrief' | 'report' | 'routine'>,
     private readonly accepted: JobView,
   ) {
     const { id, input, items, open, hosts } = accepted;
     this.opening = new Opening(context.clock);
     this.opening.add('job', () => {
-      if (input === undefined) return context.report(undefined, `job ${id}`);
+      if (input === undefined) return context.routine.report(undefined, `job ${id}`);
       const lines = [`job ${id}`, `${formatCount(items.total, 'item')}: ${input}`];
       // The hosts can need a line at the end.
-      context.report({ event: 'input', items: items.total, input }, ...(hosts ? [lines.join(': ')] : lines));
+      context.routine.report({ event: 'input', items: items.total, input }, ...(hosts ? [lines.join(': ')] : lines));
     });
     if (!context.isBrief || open !== undefined) this.opening.show();
   }
@@ -65,6 +65,7 @@ export class JobAnnouncer {
     const { input } = this.accepted;
     if (job.state !== 'succeeded') this.opening.show('job');
     const remark = this.opening.isShown || input === undefined ? '' : `: ${input}`;
-    this.context.report(job, ...formatOutcome(job, true, remark, skippedFailures));
+    const isClean = job.state === 'succeeded' && job.items.failed + skippedFailures === 0 && !job.sandboxes?.length;
+    (isClean ? this.context.routine : this.context).report(job, ...formatOutcome(job, true, remark, skippedFailures));
   }
 }

@@ -115,7 +115,8 @@ export class JobRun {
       const { job, upload } = await withWaitNotes({ client }, submitting);
       this.#job = job;
       interrupt.onAccepted(job.id);
-      for (const note of listNotes(job, output)) context.note(note);
+      const isDone = job.items.final && (job.keptItems ?? job.reused?.items) === job.items.total;
+      for (const note of listNotes(job, output)) (isDone ? context.routine : context).note(note);
       for (const note of (await mode.listChanges?.(job)) ?? []) context.note(note);
       await this.hosts?.explainMounts(job);
       if (output.detach === true && (await this.#mayDetach())) await context.print(job, job.id);

@@ -93,7 +93,7 @@ async function ensureCluster(context: Context, home: string, isExported: boolean
       '--stop-when-idle',
     ]);
     const end = isExported ? 'runs until `das down`' : `stops after ${idleStopMs / 60_000} minutes without work`;
-    context.note(`started a cluster on this machine; it ${end}`);
+    context.routine.note(`started a cluster on this machine; it ${end}`);
     await warnOfWeakSandboxes(context, home, nodes);
     await warnOfNoexec(await withSavedSettings(context), home);
   } catch (thrown) {
