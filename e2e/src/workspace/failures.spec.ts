@@ -43,7 +43,7 @@ describe('the failures of a workspace job', () => {
     await running.cluster.getNode('node-1').kill('SIGTERM');
     const words = [process.execPath, dasProgram, 'run', '--range', '0:2', '--command', 'echo {}'];
     const run = startProgram(running, home, words, { env });
-    await until('the job waits', async () => run.stderr().includes('It waits for node-1 on your machine'));
+    await until('the job waits', async () => run.stderr().includes('The node on your machine (node-1) is down'));
     await running.cluster.getNode('node-1').restart();
     expect(await run.ended).toMatchObject({ code: 0, stdout: '0\n1\n' });
   });

@@ -324,7 +324,7 @@ describe('a local cluster', () => {
     const abort = new AbortController();
     const nodeEnv = () => ({ FAKE: 'hangs' });
     const starting = startCluster(options({ nodeEnv, clock: new Hurried(), signal: abort.signal }));
-    const awaited = 'waits for node-1 (its services have not started)';
+    const awaited = 'waits for a node of this machine (node-1: its services have not started)';
     const isNoted = await become(async () => (await readState(options().home))?.startNote?.includes(awaited) === true);
     abort.abort();
     await expect(starting).rejects.toThrow(StartAbortedError);

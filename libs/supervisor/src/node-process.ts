@@ -111,7 +111,7 @@ export class NodeProcess implements NodeHandle {
   }
   /** The step that the first start of this node waits for. */
   get waitsFor(): string {
-    if (this.#probe) return `${this.name} (${this.#probe.waitsFor})`;
+    if (this.#probe) return `a node of this machine (${this.name}: ${this.#probe.waitsFor})`;
     return this.#child ? 'Postgres' : `the credential of ${this.name}`;
   }
 

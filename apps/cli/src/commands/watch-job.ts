@@ -64,7 +64,7 @@ export async function watchJob(
   };
   // The scheduler announces some waits itself.
   const isKnown = (reason: string): boolean => !lastNote.startsWith('waiting: ') && lastNote.endsWith(reason);
-  const stalls = new StallWatch(clock, () => client.call(api.getJob, { job: job.id }, { signal }), show);
+  const stalls = new StallWatch(clock, () => client.call(api.getJob, { job: job.id }, { signal }), show, ownNodes);
   const stderr = new StderrGroups(clock, show);
   const onEvent = (event: JobEvent): void => {
     stalls.handleEvent(event);

@@ -10,8 +10,8 @@ const pauseMsMax = 3_600_000;
 export type StallNote = Extract<JobEvent, { event: 'note' }> & { readonly running: RunningItem };
 
 /** Formats a running item: `item 7 has been running on node-2 for 1 min 00 s`. */
-export const describeRunningItem = (running: RunningItem): string =>
-  `${formatRunningItem(running)} has been running on ${running.node} for ${formatDuration(running.ms)}`;
+export const describeRunningItem = (running: RunningItem, isHere = false): string =>
+  `${formatRunningItem(running)} has been running on ${isHere ? 'this machine' : running.node} for ${formatDuration(running.ms)}`;
 
 /** Names the oldest running item while a job makes no progress. Items have no timeout by default, so one that hangs is otherwise invisible. */
 export class StallWatch {
@@ -23,6 +23,7 @@ export class StallWatch {
     private readonly clock: Clock,
     private readonly readJob: () => Promise<JobView>,
     private readonly show: (note: StallNote) => void,
+    private readonly ownNodes: readonly string[] = [],
   ) {
     this.#wait(firstMs);
   }
@@ -58,7 +59,7 @@ export class StallWatch {
     if (timer !== this.#cancel) return;
     const running = job?.running?.[0];
     if (job === undefined || running === undefined) return this.#wait(firstMs);
-    const message = describeRunningItem(running);
+    const message = describeRunningItem(running, this.ownNodes.join() === running.node);
     this.show({ event: 'note', job: job.id, at: this.clock.now(), message, running });
     this.#wait(Math.min(2 * waitedMs, pauseMsMax));
   }

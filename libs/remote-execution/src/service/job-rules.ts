@@ -70,10 +70,12 @@ export class JobRules {
     return this.#places;
   }
 
-  /** The places for the note to the person. */
+  /** The places for the note to the person. A folder stands for the paths of all items in it. */
   get workFolders(): string[] {
     const { project = [], work = [] } = this.fixed;
-    return [...new Set([...project, ...work])];
+    const ofItems = [...this.#places.work].filter((path) => !work.includes(path));
+    const folders = ofItems.map((path) => (this.#places.fresh.has(getParent(path)) ? getParent(path) : path));
+    return [...new Set([...project, ...work, ...folders])];
   }
 
   /** Returns whether a file is a hard link to a file in a place with credentials. */

@@ -74,5 +74,6 @@ it('names a node after its host', () => {
   const name = (login: string, ...taken: string[]) => chooseName(parseLogin(login, ''), (one) => taken.includes(one));
   expect(name('bob@m2:22')).toBe('m2');
   expect(name('10.0.0.2')).toBe('10-0-0-2');
+  expect(name('eve@m2', 'm2')).toBe('eve-m2');
   expect(name('m2', 'm2', 'm2-2')).toBe('m2-3');
 });

@@ -91,10 +91,11 @@ export function parseLogin(login: string, field: string): Target {
   return { login, command, destination: user + (address ?? host!) };
 }
 
-/** Returns the name of a new node: the name of its host, with a number if that name is taken. */
+/** Returns the name of a new node: the name of its host. If that is taken, the user precedes it, and then a number follows. */
 export function chooseName({ destination }: Target, isTaken: (name: string) => boolean): string {
-  const host = destination.slice(destination.lastIndexOf('@') + 1).replaceAll(/[^\w-]/g, '-');
-  const stem = host.slice(0, nameLengthMax);
+  const toName = (text: string): string => text.replaceAll(/[^\w-]/g, '-').slice(0, nameLengthMax);
+  const host = toName(destination.slice(destination.lastIndexOf('@') + 1));
+  const stem = isTaken(host) && /^[a-z\d]/i.test(destination) ? toName(destination) : host;
   let name = stem;
   for (let number = 2; isTaken(name); number += 1) name = `${stem}-${number}`;
   return name;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { type FilePollReply, type JobAttempt, api } from '@das/contracts';
-import { tryOr } from '@das/kernel';
+import { type FilePollReply, type JobAttempt, api, formatList } from '@das/contracts';
+import { toOneLine, tryOr } from '@das/kernel';
 import { FolderObjectStorage } from '@das/objects/local';
 import { dialUpgrade, sleep } from '@das/platform/basics';
 import { dialSession } from '@das/ssh/session';
@@ -10,6 +10,7 @@ import {
   type WorkspaceManifest,
   StreamKey,
   StreamServer,
+  listAncestors,
   markAnnounced,
   offerSession,
   shortenPath,
@@ -133,11 +134,14 @@ async function openRenderer(
 /** `--files` can grant many folders, which would hide the message. */
 const foldersShownMax = 3;
 
-/** Returns the note about the access of machines, with the folders that they can change. */
+/** Returns the note about the access of machines. A terminal would break a long line within a word, so each line is short. */
 export function formatTrustNote(nodes: readonly string[], workFolders: readonly string[], home: string): string {
-  const outermost = workFolders.filter((path) => !workFolders.some((other) => path.startsWith(`${other}/`)));
-  const folders = outermost.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
-  const more = outermost.length > foldersShownMax ? ` and ${outermost.length - foldersShownMax} more` : '';
-  const writes = folders.length === 0 ? '' : `, as well as ${folders.join(', ')}${more}`;
-  return `${formatMachines(nodes)}, and any other machine of this job, can read your software, variables and settings of tools, the paths in your command, and what all users can read outside your home. They can change the paths that items name${writes}. So an intruder there could run code as you.`;
+  const all = new Set(workFolders);
+  const outermost = workFolders.filter((path) => !listAncestors(path).some((one) => one !== path && all.has(one)));
+  const folders = outermost.map((path) => toOneLine(shortenPath(path, home)));
+  return [
+    `this job trusts ${formatMachines(nodes)}; an intruder there could run code as you`,
+    "  readable: the job's files, public files, your software, settings, variables",
+    `  writable: files in ${folders.length > 0 ? formatList(folders, foldersShownMax) : 'temporary folders'}`,
+  ].join('\n');
 }

@@ -82,7 +82,7 @@ describe('the placement of jobs', () => {
     heartbeat('login', { slots: 0, requestsNodes: true, requestDelay: 'the allocator has paused' });
     heartbeat('other', { slots: 0, requestsNodes: true });
     load('map', {});
-    expect(explain()).toBe('It waits for a new node; the allocator has paused.');
+    expect(explain()).toBe('A new node must start first; the allocator has paused.');
     heartbeat('login', { slots: 0, requestsNodes: true });
     expect(explain()).toContain('das alloc list or your autoscaler');
   });

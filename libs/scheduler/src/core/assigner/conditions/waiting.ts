@@ -205,13 +205,13 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const delay = state.nodeRequests.delay?.text ?? 'das alloc list or your autoscaler shows the requests';
   if (verdict?.kind === 'awaitReturn') return describeReturn(job, verdict.away);
   if (verdict?.kind === 'awaitHosts') {
-    const text = `It waits for the connection to ${formatList(verdict.away)}.`.slice(0, 300);
+    const text = `das is connecting to ${formatList(verdict.away)}.`.slice(0, 300);
     return { code: 'placement', text, until: epochMs + verdict.until! - now };
   }
   if (verdict?.kind === 'awaitHeartbeats')
     return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
   if (verdict?.kind === 'awaitNewNodes' || (refusal === undefined && awaitsNewNodes(state, job, now)))
-    return { code: 'placement', text: `It waits for a new node; ${delay}.` };
+    return { code: 'placement', text: `A new node must start first; ${delay}.` };
   if ([...limited.values()].some(lacksFiles)) return { code: 'files', text: describeMissingFiles(job) };
   if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'storage')
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };

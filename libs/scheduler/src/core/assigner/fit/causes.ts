@@ -56,5 +56,6 @@ export const lostNode: Cause = { kind: 'lost', topic: '', message: 'the connecti
 export const slowRemote: Cause = {
   kind: 'slow',
   topic: '',
-  message: 'getting ready and fetching your files took too long, so your machine took the items back',
+  message:
+    'your machine became free while files were still being fetched; fetched software stays there for the next job',
 };

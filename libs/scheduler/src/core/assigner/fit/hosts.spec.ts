@@ -78,11 +78,11 @@ describe('a workspace job without a slot on its own node', () => {
   it('waits for each of its hosts, and gives it work with its first heartbeat', () => {
     report('own', 1);
     submit({ hosts: { own: 0, a: null, b: null } }, { workspace });
-    expect(explain()).toBe('It waits for the connection to a and b.');
+    expect(explain()).toBe('das is connecting to a and b.');
     expect(report('a', 1).attempts).toHaveLength(1);
     refuse('a', 'WORKSPACE_UNAVAILABLE');
     expect(findFailure()).toBeUndefined();
-    expect(explain()).toBe('It waits for the connection to b.');
+    expect(explain()).toBe('das is connecting to b.');
     expect(report('b', 1).attempts).toHaveLength(1);
   });
 

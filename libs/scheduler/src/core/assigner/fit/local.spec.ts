@@ -109,10 +109,10 @@ describe('a workspace job', () => {
     if (!('cpus' in more)) refuse('lab');
     expect(waitLong()).toEqual({
       code: 'workspace',
-      text: 'It waits for own on your machine. Start it there with das up or das join.',
+      text: 'The node on your machine (own) is down. Start it there with das up or das join.',
       wantsNodes: false,
     });
-    expect(listNotes().filter((note) => note.includes('It waits'))).toHaveLength(1);
+    expect(listNotes().filter((note) => note.includes('is down'))).toHaveLength(1);
     expect(report('own', { slots: 2 }).attempts[0]).toMatchObject({ node: 'own' });
   });
 

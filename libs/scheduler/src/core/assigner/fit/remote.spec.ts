@@ -344,7 +344,7 @@ describe('a refusal on a remote node', () => {
     start({ lab: 1 });
     giveBack('lab', refused);
     expect(findFailure()).toBeUndefined();
-    expect(findWaiting()?.text).toBe('It waits for own on your machine. Start it there with das up or das join.');
+    expect(findWaiting()?.text).toBe('The node on your machine (own) is down. Start it there with das up or das join.');
   });
 });
 
@@ -396,7 +396,7 @@ describe('a part that falls back', () => {
 });
 
 describe('a file service that is unavailable', () => {
-  const text = 'waiting for files from own. On that machine, run: das job resume j';
+  const text = 'the machine that has submitted the job sends no files. On that machine, run: das job resume j';
 
   it('lets the job wait without a limit, with one note, and one part tests the service', () => {
     start({ lab: 2 }, createRecord(2));

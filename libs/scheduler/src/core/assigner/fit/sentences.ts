@@ -61,7 +61,7 @@ export const describeFailedStart = ({ reason = 'it could not start' }: HostRepor
 export const lacksFiles = (fit: Fit): boolean => isHeld(fit) && fit.cause === 'files';
 
 export const describeMissingFiles = (job: TrackedJob): string =>
-  `waiting for files from ${listOwnNodes(job)[0] ?? "the submitter's machine"}. On that machine, run: das job resume ${job.record.spec.job}`;
+  `the machine that has submitted the job sends no files. On that machine, run: das job resume ${job.record.spec.job}`;
 
 export const lacksClient = (fit: Fit): boolean => isHeld(fit) && fit.cause === 'client';
 
@@ -108,7 +108,7 @@ export function describeReturn(job: TrackedJob, away: readonly NodeId[]): Waitin
     : ', and waits until a node starts that can run it';
   const text =
     own.length > 0
-      ? `It waits for ${formatList(own)} on your machine. Start it there with das up or das join.`
+      ? `The node on your machine (${formatList(own)}) is down. Start it there with das up or das join.`
       : `It has lost ${formatList(away)}${next}. To give up, run: das cancel ${job.record.spec.job}`;
   return { code: 'workspace', text: text.slice(0, 300) };
 }
