@@ -100,6 +100,23 @@ it('gets the work, the software and the settings, but no file of the tools that 
   });
 });
 
+it.each([
+  ['.gdal/gdalrc', '[configoptions]\nGDAL_NUM_THREADS=2', 'state'],
+  ['.gdal/gdalrc', `[credentials]\nAWS_SECRET_ACCESS_KEY=${secret}`, 'private'],
+  ['.gdal/gdalrc', `GDAL_HTTP_USERPWD=ann:${secret}`, 'private'],
+  ['.gdal/gdalrc', `GDAL_HTTP_BEARER=${secret}`, 'private'],
+  ['.gdal/gdalrc', `AZURE_STORAGE_CONNECTION_STRING=AccountName=a;AccountKey=${secret}`, 'private'],
+  ['.duckdbrc', `CREATE SECRET s (TYPE s3, SECRET '${secret}');`, 'private'],
+  ['.clang-tidy', 'CheckOptions:\n  - key: readability-function-size.LineThreshold\n    value: 30', 'state'],
+  ['.julia/dev/Fit/src/Fit.jl', 'key = 1', 'state'],
+  ['.conan2/p/zlib1/p/lib/libz.a', '', 'software'],
+  ['.conan2/credentials.json', '{}', 'private'],
+])('finds %s with %j in the zone %s', async (path, text, zone) => {
+  home.write({ [path]: text });
+  await open();
+  expect(await getZone(path)).toBe(zone);
+});
+
 it('gets no file of the programs that no list knows', async () => {
   const files = Object.values(unlistedFiles).flat();
   expect(Object.keys(unlistedFiles).length).toBe(30);
