@@ -1,7 +1,9 @@
 import type { JobEvent } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createContext, withPrefix } from './context.js';
+import { listShares } from './core/status/share-lines.js';
 import type { ProcessIo } from './process-io.js';
+import { createNodeStatistics } from './testing/node-statistics.js';
 import { progress } from './testing/stub-cluster.js';
 
 function open(options: { json?: boolean; quiet?: boolean }, terminal = false) {
@@ -38,6 +40,7 @@ it.each([
   [{}, true, 'command', 0, 1],
   [{}, true, 'pipe', 0, 0],
   [{ quiet: true }, true, undefined, 0, 1],
+  [{ quiet: true }, false, undefined, 0, 0],
   [{ json: true }, true, 'pipe', 1, 0],
 ] as const)(
   'shows progress (%j, terminal %p, output %p) as %i lines and %i bars',
@@ -47,6 +50,17 @@ it.each([
     expect({ errLength: shown.err.length, bars: shown.bars.length }).toEqual({ errLength: lines, bars });
   },
 );
+
+it('draws each bar from one event', () => {
+  const { context, shown } = open({}, true);
+  const view = context.openProgress({
+    clock: new FakeClock(),
+    formatShares: (nodeStatistics) => listShares({ nodeStatistics }, true),
+  });
+  for (const m2 of [1, 2])
+    view.showEvent({ ...progress, committed: m2, shares: createNodeStatistics({ m2 }) } as JobEvent);
+  expect(shown.bars).toEqual([1, 2].map((n) => expect.stringContaining(`${n}/3 items (m2 ${n})`)));
+});
 
 it('adds a prefix to warnings, steps and errors, but not to notes', () => {
   const { context, shown } = open({});

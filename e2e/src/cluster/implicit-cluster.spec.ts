@@ -50,6 +50,15 @@ describe('commands without a running cluster', () => {
     expect(countRole(supervisor!.pid, 'sandbox')).toBe(0);
   });
 
+  it('show the start on a terminal before it ends, and print no line with --quiet', async () => {
+    const line = 'run --quiet --resume true ::: a';
+    await das(line);
+    await das('down');
+    const inTerminal = ['script', '-qec', `${process.execPath} ${dasProgram} ${line}`, '/dev/null'];
+    const { code, stdout } = await startProcess(inTerminal, folder, env, '').ended;
+    expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringMatching(/^[^\n]*starting a cluster[^\n]*$/) });
+  });
+
   it('start it again to read jobs', async () => {
     const id = readJobId(await das('run square.py --range 0:1'));
     await das('down');

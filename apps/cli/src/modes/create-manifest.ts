@@ -19,6 +19,7 @@ import { glob } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
 import { resolveNodePath } from '../input/node-paths.js';
 import type { Program } from '../input/program.js';
+import { suggestSimilarPath } from '../input/run-line/first-word.js';
 import { inheritTransfer } from '../plan/transfer.js';
 import type { ProcessIo } from '../process-io.js';
 import type { Draft } from './mode.js';
@@ -151,6 +152,19 @@ async function expandInclude(given: string, io: ProcessIo): Promise<string[]> {
   const options = { cwd: io.cwd, absolute: true, onlyFiles: false, expandDirectories: false };
   const matches = isPattern ? await glob(typed.startsWith('~') ? path : typed, options) : [];
   return (matches.length > 0 ? matches : [path]).map((one) => resolveNodePath(one, io) + ending);
+}
+
+/** Returns a note for each path to read that does not exist. That is no error, because an item can create it. */
+export async function describeMissingIncludes({
+  include,
+  io,
+}: Pick<ManifestSource, 'include' | 'io'>): Promise<string[]> {
+  const paths = await Promise.all(include.filter((one) => !one.endsWith(':rw')).map((one) => expandInclude(one, io)));
+  const missing = paths.flat().filter((path) => !existsSync(path));
+  return missing.map((path) => {
+    const advice = suggestSimilarPath(path, io) ?? 'check the name, or add :rw if items create it';
+    return `--include names ${path}, which does not exist; ${advice}`;
+  });
 }
 
 /** The values of the old job were erased when it ended. */

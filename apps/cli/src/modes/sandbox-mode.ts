@@ -29,7 +29,7 @@ export class SandboxMode implements JobMode {
   #housework: Promise<unknown> = Promise.resolve();
 
   constructor(
-    private readonly context: Pick<Context, 'io' | 'note'>,
+    private readonly context: Pick<Context, 'io' | 'note' | 'routine'>,
     private readonly plan: ModePlan,
   ) {}
 

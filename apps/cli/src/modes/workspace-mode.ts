@@ -33,7 +33,12 @@ import type { Program } from '../input/program.js';
 import type { JoblogStart } from '../output/items/log-stamp.js';
 import type { MachinePlan } from '../plan/machines.js';
 import type { ProgramPlan } from '../plan/program.js';
-import { type ManifestSource, createManifest, predictLackingProgram } from './create-manifest.js';
+import {
+  type ManifestSource,
+  createManifest,
+  describeMissingIncludes,
+  predictLackingProgram,
+} from './create-manifest.js';
 import { grantItems, readPathItems } from './item-grants.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.js';
@@ -97,6 +102,7 @@ export class WorkspaceMode implements JobMode {
   async submit(client: ClusterClient, given: Draft, submission: Submission): Promise<JobView> {
     const draft = await drainPipe(given, submission.signal);
     const manifest = await createManifest(draft, this.source);
+    for (const text of await describeMissingIncludes(this.source)) this.note(text);
     const mayCopy = await isTrusted({ io: this.source.io, options: this.options }, client, manifest.cluster);
     const id = toWorkspaceId(manifest.key);
     const { signal } = submission;

@@ -59,7 +59,8 @@ export class StallWatch {
     if (timer !== this.#cancel) return;
     const running = job?.running?.[0];
     if (job === undefined || running === undefined) return this.#wait(firstMs);
-    const message = describeRunningItem(running, this.ownNodes.join() === running.node);
+    const isOnlyOwnNode = this.ownNodes.length === 1 && this.ownNodes.includes(running.node);
+    const message = describeRunningItem(running, isOnlyOwnNode);
     this.show({ event: 'note', job: job.id, at: this.clock.now(), message, running });
     this.#wait(Math.min(2 * waitedMs, pauseMsMax));
   }

@@ -84,9 +84,8 @@ export function checkFirstProgram(text: string, place: Place, hasHosts: boolean)
     throw new UsageError(`the shell cannot run ${name}`, {
       hint: `name its interpreter, as in bash ${name}, or make it executable and write ${name.includes('/') ? '' : './'}${name}`,
     });
-  const similar = listNames(dirname(name), place).find((file) => isSimilar(file, basename(name)));
   const message = `${name} is neither a file nor a program`;
-  const question = similar && `did you mean ${join(dirname(name), similar)}?`;
+  const question = suggestSimilarPath(name, place);
   if (hasHosts && findHostOnlyProgram(text, place) !== undefined)
     throw new UsageError(message, {
       hint: `${question ?? 'check the name.'} If only the hosts have the program, add --host-programs`,
@@ -94,6 +93,12 @@ export function checkFirstProgram(text: string, place: Place, hasHosts: boolean)
   throw new UsageError(message, {
     hint: question ?? `check the name; if only other machines have the program, write --command '${name} {}'`,
   });
+}
+
+/** Returns a question that names a similar entry in the folder of a missing path, if there is one. */
+export function suggestSimilarPath(path: string, place: Place): string | undefined {
+  const similar = listNames(dirname(path), place).find((file) => isSimilar(file, basename(path)));
+  return similar && `did you mean ${join(dirname(path), similar)}?`;
 }
 
 function findMissingProgram(text: string, place: Place): string | undefined {

@@ -30,7 +30,7 @@ export const settingPlaces =
 /** Downloaded models, other data and packages that people edit. No change is discarded, and no host keeps them. */
 export const downloadPlaces =
   parsePlaces(`.cache/{torch,whisper,clip,ms-playwright} .cache/huggingface/{hub,transformers} .keras/models
-  .julia/dev .local/share/{proj,cartopy} .cache/typst/packages .EasyOCR/model .u2net nltk_data scikit_learn_data texmf
+  .julia/dev .local/share/{proj,cartopy} .cache/typst/packages .EasyOCR/model .u2net nltk_data scikit_learn_data
   .texlive202{2,3,4,5,6,7}`);
 
 /** The caches of fonts, compilers and packages. Their programs rebuild them, so a remote worker discards their changes. */
