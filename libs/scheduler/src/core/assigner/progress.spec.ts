@@ -29,7 +29,11 @@ describe('collectProgress', () => {
   });
 
   it('has the items of each machine, including those under an earlier leader', () => {
-    const cluster = Scenario.withNode(2);
+    const cluster = new Scenario().wait(5_000);
+    cluster.do({
+      kind: 'heartbeat',
+      heartbeat: { ...createHeartbeat(parseNodeId('m1'), 2, []), newOptions: ['hosts'] },
+    });
     const plain = createJobRecord('j', 100);
     const record = { ...plain, spec: { ...plain.spec, options: { ...plain.spec.options, hosts: { idle: null } } } };
     const earlier = { node: parseNodeId('m2'), fit: { kind: 'inPlace' }, items: 7 } as const;
@@ -37,7 +41,7 @@ describe('collectProgress', () => {
     cluster.finish(attempt!, { items: 16 });
     const [{ shares } = {}] = collectProgress(cluster.state, at, cluster.now);
     expect(shares?.machines.map(({ name, items }) => `${name} ${items}`)).toEqual(
-      expect.arrayContaining([`${attempt!.node} 16`, 'm2 7', 'idle 0']),
+      expect.arrayContaining(['m1 16', 'm2 7', 'idle 0']),
     );
   });
 

@@ -514,7 +514,7 @@ describe('the leader records', () => {
     cluster.finish(listLive('lab')[0]!, { outcome: 'abandoned', isTakenBack: true });
     lose('lab');
     expect(listCauses()).toEqual([
-      expect.stringMatching(/^slow: .* fetching your files/),
+      expect.stringMatching(/^slow: .* still being fetched/),
       'lost: the connection was lost',
     ]);
   });
