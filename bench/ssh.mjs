@@ -1,4 +1,4 @@
-// Measures hosts over SSH: `node bench/ssh.mjs [--rounds 3] [--programs gzip,ffmpeg] [--cases start,speed,parallel,eight,transfer]`. The figures are added to
+// Measures hosts over SSH: `node bench/ssh.mjs [--rounds 3] [--programs gzip,ffmpeg] [--cases start,speed,parallel,long,eight,transfer]`. The figures are added to
 // bench/results/ssh.json. It needs what second-machine.mjs needs, sshd, GNU parallel and rsync. Run it as an ordinary user with a login shell: each host is an
 // sshd of that user, with a home of its own, behind a link with a round trip of 1 ms.
 import { execFileSync } from 'node:child_process';
@@ -17,7 +17,7 @@ const options = readOptions({
   rounds: 3,
   seconds: 30,
   programs: 'gzip,ffmpeg',
-  cases: 'start,speed,parallel,eight,transfer',
+  cases: 'start,speed,parallel,long,eight,transfer',
 });
 /** A new node starts its services and tests its sandbox, which must not count as work of the job. */
 const settleMs = 2_000;
@@ -80,6 +80,16 @@ const measureNextToParallel = (site, job, expected) =>
     return { oneCoreSeconds: expected.seconds, firstSeconds, secondSeconds, parallelSeconds };
   });
 
+const longSeconds = 240;
+
+/** Creates as many inputs as one core handles in the wanted time, and runs them there. */
+async function runSerially(site, job, wantedSeconds) {
+  await prepare(site, job, job.sample);
+  const { seconds } = await runXargs(site, job, [0]);
+  await prepare(site, job, Math.round((job.sample * wantedSeconds) / seconds));
+  return runXargs(site, job, [0]);
+}
+
 const transferSizes = { smallFiles: { count: 200, megabytes: 1 }, largeFiles: { count: 4, megabytes: 250 } };
 
 /** All items run on a host with its own programs and a running node. Each one reads a file, and writes one of the same size. */
@@ -125,16 +135,18 @@ await withFolder(async (folder, signal) => {
     await site.laptop.das('up', '--bind', '127.0.0.1', '--relay-port', String(site.relayPort), '--detach');
     for (const name of cases.includes('speed') || cases.includes('parallel') ? options.programs.split(',') : []) {
       const job = ordinaryJobs[name];
-      await prepare(site, job, job.sample);
-      const { seconds } = await runXargs(site, job, [0]);
-      await prepare(site, job, Math.round((job.sample * options.seconds) / seconds));
-      const expected = await runXargs(site, job, [0]);
+      const expected = await runSerially(site, job, options.seconds);
       for (const [one, measure] of Object.entries({ speed: measureSpeed, parallel: measureNextToParallel }))
         if (cases.includes(one))
           figures[name] = {
             ...figures[name],
             ...(await repeat(name, options.rounds, () => measure(site, job, expected))),
           };
+    }
+    if (cases.includes('long')) {
+      const job = ordinaryJobs.ffmpeg;
+      const expected = await runSerially(site, job, longSeconds);
+      figures.long = await repeat('long', options.rounds, () => measureNextToParallel(site, job, expected));
     }
   } finally {
     await site.laptop.stop();
