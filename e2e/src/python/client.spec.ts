@@ -11,6 +11,8 @@ describe('das_node on the debian Python', () => {
 
   it('passes its tests', () => runPytest(listTests('connection', 'failures', 'map', 'modules', 'values', 'visible')));
 
+  it('starts its workers as multiprocessing does', () => runPytest(listTests('start')));
+
   it('passes large values through shared memory', () => runPytest(listTests('shared_memory')));
 
   it('gives the answers of a local pool, with a subprocess as its worker', () => compareCorpus(getEnv(), 'subprocess'));

@@ -10,6 +10,6 @@ describe('das_node on the oldest Python', () => {
     expect(pyproject).toContain(`requires-python = ">=${await readVersion(pythons.oldest)}"`));
   // This interpreter has no optional module, so it also shows that the client works without them.
   it('passes its tests', () =>
-    runPytest([...listTests('failures', 'map', 'values', 'visible'), '-k', 'not array and not progress_bar']));
+    runPytest([...listTests('failures', 'map', 'start', 'values', 'visible'), '-k', 'not array and not progress_bar']));
   it('passes the tests that need no cluster', () => runUnitTests(pythons.oldest));
 });

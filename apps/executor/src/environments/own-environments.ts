@@ -22,7 +22,7 @@ export interface OwnContext {
 /** The environment of a submitter, from the workspace manifest or from the file service. */
 export interface OwnSettings extends Pick<
   WorkspaceManifest,
-  'folder' | 'codeFolder' | 'interpreter' | 'modulePath' | 'umask' | 'limits' | 'variables'
+  'folder' | 'codeFolder' | 'interpreter' | 'interpreterFlags' | 'modulePath' | 'umask' | 'limits' | 'variables'
 > {
   /** The names of the variables whose values are masked in logs. */
   readonly secrets: readonly string[];
@@ -53,7 +53,7 @@ export async function createOwnEnvironment(
     DAS_JOB: spec.job,
     DAS_NODE: context.node,
   };
-  const interpreter = path === undefined ? undefined : { path, folder, variables };
+  const interpreter = path === undefined ? undefined : { path, flags: settings.interpreterFlags, folder, variables };
   const lowerLimits = listLowerLimits(settings.limits, nodeProcessLimits);
   if (lowerLimits.length > 0) await noteLowered(context, spec, lowerLimits.join(', '));
   const secrets = settings.secrets.flatMap((name) => variables[name] ?? []);

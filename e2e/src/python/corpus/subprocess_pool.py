@@ -68,5 +68,6 @@ class SubprocessPool(Executor):
     def _start_worker(self):
         pipes = {'stdin': subprocess.PIPE, 'stdout': subprocess.PIPE}
         worker = subprocess.Popen([sys.executable, '-c', WORKER], env={**os.environ, **describe_key()}, text=True, **pipes)
-        print(json.dumps({**self._launcher.describe_job()['params'], **self._inbox.params}), file=worker.stdin)
+        job = self._launcher.describe_job(self._launcher.capture().preparation)
+        print(json.dumps({**job['params'], **self._inbox.params}), file=worker.stdin)
         return worker

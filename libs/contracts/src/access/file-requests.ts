@@ -274,6 +274,7 @@ export const remoteSettingsSchema = z.object({
   home: path,
   codeFolder: path.optional(),
   interpreter: z.string().max(4_096).optional(),
+  interpreterFlags: z.array(z.string().max(4_096)).max(1_000).optional(),
   modulePath: z.array(z.string().max(4_096)).max(1_000).optional(),
   uid: z.int().min(0),
   gid: z.int().min(0),

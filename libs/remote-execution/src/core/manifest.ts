@@ -107,6 +107,8 @@ export interface WorkspaceManifest extends JobNote {
   readonly programs?: readonly string[] | undefined;
   /** The program that runs a script. Omitted for a command. */
   readonly interpreter?: string | undefined;
+  /** The options with which the interpreter starts, such as `-O`. */
+  readonly interpreterFlags?: readonly string[] | undefined;
   /** Replaces `sys.path` of a Python worker. */
   readonly modulePath?: readonly string[] | undefined;
   /** The complete environment. */

@@ -66,6 +66,7 @@ export const manifestSchema = jobNoteSchema.extend({
     folder: inode,
   }),
   interpreter: path.optional(),
+  interpreterFlags: z.array(z.string()).optional(),
   programs: z.array(z.string()).optional(),
   modulePath: z.array(z.string()).optional(),
   variables: z.record(z.string(), z.string()),

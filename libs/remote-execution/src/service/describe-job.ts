@@ -23,7 +23,7 @@ export function describeJob(
   rules: PathRules,
   variables: Variables,
 ): RemoteSettings {
-  const { folder, codeFolder, interpreter, modulePath, umask, limits, grants } = manifest;
+  const { folder, codeFolder, interpreter, interpreterFlags, modulePath, umask, limits, grants } = manifest;
   const user = readUser();
   const readAccounts = (name: string): string => tryRead(() => readFileSync(`/etc/${name}`, 'utf8')) ?? '';
   return {
@@ -31,6 +31,7 @@ export function describeJob(
     home: getUserFolder(manifest.variables),
     codeFolder: codeFolder && resolve(codeFolder),
     interpreter,
+    interpreterFlags: interpreterFlags && [...interpreterFlags],
     modulePath: modulePath && [...modulePath],
     uid: user.uid,
     gid: user.gid,

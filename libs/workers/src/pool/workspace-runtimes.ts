@@ -18,9 +18,10 @@ import {
   readWorkerSources,
 } from '../python/worker-files.js';
 
-/** The interpreter of a submitter, and the folder and variables with which the submitter would start it. */
+/** The interpreter of a submitter, and the options, folder and variables with which the submitter would start it. */
 export interface OwnInterpreter {
   readonly path: string;
+  readonly flags?: readonly string[] | undefined;
   readonly folder: string;
   readonly variables: Command['env'];
 }
@@ -97,7 +98,7 @@ export class WorkspaceRuntimes {
 }
 
 const createOwnCommand = (
-  { path, folder, variables }: OwnInterpreter,
+  { path, flags = [], folder, variables }: OwnInterpreter,
   args: readonly string[],
   place: LaunchContext,
-): Command => ({ file: path, args, folder, env: { ...variables, ...createMarks(place) } });
+): Command => ({ file: path, args: [...flags, ...args], folder, env: { ...variables, ...createMarks(place) } });

@@ -5,8 +5,8 @@ from __future__ import annotations
 import mmap
 import os
 import sys
-from collections.abc import Callable
 from contextlib import suppress
+from multiprocessing import current_process
 from typing import Any
 
 from das_node.errors import warn
@@ -16,20 +16,16 @@ KEY_VARIABLE = 'DAS_MULTIPROCESSING_KEY'
 # The position of a byte that no file has.
 BEYOND_END = 2**62
 
-_key = ''
-
 
 def describe_key() -> dict[str, str]:
     """Returns the variable with which local workers can connect to the managers of this process."""
-    from multiprocessing import current_process
-
     return {KEY_VARIABLE: current_process().authkey.hex()}
 
 
 def take_key() -> None:
-    """Runs in a worker. Removes that variable, because the caller does not have it."""
-    global _key
-    _key = os.environ.pop(KEY_VARIABLE, '')
+    """Runs in a worker. Adopts the key and removes its variable, because the caller does not have it."""
+    if key := os.environ.pop(KEY_VARIABLE, ''):
+        current_process().authkey = bytes.fromhex(key)
 
 
 def reduce_handle(value: Any, is_workspace_job: bool) -> tuple[Any, ...] | None:
@@ -39,23 +35,12 @@ def reduce_handle(value: Any, is_workspace_job: bool) -> tuple[Any, ...] | None:
     )
     if numpy and type(value) in (numpy.ndarray, numpy.memmap):
         return _reduce_mapped(numpy, value, is_workspace_job)
-    if managers and isinstance(value, managers.BaseProxy):
-        if not is_workspace_job:
-            raise TypeError('a sandbox cannot reach the manager of a proxy; use sandbox=False')
-        return _rebuild_proxy, value.__reduce__()
+    if managers and isinstance(value, managers.BaseProxy) and not is_workspace_job:
+        raise TypeError('a sandbox cannot reach the manager of a proxy; use sandbox=False')
     if connection and isinstance(value, connection.Connection):
         # pickle would copy only the number of its file descriptor.
         raise TypeError('a worker cannot use the end of a pipe; use multiprocessing.Manager().Queue()')
     return None
-
-
-def _rebuild_proxy(rebuild: Callable[..., object], args: tuple[Any, ...]) -> object:
-    """This connects to the manager, so a remote worker returns the part to the caller's machine."""
-    from multiprocessing import current_process
-
-    if _key:
-        current_process().authkey = bytes.fromhex(_key)
-    return rebuild(*args)
 
 
 def _reduce_mapped(numpy: Any, array: Any, is_workspace_job: bool) -> tuple[Any, ...] | None:

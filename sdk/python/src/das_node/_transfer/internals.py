@@ -1,13 +1,15 @@
-"""All uses of the private names of numpy, pandas and cloudpickle. None of them has a public equivalent.
+"""All uses of the private names of Python, numpy, pandas and cloudpickle. None of them has a public equivalent.
 
 The names of cloudpickle change only when `_vendor` is updated. `settings` warns if the other libraries change.
 """
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Callable, Iterable
 from functools import cache
+from importlib import import_module
 from types import CodeType
 from typing import Any
 
@@ -34,6 +36,23 @@ def get_tracked_class(identity: str) -> object:
 def set_copied_modules(names: set[str]) -> None:
     """The public functions change one module at a time, and raise if another thread has just done the same."""
     cloudpickle._PICKLE_BY_VALUE_MODULES = names
+
+
+def list_interpreter_flags() -> list[str]:
+    """Returns the options with which `multiprocessing` starts an interpreter, such as `-O`."""
+    return list(import_module('subprocess')._args_from_interpreter_flags())
+
+
+def set_parent_process() -> None:
+    """Gives `multiprocessing.parent_process` a result. A worker ends with its parent, so the sentinel never closes."""
+    process: Any = import_module('multiprocessing.process')
+    sentinel, _ = os.pipe()
+    process._parent_process = process._ParentProcess('MainProcess', os.getppid(), sentinel)
+
+
+def list_handlers(logging: Any) -> list[Any]:
+    """Returns all handlers, also those behind a queue or a buffer, which belong to no logger."""
+    return [reference() for reference in list(logging._handlerList)]
 
 
 def find_bit_generator() -> Any:

@@ -33,7 +33,7 @@ def update(owner: Any, key: tuple[str, str], new: Any, caller_file: str) -> None
     folders = (BUNDLE_FOLDER, caller_file.removesuffix(own_file[len(BUNDLE_FOLDER) :])) if is_bundled else ('', '')
     if hasattr(owner, name) and (old is new or (type(old) is type(new) and _are_equal(old, new, *folders))):
         return
-    if IS_WORKSPACE_JOB or is_bundled or callable(new) or key == ('sys', 'argv'):
+    if IS_WORKSPACE_JOB or is_bundled or callable(new):
         _replace(owner, name, old, new)
     else:
         # The value can describe the machine, as `os.sep` does.

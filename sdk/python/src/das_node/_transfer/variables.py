@@ -154,7 +154,7 @@ def is_sent(key: Key, value: Any) -> bool:
         return True
     if not is_in_program(module):
         # The objects of an installed package belong to the worker's process.
-        return (type(value) in ATOMS and _has_constants(module)) or key == ('sys', 'argv')
+        return type(value) in ATOMS and _has_constants(module)
     if name[:2] == '__' or _edited.get(module, MISSING) is _get_source(module).spec:
         return False
     return not (callable(value) and has_name(value) and (value.__module__, value.__qualname__) == key)

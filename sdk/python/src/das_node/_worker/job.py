@@ -18,8 +18,10 @@ from das_node import worker
 from das_node._transfer import namespace, wire
 from das_node._transfer.arena import append_record
 from das_node._transfer.handles import take_key
+from das_node._transfer.log_files import append_to_log_files
 from das_node._transfer.lost_state import watch
 from das_node._transfer.namespace import create_main, keep, kept, map_object
+from das_node._transfer.preparation import apply_preparation
 from das_node._transfer.reports import pending, run_filtered, start_reporting, take_report
 from das_node._transfer.settings import apply_settings
 from das_node._transfer.shared_arrays import NotShared, load_shared
@@ -124,12 +126,16 @@ def load_function(text: str) -> Any:
 
 @cache
 def prepare_process() -> Exception | None:
-    """Runs the initializer once. Returns the error for all calls of this process, if there is one."""
+    """Prepares the imports and runs the initializer, once. Returns the error for all calls of this process, if there is one."""
     create_main()
     take_key()
     if worker.is_worker():
         start_reporting()
         watch.begin(worker.params.get('pool'))
+        preparation, log_files = wire.decode(worker.params['preparation'], map_object)
+        apply_preparation(preparation, worker.node)
+        if log_files:
+            append_to_log_files(log_files)
     try:
         if 'initializer' in worker.params:
             (initializer, args), settings = wire.decode(worker.params['initializer'], map_object)

@@ -15,6 +15,7 @@ from das_node._client.api.connection import Connection
 from das_node._client.api.models import Node, to_error
 from das_node._transfer.bundle import ENTRY, ORIGINS, Bundle, to_frozen_name
 from das_node._transfer.handles import describe_key
+from das_node._transfer.internals import list_interpreter_flags
 from das_node._transfer.modules import Project
 from das_node.errors import DasError, Refused
 
@@ -66,6 +67,7 @@ class WorkspaceMode:
     ) -> Accepted:
         fields = describe_surroundings(surroundings or self.capture(), {**self._variables, **describe_key()})
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
+        fields['interpreterFlags'] = list_interpreter_flags()
         code, parts = attach_bundle(self._connection, bundle)
         whole = {**merge_options(spec, self._options), 'code': code}
         return self._submit(whole, parts, fields, trace, (), is_session=True)

@@ -13,6 +13,7 @@ from das_node._client.jobs.output import Cell, find_cell
 from das_node._client.jobs.surroundings import Surroundings
 from das_node._transfer.bundle import Bundle
 from das_node._transfer.definitions import Encoded
+from das_node._transfer.preparation import Preparation
 
 T = TypeVar('T')
 
@@ -22,6 +23,7 @@ class Moment(NamedTuple):
 
     bundle: Bundle
     surroundings: Surroundings | None
+    preparation: Preparation
 
 
 class Owner(Protocol):

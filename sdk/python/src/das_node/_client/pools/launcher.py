@@ -13,9 +13,9 @@ from das_node._client.api.objects import Objects
 from das_node._client.jobs.modes import Mode
 from das_node._client.jobs.options import count_slots
 from das_node._client.jobs.submission import Accepted, get_trace_headers
-from das_node._client.jobs.surroundings import Surroundings
-from das_node._transfer.bundle import Bundle
+from das_node._transfer.log_files import share_log_files
 from das_node._transfer.picklers import ARGUMENTS_INLINE_MAX
+from das_node._transfer.preparation import Preparation, hide_token, read_preparation
 from das_node._transfer.settings import read_settings
 from das_node._transfer.variables import list_newly_edited
 from das_node.errors import warn
@@ -25,6 +25,8 @@ from .pickling import encode, forget_functions
 
 IDLE_MS = 300_000
 LEASE_MS = 30_000
+# A command line with many files becomes an object, because the parameters of a job are limited (bytes).
+PREPARATION_INLINE_MAX = 4 * 1024
 
 
 class Launcher:
@@ -64,27 +66,31 @@ class Launcher:
         known = self._moment
         bundle = self.mode.get_bundle(self._initializer.code if self._initializer and not known else ())
         surroundings = self.mode.capture()
-        if known and known.bundle is bundle and known.surroundings is surroundings:
+        preparation = read_preparation(self.objects.is_workspace_job)
+        if known and known.bundle is bundle and known.surroundings is surroundings and known.preparation == preparation:
             return known
         for module in list_newly_edited():
             forget_functions()
             warn(f'calls use the edited file of the module {module}, but this process has the old text. Reload it')
-        moment = self._moment = Moment(bundle, surroundings)
+        moment = self._moment = Moment(bundle, surroundings, preparation)
         return moment
 
-    def open_job(self, bundle: Bundle, surroundings: Surroundings | None, params: Mapping[str, str]) -> Accepted:
+    def open_job(self, moment: Moment, params: Mapping[str, str]) -> Accepted:
         """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
         # The item of another token could forge the outcomes that this process unpickles.
         source = {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS, 'exclusive': True}}
-        spec = {**self.describe_job(), 'input': source, 'keep': False}
+        preparation = hide_token(moment.preparation, self.connection.endpoint.token)
+        spec = {**self.describe_job(preparation), 'input': source, 'keep': False}
         spec['params'].update(params)
         if self.max_workers == 1:
             spec['params']['pool'] = self._id
-        return self.mode.submit_session(spec, bundle, surroundings, self._trace)
+        return self.mode.submit_session(spec, moment.bundle, moment.surroundings, self._trace)
 
-    def describe_job(self) -> dict[str, Any]:
+    def describe_job(self, preparation: Preparation) -> dict[str, Any]:
         """Returns the fields of a submission that describe the calls. The keywords replace them."""
         self._inspect_nodes()
+        log_files = share_log_files() if self.objects.is_workspace_job else []
+        prepared = encode((preparation, log_files), self.objects, time.monotonic(), PREPARATION_INLINE_MAX)
         spec: dict[str, Any] = {
             'name': _get_program_name(),
             # Without `itemsPerSlot`, a limit above the number of slots causes a note with advice for `das run`.
@@ -93,12 +99,13 @@ class Launcher:
             'limits': {'logLinesPerSecond': 20_000},
             # By default, only a call whose process has died is retried. The parameter permits retries of exceptions.
             'retries': 1,
-            'params': {'retries': self.keywords.get('retries', 0)},
+            'params': {'retries': self.keywords.get('retries', 0), 'preparation': prepared.text},
+            'objects': list(prepared.objects),
         }
         if self._initializer:
             self.objects.restore(self._initializer.objects)
             spec['params']['initializer'] = self._initializer.text
-            spec['objects'] = list(self._initializer.objects)
+            spec['objects'] += self._initializer.objects
         return spec
 
     def _inspect_nodes(self) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from das_node._client.jobs.surroundings import Surroundings
 from das_node.errors import Refused
 
 from .calls import Call, fail_all
@@ -23,9 +22,9 @@ class Sessions:
         self.has_abandoned = False
         self._launcher = launcher
         self._on_change = on_change
-        # The session that gets new calls, with the digest of its bundle and the surroundings of its calls.
+        # The session that gets new calls, with the digest of its bundle and the rest of the moment of its calls.
         self._current: Session | None = None
-        self._identity: tuple[str, Surroundings | None] = ('', None)
+        self._identity: tuple[object, ...] = ()
 
     @property
     def is_steady(self) -> bool:
@@ -41,11 +40,11 @@ class Sessions:
 
     def send(self, calls: list[Call], put_back: Callable[[list[Call]], None]) -> None:
         """Sends the calls that have room, if necessary to a new session. If this raises, `calls` has those that must fail."""
-        bundle, surroundings = calls[0].moment
+        moment = calls[0].moment
         # The code of the calls can import modules that the caller has not loaded.
         needed = self._launcher.mode.get_bundle({code for call in calls if call.item for code in call.item.code})
-        bundle = bundle.extend(needed)
-        identity = (bundle.digest, surroundings)
+        moment = moment._replace(bundle=moment.bundle.extend(needed))
+        identity = (moment.bundle.digest, moment.surroundings, moment.preparation)
         self._remove_abandoned()
         if self._current and (self._identity != identity or not self._current.is_usable):
             self._current = None
@@ -58,7 +57,7 @@ class Sessions:
         if session is None:
             launcher = self._launcher
             inbox = Inbox(launcher.objects)
-            job = launcher.open_job(bundle, surroundings, inbox.params)
+            job = launcher.open_job(moment, inbox.params)
             session = Session(launcher.connection, launcher.objects, inbox, job, self._on_change, put_back)
             self.all.append(session)
             self._current, self._identity = session, identity
