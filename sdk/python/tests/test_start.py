@@ -1,6 +1,7 @@
 """A worker starts like a process of `multiprocessing` with the method `spawn`."""
 
 import json
+import multiprocessing
 import os
 import sys
 
@@ -77,3 +78,20 @@ def test_the_token_on_a_command_line_stays_in_the_caller(cluster, monkeypatch):
     monkeypatch.setattr(sys, 'argv', [f'--token={os.environ["DAS_TOKEN"]}'])
     with pytest.warns(DasWarning, match='DAS_TOKEN'), Executor(cluster=cluster) as pool:
         assert pool.submit(lambda: sys.argv).result(TIMEOUT) == ['--token=***']
+
+
+def test_an_object_that_only_a_child_inherits_names_an_equivalent_that_works(cluster):
+    kinds = dict.fromkeys(('Lock', 'RLock', 'Condition', 'Event', 'Semaphore', 'Queue', 'JoinableQueue'), ())
+    kinds.update(Barrier=(1,), BoundedSemaphore=(1,), Value=('i', 1), Array=('i', [1]))
+    with multiprocessing.get_context('spawn').Manager() as manager:
+        for name, args in kinds.items():
+            with pytest.raises(TypeError, match=rf'use multiprocessing.Manager\(\).{name}\('):
+                Executor(cluster=cluster, initializer=id, initargs=(getattr(multiprocessing, name)(*args),))
+            proxy = getattr(manager, name)(*args)
+            assert cluster.submit(str, proxy).result(TIMEOUT) == str(proxy)
+
+
+def test_the_lock_of_a_progress_bar_is_refused_with_advice(cluster):
+    tqdm = pytest.importorskip('tqdm').tqdm
+    with pytest.raises(TypeError, match=r'omit tqdm\.get_lock'):
+        Executor(cluster=cluster, initializer=tqdm.set_lock, initargs=(tqdm.get_lock(),))

@@ -161,7 +161,7 @@ def test_a_failed_script_raises_its_reason(cluster, tmp_path):
 
 def test_the_end_of_a_pipe_is_refused(cluster):
     reader, writer = multiprocessing.Pipe()
-    with reader, writer, pytest.raises(TypeError, match='end of a pipe'):
+    with reader, writer, pytest.raises(TypeError, match=r'Manager\(\).Queue'):
         cluster.submit(repr, writer).result(TIMEOUT)
 
 

@@ -15,6 +15,24 @@ from das_node.errors import warn
 KEY_VARIABLE = 'DAS_MULTIPROCESSING_KEY'
 # The position of a byte that no file has.
 BEYOND_END = 2**62
+# Only a child process can use the objects of these classes. A manager has an equivalent of each.
+MANAGED_CLASSES = {
+    'multiprocessing.connection.Connection': 'Queue()',
+    'multiprocessing.queues.JoinableQueue': 'JoinableQueue()',
+    'multiprocessing.queues.Queue': 'Queue()',
+    'multiprocessing.queues.SimpleQueue': 'Queue()',
+    'multiprocessing.sharedctypes.Synchronized': 'Value(…), with a Lock() of that manager',
+    'multiprocessing.sharedctypes.SynchronizedArray': 'Array(…), with a Lock() of that manager',
+    'multiprocessing.sharedctypes.SynchronizedString': 'Value(…), with a Lock() of that manager',
+    'multiprocessing.synchronize.Barrier': 'Barrier(…)',
+    'multiprocessing.synchronize.BoundedSemaphore': 'BoundedSemaphore(…)',
+    'multiprocessing.synchronize.Condition': 'Condition()',
+    'multiprocessing.synchronize.Event': 'Event()',
+    'multiprocessing.synchronize.Lock': 'Lock()',
+    'multiprocessing.synchronize.RLock': 'RLock()',
+    'multiprocessing.synchronize.Semaphore': 'Semaphore(…)',
+}
+TQDM_LOCK = 'tqdm.std.TqdmDefaultWriteLock'
 
 
 def describe_key() -> dict[str, str]:
@@ -30,17 +48,25 @@ def take_key() -> None:
 
 def reduce_handle(value: Any, is_workspace_job: bool) -> tuple[Any, ...] | None:
     """Returns None for a value that travels as a copy. Raises `TypeError` for a handle that no worker could use."""
-    numpy, managers, connection = map(
-        sys.modules.get, ('numpy', 'multiprocessing.managers', 'multiprocessing.connection')
-    )
+    numpy, managers = map(sys.modules.get, ('numpy', 'multiprocessing.managers'))
     if numpy and type(value) in (numpy.ndarray, numpy.memmap):
         return _reduce_mapped(numpy, value, is_workspace_job)
     if managers and isinstance(value, managers.BaseProxy) and not is_workspace_job:
         raise TypeError('a sandbox cannot reach the manager of a proxy; use sandbox=False')
-    if connection and isinstance(value, connection.Connection):
-        # pickle would copy only the number of its file descriptor.
-        raise TypeError('a worker cannot use the end of a pipe; use multiprocessing.Manager().Queue()')
+    _refuse_inherited(type(value), is_workspace_job)
     return None
+
+
+def _refuse_inherited(kind: type, is_workspace_job: bool) -> None:
+    """pickle would fail without advice. For the end of a pipe, it would copy the number of the file descriptor."""
+    for base in kind.__mro__[:-1]:
+        name = f'{base.__module__}.{base.__name__}'
+        if name == TQDM_LOCK:
+            raise TypeError('the bars of calls need no lock; omit tqdm.get_lock() and tqdm.set_lock')
+        if name in MANAGED_CLASSES:
+            remedy = f'multiprocessing.Manager().{MANAGED_CLASSES[name]}'
+            mode = '' if is_workspace_job else 'sandbox=False and '
+            raise TypeError(f'a worker cannot use your {base.__name__} of multiprocessing; use {mode}{remedy}')
 
 
 def _reduce_mapped(numpy: Any, array: Any, is_workspace_job: bool) -> tuple[Any, ...] | None:
