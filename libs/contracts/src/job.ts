@@ -74,6 +74,7 @@ export const openInputSchema = z.strictObject({
     .default(30_000)
     .describe('time without a request of the client after which the job is cancelled, also if it is sealed (ms)'),
   exclusive: z.boolean().optional().describe('only the token that submits the job may add items'),
+  partialLines: z.boolean().optional().describe('log a line before its end, so that a progress bar moves'),
 });
 export type OpenInput = z.infer<typeof openInputSchema>;
 

@@ -64,15 +64,16 @@ def test_output_of_c_and_of_a_crash_appears_once(cluster, capsys):
         assert tuple(capsys.readouterr()) == ('from C\n', 'last words\n')
 
 
-def test_output_appears_while_the_call_runs(cluster, capsys):
+@pytest.mark.parametrize('text', ['begun\n', '\r 50%|#####     |', 'loading...'])
+def test_output_appears_while_the_call_runs(cluster, capsys, text):
     def call(name):
-        print('begun')
+        print(text, end='', flush=text.endswith('.'))
         with worker.lock(name, wait=TIMEOUT):
             print('ended')
 
     with worker.lock(name := create_name()):
         future = cluster.submit(call, name)
-        wait_until(lambda: capsys.readouterr().out == 'begun\n')
+        wait_until(lambda: capsys.readouterr().out == text)
     future.result(TIMEOUT)
     assert capsys.readouterr().out == 'ended\n'
 

@@ -101,9 +101,10 @@ export class AttemptStack {
 
   #addLogs<Result>(inner: Runner<Result>): LoggingRunner<Result> {
     const { node, clock, logs, createId, outputStorage, writePage } = this.context;
-    const log = { node, clock, logs, assignment: this.assignment, bounds: this.#bounds };
+    const { command, input } = this.spec;
+    const hasPartialLines = input.kind === 'blocks' && input.open?.partialLines === true;
+    const log = { node, clock, logs, assignment: this.assignment, bounds: this.#bounds, hasPartialLines };
     const onLost = (item: number): void => this.stopper.stop('disk', item);
-    const { command } = this.spec;
     const findItemText = this.items.findText;
     return new LoggingRunner(inner, { ...log, command, createId, outputStorage, writePage, findItemText, onLost });
   }

@@ -1,4 +1,5 @@
 import type { OutputPiece, Assignment, JobSpec } from '@das/contracts';
+import type { Cancel } from '@das/kernel';
 import { freeMemory } from '@das/platform/basics';
 import {
   type LogBounds,
@@ -17,9 +18,14 @@ import type { RunRequest, Runner } from './runner.js';
 import type { JobEnvironment } from '../environments/environment.js';
 import type { AttemptContext } from './attempt-context.js';
 
+/** Time for which a partial line waits for its end (ms). A pipe can cut any line, and its pieces would mix with those of other workers. */
+const partialLineMs = 200;
+
 interface LogContext extends Pick<AttemptContext, 'node' | 'clock' | 'logs'> {
   readonly assignment: Assignment;
   readonly bounds: LogBounds;
+  /** The client shows the log as a stream, so it wants a line before its end. */
+  readonly hasPartialLines: boolean;
 }
 
 interface OutputContext extends LogContext, Pick<AttemptContext, 'createId' | 'outputStorage' | 'writePage'> {
@@ -77,6 +83,7 @@ function doubtRemotePart({ remotePart, lowerLimits = [] }: JobEnvironment, error
 class AttemptLogs {
   readonly #unfinishedLines: Record<LogStream, string> = { stdout: '', stderr: '' };
   readonly #masked: Record<LogStream, MaskedStream>;
+  readonly #timers: Record<LogStream, Cancel | undefined> = { stdout: undefined, stderr: undefined };
   #budget: LogBudget = newLogBudget;
   #printed = false;
   #inResults = false;
@@ -106,6 +113,25 @@ class AttemptLogs {
       this.#add(stream, lines.slice(at, from), true);
     }
     this.#add(stream, lines.slice(from));
+    if (lines.length > 0) this.#cancelTimer(stream);
+    if (this.context.hasPartialLines && rest !== '') this.#schedulePartialLine(stream, rest);
+  }
+
+  /** Text that moves the cursor cannot wait. The bars of other workers would meanwhile appear in the wrong row. */
+  #schedulePartialLine(stream: LogStream, text: string): void {
+    if (text.includes('\r') || text.includes('\u001B[A')) this.#addPartialLine(stream);
+    else this.#timers[stream] ??= this.context.clock.callAfter(partialLineMs, () => this.#addPartialLine(stream));
+  }
+
+  #addPartialLine(stream: LogStream): void {
+    this.#cancelTimer(stream);
+    if (this.#unfinishedLines[stream] !== '') this.#add(stream, [this.#unfinishedLines[stream]], true);
+    this.#unfinishedLines[stream] = '';
+  }
+
+  #cancelTimer(stream: LogStream): void {
+    this.#timers[stream]?.();
+    this.#timers[stream] = undefined;
   }
 
   /**
@@ -115,8 +141,7 @@ class AttemptLogs {
   finish(): Promise<void> {
     for (const stream of ['stdout', 'stderr'] as const) {
       this.#addText(stream, this.#masked[stream].end());
-      if (this.#unfinishedLines[stream] !== '') this.#add(stream, [this.#unfinishedLines[stream]], true);
-      this.#unfinishedLines[stream] = '';
+      this.#addPartialLine(stream);
     }
     const notice = formatDroppedNotice(this.#budget, this.context.bounds);
     this.#budget = newLogBudget;
