@@ -135,14 +135,19 @@ describe('a server that has only sshd', () => {
     const program = `
 import das_node, own_module
 with das_node.Executor(hosts=['0/:', 'm2']) as executor:
-    print(list(executor.map(own_module.power, [2, 3], [5, 2])))`;
+    print(list(executor.map(own_module.power, [2, 3], [5, 2])), executor.calls_by_machine)`;
+    const ownModule = `
+import sys
+def power(a, b, scale=int(sys.argv[1]) * sys.flags.optimize): return scale * a ** b`;
 
-    const output = await site.laptop.run(
-      `cd videos; echo 'def power(a, b): return a ** b' > own_module.py
-      PYTHONPATH=/home/.clone/sdk/python/src python3 -B -c "${program}"`,
+    // The folder is new for the host, so the note about its access appears.
+    const { stdout, stderr } = await site.laptop.shell(
+      `mkdir python; cd python; echo '${ownModule}' > own_module.py
+      PYTHONPATH=/home/.clone/sdk/python/src python3 -B -O -c "${program}" 10`,
     );
 
-    expect(output).toBe('[32, 9]');
+    expect(stderr).toMatch(/DasWarning: .*m2[^]*~\/python/);
+    expect(stdout).toBe("[320, 90] {'m2': 2}\n");
     expect(await listRunners()).toEqual(['m2']);
     const m2 = site.getServer('m2');
     expect(await m2.run('stat -c %a ~/.cache/das/ssh/nodes/*')).toBe('700');

@@ -3,6 +3,7 @@
 import os
 import time
 import warnings
+from collections import Counter
 
 import pytest
 from helpers import TIMEOUT, create_name, wait_until
@@ -117,6 +118,18 @@ def test_a_traceback_names_the_item_and_the_job_counts_it(cluster):
         return items['committed'], items['failed']
 
     wait_until(lambda: read_counts() == (2, 1))
+
+
+def test_each_call_counts_for_its_machine_also_in_a_chunk(cluster):
+    with Cluster() as own, Executor(cluster=own) as pool:
+        own_nodes = own._connection.endpoint.own_nodes
+
+        def locate(_):
+            return 'this machine' if worker.node in own_nodes else worker.node
+
+        of_pool = Counter(pool.map(locate, range(2_000)))
+        of_map = Counter(own.map(locate, range(3)))
+    assert (pool.calls_by_machine, own.calls_by_machine) == (of_pool, of_pool + of_map)
 
 
 def test_discarded_files_are_a_warning(cluster, monkeypatch):

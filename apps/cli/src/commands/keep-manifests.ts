@@ -140,10 +140,10 @@ class ManifestWriter {
     await sleep(this.context.clock, serveAfterMs, stop.signal);
     if (stop.signal.aborted) return;
     try {
-      const { serveManifest, adviseProgram } = await import('./serve-files.js');
+      const { serveProgram, adviseProgram } = await import('./serve-files.js');
       const client = await this.#createClient();
       const served = [this.context, client, { ...manifest, job }, stop.signal] as const;
-      await Promise.all([serveManifest(...served), adviseProgram(...served)]);
+      await Promise.all([serveProgram(...served), adviseProgram(...served)]);
     } catch (error) {
       if (stop.signal.aborted) return;
       const remedy = `To serve them again, run \`das job resume ${job}\``;

@@ -1,13 +1,14 @@
-import { api, type JobView } from '@das/contracts';
+import { api, type JobView, listWantedHosts } from '@das/contracts';
 import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/cluster-home';
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { type WorkspaceManifest, ManifestFolder, toWorkspaceId } from '@das/remote-execution';
 import { CliClient } from '../client/cli-client.js';
-import { isTrusted, listKnownTokens } from '../client/own-cluster.js';
+import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
 import { findOwnManifest } from '../modes/serving/background.js';
 import { serveJob } from '../modes/serving/serve-job.js';
+import type { ServedJob } from '../modes/serving/served-job.js';
 import { tidyEveryMs, tidyJobs } from '../modes/tidy.js';
 import { createAdviser, pollNodeStatistics } from '../output/node-statistics.js';
 import { openMountNotes } from '../output/mount-notes.js';
@@ -54,11 +55,12 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
 }
 
 /** Serves the files of a job until it ends, or until the signal. @throws the errors of {@link serveJob}. */
-export async function serveManifest(
+async function serveManifest(
   context: Context,
   client: CliClient,
   manifest: WorkspaceManifest & { readonly job: string },
   signal: AbortSignal,
+  announcement: Pick<ServedJob, 'announcedHosts'> = {},
 ): Promise<void> {
   await succeeds(client.learn(signal));
   const served = {
@@ -67,6 +69,7 @@ export async function serveManifest(
     manifest,
     manifests: new ManifestFolder(context.io.env),
     note: context.note,
+    ...announcement,
   };
   const listTokens = () => listKnownTokens(context, client);
   const getHome = () => resolveHome(context.options, context.io);
@@ -74,6 +77,20 @@ export async function serveManifest(
     { ...served, listTokens, getHome, isTrusted: await isTrusted(context, client, manifest.cluster) },
     signal,
   );
+}
+
+/** Like {@link serveManifest}, for a program that shows the notes to a person. @throws the errors of {@link serveJob}. */
+export async function serveProgram(
+  context: Context,
+  client: CliClient,
+  manifest: WorkspaceManifest & { readonly job: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const ownNodes: string[] = await listOwnNodes(client.endpoint, context.options, context.io);
+  // Without this list, the note names the first machine that asks for files.
+  const hosts = await client.call(api.getJob, { job: manifest.job }, { signal }).then(listWantedHosts, () => []);
+  const announcedHosts = hosts.filter((name) => !ownNodes.includes(name));
+  await serveManifest(context, client, manifest, signal, { announcedHosts });
 }
 
 /** A session of Python can last for hours, so its notes cannot wait for its end (ms). */

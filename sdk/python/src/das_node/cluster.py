@@ -28,6 +28,7 @@ from ._client.pools.launcher import Launcher
 from ._client.pools.pickling import encode
 from ._client.pools.pool import Pool
 from ._client.pools.results import Results, format_table
+from ._client.pools.shares import Shares
 from ._client.pools.tally import Tally, create_bar
 from ._transfer.picklers import Ref
 from .errors import DasError, publish
@@ -75,6 +76,7 @@ class Cluster:
             is_workspace_job: Objects(self._connection, is_workspace_job) for is_workspace_job in (False, True)
         }
         self._is_closed = False
+        self._shares = Shares()
         self._pools: weakref.WeakSet[Pool] = weakref.WeakSet()
         # Each `map` has a pool for itself, so that cancelling it stops nothing else. The next `map` reuses the workers.
         self._spare_pools: list[Pool] = []
@@ -88,6 +90,11 @@ class Cluster:
     def slots(self) -> int:
         """The slots of the live nodes, as they were at most 5 s ago. For a sandbox, a node needs this version of Python."""
         return count_slots(self._mode.select_nodes(self._connection.list_nodes()), self._mode.hosts)
+
+    @property
+    def calls_by_machine(self) -> dict[str, int]:
+        """How many calls have returned or raised where: `{'lab1': 7, 'this machine': 5}`. A batch of joblib is one call."""
+        return self._shares.read()
 
     @overload
     def map(
@@ -253,7 +260,7 @@ class Cluster:
         """
         whole = {**self._given, **keywords}
         mode = select_mode(self._connection, whole) if keywords else self._mode
-        pool = Pool(Launcher(self._connection, self._get_objects(mode), mode, whole, initializer))
+        pool = Pool(Launcher(self._connection, self._get_objects(mode), mode, whole, initializer, self._shares))
         with self._lock:
             if self._is_closed:
                 raise RuntimeError('cannot schedule new futures after shutdown')

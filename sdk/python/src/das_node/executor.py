@@ -52,6 +52,11 @@ class Executor(futures.Executor):
         self._max_workers = self._pool.launcher.max_workers or max(self._cluster.slots, 1)
         weakref.finalize(self, self._pool.close)
 
+    @property
+    def calls_by_machine(self) -> dict[str, int]:
+        """Like `Cluster.calls_by_machine`, for this executor."""
+        return self._pool.launcher.shares.read()
+
     def submit(self, fn: Callable[..., T], /, *args: Any, **kwargs: Any) -> futures.Future[T]:
         """Schedules `fn(*args, **kwargs)`. The call may run more than once, for example if its node is lost."""
         return self._pool.submit(fn, args, kwargs)

@@ -3,6 +3,7 @@
     value   = (base64 of a pickle | "@" place of a pickle) {"," place of a buffer}
     place   = digest | "#" name in shared memory
     item    = value of the function " " (value of (args, kwargs) | "*" value of a list of args)
+    result  = outcome " " name of the node
     outcome = [report] (value of the result | "!" value of (value of the exception or None, type name, message, traceback))
             | "*" value of (size for later chunks, list of small results or outcomes) | "#" if a buffer is out of reach
     report  = "~" [value of (warnings, news of `lost_state`, log records)] "~"; only if the call has printed, warned or logged

@@ -42,6 +42,11 @@ _preparing = threading.Lock()
 CALL_CHARS_MAX = 300
 
 
+def run_item(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
+    """Returns the outcome of an item, together with the node that has run it."""
+    return f'{run_call(item, guard)} {worker.node}'
+
+
 def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
     """Returns the outcome of a call or a chunk. An exception is an outcome too, unless the call has a retry left."""
     function_text, arguments = item.split(' ')

@@ -22,13 +22,13 @@ from .surroundings import Surroundings
 
 PYTHON = '%d.%d' % sys.version_info[:2]
 ENTRY_TEXT = b"""from das_node._worker.imports import create_guard
-from das_node._worker.job import run_call
+from das_node._worker.job import run_item
 
 guard = create_guard()
 
 
 def map(item):
-    return run_call(item, guard)
+    return run_item(item, guard)
 """
 
 

@@ -25,13 +25,13 @@ from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_s
 from .surroundings import Surroundings, describe_surroundings, read_surroundings
 
 ENTRY_TEXT = b"""from das_node._worker.imports import install_finder
-from das_node._worker.job import run_call
+from das_node._worker.job import run_item
 
 install_finder()
 
 
 def map(item):
-    return run_call(item)
+    return run_item(item)
 """
 
 

@@ -22,6 +22,7 @@ from das_node.errors import warn
 
 from .calls import Moment
 from .pickling import encode, forget_functions
+from .shares import Shares
 
 IDLE_MS = 300_000
 LEASE_MS = 30_000
@@ -39,10 +40,12 @@ class Launcher:
         mode: Mode,
         keywords: Mapping[str, Any],
         initializer: object = None,
+        cluster_shares: Shares | None = None,
     ) -> None:
         self.connection = connection
         self.objects = objects
         self.mode = mode
+        self.shares = Shares(cluster_shares)
         # Only a local worker can open the memory of this process.
         self.may_share = objects.is_workspace_job
         # The keywords that the caller has given. `mode` adds them to each job.

@@ -11,9 +11,8 @@ from functools import partial
 from typing import Any
 from urllib.parse import quote
 
-from das_node._client.api.connection import NETWORK_ERRORS, Connection, read_lines, retry_while
+from das_node._client.api.connection import NETWORK_ERRORS, read_lines, retry_while
 from das_node._client.api.models import Failure, JobView, to_error
-from das_node._client.api.objects import Objects
 from das_node._client.jobs.submission import Accepted
 from das_node._client.jobs.watcher import Watcher
 from das_node._transfer.wire import CHUNK_MARK, REPORT_MARK, SHARED_MARK
@@ -21,8 +20,10 @@ from das_node.errors import DasError, Refused, SessionLost
 
 from .calls import Call
 from .inbox import Inbox
+from .launcher import Launcher
 from .outcomes import ChunkOutcome, decode_chunk, decode_outcome
 from .pickling import store_shared
+from .shares import OWN_MACHINE
 
 # With these codes, the job has accepted none of the items, and will accept no others.
 CLOSED_CODES = ('JOB_CLOSED', 'JOB_NOT_FOUND')
@@ -40,8 +41,7 @@ class Session:
 
     def __init__(
         self,
-        connection: Connection,
-        objects: Objects,
+        launcher: Launcher,
         inbox: Inbox,
         job: Accepted,
         on_change: Callable[[], None],
@@ -55,8 +55,9 @@ class Session:
         self.has_orphans = False
         # True if the cluster has ended the job, because it has not heard from this client. The calls must be sent again.
         self.is_expired = False
-        self._connection = connection
-        self._objects = objects
+        self._connection = launcher.connection
+        self._objects = launcher.objects
+        self._shares = launcher.shares
         self._inbox = inbox
         self._on_change = on_change
         self._put_back = put_back
@@ -70,7 +71,7 @@ class Session:
         self._socket: socket.socket | None = None
         self._is_closed = False
         self._closing = threading.Lock()
-        self._watcher = Watcher(connection, job.view, self._was_active)
+        self._watcher = Watcher(self._connection, job.view, self._was_active)
         self._thread = threading.Thread(target=self._follow, name='das-results', daemon=True)
         self._thread.start()
 
@@ -198,13 +199,14 @@ class Session:
         return 'failure' in view and view['failure']['code'] == EXPIRED_CODE
 
     def _deliver(self, call: Call, line: dict[str, Any]) -> None:
-        text, decode = line.get('value'), partial(self._decode, call)
+        text, _, node = line.get('value', '').partition(' ')
+        decode = partial(self._decode, call)
         if text == SHARED_MARK:
             self._objects.shared = None
             self._put_back([call] if self.calls.pop(line['item'], None) else [])
             return
         error: BaseException | None
-        if text is None:
+        if not text:
             self._watcher.catch_up()
             value, error = None, to_error(line['error'])
         else:
@@ -217,7 +219,13 @@ class Session:
             # The cluster has deleted the result during a break. The call stays, so that it is sent again.
             return
         if self.calls.pop(line['item'], None):
+            if node:
+                self._count_calls(node, value)
             call.owner.finish(call, value, error)
+
+    def _count_calls(self, node: str, value: object) -> None:
+        machine = OWN_MACHINE if node in self._connection.endpoint.own_nodes else node
+        self._shares.add(machine, len(value.values) if type(value) is ChunkOutcome else 1)
 
     def _decode(self, call: Call, text: str) -> tuple[Any, BaseException | None]:
         if text[0] == REPORT_MARK:

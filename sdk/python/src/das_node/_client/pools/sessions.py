@@ -58,7 +58,7 @@ class Sessions:
             launcher = self._launcher
             inbox = Inbox(launcher.objects)
             job = launcher.open_job(moment, inbox.params)
-            session = Session(launcher.connection, launcher.objects, inbox, job, self._on_change, put_back)
+            session = Session(launcher, inbox, job, self._on_change, put_back)
             self.all.append(session)
             self._current, self._identity = session, identity
             self._on_change()
