@@ -82,6 +82,22 @@ describe('a job over SSH', () => {
     expect(await laptop.run('sort client/log')).toBe('1\n2\n3');
   });
 
+  it('gives up a finished item whose client was killed, and the retry applies its change once', async () => {
+    const { laptop } = site;
+    const m2 = site.getServer('m2');
+    const held = new HeldItems([laptop, m2]);
+    // The item has all its files before it waits, so only the return of its change needs the client.
+    const job = laptop.shell(`mkdir gone; cd gone; das run -S 1/:,1/m2 'exec >>{}.txt; ${hold} echo {}' ::: 1 2`);
+    await held.waitOn(job, laptop, m2);
+
+    laptop.signal('SIGKILL', /das\.js run /);
+    held.release(m2);
+
+    expect(await held.releaseUntil(laptop.shell('cd gone; das retry last'))).toMatchObject({ code: 0 });
+    expect(await laptop.run('cat gone/*')).toBe('1\n2');
+    expect(await m2.run('cat ~/.cache/das/ssh/nodes/*/home/log/m2.log')).not.toContain('has not answered for 60 s');
+  });
+
   it(
     'survives a new address of the laptop',
     () =>

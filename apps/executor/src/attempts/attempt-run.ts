@@ -218,6 +218,11 @@ export class AttemptRun {
     return this.#stack.early.request(graceMs);
   }
 
+  /** Makes a remote attempt give up soon if its file service is gone. */
+  limitWait(): void {
+    this.#remotePart?.limitWait();
+  }
+
   /**
    * Ensures that a command that runs once does not start after this call. Must be called before the attempt is returned to the leader.
    * Returns `unstarted: false` if the command may have started already. For all other parts, returns an empty object.

@@ -140,6 +140,8 @@ export class ExecutorShell {
         return this.attempts.stop(effect.attempt);
       case 'finishEarly':
         return this.attempts.finishEarly(effect.attempt, effect.graceMs);
+      case 'limitWait':
+        return this.attempts.limitWait(effect.attempt);
       case 'takeBack':
         return this.attempts.takeBack(effect.attempt);
       case 'refuse':

@@ -199,6 +199,10 @@ export class OpenAttempts {
     this.#returnAttempt(attempt, this.#state.draining ? 'the node stops' : 'its job stops').catch(this.#logStopError);
   }
 
+  limitWait({ key }: Attempt): void {
+    this.#runs.get(key)?.limitWait();
+  }
+
   /** Resolves when no attempt is running or committing. */
   async waitUntilIdle(): Promise<void> {
     while (this.#busy.size > 0) await Promise.allSettled(this.#busy.values());

@@ -14,7 +14,8 @@ function createLink(outcome?: Dialing, isFinal = false) {
   const clock = new FakeClock();
   const seen: unknown[] = [];
   const results: unknown[] = [];
-  const onStale = jest.fn();
+  const onDropped = jest.fn();
+  const job = { isEnding: false };
   const service = { answer: (): FileReply | Promise<FileReply> => done };
   const dialer = new FakeDialer(
     clock,
@@ -22,7 +23,7 @@ function createLink(outcome?: Dialing, isFinal = false) {
   );
   dialer.outcome = outcome;
   const link = new FileLink(dialer, clock);
-  const detach = link.attach({ attempt, isFinal, onStale });
+  const detach = link.attach({ attempt, isFinal, isJobEnding: () => job.isEnding, onDropped });
   const ask = (step = 1) =>
     void link.ask(toEnd(step), attempt).then(
       (reply) => results.push(reply),
@@ -33,7 +34,7 @@ function createLink(outcome?: Dialing, isFinal = false) {
     await flushPromises();
     return results;
   }
-  return { link, dialer, service, seen, onStale, detach, ask, readAfter };
+  return { link, job, dialer, service, seen, onDropped, detach, ask, readAfter };
 }
 
 describe('a stream', () => {
@@ -52,8 +53,9 @@ describe('a stream', () => {
     expect(seen).toEqual([1, 2, 3]);
   });
 
-  it('stays while the service works on an answer, and its lease is extended', async () => {
-    const { dialer, service, ask, readAfter } = createLink();
+  it('stays while the service works on an answer, also if the job is ending, and its lease is extended', async () => {
+    const { job, dialer, service, ask, readAfter } = createLink();
+    job.isEnding = true;
     service.answer = () => new Promise(() => undefined);
     ask();
     expect(await readAfter(70_000)).toEqual([]);
@@ -115,11 +117,20 @@ describe('without a stream, a node', () => {
     expect(await readAfter(2_500)).toMatchObject(unavailable);
   });
 
+  it('gives up a part after 5 s if its job is ending', async () => {
+    const { job, onDropped, ask, readAfter } = createLink({ outcome: 'again' }, true);
+    ask();
+    job.isEnding = true;
+    expect(await readAfter(4_500)).toEqual([]);
+    expect(await readAfter(2_000)).toEqual([expect.any(StoppedError)]);
+    expect(onDropped.mock.calls.length).toBe(1);
+  });
+
   it('passes on that its attempt is stale', async () => {
-    const { onStale, ask, readAfter } = createLink({ outcome: 'staleAttempt' });
+    const { onDropped, ask, readAfter } = createLink({ outcome: 'staleAttempt' });
     ask();
     expect(await readAfter(250)).toMatchObject([{ outcome: 'staleAttempt' }]);
-    expect(onStale.mock.calls.length).toBe(1);
+    expect(onDropped.mock.calls.length).toBe(1);
   });
 
   it('passes on a refusal of the whole service', async () => {

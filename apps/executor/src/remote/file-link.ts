@@ -13,6 +13,11 @@ import type { RendezvousDialer } from './dialer.js';
 const serviceWaitMs = 60_000;
 /** The same time for a part that no local node can take (ms). Its return would discard its work, and would help only other jobs. */
 const finalWaitMs = 5 * 60_000;
+/**
+ * The same time for a part whose job is ending (ms). A killed client never returns, and a retry must wait for that end. The submitter has
+ * recorded the results of each part whose changes it has begun, so the retry repeats no change.
+ */
+const endingWaitMs = 5_000;
 /** The pause between two tries grows with the time without a stream, within these limits (ms). */
 const pauseMs = { least: 50, most: 1_000 };
 /** A stream without a byte for this time is broken (ms). */
@@ -24,8 +29,10 @@ export interface LinkUser {
   readonly attempt: AttemptRef;
   /** No local node can take its part. */
   readonly isFinal: boolean;
-  /** The rendezvous has found that the attempt is not live. */
-  readonly onStale: (error: Error) => void;
+  /** Returns whether the end of the job waits for the attempt. */
+  readonly isJobEnding: () => boolean;
+  /** The attempt gets no stream, because it is not live, or because its job ends without a file service. */
+  readonly onDropped: (error: Error) => void;
 }
 
 /** The stream of one job to its file service (ADR 108). It opens for the first request, and again after each break. */
@@ -105,11 +112,13 @@ export class FileLink {
       const dialed = await this.dialer.dial(user.attempt);
       if (dialed.outcome === 'opened') this.#adopt(dialed.socket, dialed.session);
       else if (dialed.outcome === 'refused') this.#requests.resolveAll({ answer: 'refused', refusal: dialed.refusal });
-      else if (dialed.outcome === 'staleAttempt') this.#dropStale(user);
+      else if (dialed.outcome === 'staleAttempt') this.#drop(user, new RefusedError('staleAttempt'));
       else if (dialed.outcome === 'failed') problem = dialed.problem;
       // A node that is cut off could get no other work.
       if (this.dialer.isCutOff) since = this.clock.monotonic();
-      if (this.#needsStream) await this.#pauseOrFail(user, this.clock.monotonic() - since, problem);
+      const waitedMs = this.clock.monotonic() - since;
+      if (this.#needsStream && waitedMs >= endingWaitMs) this.#dropEnding();
+      if (this.#needsStream) await this.#pauseOrFail(user, waitedMs, problem);
     }
     this.#isDialing = false;
   }
@@ -150,9 +159,12 @@ export class FileLink {
       if ((await this.dialer.extend(attempt)).outcome !== 'staleAttempt') return;
   }
 
-  #dropStale(user: LinkUser): void {
-    const error = new RefusedError('staleAttempt');
-    if (this.#users.delete(user)) user.onStale(error);
+  #dropEnding(): void {
+    for (const user of this.#users) if (user.isJobEnding()) this.#drop(user, new StoppedError());
+  }
+
+  #drop(user: LinkUser, error: Error): void {
+    if (this.#users.delete(user)) user.onDropped(error);
     this.#requests.reject(error, user.attempt);
   }
 }

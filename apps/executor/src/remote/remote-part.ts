@@ -84,6 +84,11 @@ export abstract class RemotePart {
     this.line.fail(new Error(spareReasons.takenBack));
   }
 
+  /** Must be called when the end of the job waits for this part. */
+  limitWait(): void {
+    this.line.isJobEnding = true;
+  }
+
   /** Makes the part fall back at its end, if the job has a local node. */
   doubt(refusal: RemoteRefusal): void {
     this.#doubt = refusal;

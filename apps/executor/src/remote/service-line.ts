@@ -40,6 +40,7 @@ export class ServiceLine {
   failure: Error | undefined;
   /** From then on, the changes of the part can appear at any time. */
   hasAskedForReplay = false;
+  isJobEnding = false;
   readonly #waiting = new Set<(error: Error) => void>();
   #attempt: AttemptRef | undefined;
   #detach: Cancel | undefined;
@@ -59,8 +60,12 @@ export class ServiceLine {
   /** Sends the requests in the name of an attempt, until `signal` aborts. A line without an attempt can only read, and only while another one has. */
   attach({ job, generation, part, attempt, copy }: Assignment, signal: AbortSignal): void {
     this.#attempt = { job, generation, part, attempt };
-    const onStale = (error: Error): void => void this.fail(error);
-    this.#detach = this.job.link.attach({ attempt: this.#attempt, isFinal: copy === 'final', onStale });
+    this.#detach = this.job.link.attach({
+      attempt: this.#attempt,
+      isFinal: copy === 'final',
+      isJobEnding: () => this.isJobEnding,
+      onDropped: (error) => void this.fail(error),
+    });
     if (signal.aborted) this.close();
     else signal.addEventListener('abort', () => this.close(), { once: true });
   }

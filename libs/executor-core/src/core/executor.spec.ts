@@ -1,4 +1,4 @@
-import type { Assignment } from '@das/contracts';
+import { type Assignment, endlessGraceMs } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { type Attempt, toAttemptKey } from './attempt.js';
 import { attemptsMax, endedMax, step } from './executor.js';
@@ -140,6 +140,14 @@ describe('the executor', () => {
   it('stops attempts at the request of a leader, and fills their slots', () => {
     const { did } = run(fresh, assign(map(0), map(1), map(2)), { kind: 'stopRequested', term: 1, attempts: [map(0)] });
     expect(did.slice(-2)).toEqual(['stop j 0', 'start j 2']);
+  });
+
+  it.each([
+    [2_000, ['limitWait j 0', 'limitWait j 1', 'finishEarly j 1']],
+    [endlessGraceMs, ['finishEarly j 1']],
+  ])('limits the wait of started attempts, unless the grace is endless: %d', (graceMs, expected) => {
+    const { state } = run(fresh, assign(map(0), map(1)), { kind: 'finished', key: key(map(0)) });
+    expect(run(state, { kind: 'stopRequested', term: 1, attempts: [map(0), map(1)], graceMs }).did).toEqual(expected);
   });
 
   it('stops all attempts of an ended job, and no others', () => {

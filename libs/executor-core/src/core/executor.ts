@@ -1,4 +1,4 @@
-import type { Assignment } from '@das/contracts';
+import { type Assignment, endlessGraceMs } from '@das/contracts';
 import { assertNever, move } from '@das/kernel';
 import { type Attempt, type AttemptKey, type AttemptState, toAttemptKey, attemptTransitions } from './attempt.js';
 import {
@@ -98,9 +98,11 @@ function onStopRequested(before: ExecutorState, { term, attempts, graceMs, isTak
     return prependEffects([...effects, ...offers], toStep(state));
   }
   if (graceMs === undefined) return prependEffects(effects, stopAll(state, isNamed));
-  const running = [...state.attempts.values()].filter((attempt) => isNamed(attempt) && attempt.state === 'running');
+  const started = [...state.attempts.values()].filter((attempt) => isNamed(attempt) && attempt.state !== 'queued');
+  const limits = graceMs === endlessGraceMs ? [] : started.map((attempt) => ({ kind: 'limitWait' as const, attempt }));
+  const running = started.filter((attempt) => attempt.state === 'running');
   const finishing = running.map((attempt) => ({ kind: 'finishEarly' as const, attempt, graceMs }));
-  return prependEffects([...effects, ...finishing], returnQueued(state, isNamed));
+  return prependEffects([...effects, ...limits, ...finishing], returnQueued(state, isNamed));
 }
 
 /** Accepts a higher term. The term is saved before the request is processed, so that it survives a restart. */

@@ -153,6 +153,9 @@ export class Executor {
         return this.#stop(effect.attempt.key);
       case 'finishEarly':
         return this.runs.get(effect.attempt.key)?.finishEarly();
+      case 'limitWait':
+        // The simulation has no stream to a file service.
+        return;
       case 'takeBack':
         return this.runs.get(effect.attempt.key)?.takeBack();
       case 'refuse':

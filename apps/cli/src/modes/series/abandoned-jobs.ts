@@ -92,7 +92,7 @@ export async function awaitAbandonedJob(own: OwnJobs, given: JobView): Promise<J
       : await own.manifests.readManifest(given.workspace);
   if (manifest?.job !== given.id || (await mayWait(own.manifests, manifest))) return given;
   if ((await new ClientWatch(own.manifests, own.client.clock).observe(manifest)) !== 'gone') return given;
-  own.client.note(`waiting until job ${given.id} is cancelled; another machine can need a minute to give up its items`);
+  own.client.note(`waiting until job ${given.id} is cancelled`);
   let view = given;
   for (let tries = 0; tries < cancelTriesMax && !isJobEnded(view.state); tries += 1) {
     await stopAbandonedJob(own, manifest);
