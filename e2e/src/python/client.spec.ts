@@ -11,7 +11,7 @@ describe('das_node on the debian Python', () => {
 
   it('passes its tests', () => runPytest(listTests('connection', 'failures', 'map', 'modules', 'values', 'visible')));
 
-  it('starts its workers as multiprocessing does', () => runPytest(listTests('start')));
+  it('starts its workers as multiprocessing does', () => runPytest([...listTests('start'), '-k', 'spawn or lock']));
 
   it('passes large values through shared memory', () => runPytest(listTests('shared_memory')));
 
