@@ -31,6 +31,7 @@ export const errorCodes = {
   },
   COPY_FAILED: { status: 400, retryable: false, title: 'An item has failed remotely, and runs again locally' },
   FILES_UNAVAILABLE: { status: 503, retryable: true, title: 'The file service of the submitter does not answer' },
+  ACCESS_PENDING: { status: 503, retryable: true, title: 'The submitter is asked whether a node may read a path' },
   CLIENT_ABSENT: { status: 503, retryable: true, title: 'The client of a workspace job has ended or is cut off' },
   NODE_NONE_FITS: { status: 400, retryable: false, title: 'No node fits the placement of the job' },
   INPUT_MISSING: { status: 400, retryable: false, title: 'The job has no items' },

@@ -28,6 +28,7 @@ export class NodeIncompatibleError extends DasError {
       | 'COPY_FAILED'
       | 'FILES_UNAVAILABLE'
       | 'CLIENT_ABSENT'
+      | 'ACCESS_PENDING'
       | 'LANGUAGE_MISSING'
       | 'OBJECTS_UNAVAILABLE'
       | 'OBJECTS_FULL'

@@ -215,6 +215,8 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   if ([...limited.values()].some(lacksFiles)) return { code: 'files', text: describeMissingFiles(job) };
   if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'storage')
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
+  if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'question')
+    return { code: 'files', text: 'Its items need a private path, and das run asks for your permission.' };
   const text = `No node fits: ${refusal?.reason.message ?? explainNoneSuitable(state, job)}.`.slice(0, 300);
   return { code: 'placement', text, ...(verdict?.since !== undefined && { until: epochMs + verdict.until! - now }) };
 }

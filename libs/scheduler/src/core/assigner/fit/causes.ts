@@ -44,6 +44,7 @@ const delays = {
   pinned: 'only your machine could run the waiting items',
   limit: 'the job already ran as many items as its options allow',
   files: 'the files of the job were unavailable there',
+  question: 'the items there needed your permission first',
   returned: 'the work came back without a result; das nodes shows known problems',
   busy: 'other jobs used the slots there',
 };

@@ -15,11 +15,21 @@ import type { AssignerState } from '../state.js';
 import type { LiveAttempt } from '../tracker/tracked-node.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
-import { recordCause, saveFit, toDelay, toRefusal } from './causes.js';
+import { type Delay, recordCause, saveFit, toDelay, toRefusal } from './causes.js';
 import { describeChange, describeDisproof, describeStrikes, unnamedRemoteNode } from './sentences.js';
-import { type FitEvent, isExcluded, isHeld, moveFit, toStoredFit, untried } from '../tracker/fit-transitions.js';
+import {
+  type FitEvent,
+  type Held,
+  isExcluded,
+  isHeld,
+  moveFit,
+  toStoredFit,
+  untried,
+} from '../tracker/fit-transitions.js';
 
 /* Turns the reports of nodes into events for the table of transitions. */
+
+const pauseDelays: Partial<Record<Held['cause'], Delay>> = { returns: 'returned', question: 'question' };
 
 /** The only function that changes the state of a node. It also tells the store and the clients. */
 export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, event: FitEvent, now: number): void {
@@ -43,7 +53,7 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   // Each strike has its own cause. A pause can end, so it only explains a node that does nothing.
   if (isExcluded(after) && event.kind !== 'struckOut' && !isExcluded(before) && after.reason !== unnamedRemoteNode)
     recordCause(state, job, node, toRefusal(after.reason));
-  if (after.kind === 'paused') recordCause(state, job, node, toDelay(after.cause === 'returns' ? 'returned' : 'files'));
+  if (after.kind === 'paused') recordCause(state, job, node, toDelay(pauseDelays[after.cause] ?? 'files'));
 }
 
 /** Takes the states that earlier leaders have saved. */
@@ -73,7 +83,7 @@ export function recordArrival(state: AssignerState, node: NodeId, epoch: string,
 }
 
 /** A node that cannot start a worker or read its first file returns the attempt within 60 s. It waits as long for the file service. */
-const provenAfterMs = { files: 120_000, storage: 60_000, client: 10_000, returns: 60_000, refusal: 0 };
+const provenAfterMs = { files: 120_000, storage: 60_000, client: 10_000, question: 1_000, returns: 60_000, refusal: 0 };
 
 /** Returns whether an attempt in a heartbeat shows that its node runs the job. It must be past the wait for the cause of a pause. */
 export function showsRun({ fits }: TrackedJob, { node, copy }: LiveAttempt, attempt: NodeAttempt): boolean {
@@ -136,7 +146,7 @@ export function ignoresRemoteUse({ copy, ref }: LiveAttempt, { code }: Failure):
   );
 }
 
-const remoteCodes = ['COPY_NEEDED', 'COPY_REFUSED', 'COPY_FAILED', 'FILES_UNAVAILABLE'];
+const remoteCodes = ['COPY_NEEDED', 'COPY_REFUSED', 'COPY_FAILED', 'FILES_UNAVAILABLE', 'ACCESS_PENDING'];
 const pauseCauses: Partial<Record<string, 'storage' | 'client'>> = {
   OBJECTS_UNAVAILABLE: 'storage',
   CLIENT_ABSENT: 'client',
@@ -161,6 +171,7 @@ export function recordRefusal(
   if (!mayUseRemoteNodes(job)) return apply({ kind: 'lackedWorkspace', reason: unnamedRemoteNode });
   apply({ kind: 'neededRemote', epoch: getEpoch(state, node) });
   if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
+  if (code === 'ACCESS_PENDING') apply({ kind: 'blocked', cause: 'question', reason });
   // A remote node whose results are final returns only conflicts, and the job may have no other node.
   if (code === 'COPY_REFUSED' && live.copy !== 'final') addStrike(state, job, live, reason, now);
   const suspicion = { node, item, exitCode, message: message.slice(0, limits.suspicionChars) };

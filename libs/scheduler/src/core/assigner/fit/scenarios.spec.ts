@@ -23,6 +23,7 @@ const refusals: Record<string, Failure> = {
   'no-manifest': { code: 'WORKSPACE_UNAVAILABLE', message: 'no manifest', hint: 'Use --sandbox' },
   'private-file': { code: 'COPY_REFUSED', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' },
   'item-failed': { code: 'COPY_FAILED', message: 'SIGILL: illegal instruction' },
+  question: { code: 'ACCESS_PENDING', message: 'it needs your permission' },
   'no-files': { code: 'FILES_UNAVAILABLE', message: 'no answer' },
 };
 

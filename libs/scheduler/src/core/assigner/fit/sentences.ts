@@ -73,8 +73,8 @@ export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after
   if (!isHeld(after)) return undefined;
   const { cause, returns, reason } = after;
   if (cause === 'files') return [...job.fits.limited.values()].some(lacksFiles) ? undefined : describeMissingFiles(job);
-  // Only the absent client would read a note.
-  if (cause === 'client') return undefined;
+  // Only the absent client would read a note. A question explains itself.
+  if (cause === 'client' || cause === 'question') return undefined;
   // The node statistics give a host without a sandbox its note.
   if (reason.code === 'NODE_NONE_FITS' && namesHosts(job)) return undefined;
   if (cause !== 'returns')

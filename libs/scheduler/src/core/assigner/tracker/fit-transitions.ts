@@ -9,7 +9,7 @@ type Usable = Exclude<StoredFit, { kind: 'left' }>;
 export interface Held {
   /** A job waits for a paused node without a limit. It fails if all nodes are refusing. */
   readonly kind: 'paused' | 'refusing';
-  readonly cause: 'files' | 'storage' | 'client' | 'returns' | 'refusal';
+  readonly cause: 'files' | 'storage' | 'client' | 'question' | 'returns' | 'refusal';
   readonly reason: Failure;
   readonly until: number;
   readonly before: Usable;
@@ -28,7 +28,7 @@ export type FitEvent =
   | { readonly kind: 'ran'; readonly attempt: string }
   | { readonly kind: 'neededRemote' | 'committedRemotely'; readonly epoch: string }
   /** The node has returned a part, and cannot run any part of the job at the moment. */
-  | { readonly kind: 'blocked'; readonly cause: 'files' | 'storage' | 'client' | 'refusal'; readonly reason: Failure }
+  | { readonly kind: 'blocked'; readonly cause: Exclude<Held['cause'], 'returns'>; readonly reason: Failure }
   /** The node has returned a part without a result, for example because its disk is full. */
   | { readonly kind: 'returned'; readonly attempt: string; readonly reason: Failure }
   /** `struckOut`: three parts of the node in a row have fallen back. */
@@ -40,7 +40,14 @@ type Rules<From> = { readonly [Kind in FitEvent['kind']]?: (fit: From, event: Ev
 export const untried: Usable = { kind: 'untried' };
 /** Pause between two probes of a refusing node (ms). */
 export const recheckAfterMs = 60_000;
-const pausesMs = { files: 10_000, storage: 10_000, client: 3_000, returns: 2_000, refusal: recheckAfterMs };
+const pausesMs = {
+  files: 10_000,
+  storage: 10_000,
+  client: 3_000,
+  question: 1_000,
+  returns: 2_000,
+  refusal: recheckAfterMs,
+};
 /** A node that returns this number of parts in a row counts as refusing. */
 export const returnsMax = 3;
 
