@@ -26,7 +26,8 @@ export {
 } from './core/manifest.js';
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
 export { credentialPlaces } from './core/remote/credentials.js';
-export { type Include, explainRefusal, includeFile } from './core/remote/refusals.js';
+export { type NeededPath, selectUnresolved } from './core/remote/needed-paths.js';
+export { explainRefusal } from './core/remote/refusals.js';
 export { combineVariables, isLocalVariable } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ManifestFolder, createWorkspaceKey, toWorkspaceId } from './manifests/manifest-folder.js';
@@ -65,6 +66,7 @@ export { findLinkedFiles, toInodeKey } from './service/job-rules.js';
 export { Returns, endManifest } from './service/returns.js';
 export { findLateReplay } from './service/find-late-replay.js';
 export { tidyManifests } from './service/tidy-manifests.js';
+export type { AccessAnswer, AccessQuestion, Submitter } from './service/access-questions.js';
 export { FileService } from './service/file-service.js';
 export { toRefusedReply } from './service/refusal.js';
 export { StreamServer } from './stream/stream-server.js';

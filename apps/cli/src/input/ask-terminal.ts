@@ -8,6 +8,29 @@ import type { ProcessIo } from '../process-io.js';
 
 export const openTerminal = (): number | undefined => tryOr(() => openSync('/dev/tty', 'r+'), undefined);
 
+/**
+ * Closes a stream of the terminal and its descriptor, which libuv usually replaces with its own. If one stayed open, Node.js could restore
+ * the mode through it at its exit, and that stops a process in the background.
+ */
+export function closeInput(input: ReadStream, descriptor: number): void {
+  const { _handle: handle } = input as { _handle?: { readonly fd: number } | null };
+  if (handle && handle.fd !== descriptor) closeSync(descriptor);
+  input.destroy();
+}
+
+/** Settles when the latest question of this process has ended. */
+let lastTurn: Promise<unknown> = Promise.resolve();
+
+/** Runs `ask` after all earlier questions, so that none reads the answer to another one. Output waits meanwhile. */
+export function takeTurn<T>(io: ProcessIo, ask: () => Promise<T>): Promise<T> {
+  const turn = lastTurn.then(() => {
+    const resume = io.holdOutput?.();
+    return ask().finally(resume);
+  });
+  lastTurn = turn.catch(() => undefined);
+  return turn;
+}
+
 /** Like {@link askOnTerminal}, but returns undefined at once unless standard error is a terminal. */
 export async function askIfTerminal(io: ProcessIo, question: string, signal: AbortSignal): Promise<string | undefined> {
   return io.terminal ? askOnTerminal(toTerminalText(question), true, signal) : undefined;
@@ -34,7 +57,7 @@ export async function askOnTerminal(
     lines.once('line', resolve).once('close', () => resolve(undefined));
   });
   lines.close();
-  input.destroy();
+  closeInput(input, reading);
   if (!isShown || answer === undefined) print('\n');
   closeSync(writing);
   return answer;

@@ -43,6 +43,8 @@ export interface JobMode {
   listChanges?(job: JobView): Promise<string[]>;
   /** Names the items of the ended job that the person must check. Never throws. */
   listInDoubt?(job: JobView): Promise<string[]>;
+  /** Must be called when the job has ended, because an open question delays all output. */
+  withdrawQuestions?(): void;
   /** Must be called when the client leaves the submitted job, with its last known state. Never throws. */
   leave(job: JobView): Promise<void>;
 }

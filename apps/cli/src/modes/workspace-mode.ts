@@ -56,6 +56,7 @@ import { tidyJobs } from './tidy.js';
 export class WorkspaceMode implements JobMode {
   readonly isWorkspaceJob = true;
   readonly #manifests: ManifestFolder;
+  readonly #questions = new AbortController();
   #key = '';
   #joblog: JoblogStart | undefined;
   #earlierJobs: readonly SeriesJob[] = [];
@@ -153,7 +154,13 @@ export class WorkspaceMode implements JobMode {
     ]);
     const listTokens = () => listKnownTokens({ io: this.source.io, options: this.options }, client);
     const getHome = () => resolveHome(this.options, this.source.io);
-    this.#service = new ForegroundService({ ...served, listTokens, getHome });
+    const { io } = this.source;
+    const terminal = io.terminal && this.options.json !== true ? { io, withdrawn: this.#questions.signal } : undefined;
+    this.#service = new ForegroundService({ ...served, listTokens, getHome, terminal });
+  }
+
+  withdrawQuestions(): void {
+    this.#questions.abort();
   }
 
   /** Writes the manifest, and adds the job to its series. */
@@ -210,6 +217,7 @@ export class WorkspaceMode implements JobMode {
     const service = this.#service;
     const { io, isDetached } = this.source;
     if (service === undefined) return;
+    this.withdrawQuestions();
     await Promise.all([this.#housework, service.stop()]);
     if (isJobEnded(job.state))
       await this.#end(job, service.served).catch((error: unknown) =>

@@ -38,6 +38,14 @@ it('a program gets each cause once, and only if it needs the person', () => {
   expect(note.mock.calls).toEqual([['[m2] ran no item, because of a lock']]);
 });
 
+it('only the closing note repeats a hint of the file service, and it names the include file', () => {
+  const { context, env, note } = createReader();
+  new ManifestFolder(env).getGrants(workspace).append('includes', [{ node: 'm1', place: '~/a', isReported: true }]);
+  createAdviser(context)(createJob());
+  printCauses(context, createJob());
+  expect(note.mock.calls).toEqual([[expect.stringContaining('list the path below in ~/.config/das/include')]]);
+});
+
 it('the line for all jobs works if it is pasted, and omits credentials', () => {
   const { context, env } = createReader();
   const includes = [

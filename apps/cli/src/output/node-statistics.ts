@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Shares, api, hasNodeStatistics, isJobEnded } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { ManifestFolder, includeFile } from '@das/remote-execution';
+import { ManifestFolder, selectUnresolved } from '@das/remote-execution';
 import { CliClient } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
@@ -18,7 +18,7 @@ export function readLocalCauses({ env }: Context['io'], { workspace }: JobView):
   const read = <T>(file: 'includes' | 'hosts' | 'mounts'): T[] =>
     workspace === undefined ? [] : tryOr(() => new ManifestFolder(env).getGrants(workspace).read<T>(file).values, []);
   return {
-    includes: read<LocalCauses['includes'][number]>('includes'),
+    includes: selectUnresolved(read('includes')),
     lateHosts: read<LateHosts[number]>('hosts'),
     mountNotes: new Map(read<[string, string]>('mounts')),
   };
@@ -27,7 +27,7 @@ export function readLocalCauses({ env }: Context['io'], { workspace }: JobView):
 /** Returns the notes for `das job`. */
 export function listAllCauses(io: Context['io'], job: JobView): string[] {
   const local = readLocalCauses(io, job);
-  return [...listCauseNotes(job, local, false).map(({ text }) => text), ...suggestSaving(local.includes, includeFile)];
+  return [...listCauseNotes(job, local, false).map(({ text }) => text), ...suggestSaving(local.includes)];
 }
 
 /** Returns the nodes that a person knows as "this machine". Never rejects, because only texts depend on them. */
@@ -56,7 +56,7 @@ export function createAdviser(context: Context): (job: JobView) => void {
   const shown = new Set<string>();
   return (job) => {
     for (const one of listCauseNotes(job, readLocalCauses(context.io, job), true)) {
-      if (one.level !== 'idle' && !shown.has(one.key)) printNote(context, one);
+      if (one.level !== 'idle' && one.isReported !== true && !shown.has(one.key)) printNote(context, one);
       shown.add(one.key);
     }
   };

@@ -72,8 +72,8 @@ export class AttemptRun {
       const commit = await this.#attempt.locks.guard(running).finally(() => this.#stack.remoteAttempt.end());
       return this.#attempt.addTiming(commit);
     } catch (thrown) {
-      const error = this.#explain(thrown);
-      await this.#remotePart?.requestHint();
+      const cause = this.#explain(thrown);
+      const error = (await this.#remotePart?.requestHint()) ?? cause;
       const commit = this.#stop.signal.aborted ? undefined : this.#attempt.part.toErrorCommit(error);
       if (commit !== undefined) return this.#attempt.addTiming(commit);
       throw error;

@@ -106,9 +106,9 @@ export class OpenAttempts {
       return this.end(key, assignment, 'returned', { outcome: error.outcome });
     }
     const { job, part, attempt } = assignment;
-    // Every job with a workspace begins in this way on a node that supports remote execution.
-    const isRemoteNeeded = toIncompatibility(error).incompatible?.code === 'COPY_NEEDED';
-    const level = isRemoteNeeded || error instanceof NothingFinishedError ? 'debug' : 'warn';
+    // Every job with a workspace begins in this way on a node that supports remote execution. A question is no fault either.
+    const isExpected = ['COPY_NEEDED', 'ACCESS_PENDING'].includes(toIncompatibility(error).incompatible?.code ?? '');
+    const level = isExpected || error instanceof NothingFinishedError ? 'debug' : 'warn';
     this.context.log[level](
       { job, part, attempt, err: error },
       `the attempt was returned to the leader: ${getErrorMessage(error)}`,

@@ -327,6 +327,25 @@ it('lets the other parts continue after a refusal, and names the path to the sub
   expect(machines.notes).toEqual([]);
 });
 
+it('starts no item while the submitter is asked, and reads the path in a new revision after the answer', async () => {
+  let agree!: (answer: 'job') => void;
+  const ask = () => new Promise<'job'>((resolve) => (agree = resolve));
+  const machines = await createMachines({}, undefined, { ask, showHint: jest.fn() });
+  const job = createJob(machines);
+  const first = await startPart(machines, job);
+  const late = await startPart(machines, job);
+  const pending = { failure: 'ACCESS_PENDING' };
+  for (const { read } of [first, late]) await read('notes').catch(() => undefined);
+  expect(await first.part.requestHint()).toMatchObject(pending);
+  await expect(startPart(machines, job)).rejects.toMatchObject(pending);
+
+  agree('job');
+
+  const { revision, read } = await startPart(machines, job);
+  expect({ revision, text: await read('notes') }).toEqual({ revision: 1, text: 'notes' });
+  expect(await late.part.requestHint()).toMatchObject(pending);
+});
+
 it('returns large files and many small ones, also if the service restarts meanwhile', async () => {
   const machines = await createMachines();
   const { write, complete } = await startPart(machines);

@@ -8,7 +8,7 @@ import {
   spareReasons,
 } from '@das/contracts';
 import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/executor-core';
-import { formatBytes, succeeds } from '@das/kernel';
+import { formatBytes } from '@das/kernel';
 import type { WritePage } from '@das/objects';
 import type { LaunchedProcess } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
@@ -17,7 +17,7 @@ import { WorkerFilesLostError } from '@das/remote-execution/mount';
 import type { RemoteJob } from './remote-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
 import { recoverResults } from './recorded-results.js';
-import { RemoteRefusedError, ServiceLine } from './service-line.js';
+import { AccessPendingError, RemoteRefusedError, ServiceLine } from './service-line.js';
 import type { WaitMeter } from './wait-meter.js';
 
 export interface RemotePartContext {
@@ -123,17 +123,22 @@ export abstract class RemotePart {
     if (isCommitted && this.#hasReturned) this.context.job.committed.push({ generation, part, attempt });
   }
 
-  /** Lets the file service explain a refused path. Must be called before the attempt ends, because the job can end with it. Never rejects. */
-  async requestHint(): Promise<void> {
-    const { failure } = this.line;
+  /**
+   * Lets the file service explain a refused path. Must be called before the attempt ends, because the job can end with it. Returns the error
+   * that replaces the refusal if the submitter is asked about the path. Never rejects.
+   */
+  async requestHint(): Promise<AccessPendingError | undefined> {
+    const { failure, revision } = this.line;
     const { job, assignment, signal } = this.context;
-    if (!(failure instanceof RemoteRefusedError) || failure.topic.kind !== 'access') return;
+    if (!(failure instanceof RemoteRefusedError) || failure.topic.kind !== 'access') return undefined;
     const { kind, path = '/' } = failure.refusal;
     // The refusal has closed the line of the part.
     const line = new ServiceLine(job, () => undefined);
     line.attach(assignment, signal);
-    await succeeds(line.ask({ ask: 'explain', kind: kind === 'write' ? kind : 'read', path }, 'done'));
+    const request = { ask: 'explain', kind: kind === 'write' ? kind : 'read', path, revision } as const;
+    const reply = await line.ask(request, 'done').catch(() => undefined);
     line.close();
+    return reply?.isPending ? new AccessPendingError() : undefined;
   }
 
   /**

@@ -34,6 +34,13 @@ export class RemoteRefusedError extends NodeIncompatibleError {
   }
 }
 
+/** The node pauses, and its part can run anywhere, because the submitter decides about a path (ADR 139). */
+export class AccessPendingError extends NodeIncompatibleError {
+  constructor() {
+    super('ACCESS_PENDING', 'it needs your permission to read a private path', '');
+  }
+}
+
 /** The share of one attempt in the stream of its job. After its first refusal or error, the attempt must not commit. */
 export class ServiceLine {
   /** The reason why the attempt is returned to the leader. */
@@ -41,6 +48,8 @@ export class ServiceLine {
   /** From then on, the changes of the part can appear at any time. */
   hasAskedForReplay = false;
   isJobEnding = false;
+  /** The revision with which the part has begun. */
+  revision: number | undefined;
   readonly #waiting = new Set<(error: Error) => void>();
   #attempt: AttemptRef | undefined;
   #detach: Cancel | undefined;
@@ -109,6 +118,8 @@ export class ServiceLine {
     const clockOffsetMs = measureClockOffset(asked, begun.now, job.clock.now());
     for (const path of changing) job.changing.delete(path);
     job.adoptRevision(begun.revision);
+    if (begun.isPending) throw this.fail(new AccessPendingError());
+    this.revision = begun.revision;
     job.hasBegun = true;
     return { ...begun, clockOffsetMs };
   }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { FileRequest } from '@das/contracts';
 import {
   type CommandRenderer,
+  type Submitter,
   FileService,
   type WorkspaceManifest,
   ManifestFolder,
@@ -21,7 +22,11 @@ const closers: (() => Promise<void>)[] = [];
 export const closeMachines = (): Promise<unknown> => Promise.all(closers.splice(0).map((close) => close()));
 
 /** Creates a project with the real file service, and a node whose workers are played by the test. */
-export async function createMachines(job: Partial<WorkspaceManifest> = {}, renderer?: CommandRenderer) {
+export async function createMachines(
+  job: Partial<WorkspaceManifest> = {},
+  renderer?: CommandRenderer,
+  submitter?: Submitter,
+) {
   const home = realpathSync(createTestFolder());
   const node = createTestFolder();
   const folder = join(home, 'project');
@@ -49,6 +54,7 @@ export async function createMachines(job: Partial<WorkspaceManifest> = {}, rende
     FileService.open(manifest, {
       manifests,
       tokens: [],
+      submitter,
       note,
       openRenderer: renderer && (async () => renderer),
       clock: new FakeClock(),

@@ -46,7 +46,7 @@ async function findOutcome(program: Program) {
   const run = (flags: string) => runLine(program, `das run ${flags} '${program.command}' ::: a b`);
   const first = await run('--node lab-2');
   if (first.result.code === 0) return { ...first, outcome: 'remote' as Outcome, remark: '' };
-  const hint = /--include .*/.exec(first.notes)?.[0];
+  const hint = first.notes.match(/--include .*/g)?.at(-1);
   const second = hint === undefined ? first : await run(`--node lab-2 ${hint}`);
   if (second.result.code === 0) return { ...second, outcome: 'hint' as Outcome, remark: `\`${hint}\`` };
   const remark = /(an item|several items) [^\n]*(?=, and your machine)/.exec(second.notes)?.[0] ?? second.notes;

@@ -19,7 +19,7 @@ const readSettings: RefusedTask = {
   files: { 'styles/report': 'landscape\n' },
   ...repeat(10, '[ {} != 6 ] || (cd; cat styles/report) 2> /dev/null; echo {}'),
   prints: /^5\nlandscape\n6$/m,
-  reason: /reads ~\/styles\/report.*\n +--include ~\/styles(?![/:])/,
+  reason: /reads ~\/styles\/report.*\n +--include ~\/styles\/report(?![/:])/,
 };
 
 const writeOutside: RefusedTask = {

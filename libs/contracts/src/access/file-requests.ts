@@ -19,6 +19,9 @@ export const filePathCharsMax = 4_096;
 /** A part that changes files has at most this many bytes of results, because they pass through the memory of its node. */
 export const recordedBytesMax = 64 * 1024 * 1024;
 
+/** The file in the home with the paths that a person permits for all jobs. */
+export const includeFile = '.config/das/include';
+
 const bytes = z.int().min(0);
 const resultBytes = bytes.max(recordedBytesMax);
 /** An attempt of the job that a file service serves. */
@@ -250,8 +253,13 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     page: bytes.lt(limits.objectBytesMax / limits.pageBytesMax),
     content,
   }),
-  /** An item has needed this access. If the rules refuse it, the service gives the submitter a hint. The reply is `done`. */
-  z.object({ ask: z.literal('explain'), kind: z.enum(['read', 'write']), path }),
+  /** An item has needed this access. If the rules refuse it, the service gives the submitter a hint or a question. The reply is `done`. */
+  z.object({
+    ask: z.literal('explain'),
+    kind: z.enum(['read', 'write']),
+    path,
+    revision: z.int().min(0).optional().describe('that of the part; a node without it does not know `isPending`'),
+  }),
   z.object({ ask: z.literal('stage'), ...returned }),
   /** The last step. Records the results, and makes the changes of all steps visible. Repeating it has no effect. */
   z.object({ ask: z.literal('end'), ...returned }),
@@ -300,6 +308,9 @@ export const remoteSettingsSchema = z.object({
 });
 export type RemoteSettings = z.infer<typeof remoteSettingsSchema>;
 
+/** The submitter is asked about a path, or has allowed it since the part began. The node returns the part without a refusal (ADR 139). */
+const isPending = z.literal(true).optional();
+
 export const fileReplySchema = z.discriminatedUnion('answer', [
   z.object({ answer: z.literal('describe'), settings: remoteSettingsSchema }),
   /** With `missing`, a name that the list lacks does not exist, and has this zone unless `hasOwnZone` applies to it. */
@@ -320,6 +331,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     answer: z.literal('begin'),
     revision: z.int().min(0).describe('after a change, the node must forget the answers that hold for the whole job'),
     now: z.number().min(0).max(9e12).describe('ms since 1970, clock of the submitter'),
+    isPending,
     mustRecover: z.boolean().describe('the part can have run before, so `recover` must precede its items'),
     facts: several(pathFactsSchema),
     extents: several(z.object({ path, content })),
@@ -351,7 +363,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   }),
   z.object({ answer: z.literal('attributes'), attributes: z.array(fileAttributeSchema).max(1_024) }),
   /** The reply to `stage` and `end`. For `recover`, it means that the part has no record. */
-  z.object({ answer: z.literal('done'), failure: replayFailure }),
+  z.object({ answer: z.literal('done'), failure: replayFailure, isPending }),
   z.object({ answer: z.literal('recover'), content, resultBytes, failure: replayFailure }),
   /** Another attempt has taken the part over. The changes are discarded. */
   z.object({ answer: z.literal('fenced') }),

@@ -12,7 +12,7 @@ import { findCredentials, locateInHome } from './find-credentials.js';
 import { findEnvironments } from './find-environments.js';
 import { readUser } from './read-place.js';
 import { LinkResolver, resolveLinks } from './resolve-links.js';
-import { readSavedIncludes } from './saved-includes.js';
+import { readSavedAnswers, readSavedIncludes } from './saved-includes.js';
 import { tryRead } from './try-read.js';
 
 /** Some places of a job, by their roles. */
@@ -75,6 +75,7 @@ export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): 
     logs: locate(logPlaces).filter(isNarrow),
     modules,
     included: include.map((path) => resolveLinks(path.replace(/:rw$/, ''))),
+    ...readSavedAnswers(ownHome, root ?? resolve(folder)),
     project: [root ?? [], writable].flat(),
     work: follow([variables['TMPDIR'] ?? ''].filter(isAbsolute)).filter(isNarrow),
     fresh: temporaryFolders.map(resolveLinks),

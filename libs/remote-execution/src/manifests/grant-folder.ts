@@ -5,7 +5,8 @@ import { tryOr } from '@das/kernel';
 
 /**
  * - `items`: the items that can name a path outside the project.
- * - `places`: the places that the first file service has found for the job, and then the software that items change.
+ * - `places`: the places that the first file service has found for the job, and then the software that items change and the
+ *   places that answers open.
  * - `granted`: the new names that nodes have used.
  * - `begun`: a node on which a part has begun.
  * - `reads`: the places outside the software that nodes have read.

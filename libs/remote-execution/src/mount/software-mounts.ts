@@ -49,7 +49,7 @@ export class SoftwareMounts {
 
   /**
    * Must be called before each part. Returns whether the job shares its software. If not, the part needs a worker that was started after
-   * such a result. `revision`: above 0, items change software, so the job stops sharing.
+   * such a result. `revision`: above 0, earlier answers are outdated, so the job stops sharing.
    */
   beginPart(job: string, revision: number): boolean {
     const state = this.#jobs.get(job) ?? { mounts: new Set(), isSharing: true, turn: Promise.resolve() };

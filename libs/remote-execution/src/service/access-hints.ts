@@ -1,38 +1,78 @@
-import type { RemoteSettings, FileReply, FileRequest } from '@das/contracts';
-import { type Include, findInclude } from '../core/remote/refusals.js';
-import type { GrantFolder } from '../manifests/grant-folder.js';
-import type { Inspector } from './inspector.js';
+import type { RemoteRefusal, RemoteSettings, FileRequest } from '@das/contracts';
+import type { NeededPath } from '../core/remote/needed-paths.js';
+import { findInclude } from '../core/remote/refusals.js';
+import { resolveLinks } from '../machine/resolve-links.js';
+import type { AccessQuestions, QuestionContext } from './access-questions.js';
 import { withWalker } from './walker.js';
+
+type Request = Extract<FileRequest, { ask: 'explain' }>;
 
 /** A node must fill neither the terminal nor the disk. The next job reveals further paths. */
 const hintsMax = 20;
+/** Further hints appear only in the closing note, which combines them. */
+const shownMax = 5;
 
-/** Records for the submitter how to permit a refused path. A node only names the path, so it can neither choose the advice nor omit a warning. */
+/** Tells the submitter how to permit a refused path. A node only names the path, so it can neither choose the advice nor omit a warning. */
 export class AccessHints {
   /** The places that each node has named. */
   readonly #given = new Map<string, Set<string>>();
-
-  constructor(
-    private readonly inspector: Inspector,
-    private readonly settings: RemoteSettings,
-    private readonly grants: GrantFolder,
-  ) {}
+  readonly #shown = new Set<string>();
+  /** The private paths that items have read, or that the person has permitted one by one. */
+  readonly #read: Set<string>;
+  readonly #folders: Pick<RemoteSettings, 'folder' | 'home'>;
 
   /** @throws file system errors. */
-  explain({ kind, path }: Extract<FileRequest, { ask: 'explain' }>, node: string): FileReply {
-    const given = this.#given.get(node) ?? new Set<string>();
-    const include = given.size < hintsMax ? this.#findInclude(kind, path) : undefined;
-    if (include === undefined || given.has(kind + include.place)) return { answer: 'done' };
-    this.#given.set(node, given.add(kind + include.place));
-    this.grants.append('includes', [{ node, ...include }]);
-    return { answer: 'done' };
+  constructor(
+    private readonly context: QuestionContext,
+    private readonly questions: AccessQuestions,
+    { folder, home }: RemoteSettings,
+  ) {
+    const { included, allowedFile } = context.rules.places;
+    this.#read = new Set([...included, ...allowedFile]);
+    // The paths of a node have no links.
+    this.#folders = { folder, home: resolveLinks(home) };
   }
 
-  #findInclude(kind: 'read' | 'write', path: string): Include | undefined {
-    const { zone, secret, stats } = withWalker((walker) => this.inspector.look(walker, path, true));
+  /** Returns whether the part can run again on the node, because an answer is pending or has arrived. @throws file system errors. */
+  explain(request: Request, node: string): boolean {
+    const { kind, path, revision } = request;
+    const { rules, submitter } = this.context;
+    const refusal = this.#findRefusal(request);
+    if (refusal === undefined) return kind === 'read' && revision !== undefined && revision < rules.revision;
+    const include = findInclude(refusal, this.#folders, [...this.#read]);
+    const needed = include && { node, ...include, isReported: submitter !== undefined && this.#shown.size < shownMax };
+    if (needed === undefined || !this.#record(needed, path)) return false;
+    const isAsked = revision !== undefined && this.questions.tryAsk(needed, path, () => this.#show(needed));
+    if (!isAsked) this.#show(needed);
+    return isAsked;
+  }
+
+  #findRefusal({ kind, path }: Request): RemoteRefusal | undefined {
+    const { zone, secret, stats } = withWalker((walker) => this.context.inspector.look(walker, path, true));
     const isRefused = kind === 'write' ? zone !== 'work' : zone === 'private' && (stats ?? secret) !== undefined;
     if (!isRefused || zone === 'hidden') return undefined;
     const detail = kind === 'read' && stats?.isDirectory() === true ? 'folder' : undefined;
-    return findInclude({ kind, path, detail, ...secret }, this.settings);
+    return { kind, path, detail, ...secret };
+  }
+
+  /** Returns false if the node has named too many places. */
+  #record(needed: NeededPath, path: string): boolean {
+    const given = this.#given.get(needed.node) ?? new Set<string>();
+    // A place that an answer has opened needs a new hint if it has a file that only `--include` opens.
+    const key = `${this.context.rules.revision} ${toKey(needed)}`;
+    if (given.has(key)) return true;
+    if (given.size >= hintsMax) return false;
+    this.#given.set(needed.node, given.add(key));
+    if (!needed.isWritten && needed.risk !== 'credential') this.#read.add(path);
+    this.context.rules.grants.append('includes', [needed]);
+    return true;
+  }
+
+  #show(needed: NeededPath): void {
+    if (this.#shown.size >= shownMax || this.#shown.has(toKey(needed))) return;
+    this.#shown.add(toKey(needed));
+    this.context.submitter?.showHint(needed);
   }
 }
+
+const toKey = ({ place, isWritten }: NeededPath): string => `${place}${isWritten ? ':rw' : ''}`;

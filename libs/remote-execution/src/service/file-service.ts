@@ -7,6 +7,7 @@ import { explainWithheld, selectRemoteVariables } from '../core/variables.js';
 import { type ManifestFolder, readSalt } from '../manifests/manifest-folder.js';
 import { removeStagedLeftovers } from '../manifests/staging-journal.js';
 import { AccessHints } from './access-hints.js';
+import { AccessQuestions, type Submitter } from './access-questions.js';
 import { AttributeReader } from './attribute-reader.js';
 import { describeJob, describeTransfer } from './describe-job.js';
 import { readFolderNames } from './folder-names.js';
@@ -37,6 +38,8 @@ export interface FileServiceOptions {
   /** The tokens that this machine knows. No variable with one of them reaches a node. */
   readonly tokens: readonly string[];
   readonly note: (message: string) => void;
+  /** Omitted if nobody reads the notes of this process. */
+  readonly submitter?: Submitter | undefined;
   readonly onEvent?: ((event: FileServiceEvent) => void) | undefined;
   /** Is needed for hosts that use their own programs. `areFiles`: the items come from `--files`. */
   readonly openRenderer?: ((areFiles: boolean) => Promise<CommandRenderer>) | undefined;
@@ -65,6 +68,7 @@ export class FileService {
   readonly #attributes: AttributeReader;
   readonly #hints: LibraryHints;
   readonly #accessHints: AccessHints;
+  readonly #questions: AccessQuestions;
   readonly #attempts: LiveAttempts;
   readonly #writer: Writer;
   readonly #clock: Clock;
@@ -78,7 +82,7 @@ export class FileService {
     private readonly returns: Returns,
     private readonly rules: JobRules,
   ) {
-    const { manifests, findNodes, tokens, note, clock = new SystemClock() } = options;
+    const { manifests, findNodes, tokens, note, submitter, clock = new SystemClock() } = options;
     const salt = readSalt(manifests);
     const { variables, withheld } = selectRemoteVariables(manifest.variables, manifest.grants.variables, tokens);
     if (withheld.length > 0) note(formatTokenNote(withheld));
@@ -90,7 +94,9 @@ export class FileService {
     this.#reader = new Reader(this.#inspector, this.#reading.log, this.#reading.snapshots);
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
-    this.#accessHints = new AccessHints(this.#inspector, this.#settings, rules.grants);
+    const asking = { inspector: this.#inspector, rules, submitter, home: manifests.home, note };
+    this.#questions = new AccessQuestions(asking);
+    this.#accessHints = new AccessHints(asking, this.#questions, this.#settings);
     this.#attempts = new LiveAttempts(findNodes);
     this.#writer = new Writer(this.#inspector, manifests, clock, returns, this.#attempts);
     this.#clock = clock;
@@ -142,7 +148,7 @@ export class FileService {
       case 'page':
         return this.#writePage(request);
       case 'explain':
-        return this.#accessHints.explain(request, node);
+        return { answer: 'done', ...(this.#accessHints.explain(request, node) && { isPending: true }) };
       case 'read':
         return this.#reader.read(request, node);
       default:
@@ -155,7 +161,8 @@ export class FileService {
     // Otherwise a retry would take this job for one that never started, and keep the results of an older one.
     if (!this.#hasBegun) this.rules.grants.append('begun', [node], true);
     this.#hasBegun = true;
-    const revision = this.rules.markChanging(request.changing);
+    this.rules.markChanging(request.changing);
+    const { revision } = this.rules;
     this.#writer.deleteRecords(node, request.committed);
     // A node that has restarted runs an attempt again. The first run must not make a record after this reply.
     if (attempt !== undefined) await this.#writer.forget(toCaller(node, attempt));
@@ -163,7 +170,16 @@ export class FileService {
     const [guessed, plain] = withWalker(
       () => [this.#reader.readGuesses(request, node), this.#attributes.selectPlain(request.folders)] as const,
     );
-    return { answer: 'begin', revision, mustRecover, ...guessed, plainFolders: await plain, now: this.#clock.now() };
+    const pause = this.#questions.isPaused(node) && ({ isPending: true } as const);
+    return {
+      answer: 'begin',
+      revision,
+      mustRecover,
+      ...pause,
+      ...guessed,
+      plainFolders: await plain,
+      now: this.#clock.now(),
+    };
   }
 
   async #listInputs(request: Request<'inputs'>, node: string): Promise<FileReply> {

@@ -214,8 +214,8 @@ describe('the changes of a node widen no grant', () => {
 
 describe('one round of following a hint is enough', () => {
   it.each<[title: string, kind: 'read' | 'write', paths: string[], option: string]>([
-    ['files of a folder', 'read', ['my refs/a.bib', 'my refs/b.bib'], `~/'my refs'`],
-    ['an installation', 'read', ['opt/tool/lib/x/a.so', 'opt/tool/share/b'], '~/opt/tool'],
+    ['a file of a folder', 'read', ['my refs/a.bib'], `~/'my refs/a.bib'`],
+    ['an installation', 'write', ['opt/tool/lib/x/a.so', 'opt/tool/share/b'], '~/opt/tool:rw'],
     ['a closed folder of settings', 'read', ['.config/office/4/user/a', '.config/office/b'], '~/.config/office'],
     ['a file in the home', 'read', ['list.txt'], '~/list.txt'],
     ['a place with credentials', 'read', ['.aws/sso/cache/a1.json', '.aws/credentials'], '~/.aws'],

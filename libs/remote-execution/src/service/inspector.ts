@@ -58,11 +58,11 @@ export class Inspector {
   }
 
   /** `isContentUsed`: the caller will read or replace the content. A listing would be slow if it searched each file for keys. */
-  look(walker: Walker, path: string, isContentUsed = false): Inspection {
+  look(walker: Walker, path: string, isContentUsed = false, places = this.rules.places): Inspection {
     if (!isCanonical(path)) return { zone: 'hidden' };
     const { barriers, stats, error, freeIn } = walker.find(path);
     const bytes = Number(stats?.size ?? 0);
-    const { isAbsent, zone, secret } = decideAccess(this.rules.places, path, {
+    const { isAbsent, zone, secret } = decideAccess(places, path, {
       closedAt: barriers.closedAt,
       ownerOnlyAt: barriers.ownerOnlyAt,
       kind: stats && getKind(stats),
@@ -75,7 +75,8 @@ export class Inspector {
     if (zone === 'hidden') return { zone };
     if (isAbsent) return { zone, error: 'ENOENT' };
     // The hint for a private file must say whether it has a secret.
-    if (zone === 'private' && !secret && !isContentUsed && stats?.isFile()) return this.look(walker, path, true);
+    if (zone === 'private' && !secret && !isContentUsed && stats?.isFile())
+      return this.look(walker, path, true, places);
     return {
       zone: zone === 'software' && this.rules.isChanging(path) ? 'readable' : zone,
       secret,

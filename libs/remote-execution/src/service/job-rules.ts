@@ -1,8 +1,9 @@
 import { type BigIntStats, lstatSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { tryOr } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import { JobWords, type Words } from '../machine/job-words.js';
+import type { AllowedPlace } from '../core/remote/needed-paths.js';
 import { type PathRules, type Role, roles } from '../core/remote/zones.js';
 import { getParent, listAncestors, listNamesBelow } from '../core/path-names.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
@@ -43,31 +44,44 @@ export class JobRules {
   readonly #words: JobWords;
   #itemBytes = 0;
   #claims = 0;
+  #revision: number;
 
   private constructor(
     private readonly manifest: WorkspaceManifest,
     readonly grants: GrantFolder,
     private readonly fixed: FixedPlaces,
     granted: readonly Granted[],
+    revisions: readonly Granted[],
   ) {
+    this.#revision = revisions.length;
     this.#words = new JobWords(manifest);
-    for (const line of [fixed, ...granted]) this.#apply(line);
+    for (const line of [fixed, ...granted, ...revisions]) this.#apply(line);
     this.#credentialInodes = findLinkedFiles([...this.#places.sealed, ...this.#places.credential]);
   }
 
   static async open(manifest: WorkspaceManifest, manifests: ManifestFolder): Promise<JobRules> {
     const grants = manifests.getGrants(toWorkspaceId(manifest.key));
     const granted = grants.read<Granted>('granted').values;
-    const [stored, ...changing] = grants.read<Places>('places').values;
+    const [stored, ...revisions] = grants.read<Places>('places').values;
     const fixed = stored ?? (await findPlaces(manifest, manifests.home));
     if (stored === undefined) grants.append('places', [fixed], true);
-    const rules = new JobRules(manifest, grants, fixed, [...granted, ...changing]);
+    const rules = new JobRules(manifest, grants, fixed, granted, revisions);
     while (rules.#grantBatch()) await yieldTurn();
     return rules;
   }
 
   get places(): PathRules {
     return this.#places;
+  }
+
+  /** Grows whenever answers that nodes keep for the whole job become outdated. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** The project, or the folder of a job that has none. */
+  get project(): string {
+    return this.fixed.root ?? resolve(this.manifest.folder);
   }
 
   /** The places for the note to the person. A folder stands for the paths of all items in it. */
@@ -118,16 +132,24 @@ export class JobRules {
     for (const released of claims) if (isFree(released)) this.#store({ released });
   }
 
-  /** Lets the answers about the folders of these paths hold for one part. Returns a number that grows with each such folder. */
-  markChanging(paths: readonly string[]): number {
+  /** Lets the answers about the folders of these paths hold for one part. */
+  markChanging(paths: readonly string[]): void {
     for (const path of paths)
-      if (!this.isChanging(path))
-        this.#store({ changing: this.#changing.size < changingMax ? getParent(path) : '/' }, 'places');
-    return this.#changing.size;
+      if (!this.isChanging(path)) this.#revise({ changing: this.#changing.size < changingMax ? getParent(path) : '/' });
+  }
+
+  /** Opens a place for the rest of the job. Only an answer of the submitter may cause this call. */
+  allow({ role, path }: AllowedPlace): void {
+    this.#revise({ [role]: [path] });
   }
 
   isChanging(path: string): boolean {
     return this.#changing.size > 0 && listAncestors(path).some((folder) => this.#changing.has(folder));
+  }
+
+  #revise(line: Granted): void {
+    this.#store(line, 'places');
+    this.#revision += 1;
   }
 
   /** A retry inherits only the file `granted`. */

@@ -12,6 +12,7 @@ import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { WorkspaceManifest } from '../core/manifest.js';
 import { ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
+import type { Submitter } from '../service/access-questions.js';
 import { type FileCall, FileService, type FileServiceEvent } from '../service/file-service.js';
 import { createManifest } from './manifests.js';
 
@@ -30,6 +31,7 @@ export class ServedHome {
   readonly token = 'token-of-the-cluster';
   readonly grants = this.manifests.getGrants(toWorkspaceId(createManifest().key));
   service!: FileService;
+  submitter: Submitter | undefined;
   /** The node for which the cluster knows an attempt. By default, it is the one that has asked last. */
   findNode: (attempt: JobAttempt) => Promise<string | undefined> = async () => this.#asking;
   /** The number of attempts in each question to the cluster. */
@@ -77,6 +79,7 @@ export class ServedHome {
       manifests,
       clock,
       findNodes: (attempts) => (this.questions.push(attempts.length), Promise.all(attempts.map(this.findNode))),
+      submitter: this.submitter,
       tokens: [this.token],
       note: (message) => this.notes.push(message),
       onEvent: (event) => this.events.push(event),

@@ -145,6 +145,7 @@ export class JobRun {
     const watch = { signal, opening: this.#announcer.opening, results, interrupted: interrupt.pressed };
     const watching = watchJob(context, client, job, { ...watch, bar: output.gnu.bar });
     const ended = await interrupt.waitFor(Promise.race([watching, printing.then(() => watching)]));
+    mode.withdrawQuestions?.();
     const lateHosts = this.hosts?.listLateHosts(ended);
     await this.hosts?.waitForRefusers(ended, interrupt.pressed);
     await this.#recordEnd(ended);

@@ -1,18 +1,15 @@
 /* The notes about the items that machines have not run: one for each cause in the node statistics of a job. */
-import { type NodeStatistics, type JobView, appendHint } from '@das/contracts';
+import { type NodeStatistics, type JobView, appendHint, includeFile } from '@das/contracts';
 import { markSender } from '@das/kernel';
-import type { Include } from '@das/remote-execution';
+import type { NeededPath } from '@das/remote-execution';
 import { formatCount } from '../format.js';
 import { formatMachines, isNamed } from './share-lines.js';
 
 type Cause = NodeStatistics['causes'][number];
 
-/** A refused access, with the node that has tried it. */
-type NodeInclude = Include & { readonly node: string };
-
 /** Only the submitter's machine knows these facts. The cluster neither logs in to hosts, nor may it suggest a path. */
 export interface LocalCauses {
-  readonly includes: readonly NodeInclude[];
+  readonly includes: readonly NeededPath[];
   /** The name of each host that was not ready in time, with the reason. */
   readonly lateHosts: readonly (readonly [name: string, reason: string])[];
   /** By the name of a host that cannot mount, the note that was printed for it. */
@@ -25,6 +22,8 @@ export interface CauseNote {
   readonly text: string;
   /** Stays the same if further machines have this cause. */
   readonly key: string;
+  /** The file service has already printed this advice. */
+  readonly isReported?: boolean;
 }
 
 /** Returns the notes, the most urgent one last. With `isBrief`, a harmless cause appears only for an idle or late host of `-S`. */
@@ -38,7 +37,7 @@ export function listCauseNotes(job: JobView, local: LocalCauses, isBrief: boolea
     machines: one.machines.filter(isShown),
   }));
   const refused = includes.length > 0 ? select('refused') : select('refused', 'access');
-  const isCredential = ({ risk }: NodeInclude): boolean => risk === 'credential';
+  const isCredential = ({ risk }: NeededPath): boolean => risk === 'credential';
   return [
     ...explainDelays(job, delays, new Map(lateHosts)),
     ...(isBrief ? [] : [...mountNotes].map(([key, text]): CauseNote => ({ level: 'advice', text, key }))),
@@ -97,32 +96,47 @@ function explainDelays(job: JobView, causes: readonly Cause[], late: ReadonlyMap
   return sentences.length > 0 ? [{ level: 'idle', text: sentences.join('. '), key: '' }] : [];
 }
 
-function suggestIncludes(job: JobView, includes: readonly NodeInclude[]): CauseNote[] {
-  const [first] = includes;
-  if (first === undefined) return [];
+const addFlagsStep = 'add this before your command:\n ';
+
+function suggestIncludes(job: JobView, includes: readonly NeededPath[]): CauseNote[] {
+  if (includes.length === 0) return [];
   const names = [...new Set(includes.map(({ node }) => node))];
+  const step = suggestsRetry(job, includes) ? `run:\n  das retry ${job.id}` : addFlagsStep;
+  const text = formatIncludes(includes, `${formatMachines(names)} ${describeLoss(job, names)}`, step);
+  return [
+    { level: 'advice', text, key: listValues(includes).join(), isReported: includes.every((one) => one.isReported) },
+  ];
+}
+
+/** Returns the note for a private path that a running job has just needed. */
+export const formatAccessHint = (needed: NeededPath): string =>
+  formatIncludes([needed], `${needed.node} cannot run some items`, addFlagsStep);
+
+function formatIncludes(includes: readonly NeededPath[], loss: string, step: string): string {
+  const first = includes[0]!;
   const flags = listValues(includes).map((value) => `--include ${value}`);
   const more = flags.length > 1 ? `, and items need ${formatCount(flags.length - 1, 'more private path')}` : '';
-  const event = `${formatMachines(names)} ${describeLoss(job, names)}, because an item ${first.access}, which is private${more}`;
+  const event = `${loss}, because an item ${first.access}, which is private${more}`;
   const secrets = includes.some(({ risk }) => risk === 'hidden') ? ' (which also shares any secret there)' : '';
   const aim = first.risk === 'credential' ? 'To give these credentials to other machines' : `To permit that${secrets}`;
   const caution = includes.some(({ isWritten }) => isWritten) ? ' Items must not write the same file there.' : '';
-  const step = suggestsRetry(job, includes) ? `run:\n  das retry ${job.id}` : 'add this before your command:\n ';
-  return [{ level: 'advice', text: `${event}.${caution} ${aim}, ${step} ${flags.join(' ')}`, key: flags.join() }];
+  const paths = `${flags.length > 1 ? 'each' : 'the'} path below${flags.join().includes("'") ? ' without quotes' : ''}`;
+  const saving = first.risk === 'credential' ? '' : `list ${paths} in ~/${includeFile}, or `;
+  return `${event}.${caution} ${aim}, ${saving}${step} ${flags.join(' ')}`;
 }
 
 /** Returns whether the notes end with a retry. A command of `das exec` has no items, and a program adds the items of an open job. */
-export const suggestsRetry = ({ failure, items, command, open }: JobView, includes: readonly NodeInclude[]): boolean =>
+export const suggestsRetry = ({ failure, items, command, open }: JobView, includes: readonly NeededPath[]): boolean =>
   includes.length > 0 && failure?.code === 'COPY_REFUSED' && items.final && (command ?? open) === undefined;
 
-function listValues(includes: readonly NodeInclude[]): string[] {
+function listValues(includes: readonly NeededPath[]): string[] {
   const written = new Set(includes.flatMap(({ place, isWritten }) => (isWritten ? place : [])));
   return [...new Set(includes.map(({ place }) => `${place}${written.has(place) ? ':rw' : ''}`))].sort();
 }
 
 /** Returns the command that permits the paths for all jobs. It omits credentials, which need a decision for each job. */
-export function suggestSaving(includes: readonly NodeInclude[], file: string): string[] {
+export function suggestSaving(includes: readonly NeededPath[]): string[] {
   const values = listValues(includes.filter(({ risk }) => risk !== 'credential'));
-  const command = `mkdir -p ~/${file.replace(/\/[^/]*$/, '')}; printf '%s\\n' ${values.join(' ')} >> ~/${file}`;
+  const command = `mkdir -p ~/${includeFile.replace(/\/[^/]*$/, '')}; printf '%s\\n' ${values.join(' ')} >> ~/${includeFile}`;
   return values.length > 0 ? [`To permit it for all jobs, run:\n  ${command}`] : [];
 }

@@ -18,6 +18,7 @@ import {
 } from '@das/remote-execution';
 import { formatMachines } from '../../core/status/share-lines.js';
 import { type ServedJob, isFinalError, retryMs } from './served-job.js';
+import { createSubmitter } from './submitter.js';
 
 type Offer = FilePollReply['offers'][number];
 
@@ -78,6 +79,7 @@ export class NodeStreams {
         findNodes,
         openRenderer: (areFiles) => openRenderer(manifest, areFiles),
         note,
+        submitter: createSubmitter(this.served),
         tokens: this.served.listTokens(),
         storage: tryOr(() => new FolderObjectStorage(join(this.served.getHome(), 'objects')), undefined),
       }));

@@ -54,11 +54,24 @@ it.each<[RemoteRefusal, object]>([
     { kind: 'read', path: '/home/ann/video/.env', detail: 'credential' },
     { place: '~/video/.env', risk: 'credential' },
   ],
-  [{ kind: 'read', path: '/home/ann/my refs/a.bib' }, { place: "~/'my refs'" }],
+  [{ kind: 'read', path: '/home/ann/my refs/a.bib' }, { place: "~/'my refs/a.bib'" }],
   [{ kind: 'read', path: '/home/ann/a/b', detail: 'folder' }, { place: '~/a/b' }],
-  [{ kind: 'read', path: '/home/ann/a [1]/b' }, { place: "~/'a [1]'" }],
+  [{ kind: 'read', path: '/home/ann/a [1]/b' }, { place: "~/'a [1]/b'" }],
 ])('finds the flag for %j', (refusal, include) => expect(findInclude(refusal, folders)).toMatchObject(include));
 
 it.each(['', '/*/a', '/a\nnote: b/c', '/a  b/c', '/a:rw/b'])('offers no flag for ~%j', (name) =>
   expect(findInclude({ kind: 'write', path: `/home/ann${name}` }, folders)).toBeUndefined(),
 );
+
+it.each([
+  ['Documents/rates.csv', [], '~/Documents/rates.csv'],
+  ['Documents/library/a', [], '~/Documents/library/a'],
+  ['db/a', ['db/a', 'other/b'], '~/db/a'],
+  ['db/a', ['db/b'], '~/db'],
+  ['db/1/a', ['db/2/a'], '~/db/1/a'],
+  ['db/1/a', ['db/2/a', 'db/3/a'], '~/db'],
+  ['a', ['b', 'c'], '~/a'],
+])('a read of %s after %j needs %s', (name, earlier, place) => {
+  const locate = (one: string): string => `${folders.home}/${one}`;
+  expect(findInclude({ kind: 'read', path: locate(name) }, folders, earlier.map(locate))?.place).toBe(place);
+});

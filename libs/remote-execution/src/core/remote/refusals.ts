@@ -4,9 +4,6 @@ import { contains, listAncestors, shortenPath } from '../path-names.js';
 import { sharedInHome } from './home-places.js';
 import { isNeverWritable, temporaryFolders } from './zones.js';
 
-/** The file in the home with the paths that a person permits for all jobs. */
-export const includeFile = '.config/das/include';
-
 /** `message` completes "The node cannot run the item, because". `hint` is empty if the node knows no remedy. */
 export interface RefusalText {
   readonly message: string;
@@ -36,15 +33,26 @@ const returnHint = "Give each item its own file, and name it with --return, as i
 const editHint =
   'Either another item writes it, or you or a program changed it. In the first case, give each item its own file';
 
-/** Returns the folder that a program needs if it uses a path. Returns undefined if that would be a folder of all programs. */
-function findNeededPlace(path: string, isFolder: boolean, home: string): string | undefined {
+/** Returns the place that a program needs if it uses a path. Returns undefined if that would be a folder of all programs. */
+function findNeededPlace(
+  { kind, path = '/', detail }: RemoteRefusal,
+  home: string,
+  earlier: readonly string[],
+): string | undefined {
   const shared = [...sharedInHome.map((name) => `${home}/${name}`), ...temporaryFolders];
   const isNarrow = (one: string): boolean => !contains(one, home) && !shared.includes(one);
   const narrow = listAncestors(path).filter(isNarrow);
-  // A program keeps its state below one folder, and uses several folders of its installation.
+  // A program keeps its state below one folder.
   if (path.startsWith(`${home}/.`)) return narrow.at(-1);
+  if (kind === 'read') {
+    const countOthers = (folder: string): number =>
+      earlier.filter((one) => contains(folder, one) && !contains(path, one)).length;
+    // Each step upwards reveals more, so it needs one more path that items have read there.
+    return narrow.find((folder, steps) => steps > 0 && countOthers(folder) >= steps) ?? narrow[0];
+  }
+  // A program changes several folders of its installation.
   const installation = /^(.+?)\/(s?bin|lib\w*|share)\/./.exec(path)?.[1] ?? '';
-  return narrow.includes(installation) ? installation : ((isFolder ? undefined : narrow[1]) ?? narrow[0]);
+  return narrow.includes(installation) ? installation : ((detail === 'folder' ? undefined : narrow[1]) ?? narrow[0]);
 }
 
 /** Returns why no option permits a read or a write, with another remedy. `detail` is `folder`, or the detail in `PathFacts.secret`. */
@@ -65,17 +73,23 @@ export interface Include {
   readonly access: string;
   /** The path, quoted for a shell. It is valid in every folder. */
   readonly place: string;
+  /** The place as an absolute path. Version 0.1.0 has not recorded it. */
+  readonly path?: string;
   readonly isWritten: boolean;
   /** `hidden`: the place belongs to a program, which can keep secrets there. */
   readonly risk?: 'credential' | 'hidden' | undefined;
 }
 
-/** Returns how the submitter can permit a refused read or write. Returns undefined if no flag does that. */
-export function findInclude(refusal: RemoteRefusal, folders: Folders): Include | undefined {
+/** Returns how the submitter can permit a refused read or write. Returns undefined if no flag does that. `earlier`: the private paths that items have read. */
+export function findInclude(
+  refusal: RemoteRefusal,
+  folders: Folders,
+  earlier: readonly string[] = [],
+): Include | undefined {
   const { kind, path = '/', detail } = refusal;
   const { home } = folders;
   if ((kind !== 'read' && kind !== 'write') || findBar(refusal, folders) !== undefined) return undefined;
-  const place = detail === 'credential' ? path : findNeededPlace(path, detail === 'folder', home);
+  const place = detail === 'credential' ? path : findNeededPlace(refusal, home, earlier);
   // A node chooses the name. It must neither control the terminal, nor become a pattern that permits other paths.
   // The file service checks that an ordinary file to read exists, and an existing path is never a pattern.
   const forbidden = kind === 'read' && detail !== 'credential' ? /:rw$/ : /[*?[{]|:rw$/;
@@ -83,6 +97,7 @@ export function findInclude(refusal: RemoteRefusal, folders: Folders): Include |
   return {
     access: `${kind}s ${toOneLine(quotePath(abbreviate(path, folders)))}`,
     place: quotePath(shortenPath(place, home)),
+    path: place,
     isWritten: kind === 'write',
     risk: detail === 'credential' ? detail : path.startsWith(`${home}/.`) ? 'hidden' : undefined,
   };

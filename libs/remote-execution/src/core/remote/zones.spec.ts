@@ -31,6 +31,8 @@ const rules: PathRules = {
     '~/.config/office',
     '~/code/app/open/.env',
   ),
+  allowedFile: toSet(),
+  allowedFolder: toSet('~/.config/allowed', '/srv/allowed'),
   project: toSet(...writable, '~/code/app', '/usr/src/app'),
   work: toSet('~/code/in.csv', '~/out/__pycache__/a.o', '~/photos', '~/.photos', '/opt/photos'),
   stem: toSet('~/films/a.b', '~/talk'),
@@ -181,3 +183,14 @@ it.each(table.map(([path, expected, traits = {}]) => ({ path, expected, traits }
     expect([isAbsent && 'absent', zone, secret?.detail].filter(Boolean).join(' ')).toBe(expected);
   },
 );
+
+it.each([
+  ['~/.config/allowed/a', '~', 'state'],
+  ['~/.config/allowed/a', '~/.config', 'state'],
+  ['~/.config/allowed/a', '~/.config/allowed', 'private'],
+  ['/srv/allowed/a', '/', 'readable'],
+  ['/srv/allowed/a', '/srv', 'private'],
+])('after an answer, %s with the mode 700 of %s is %s', (path, closed, zone) => {
+  const traits = { ...file, closedAt: expand(path), ownerOnlyAt: expand(closed) };
+  expect(decideAccess(rules, expand(path), traits)).toEqual({ zone });
+});

@@ -1,11 +1,11 @@
 /* Decides what a remote node may do with each path of the submitter (ADR 122). All paths are absolute, and their folders are no links. */
 import type { FileEntry, PathFacts, Zone } from '@das/contracts';
 import { contains, getParent, listAncestors } from '../path-names.js';
-import { type TestedFile, isCredential } from './credentials.js';
+import { type TestedFile, isCredential, searchedBytesMax } from './credentials.js';
 import { sharedInHome } from './home-places.js';
 import { isImportable } from './python-modules.js';
 
-/** The roles that a place can have. A role also covers all below the place, except for `stem` and `fresh`. */
+/** The roles that a place can have. A role also covers all below the place, except for `allowedFile`, `stem` and `fresh`. */
 export const roles = [
   'home', // also the homes of other users
   'sealed', // the credentials of `das`
@@ -17,6 +17,8 @@ export const roles = [
   'rebuilt', // a cache whose changes are discarded
   'logs',
   'included', // with or without `:rw`
+  'allowedFile', // by the answer to a question
+  'allowedFolder',
   'project', // also `--include PATH:rw`
   'work', // a word that depends on the item
   'named', // any other word, or a search path
@@ -80,9 +82,12 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   if (path.startsWith('/tmp/hsperfdata_')) return { zone: 'cache', isAbsent: true };
   if (path.includes(`/${stagedPrefix}`)) return { zone: 'private', isAbsent: true };
   if (neverServed.test(path) || find('sealed')) return { zone: 'private', secret: { path, detail: 'hidden' } };
-  const zone = isSoftware(find, path, traits) ? 'software' : decideData(rules, find, path, traits);
+  const usual = isSoftware(find, path, traits) ? 'software' : decideData(rules, find, path, traits);
+  const allowed = usual === 'private' ? decideAllowed(rules, find, path, traits) : undefined;
+  const zone = allowed ?? usual;
   if (zone === 'cache' && (find('logs') ?? path) !== path && !find('included')) return { zone, isAbsent: true };
-  const use = zone === 'software' ? zone : find('listed') && !find('cache') ? 'setting' : 'data';
+  const isOfTool = find('listed') !== undefined || (allowed === 'state' && traits.bytes <= searchedBytesMax);
+  const use = zone === 'software' ? zone : isOfTool && !find('cache') ? 'setting' : 'data';
   const isSecret = (): boolean => traits.isLinkedCredential || isCredential(path, traits, use);
   const place = find('credential') ?? (traits.kind === 'file' && isSecret() ? path : undefined);
   if (place !== undefined && !contains(place, find('included') ?? '/'))
@@ -130,6 +135,21 @@ function decideData(rules: PathRules, find: Find, path: string, traits: PathTrai
   if (work ?? find('named')) return 'readable';
   if (find('rebuilt') || cacheInDownloads.test(path)) return 'cache';
   return cache || isHidden ? 'state' : 'readable';
+}
+
+/** Returns the zone of a private path that an answer opens. A node has chosen the place, so the modes of the person still count (ADR 139). */
+function decideAllowed(
+  rules: PathRules,
+  find: Find,
+  path: string,
+  { kind, ownerOnlyAt = '/' }: PathTraits,
+): Zone | undefined {
+  if (!find('allowedFolder') && !(kind === 'file' && rules.allowedFile.has(path))) return undefined;
+  const home = find('home');
+  // Most systems create a home and the folders of all programs with the mode 700, which says nothing about one file.
+  const closedByDefault = home === undefined ? ['/'] : sharedInHome.map((name) => `${home}/${name}`);
+  if (!closedByDefault.some((folder) => contains(ownerOnlyAt, folder))) return undefined;
+  return find('cache') || (home !== undefined && path.startsWith(`${home}/.`)) ? 'state' : 'readable';
 }
 
 /** Tests the name in `folder` that leads to the path. `a.b.en.srt` has the stem of `a.b.mp4`. */

@@ -1,0 +1,27 @@
+import { includeFile } from '@das/contracts';
+import { toOneLine } from '@das/kernel';
+import type { AccessAnswer, AccessQuestion } from '@das/remote-execution';
+
+/** Silence for this time means "no" (ms). */
+export const answerWaitMs = 30_000;
+
+export const accessPrompt = 'Allow it? [y/a/N] ';
+
+/** Returns the lines above {@link accessPrompt}. The place has its own line, so that it cannot pass for a part of a sentence. */
+export function formatAccessQuestion({ node, place, project }: AccessQuestion): string {
+  const isFolder = project !== undefined;
+  return [
+    `${node} needs to read a private ${isFolder ? 'folder, with its subfolders' : 'file'}:`,
+    `  ${place}`,
+    'All machines of the job could read it, but not change it.',
+    '  y  yes, for this job',
+    `  a  always${isFolder ? `, for jobs in ${toOneLine(project)}` : ''} (saved in ~/${includeFile})`,
+    `  n  no (also after ${answerWaitMs / 1_000} s)`,
+  ].join('\n');
+}
+
+/** Only a whole word agrees, so a command that the person types ahead means "no". */
+export function parseAccessAnswer(line = ''): AccessAnswer {
+  if (/^y(es)?$/i.test(line.trim())) return 'job';
+  return /^a(lways)?$/i.test(line.trim()) ? 'always' : 'no';
+}

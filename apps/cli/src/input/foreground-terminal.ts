@@ -1,0 +1,49 @@
+/* The terminal for a question that the person does not expect. All functions throw the errors of the system. */
+import { constants, fstatSync, openSync, readFileSync, readSync, statSync, writeFileSync } from 'node:fs';
+import { ReadStream } from 'node:tty';
+import { tryOr } from '@das/kernel';
+import { type ProcessIo, getIgnoredSignals } from '../process-io.js';
+import { closeInput } from './ask-terminal.js';
+
+/** Returns the ID of the session if this process may read its terminal, and no reader of its output competes for the keys. */
+export function findForegroundSession({ terminal, env }: ProcessIo): string | undefined {
+  // A script has no job control. Its background commands ignore SIGINT, and read /dev/null unless their input is redirected.
+  const isDetached = getIgnoredSignals(env).includes('SIGINT') || fstatSync(0).rdev === statSync('/dev/null').rdev;
+  if (!terminal || isDetached) return undefined;
+  const output = fstatSync(1);
+  if (output.isFIFO() || output.isSocket()) return undefined;
+  // See proc_pid_stat(5). Node.js lacks tcgetpgrp.
+  const status = readFileSync('/proc/self/stat', 'latin1');
+  const [_state, _parent, group, session, _device, foregroundGroup] = status
+    .slice(status.lastIndexOf(')') + 2)
+    .split(' ');
+  return group === foregroundGroup ? session : undefined;
+}
+
+/** The output of items reaches the terminal unchanged, and can have left it in a state that hides or distorts text. */
+const resetSequence = [
+  '\x18\x1b\\', // ends an unfinished sequence
+  '\x1b[?2026l', // ends a delayed update
+  '\x1b[0m', // normal attributes
+  '\x0f\x1b(B', // ASCII
+  '\x1b[?7h', // long lines wrap
+  '\x1b7\x1b[r\x1b8', // the whole screen scrolls
+  '\n\x1b[J', // nothing remains below
+].join('');
+
+/** Prints lines on the terminal, whatever earlier output has done to it. */
+export const printLegibly = (text: string): void => writeFileSync('/dev/tty', `${resetSequence}${text}\n`);
+
+/** Linux buffers 4 KiB of input, and further keys wait behind them. */
+const discardedBytesMax = 1024 * 1024;
+
+/** Discards all that the person has typed so far. Node.js lacks tcflush. */
+export function discardKeys(): void {
+  const descriptor = openSync('/dev/tty', constants.O_RDWR | constants.O_NONBLOCK);
+  // Only the raw mode releases an unfinished line.
+  const input = new ReadStream(descriptor).setRawMode(true);
+  const keys = Buffer.alloc(4_096);
+  for (let bytes = 0, last = 1; last > 0 && bytes < discardedBytesMax; bytes += last)
+    last = tryOr(() => readSync(descriptor, keys), 0);
+  closeInput(input.setRawMode(false), descriptor);
+}
