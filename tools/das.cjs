@@ -1,6 +1,7 @@
 // The `das` command of a clone, after the launcher has checked the build. Unlike the package, a clone does not ask before a download.
-const { createProcessIo, runCli } = require('../dist/cli.js');
+const { createProcessIo, protectStandardStreams, runCli } = require('../dist/cli.js');
 
+protectStandardStreams();
 const io = {
   ...createProcessIo({ ...process.env }),
   program: require.resolve('../dist/das.js'),

@@ -1,6 +1,7 @@
 import type { StdioOptions } from 'node:child_process';
-import { openSync, readFileSync, readdirSync } from 'node:fs';
+import { openSync, readdirSync } from 'node:fs';
 import { tryOr } from '@das/kernel';
+import { readDescriptorFlags } from './standard-streams.js';
 
 type Stream = 'ignore' | 'pipe' | number;
 
@@ -20,7 +21,6 @@ export function createDetachedStdio(stdout: Stream, stderr: Stream): StdioOption
 }
 
 function isPassedOn(descriptor: number): boolean {
-  const info = tryOr(() => readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8'), '');
-  const flags = /^flags:\s*(\d+)/m.exec(info)?.[1];
-  return flags !== undefined && (parseInt(flags, 8) & closeOnExec) === 0;
+  const flags = readDescriptorFlags(descriptor);
+  return flags !== undefined && (flags & closeOnExec) === 0;
 }
