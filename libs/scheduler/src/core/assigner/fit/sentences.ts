@@ -145,8 +145,9 @@ function describeMissingWorkspace(job: TrackedJob, refusals: readonly Refusal[])
     groups.set(text, [...(groups.get(text) ?? []), node]);
   }
   const reasons = shortenList([...groups].map(([text, nodes]) => `${formatList(nodes)}${text}`));
+  const own = refusals.filter(({ node }) => listOwnNodes(job).includes(node));
   // Only a host knows whether a sandbox would work there.
-  const advisor = [...left, ...(namesHosts(job) ? refusals : [])].find(({ reason }) => reason.hint);
+  const advisor = [...left, ...own, ...(namesHosts(job) ? refusals : [])].find(({ reason }) => reason.hint);
   const trust = job.record.spec.workspace?.isUntrusted === true ? '; das login --trust lets them use your files' : '';
   return {
     code: 'WORKSPACE_UNAVAILABLE',
