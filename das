@@ -19,8 +19,15 @@ DAS_CALLER_VARIABLES=$(exec 2>/dev/null; exec base64 <"/proc/$$/environ")
 [ ${#DAS_CALLER_VARIABLES} -lt 130000 ] || DAS_CALLER_VARIABLES=
 export DAS_CALLER_VARIABLES
 
+# Node.js raises its limit of open files, and cannot read its I/O priority. One process prints a line for each value.
+DAS_CALLER_ATTRIBUTES=$(exec 2>/dev/null; ulimit -v; ulimit -Sn; LC_ALL=C exec ionice)
+export DAS_CALLER_ATTRIBUTES
+
 # Node.js reserves 10 GiB of addresses for each WebAssembly memory, and `fetch` needs one. The nodes inherit this option.
-[ "$(ulimit -v)" = unlimited ] || export NODE_OPTIONS="--disable-wasm-trap-handler ${NODE_OPTIONS-}"
+case $DAS_CALLER_ATTRIBUTES in
+  unlimited*) ;;
+  *) export NODE_OPTIONS="--disable-wasm-trap-handler ${NODE_OPTIONS-}" ;;
+esac
 
 # Succeeds if the paths that tools/prepare.mjs has listed exist, and no source has changed since its last check.
 is_built() {

@@ -3,6 +3,8 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { tryOr } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
+import type { CallerAttributes } from '@das/remote-execution';
+import { parseCallerAttributes, parseSignalMask } from './core/caller-attributes.js';
 import { toTerminalText } from './core/format.js';
 import { StatusLine } from './core/status-line.js';
 
@@ -17,6 +19,7 @@ export interface ProcessIo {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The environment of the caller of the launcher `das`, in the format of /proc/PID/environ. Undefined if it is unknown. */
   readonly callerVariables?: Buffer | undefined;
+  readonly callerAttributes?: CallerAttributes;
   readonly cwd: string;
   /** The time at which the person has started the command (ms since 1970). */
   readonly startedAt?: number;
@@ -124,9 +127,8 @@ export const ignoredSignalsVariable = 'DAS_IGNORED_SIGNALS';
  * ignored. Node.js resets all signals when it starts, so the launcher `das` passes their list in {@link ignoredSignalsVariable}.
  */
 export function getIgnoredSignals(env: ProcessIo['env']): NodeJS.Signals[] {
-  const text = env[ignoredSignalsVariable] ?? '';
-  const mask = /^[0-9a-f]{1,32}$/i.test(text) ? BigInt(`0x${text}`) : 0n;
-  return interrupts.filter((signal) => ((mask >> BigInt(constants.signals[signal] - 1)) & 1n) === 1n);
+  const ignored = parseSignalMask(env[ignoredSignalsVariable]);
+  return interrupts.filter((signal) => ignored.includes(constants.signals[signal]));
 }
 
 /** At its exit, Node.js restores the settings of each terminal that is still open. After a hangup, this fails and aborts the process. */
@@ -199,7 +201,8 @@ function callBeforeSuspension(listener: () => void): () => void {
 }
 
 /** Returns the {@link ProcessIo} of this process. */
-export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: ProcessIo['env']): ProcessIo {
+export function createProcessIo(variables: ProcessIo['env']): ProcessIo {
+  const { DAS_CALLER_VARIABLES: encoded, DAS_CALLER_ATTRIBUTES: attributes, ...env } = variables;
   // Each write reports its own error, so this listener does nothing. Without a listener, the error would also end the process with a stack
   // trace.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
@@ -211,6 +214,10 @@ export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: Proce
   return {
     env,
     callerVariables: encoded ? Buffer.from(encoded, 'base64') : undefined,
+    callerAttributes: {
+      ...parseCallerAttributes(attributes),
+      ignoredSignals: parseSignalMask(env[ignoredSignalsVariable]),
+    },
     cwd: process.cwd(),
     startedAt: new SystemClock().now() - process.uptime() * 1_000,
     isOutputTerminal: process.stdout.isTTY,

@@ -24,12 +24,19 @@ export {
   type ManifestCode,
   findForgery,
 } from './core/manifest.js';
+export {
+  type CallerAttributes,
+  type Inheritance,
+  fitScheduling,
+  listUnmetAttributes,
+} from './core/process-attributes.js';
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
 export { credentialPlaces } from './core/remote/credentials.js';
 export { type NeededPath, selectUnresolved } from './core/remote/needed-paths.js';
 export { explainRefusal } from './core/remote/refusals.js';
 export { combineVariables, isLocalVariable } from './core/variables.js';
-export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
+export { readNodePlace, readPlace } from './machine/read-place.js';
+export { readProcessSettings } from './machine/read-attributes.js';
 export { ManifestFolder, createWorkspaceKey, toWorkspaceId } from './manifests/manifest-folder.js';
 export {
   type Member,

@@ -5,8 +5,8 @@ two workers of the machine have the same user ID.
 
 stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "mark": text, "limits":
 {"memoryBytes": n, "processes": n, "total": {"memoryBytes": n}}} |
-{"limit": pid, "limits": …, "perProcess": {"NOFILE": [soft, hard]}} | {"limitHits": pid} | {"spare": pid} |
-{"end": pid} | {"release": uid}
+{"limit": pid, "limits": …, "perProcess": {"NOFILE": [soft, hard]}, "scheduling": {"nice": n}} |
+{"limitHits": pid} | {"spare": pid} | {"end": pid} | {"release": uid}
 stdout, lines of JSON. First, and after each change: {"cgroupLimits": the limited ones of "memory" and "processes",
 "reason": [why the others are not limited]}. Replies: {"claimed": id, "uid": n or null} | {"limited": pid} |
 {"limitHits": pid, "memory": n, "processes": n} | {"ended": pid, "memory": n, "processes": n}"""
@@ -32,6 +32,7 @@ from das_sandbox.title import show_role
 from limit_mark import has_mark, set_mark
 from memory_watch import MemoryWatch
 from resident_memory import read_file
+from scheduling import set_scheduling
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -116,6 +117,8 @@ class Reaper:
             self._watch_memory(request['limit'], request['limits'])
             if 'perProcess' in request:
                 self._prepare_workspace_job(request['limit'], request['perProcess'])
+            if request.get('scheduling'):
+                set_scheduling(request['limit'], request['scheduling'])
             send({'limited': request['limit']})
         elif 'limitHits' in request:
             send({'limitHits': request['limitHits'], **self._count_limit_hits(request['limitHits'])})

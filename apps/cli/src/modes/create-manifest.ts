@@ -75,7 +75,7 @@ export async function createManifest(
     }),
     interpreter: findInterpreter(code.language, folder, variables),
     variables,
-    ...readProcessSettings(),
+    ...readProcessSettings(io.callerAttributes),
   };
   const series = code.command?.once === true ? undefined : findSeries(manifest, earlier, joblog?.path);
   return { ...manifest, series, programs: listNeededPrograms(manifest) };

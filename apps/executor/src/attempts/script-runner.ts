@@ -53,7 +53,7 @@ async function loadScript(context: ScriptContext, request: RunRequest): Promise<
   const code = await waitUnlessStopped(signal, taking);
   const cancel = stopper.watchImport();
   try {
-    await worker.limit(bounds, environment.processLimits);
+    await worker.limit(bounds, environment.processLimits, environment.scheduling);
     const files = spec.input.kind === 'blocks' && spec.input.files === true ? context.code.files : undefined;
     const script = await bindScript(worker, spec, code, files);
     const workspace = environment.locateWorkspace?.(worker.place.folder) ?? environment.script.workspace;

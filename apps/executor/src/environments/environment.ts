@@ -1,4 +1,4 @@
-import type { Assignment, JobSpec, ProcessLimits } from '@das/contracts';
+import type { Assignment, JobSpec, ProcessLimits, ProcessScheduling } from '@das/contracts';
 import type { RecordedPart } from '@das/executor-core';
 import type { LanguageBinding, Page, ScriptJob } from '@das/workers';
 import type { RemotePart } from '../remote/remote-part.js';
@@ -14,6 +14,8 @@ export interface JobEnvironment {
   readonly locateWorkspace?: (workerFolder: string) => ScriptJob['workspace'];
   /** Limits that replace those which the worker has inherited. */
   readonly processLimits?: ProcessLimits | undefined;
+  /** The priorities and processors of a submitter on this machine. */
+  readonly scheduling?: ProcessScheduling;
   /** The names of the limits that are lower on this node than for the submitter. */
   readonly lowerLimits?: readonly string[];
   /** Hides the values of `--env` in logs and failures. */

@@ -30,7 +30,8 @@ export interface OwnSettings extends Pick<
   readonly otherHost?: Env | undefined;
 }
 
-const nodeProcessLimits = readProcessSettings().limits;
+/** What each worker inherits from this node. */
+export const nodeSettings = readProcessSettings();
 
 /** Returns the variables of a worker. A command has no interpreter. */
 export const createVariables = ({ variables, interpreter, otherHost }: OwnSettings, cpus = 1): Variables =>
@@ -54,13 +55,13 @@ export async function createOwnEnvironment(
     DAS_NODE: context.node,
   };
   const interpreter = path === undefined ? undefined : { path, flags: settings.interpreterFlags, folder, variables };
-  const lowerLimits = listLowerLimits(settings.limits, nodeProcessLimits);
+  const lowerLimits = listLowerLimits(settings.limits, nodeSettings.limits);
   if (lowerLimits.length > 0) await noteLowered(context, spec, lowerLimits.join(', '));
   const secrets = settings.secrets.flatMap((name) => variables[name] ?? []);
   return {
     binding: { isOwnEnvironment: true, interpreter },
     script: { umask, workspace: { folder, codeFolder, modulePath, ...(interpreter === undefined && { variables }) } },
-    processLimits: fitProcessLimits({ ...settings.limits, ...limitFiles(spec, context.limits) }, nodeProcessLimits),
+    processLimits: fitProcessLimits({ ...settings.limits, ...limitFiles(spec, context.limits) }, nodeSettings.limits),
     lowerLimits,
     mask: secrets.length === 0 ? noMask : new SecretMask(secrets),
   };

@@ -3,7 +3,7 @@ import { parseNodeId } from '@das/kernel';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { type WorkspaceManifest, ManifestFolder, readNodePlace } from '@das/remote-execution';
+import { type WorkspaceManifest, ManifestFolder, readNodePlace, readProcessSettings } from '@das/remote-execution';
 import { ManifestChecker, NotSharedError } from './manifest-checker.js';
 import { SharedStorage } from './shared-storage.js';
 import { Workspaces } from './workspaces.js';
@@ -79,6 +79,34 @@ it('gives a command its variables without a hash seed, and the limits of its job
   expect(script.workspace?.variables).toMatchObject({ TOKEN: 'open sesame', OMP_NUM_THREADS: '3' });
   expect(script.workspace?.variables).not.toHaveProperty('PYTHONHASHSEED');
   expect(processLimits).toEqual({ FSIZE: [2_048, 2_048] });
+});
+
+describe('the attributes of a submitter', () => {
+  const open = async (changes: object, ofNode = {}, job = spec) => {
+    const attributes = { ...readProcessSettings().attributes!, ...changes };
+    const { workspaces, notes } = await createNode({ attributes, limits: { NOFILE: [99, 99] } }, ofNode);
+    return { ...(await workspaces.open(job, assignment)), notes };
+  };
+
+  it('reach the worker, or cause a note', async () =>
+    expect(
+      await open({ ioPriority: 7, openFiles: 50, ignoredSignals: [1], fixed: { personality: 'other' } }),
+    ).toMatchObject({
+      scheduling: { ioPriority: 7 },
+      processLimits: { NOFILE: [50, 99] },
+      script: { workspace: { ignoredSignals: [1] } },
+      notes: [expect.stringContaining('items have the personality of lab-2')],
+    }));
+
+  it('leave all descriptors to a worker with several items at once', async () => {
+    const job = { ...spec, options: { ...spec.options, itemsPerSlot: 2 } };
+    expect((await open({ openFiles: 50 }, {}, job)).processLimits).toEqual({ NOFILE: [99, 99] });
+  });
+
+  it('are refused with other groups, but only on the same machine', async () => {
+    await expect(open({ groups: [] })).rejects.toThrow('other groups');
+    await open({ groups: [] }, { boot: 'other', host: 'other', isNetworkFolder: true });
+  });
 });
 
 it('says that another host uses its own programs', async () => {

@@ -12,6 +12,7 @@ import {
   findForgery,
 } from '@das/remote-execution';
 import type { Environments, JobEnvironment } from './environment.js';
+import { inheritAttributes } from './inherit-attributes.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedManifest, type ManifestChecker, createRefusal } from './manifest-checker.js';
 import type { SharedStorage } from './shared-storage.js';
@@ -48,7 +49,9 @@ export class Workspaces implements Environments {
     const checked = await this.#check(spec);
     if (checked.shares === 'files')
       await note(spec.job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`);
-    const own = await createOwnEnvironment(this.context, spec, this.#toSettings(checked));
+    const base = await createOwnEnvironment(this.context, spec, this.#toSettings(checked));
+    const own =
+      checked.shares === 'machine' ? await inheritAttributes(this.context, spec, checked.manifest, base) : base;
     const recover = () => this.#recover(spec, assignment, checked).catch(refuseRecords);
     return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined }, recover };
   }

@@ -16,6 +16,16 @@ export type NodeLimitName = keyof PermittedLimits;
 /** The soft and the hard value of each resource limit, by its name in getrlimit(2) without `RLIMIT_`. Null is unlimited. */
 export type ProcessLimits = Readonly<Record<string, readonly [soft: number | null, hard: number | null]>>;
 
+/** How the kernel schedules a process. An omitted attribute stays as it is. */
+export interface ProcessScheduling {
+  readonly nice?: number;
+  /** As in sched_setscheduler(2). */
+  readonly policy?: readonly [policy: number, priority: number];
+  readonly cpus?: readonly number[];
+  /** As in ioprio_set(2). */
+  readonly ioPriority?: number;
+}
+
 /** For each limit of a node: the option of a job that lowers it. */
 export const nodeLimitNames = {
   memoryBytes: '--memory',

@@ -1,6 +1,7 @@
 import type { CommandSpec, HostPrograms, JobSpec, Language, ProcessLimits, Variables } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type { Place } from './places.js';
+import type { ProcessAttributes } from './process-attributes.js';
 
 /** The code that a person has submitted. */
 export interface ManifestCode {
@@ -115,6 +116,8 @@ export interface WorkspaceManifest extends JobNote {
   readonly variables: Variables;
   readonly umask: number;
   readonly limits: ProcessLimits;
+  /** Version 0.1.0 does not record them. */
+  readonly attributes?: ProcessAttributes | undefined;
 }
 
 /** The fields of a job that a workspace manifest covers. */

@@ -6,7 +6,12 @@ Max stack size            8388608              unlimited            bytes
 Max core file size        0                    unlimited            bytes
 Max open files            1024                 4096                 files
 Max nice priority         0                    0`;
-  expect(parseProcessLimits(text)).toEqual({ STACK: [8_388_608, null], CORE: [0, null], NOFILE: [1_024, 4_096] });
+  expect(parseProcessLimits(text)).toEqual({
+    STACK: [8_388_608, null],
+    CORE: [0, null],
+    NOFILE: [1_024, 4_096],
+    NICE: [0, 0],
+  });
 });
 
 it('lowers a limit to the hard limit of the node', () => {
@@ -28,6 +33,7 @@ it.each([
   ['FSIZE', null, 2 ** 40, true],
   ['STACK', null, null, false],
   ['CORE', null, 0, false],
+  ['RTPRIO', 95, 0, false],
 ])('names a limit that an item could reach only on the node: %s, %s, %s', (name, home, node, isNamed) =>
   expect(listLowerLimits({ [name]: [0, home], AS: [1, 1] }, { [name]: [0, node] })).toEqual(
     isNamed ? [`RLIMIT_${name}`] : [],
@@ -35,7 +41,7 @@ it.each([
 );
 
 it('passes no limit that a client does not read', () => {
-  expect(fitProcessLimits({ RTPRIO: [99, 99], OFILE: [null, null] }, {})).toEqual({});
+  expect(fitProcessLimits({ LOCKS: [99, 99], OFILE: [null, null] }, {})).toEqual({});
 });
 
 it.each([

@@ -1,6 +1,6 @@
 import type { ProcessLimits } from '@das/contracts';
 
-/** The limits that `ulimit` sets, by their labels in /proc/PID/limits. */
+/** The limits that `ulimit` sets, by their labels in /proc/PID/limits. The limit of file locks is missing, because it marks a worker. */
 const names: Readonly<Record<string, string>> = {
   'cpu time': 'CPU',
   'file size': 'FSIZE',
@@ -11,6 +11,12 @@ const names: Readonly<Record<string, string>> = {
   'open files': 'NOFILE',
   'locked memory': 'MEMLOCK',
   'address space': 'AS',
+  'resident set': 'RSS',
+  'pending signals': 'SIGPENDING',
+  'msgqueue size': 'MSGQUEUE',
+  'nice priority': 'NICE',
+  'realtime priority': 'RTPRIO',
+  'realtime timeout': 'RTTIME',
 };
 
 /** Parses the text of /proc/PID/limits (proc(5)). */
@@ -26,13 +32,22 @@ export function parseProcessLimits(text: string): ProcessLimits {
 }
 
 /**
- * Machines differ in these limits by their size and distribution, so a node with this value does not count as limited. The last two are
- * the limit of each worker, and the default of Linux (bytes).
+ * Machines, and also the logins and services of one machine, differ in these limits. So a node with this value does not count as limited.
+ * 4,096 is the number of processes of each worker, and 8 MiB are the default of Linux.
  */
-const ample: Readonly<Record<string, number>> = { CORE: 0, NOFILE: 65_535, NPROC: 4_096, MEMLOCK: 8 * 1024 * 1024 };
+const ampleOnSameMachine = { NOFILE: 65_535, NPROC: 4_096, SIGPENDING: 4_096, MEMLOCK: 8 * 1024 * 1024 };
+const ampleLimits = {
+  sameMachine: ampleOnSameMachine,
+  anyMachine: { ...ampleOnSameMachine, CORE: 0, RSS: 0, SIGPENDING: 0, MSGQUEUE: 0, NICE: 0, RTPRIO: 0, RTTIME: 0 },
+};
 
 /** Returns the limits that an item could reach only on the node. The hard values count, because an item can raise the soft ones. */
-export function listLowerLimits(wanted: ProcessLimits, ofNode: ProcessLimits): string[] {
+export function listLowerLimits(
+  wanted: ProcessLimits,
+  ofNode: ProcessLimits,
+  place: keyof typeof ampleLimits = 'anyMachine',
+): string[] {
+  const ample: Readonly<Record<string, number>> = ampleLimits[place];
   return Object.entries(wanted)
     .filter(([name, [, hard]]) => (ofNode[name]?.[1] ?? Infinity) < Math.min(hard ?? Infinity, ample[name] ?? Infinity))
     .map(([name]) => `RLIMIT_${name}`);
@@ -44,7 +59,7 @@ export function fitProcessLimits(wanted: ProcessLimits, ofNode: ProcessLimits): 
     const most = ofNode[name]?.[1] ?? null;
     return most === null ? value : Math.min(value ?? most, most);
   };
-  // The submitter of a remote part could name other limits, such as RTPRIO, which a node of root would raise.
+  // The submitter of a remote part could name other limits, such as OFILE, which a node of root would raise.
   const entries = Object.entries(wanted).filter(([name]) => Object.values(names).includes(name));
   return Object.fromEntries(entries.map(([name, [soft, hard]]) => [name, [fit(name, soft), fit(name, hard)]]));
 }

@@ -31,7 +31,7 @@ export function combineVariables({ submitted, defaults, otherHost }: VariableSou
 
 /** The processes of `das` pass these variables to each other. */
 const internal =
-  /^DAS_(ASKPASS_(FOLDER|NODE_JS|TICKET)|CALLER_VARIABLES|IGNORED_SIGNALS|LOCAL_URL|LOGIN_FILE|MULTIPROCESSING_KEY|NODE_PROGRAM)$/;
+  /^DAS_(ASKPASS_(FOLDER|NODE_JS|TICKET)|CALLER_(ATTRIBUTES|VARIABLES)|IGNORED_SIGNALS|LOCAL_URL|LOGIN_FILE|MULTIPROCESSING_KEY|NODE_PROGRAM)$/;
 /** These variables describe a login, or lead to programs of the desktop session. */
 const ofSession = [
   /^SSH_(AUTH_SOCK|AGENT_(PID|LAUNCHER)|ASKPASS(_REQUIRE)?|CLIENT|CONNECTION|ORIGINAL_COMMAND|TTY|TUNNEL|USER_AUTH)$/,

@@ -4,8 +4,6 @@ import { hostname, userInfo } from 'node:os';
 import process from 'node:process';
 import { tryOr } from '@das/kernel';
 import type { Inode, NodePlace, Place } from '../core/places.js';
-import { parseProcessLimits } from '../core/process-limits.js';
-import type { WorkspaceManifest } from '../core/manifest.js';
 import type { User } from '../core/remote/accounts.js';
 
 /** The types of statfs(2) for file systems that several hosts mount. */
@@ -56,12 +54,6 @@ export async function readNodePlace(folder: string): Promise<NodePlace> {
   const { type } = await statfs(folder, { bigint: true });
   const isContainer = containerMarks.some((path) => existsSync(path));
   return { ...(await readPlace(folder)), isContainer, isNetworkFolder: isNetworkFileSystem(type) };
-}
-
-/** Returns the umask and the resource limits that this process has inherited. */
-export function readProcessSettings(): Pick<WorkspaceManifest, 'umask' | 'limits'> {
-  const umask = /^Umask:\s*(\d+)/m.exec(readText('/proc/self/status'))?.[1] ?? '022';
-  return { umask: Number.parseInt(umask, 8), limits: parseProcessLimits(readText('/proc/self/limits')) };
 }
 
 /** Describes the user of this process. In a container, the user can lack an account. */

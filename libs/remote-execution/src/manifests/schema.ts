@@ -72,13 +72,25 @@ export const manifestSchema = jobNoteSchema.extend({
   variables: z.record(z.string(), z.string()),
   umask: z.int().min(0).max(0o777),
   limits: z.record(z.string(), z.tuple([limit, limit])),
+  attributes: z
+    .object({
+      nice: z.int().min(-20).max(19),
+      policy: z.tuple([z.int32(), z.int32()]),
+      cpus: z.array(z.uint32()),
+      groups: z.array(z.uint32()),
+      fixed: z.record(z.string(), z.string()),
+      ioPriority: z.int32().optional(),
+      openFiles: z.int().min(0).optional(),
+      ignoredSignals: z.array(z.int32()).optional(),
+    })
+    .optional(),
 }) satisfies z.ZodType<WorkspaceManifest>;
 
 /** The requests of a program to `das keep-manifests`. `end` keeps the note of a manifest, and `remove` keeps nothing. */
 export const manifestRequestSchema = z.discriminatedUnion('action', [
   z.object({
     action: z.literal('create'),
-    fields: manifestSchema.omit({ key: true, place: true }),
+    fields: manifestSchema.omit({ key: true, place: true, attributes: true }),
     isSession: z.boolean(),
     /** The time at which the program has loaded its client (ms since 1970). */
     startedAt: z.number().optional(),

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import process from 'node:process';
 import { createInterface } from 'node:readline';
-import { type CgroupLimit, type ProcessLimits, cgroupLimitsSchema } from '@das/contracts';
+import { type CgroupLimit, type ProcessLimits, type ProcessScheduling, cgroupLimitsSchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { formatProcessTitle } from '@das/platform/basics';
 import { z } from 'zod';
@@ -146,17 +146,22 @@ export class WorkerReaper {
 
   /**
    * Sets the limits of a running worker and its child processes. Resolves when the machine has applied the limits that it supports. Each
-   * later child inherits `perProcess`.
+   * later child inherits `perProcess` and `scheduling`.
    */
-  async limit(pid: number, limits: GroupLimits, perProcess?: ProcessLimits): Promise<void> {
+  async limit(
+    pid: number,
+    limits: GroupLimits,
+    perProcess?: ProcessLimits,
+    scheduling?: ProcessScheduling,
+  ): Promise<void> {
     const worker = this.#watched.get(pid);
     if (worker === undefined) return;
     const { memoryBytes, processes } = limits;
     const isSame = worker.limits.memoryBytes === memoryBytes && worker.limits.processes === processes;
-    if (isSame && this.#limited.has(pid) && perProcess === undefined) return;
+    if (isSame && this.#limited.has(pid) && (perProcess ?? scheduling) === undefined) return;
     const lowered = { memoryBytes, processes };
     this.#watched.set(pid, { ...worker, limits: lowered });
-    await this.#request({ limit: pid, limits: lowered, perProcess });
+    await this.#request({ limit: pid, limits: lowered, perProcess, scheduling });
   }
 
   /** Returns how often a running worker has hit its limits. */

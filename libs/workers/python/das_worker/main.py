@@ -32,7 +32,7 @@ from .splitting import Differs, split
 from .state import State
 from .steps import gather, main_step, reduce_bucket, step_failure
 from .watcher import Watcher
-from .workspace import adopt_variables
+from .workspace import adopt_variables, list_ignored_signals
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -82,6 +82,8 @@ class Worker:
                 limits.allow(job_limits['fileBytes'], job_limits['processes'], self.own_account)
         if 'output' in head:
             self.state.output = OutputFolder(head['output'], head.get('folder'), self.state.view)
+        for number in list_ignored_signals(head):
+            signal.signal(number, signal.SIG_IGN)
         if 'umask' in head:
             os.umask(head['umask'])
         adopt_variables(head)

@@ -14,7 +14,7 @@ from das_sandbox.limits import format_cpu_limit
 from .encode import format_typed, parse_typed
 from .item_values import ITEM_BYTES_MAX, BadItem, ItemValues
 from .plain_command import expand_plain, parse_plain
-from .workspace import find_code_folder, read_first_line, read_shebang
+from .workspace import find_code_folder, list_ignored_signals, read_first_line, read_shebang
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -56,6 +56,7 @@ class Program:
         self._is_workspace_job = find_code_folder(head) is not None
         if self.path is not None and self._is_workspace_job:
             self.text = read_first_line(self.path)
+        self._default_signals = set(DEFAULT_SIGNALS).difference(list_ignored_signals(head))
         self.shell = find_shell()
         self.may_be_missing = bool(head.get('workspace', {}).get('mayLackPrograms'))
         self._may_be_plain = self.run == 'shell' and self.per_item and not head.get('runsItems')
@@ -97,7 +98,7 @@ class Program:
         actions: list[tuple[int, ...]] = [(os.POSIX_SPAWN_DUP2, handle, number) for number, handle in enumerate(files)]
         # Closes descriptor 3, because the program must not inherit the connection to the executor.
         actions.append((os.POSIX_SPAWN_CLOSE, 3))
-        options = {'file_actions': actions, 'setpgroup': 0, 'setsigmask': (), 'setsigdef': DEFAULT_SIGNALS}
+        options = {'file_actions': actions, 'setpgroup': 0, 'setsigmask': (), 'setsigdef': self._default_signals}
         plain = parse_plain(argv[2]) if self._may_be_plain and cpu_s is None else None
         if plain is not None:
             try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import re
+import signal
 import sys
 from importlib.machinery import FileFinder, ModuleSpec, all_suffixes
 from importlib.util import spec_from_file_location
@@ -28,6 +29,14 @@ def adopt_variables(head: ScriptHead) -> None:
     kept = {name: os.environ[name] for name in OF_THE_NODE if name in os.environ}
     os.environ.clear()
     os.environ.update({**variables, **kept})
+
+
+def list_ignored_signals(head: ScriptHead) -> list[int]:
+    """Returns the signals that items ignore as their submitter does. SIGTERM must stop an item, and with an ignored
+    SIGCHLD, the worker would get no exit code."""
+    wanted = head.get('workspace', {}).get('ignoredSignals', [])
+    kept = (signal.SIGTERM, signal.SIGCHLD)
+    return [number for number in wanted if number not in kept and number in signal.valid_signals()]
 
 
 def enter_folder(head: ScriptHead) -> None:

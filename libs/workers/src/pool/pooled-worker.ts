@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
-import type { ProcessLimits, Range } from '@das/contracts';
+import type { ProcessLimits, ProcessScheduling, Range } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { Exit, GroupLimits, LaunchContext, LaunchedProcess, LimitHits } from '@das/sandbox';
 import type { LimitKind } from '../core/effective-limits.js';
@@ -17,7 +17,7 @@ const exitGraceMs = 2_000;
 
 /** The cgroup that limits a worker and its child processes. */
 export interface WorkerGroup {
-  limit(limits: GroupLimits, perProcess?: ProcessLimits): Promise<void>;
+  limit(limits: GroupLimits, perProcess?: ProcessLimits, scheduling?: ProcessScheduling): Promise<void>;
   readLimitHits(): Promise<LimitHits>;
   /** Lets the commands of the worker outlive it. */
   spare(): void;
@@ -107,8 +107,8 @@ export class PooledWorker {
   }
 
   /** Sets the limits of the worker and its child processes, as far as the machine supports them. */
-  async limit(limits: GroupLimits, perProcess?: ProcessLimits): Promise<void> {
-    await this.group.limit(limits, perProcess);
+  async limit(limits: GroupLimits, perProcess?: ProcessLimits, scheduling?: ProcessScheduling): Promise<void> {
+    await this.group.limit(limits, perProcess, scheduling);
   }
 
   /**

@@ -11,7 +11,7 @@ import {
   type WorkerReaper,
   allowForOtherThreads,
 } from '@das/sandbox';
-import type { ProcessLimits } from '@das/contracts';
+import type { ProcessLimits, ProcessScheduling } from '@das/contracts';
 import type { WorkerStateFile, Runtime } from '../ports/runtime.js';
 import { WorkerQuestions } from './worker-questions.js';
 import { openStateFile } from '../protocol/state-file.js';
@@ -95,8 +95,8 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
     return exit;
   });
   const group = {
-    limit: async (limits: GroupLimits, perProcess?: ProcessLimits) => {
-      await reaper.limit(pid, limits, perProcess);
+    limit: async (limits: GroupLimits, perProcess?: ProcessLimits, scheduling?: ProcessScheduling) => {
+      await reaper.limit(pid, limits, perProcess, scheduling);
       if (limits.memoryBytes !== place.limits.memoryBytes) await process.resize(limits.memoryBytes);
     },
     readLimitHits: () => reaper.limitHits(pid),

@@ -17,6 +17,8 @@ export interface WorkerWorkspace {
   readonly isRemote?: boolean | undefined;
   /** The host uses its own programs. A command that lacks one fails, whatever its exit code is. */
   readonly mayLackPrograms?: boolean | undefined;
+  /** The signals that the submitter ignores. Node.js resets them in a shell too, so its worker does not read this field. */
+  readonly ignoredSignals?: readonly number[] | undefined;
   /** The working directory. */
   readonly folder: string;
   /** The real folder of the script or program. Omitted for other commands, and for a bundle. */

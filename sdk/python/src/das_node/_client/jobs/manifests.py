@@ -25,6 +25,7 @@ from das_node._client.lifetime import call_after_pools, reset_now_and_after_fork
 from das_node.errors import DasError, WorkspaceUnavailable
 
 from .notes import show_notes
+from .surroundings import read_scheduling
 from .watcher import run_without_raising
 
 KEY_HEADER = 'Das-Workspace-Key'
@@ -167,7 +168,8 @@ class _ManifestWriters:
 
     def find(self, endpoint: Endpoint) -> _ManifestWriter:
         """Returns a writer that runs, and starts it if necessary."""
-        key = (endpoint.home or endpoint.urls[0], endpoint.token, os.environ.get('HOME'))
+        # Jobs get the scheduling that their writer has inherited.
+        key = (endpoint.home or endpoint.urls[0], endpoint.token, os.environ.get('HOME'), read_scheduling())
         with self._lock:
             if key not in self._all or self._all[key].failure:
                 self._all[key] = _ManifestWriter(_start_writer(endpoint))

@@ -10,7 +10,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 # The limits that `ulimit` sets, by their names in getrlimit(2).
-LIMITS = ('CPU', 'FSIZE', 'DATA', 'STACK', 'CORE', 'NPROC', 'NOFILE', 'MEMLOCK', 'AS')
+LIMITS = ('CPU', 'FSIZE', 'DATA', 'STACK', 'CORE', 'NPROC', 'NOFILE', 'MEMLOCK', 'AS', 'RSS')
+LINUX_LIMITS = ('SIGPENDING', 'MSGQUEUE', 'NICE', 'RTPRIO', 'RTTIME')
 
 
 class Surroundings(NamedTuple):
@@ -50,6 +51,13 @@ def describe_surroundings(surroundings: Surroundings, added: Mapping[str, str]) 
     }
 
 
+def read_scheduling() -> object:
+    """Returns a value that changes with the priority and the processors of this thread."""
+    if sys.platform != 'linux':
+        return None
+    return os.getpriority(os.PRIO_PROCESS, 0), os.sched_getscheduler(0), frozenset(os.sched_getaffinity(0))
+
+
 def _read_umask() -> int:
     # `os.umask` can read the value only by changing it, which would affect the other threads.
     status = Path('/proc/self/status')
@@ -61,5 +69,6 @@ def _read_limits() -> dict[str, list[int | None]]:
     # Windows does not have this module.
     import resource
 
-    limits = {name: resource.getrlimit(getattr(resource, f'RLIMIT_{name}')) for name in LIMITS}
+    names = [name for name in LIMITS + LINUX_LIMITS if hasattr(resource, f'RLIMIT_{name}')]
+    limits = {name: resource.getrlimit(getattr(resource, f'RLIMIT_{name}')) for name in names}
     return {name: [None if value < 0 else value for value in pair] for name, pair in limits.items()}
