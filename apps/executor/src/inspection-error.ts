@@ -1,7 +1,9 @@
+import { existsSync } from 'node:fs';
 import { Fault, type ReplyOf, type inspectScript } from '@das/contracts';
 import { NodeIncompatibleError, WorkerExitedError } from '@das/workers';
 import { NotStartedError } from '@das/sandbox';
 import { getErrorMessage } from '@das/kernel';
+import { locateFile } from '@das/kernel/installation';
 
 /**
  * Converts an error that occurred while a worker parsed a script.
@@ -10,12 +12,22 @@ import { getErrorMessage } from '@das/kernel';
  * @throws Fault with the reason; the error itself if it is unexpected.
  */
 export function createInspectionFault(error: unknown, venv: string | undefined): ReplyOf<typeof inspectScript> {
+  checkInstallation();
   if (error instanceof NodeIncompatibleError) throw toIncompatibleFault(error);
   if (error instanceof NotStartedError) throw new Fault('SERVICE_UNAVAILABLE', error.message, { cause: error });
   if (!(error instanceof WorkerExitedError)) throw error;
   if (venv !== undefined) throw interpreterFault(venv, error);
   const message = 'the parser could not read this script (nested too deeply, or too large)';
   return { fault: { line: 1, column: 1, text: '', message } };
+}
+
+/** A node reads some of its files only when a script needs them. @throws Fault if they are gone, as after `nvm uninstall`. */
+function checkInstallation(): void {
+  const missing = [locateFile('package.json'), process.execPath].find((path) => !existsSync(path));
+  if (missing === undefined) return;
+  throw new Fault('NODE_NONE_FITS', `the installation of a running node was removed (${missing} is missing)`, {
+    hint: 'run `das down` on its machine, and start again',
+  });
 }
 
 /** Converts a NodeIncompatibleError to a Fault and throws it. Throws any other error unchanged. */

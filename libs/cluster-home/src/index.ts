@@ -56,5 +56,12 @@ export {
 export { type Machine, getJoinHome, identifyMachine } from './files/machine.js';
 export { ensureAuthority, getAuthorityFile, replaceAuthority, secureHome } from './files/secured-home.js';
 export { type StoredToken, createToken, ensureToken } from './files/token.js';
-export { endProcess, hasExited, identify, isAlive, signalProcess } from './processes/process-identity.js';
+export {
+  type ProcessIdentity,
+  endProcess,
+  hasExited,
+  identify,
+  isAlive,
+  signalProcess,
+} from './processes/process-identity.js';
 export { type ByServer, type ServerName, getServerLog, serverKinds, serverNames } from './processes/server-kinds.js';

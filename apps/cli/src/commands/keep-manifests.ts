@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { abandonJob } from '@das/api-client';
 import { isJobEnded } from '@das/contracts';
-import { resolveEndpoint } from '@das/cluster-home';
+import { identifySelf, resolveEndpoint } from '@das/cluster-home';
 import { type Cancel, getErrorMessage, succeeds, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import {
@@ -14,6 +14,7 @@ import {
   endManifest,
   manifestRequestSchema,
   readPlace,
+  readProcessSettings,
   readSavedIncludes,
   toWorkspaceId,
 } from '@das/remote-execution';
@@ -22,6 +23,7 @@ import type { Context } from '../context.js';
 import { findJob } from '../modes/series/abandoned-jobs.js';
 import { LateChangeError, checkLateChanges } from '../modes/series/late-changes.js';
 import { tidyJobs } from '../modes/tidy.js';
+import { ClusterClients } from './up/cluster-clients.js';
 
 /** Time after the submission at which the file service of a job starts (ms). A shorter job pays nothing for it. */
 const serveAfterMs = 500;
@@ -44,7 +46,9 @@ interface Kept {
 
 /** `das keep-manifests`: writes the workspace manifests of a program, serves the files of its jobs, and cancels them when the program ends. */
 export async function keepManifests(context: Context): Promise<void> {
-  const { io } = context;
+  const { io, options } = context;
+  // The program can be a fork, which has the address of the cluster from a parent that has exited.
+  if (options.home !== undefined) new ClusterClients(options.home, await identifySelf()).enter('client');
   const writer = new ManifestWriter(context);
   const lines = createInterface({ input: io.stdin });
   // Slurm and systemd signal all processes. The program can survive that, and its end closes the input.
@@ -119,7 +123,9 @@ class ManifestWriter {
     await checkLateChanges(this.context, folder, this.#checkedAt.get(folder) ?? startedAt).finally(() =>
       this.#checkedAt.set(folder, this.context.clock.now()),
     );
-    const manifest = { ...fields, key: createWorkspaceKey(), place: await readPlace(fields.folder) };
+    // This process is a child of the program, which sends its current limits itself.
+    const { attributes } = readProcessSettings({ ...this.context.io.callerAttributes, openFiles: undefined });
+    const manifest = { ...fields, attributes, key: createWorkspaceKey(), place: await readPlace(fields.folder) };
     const release = await this.#manifests.create(manifest, this.context.clock);
     const paths = new ItemPaths(manifest, this.#manifests.getGrants(toWorkspaceId(manifest.key)));
     this.#kept.set(manifest.key, { manifest, isSession, paths, release, stop: new AbortController() });

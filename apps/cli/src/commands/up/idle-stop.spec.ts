@@ -7,6 +7,7 @@ import {
   idleCheckMs,
   idleStopMs,
   keepPorts,
+  mayStopEarly,
   postponeIdleStop,
   stopsWhenIdle,
   watchIdleCluster,
@@ -60,6 +61,18 @@ describe('a cluster that stops when it is idle', () => {
     const counts = { running: 1, waiting: 3, succeeded: 0, failed: 0, cancelled: 0 };
     const rows = [{ waiting: { code: 'paused' } }, { waiting: { code: 'slots' } }, {}];
     expect(await countJobs({ call: async () => ({ counts, rows }) } as never)).toEqual({ open: 2, ended: 0 });
+  });
+
+  it('may stop early only if it reports no job, and keeps no ports', async () => {
+    const { home } = await start();
+    const ask = (call: () => Promise<object>, pid = process.pid) => mayStopEarly(home, pid, { call } as never);
+    const idle = async () => ({ rows: [] });
+    expect(await ask(idle)).toBe(true);
+    expect(await ask(idle, process.pid + 1)).toBe(false);
+    expect(await ask(async () => ({ rows: [{ waiting: { code: 'paused' } }] }))).toBe(false);
+    expect(await ask(() => Promise.reject(new Error('no reply')))).toBe(false);
+    await keepPorts(home, process.pid);
+    expect(await ask(idle)).toBe(false);
   });
 
   it('is not mistaken for a later cluster of the same home', async () => {

@@ -36,8 +36,16 @@ const getPortMarker = (home: string): string => join(home, 'keep-ports');
 export const keepPorts = (home: string, pid: number): Promise<void> =>
   writeFile(getPortMarker(home), String(pid), { mode: 0o600 });
 
-const mustKeepPorts = (home: string): boolean =>
-  tryOr(() => readFileSync(getPortMarker(home), 'utf8'), '') === String(process.pid);
+const mustKeepPorts = (home: string, pid = process.pid): boolean =>
+  tryOr(() => readFileSync(getPortMarker(home), 'utf8'), '') === String(pid);
+
+/** Returns whether a command may stop a cluster early, because it would stop by itself. One that does not reply may have jobs. */
+export async function mayStopEarly(home: string, pid: number, client: ClusterClient): Promise<boolean> {
+  if (!(await stopsWhenIdle(home, pid)) || mustKeepPorts(home, pid)) return false;
+  // A paused job counts too, because its last items can still run.
+  const open = await client.call(api.listJobRows, { state: 'running,waiting' }).catch(() => undefined);
+  return open?.rows.length === 0;
+}
 
 /** Reports that a command uses the cluster. Has no effect on a cluster of `das up`, which has no marker. */
 export const postponeIdleStop = (home: string, clock: Clock): Promise<void> =>

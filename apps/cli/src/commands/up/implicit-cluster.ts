@@ -5,18 +5,22 @@ import {
   findSupervisor,
   findUsedLogin,
   getTokenFile,
+  identify,
+  identifySelf,
   readHomeRecord,
   resolveHomes,
 } from '@das/cluster-home';
 import type { Cancel } from '@das/kernel';
 import { waitUntil } from '@das/platform/basics';
 import { readServerRecord } from '@das/embedded-servers';
-import type { Context } from '../../context.js';
+import { type Context, createContext } from '../../context.js';
 import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';
 import { warnOfNoexec, warnOfWeakSandboxes } from '../../output/cluster/start-warnings.js';
-import { idleCheckMs, idleStopMs, keepPorts, postponeIdleStop } from './idle-stop.js';
+import { ClusterClients } from './cluster-clients.js';
+import { idleCheckMs, idleStopMs, keepPorts, mayStopEarly, postponeIdleStop } from './idle-stop.js';
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
+import { findRestartReason } from './restart-reason.js';
 import { withSavedSettings } from './saved-start.js';
 import { findBindWarning, isOwnAddress } from './up-checks.js';
 import { detachedReadyMs, followStart, startSupervisor } from './up-detached.js';
@@ -25,6 +29,8 @@ import { detachedReadyMs, followStart, startSupervisor } from './up-detached.js'
 const submitting = ['run', 'exec', 'open', 'env', 'node add'];
 /** Commands that start a cluster only if its home exists, because a new cluster has no jobs. */
 const reading = ['retry', 'jobs', 'job', 'logs', 'failures', 'results', 'files', 'cancel', 'node remove'];
+/** Commands whose items inherit from them. A program asks `das env` for its cluster. */
+const inheriting = ['run', 'exec', 'retry', 'env'];
 
 /**
  * Returns a context whose first client starts a cluster in the background, if there is neither a cluster in the home nor a login. That
@@ -38,7 +44,11 @@ export function addImplicitCluster(
   const command = path.startsWith('node ') ? path : path.split(' ')[0]!;
   const isRemote = findGivenUrl(options, io.env) !== undefined;
   let stopReports: Cancel | undefined;
-  const release = (): void => stopReports?.();
+  let clients: ClusterClients | undefined;
+  const release = (): void => {
+    stopReports?.();
+    clients?.leave('client');
+  };
   if (isRemote || 'ifRunning' in options || io.program === undefined || ![...submitting, ...reading].includes(command))
     return { context, release };
   const createClient: Context['createClient'] = async () => {
@@ -47,7 +57,12 @@ export function addImplicitCluster(
     await postponeIdleStop(homes.up, clock);
     stopReports ??= clock.callEvery(idleCheckMs, () => void postponeIdleStop(homes.up, clock));
     const isExported = isAddressExported(context, command);
-    if (await mayStart(context, homes, command)) await ensureCluster(context, homes.up, isExported);
+    if (await mayStart(context, homes, command)) {
+      // An earlier client of this command still needs its cluster.
+      const mayRestart = clients === undefined && inheriting.includes(command);
+      clients ??= new ClusterClients(homes.up, await identifySelf());
+      await useCluster(context, { home: homes.up, clients, isExported, mayRestart });
+    }
     const supervisor = isExported ? await findSupervisor(homes.up) : undefined;
     if (supervisor !== undefined) await keepPorts(homes.up, supervisor.pid);
     return context.createClient();
@@ -69,6 +84,57 @@ async function mayStart({ io }: Context, homes: Homes, command: string): Promise
   const isMember = (join ?? joined) !== undefined && refusal === undefined;
   if (isMember || usesOtherBroker || isServer) return false;
   return up?.options.bind === undefined || !(await isOwnAddress(up.options.bind));
+}
+
+interface Use {
+  readonly home: string;
+  readonly clients: ClusterClients;
+  readonly isExported: boolean;
+  readonly mayRestart: boolean;
+}
+
+/** Makes this command a client of a running cluster. */
+async function useCluster(context: Context, use: Use): Promise<void> {
+  const { home, clients } = use;
+  const hasEntered = await enterAsClient(context, clients);
+  await ensureCluster(context, home, use.isExported);
+  // The first start creates the home.
+  if (!hasEntered) await enterAsClient(context, clients);
+  if (use.mayRestart) await restartIfUnfit(context, use);
+  if ('forClient' in context.options) await enterProgram(use);
+}
+
+/** Waits for the end of another command's restart. Returns whether later restarts will see this client. */
+async function enterAsClient({ clock }: Context, clients: ClusterClients): Promise<boolean> {
+  const hasEntered = clients.enter('client');
+  await waitUntil(async () => !(await clients.hasOther('restart')), { clock, withinMs: detachedReadyMs });
+  return hasEntered;
+}
+
+/** The program that has asked for the cluster is its client until it exits, because an open pool need not have a job. */
+async function enterProgram({ home, clients }: Use): Promise<void> {
+  // Programs do not delete their entries, but this search does.
+  await clients.hasOther('client');
+  const program = await identify(process.ppid);
+  if (program !== undefined) new ClusterClients(home, program).enter('client');
+}
+
+/** Restarts an unused cluster that cannot run items as this command would. In any other cluster, the node reports the difference. */
+async function restartIfUnfit(context: Context, { home, clients, isExported }: Use): Promise<void> {
+  const pid = (await findSupervisor(home))?.pid;
+  const reason = pid === undefined ? undefined : findRestartReason(home, pid);
+  if (pid === undefined || reason === undefined) return;
+  await clients.runAlone(async () => {
+    // The token of the home sees the jobs of all users.
+    const owner = createContext(
+      { ...context.io, env: { ...context.io.env, DAS_TOKEN: undefined, DAS_TOKEN_FILE: undefined } },
+      { home },
+    );
+    if (!(await mayStopEarly(home, pid, await owner.createClient()))) return;
+    context.note(`the idle cluster restarts, because ${reason}`);
+    await (await import('../down.js')).stopSupervisor(context, home);
+    await ensureCluster(context, home, isExported);
+  });
 }
 
 /** Starts a cluster unless one runs. If another command claims the home at the same time, this one uses its cluster. */

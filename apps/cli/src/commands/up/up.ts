@@ -16,6 +16,7 @@ import { connectToOwnCluster, countJobs, watchIdleCluster } from './idle-stop.js
 import { withNodeSettings } from './node-settings.js';
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
 import { convertHome, withServerOptions } from './replicas.js';
+import { recordInheritance } from './restart-reason.js';
 import { noteNewAddress, recallStart, saveStart } from './saved-start.js';
 import { takeOverCluster } from './take-over.js';
 import { type WantedPort, checkStart, checkValues, findBindWarning, parsePort, selectRestPorts } from './up-checks.js';
@@ -163,6 +164,7 @@ export async function serve(
 }
 
 async function stopWhenIdle({ clock }: Context, cluster: Cluster, abort: AbortController): Promise<void> {
+  await recordInheritance(cluster.home);
   const count = async () => countJobs(await connectToOwnCluster(cluster, clock));
   const endWatch = await watchIdleCluster({ home: cluster.home, clock, count, onIdle: () => abort.abort() });
   if (abort.signal.aborted) endWatch();
