@@ -35,7 +35,7 @@ describe('the failures of a workspace job', () => {
   ])('end das %s on a node without the workspace', async (...words) => {
     const { code, stderr } = await das(...words);
     expect(code).not.toBe(0);
-    expect(stderr).toMatch(/no node can run items in your environment: node-2: [^]*--sandbox uses/);
+    expect(stderr).toMatch(/no node can run items in your environment: node-2: [^]*hint: .*--sandbox/);
   });
 
   it('do not include an own node that is down', async () => {

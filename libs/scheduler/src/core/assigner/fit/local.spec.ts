@@ -146,7 +146,7 @@ describe('a workspace job', () => {
 
   it('fails under a new leader if its own node refuses', () => {
     cluster.load(createRecord(['own']), { committed: 1 });
-    expect(refuse('own').advances).toMatchObject([{ failure }]);
+    expect(refuse('own').advances).toMatchObject([{ failure: { ...failure, hint: '[own] Use --sandbox' } }]);
   });
 
   it('waits for an allocator, until a new node refuses too', () => {
