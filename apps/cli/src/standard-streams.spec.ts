@@ -27,7 +27,8 @@ describe.each([
     const running = start(line, code);
     running.child.stdin?.end(input);
     const { stdout } = await running;
-    expect([stdout.startsWith(input), stdout.slice(input.length)]).toEqual([true, '0,0,0\n']);
+    expect(stdout.startsWith(input)).toBe(true);
+    expect(stdout.slice(input.length)).toBe('0,0,0\n');
   });
 
   it.each(['pause', 'destroy'])('let the process exit after %s, although the input is open', async (method) => {

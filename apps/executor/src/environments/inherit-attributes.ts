@@ -16,7 +16,8 @@ export async function inheritAttributes(
   submitter: Inheritance,
   own: JobEnvironment,
 ): Promise<JobEnvironment> {
-  const [wanted, ofNode] = [submitter.attributes, nodeSettings.attributes];
+  const wanted = submitter.attributes;
+  const ofNode = nodeSettings.attributes;
   if (wanted === undefined || ofNode === undefined) return own;
   const unmet = listUnmetAttributes(submitter, nodeSettings).filter((name) => !own.lowerLimits?.includes(name));
   if (unmet.includes('groups'))

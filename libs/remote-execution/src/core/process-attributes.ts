@@ -59,7 +59,8 @@ export function fitScheduling(wanted: ProcessAttributes, node: ProcessAttributes
 /** Returns the names of all that a node on the machine of a submitter cannot give to its workers. */
 export function listUnmetAttributes(submitter: Inheritance, ofNode: Inheritance): string[] {
   const limits = listLowerLimits(submitter.limits, ofNode.limits, 'sameMachine');
-  const [wanted, node] = [submitter.attributes, ofNode.attributes];
+  const wanted = submitter.attributes;
+  const node = ofNode.attributes;
   if (wanted === undefined || node === undefined) return limits;
   const checks = Object.entries({
     groups: isSameList(wanted.groups, node.groups),

@@ -53,7 +53,7 @@ function readFixed(status: string): ProcessAttributes['fixed'] {
     capabilities: joinFields('CapEff', 'CapBnd'),
     'seccomp filters': joinFields('Seccomp', 'Seccomp_filters'),
     // AppArmor has profiles that confine nothing, such as that of an editor with a terminal.
-    'security label': readOwn('attr/current').replace(/.*\(unconfined\)$/, 'unconfined'),
+    'security label': readOwn('attr/current').replace(/^.*\(unconfined\)$/, 'unconfined'),
     ...Object.fromEntries(namespaces.map((name) => [`${name} namespace`, readNamespace(name)])),
   };
 }
