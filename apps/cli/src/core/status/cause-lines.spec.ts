@@ -75,6 +75,13 @@ describe('the flags for private paths', () => {
       /\n {2}das retry j-1 --include ~\/a --include/,
     ));
 
+  it.each([
+    ['~/.cache/huggingface/token', /\n {2}HF_TOKEN_PATH=\/dev\/null\n.*\n {2}--include/],
+    ['~/.cdsapirc', /a copy without it.*\n {2}--include/],
+  ])('begin with a way to keep %s', (place, expected) =>
+    expect(listNotes([access], { includes: [read(place, { risk: 'credential' })] }).join()).toMatch(expected),
+  );
+
   it('never hide credentials among other paths', () =>
     expect(
       listNotes([access], { includes: [read('~/.x', { risk: 'hidden' }), read('~/.aws', { risk: 'credential' })] }),

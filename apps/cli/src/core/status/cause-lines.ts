@@ -3,6 +3,7 @@ import { type NodeStatistics, type JobView, appendHint, includeFile } from '@das
 import { markSender } from '@das/kernel';
 import type { NeededPath } from '@das/remote-execution';
 import { formatCount } from '../format.js';
+import { adviseOnSecrets } from './secret-bypasses.js';
 import { formatMachines, isNamed } from './share-lines.js';
 
 type Cause = NodeStatistics['causes'][number];
@@ -31,7 +32,8 @@ export function listCauseNotes(job: JobView, local: LocalCauses, isBrief: boolea
   const { includes, lateHosts, mountNotes = new Map<string, string>() } = local;
   const causes = listUnexplainedCauses(job, mountNotes);
   const select = (...kinds: Cause['kind'][]): Cause[] => causes.filter(({ kind }) => kinds.includes(kind));
-  const isShown = (name: string): boolean => !isBrief || (isNamed(job, name) && isIdle(job, name));
+  const isShown = (name: string): boolean =>
+    !isBrief || (isNamed(job, name) && isIdle(job, name) && !includes.some(({ node }) => node === name));
   const delays = select('slow', 'lost', 'unused', 'unasked').map((one) => ({
     ...one,
     machines: one.machines.filter(isShown),
@@ -118,7 +120,7 @@ function formatIncludes(includes: readonly NeededPath[], loss: string, step: str
   const more = flags.length > 1 ? `, and items need ${formatCount(flags.length - 1, 'more private path')}` : '';
   const event = `${loss}, because an item ${first.access}, which is private${more}`;
   const secrets = includes.some(({ risk }) => risk === 'hidden') ? ' (which also shares any secret there)' : '';
-  const aim = first.risk === 'credential' ? 'To give these credentials to other machines' : `To permit that${secrets}`;
+  const aim = first.risk === 'credential' ? adviseOnSecrets(includes) : `To permit that${secrets}`;
   const caution = includes.some(({ isWritten }) => isWritten) ? ' Items must not write the same file there.' : '';
   const paths = `${flags.length > 1 ? 'each' : 'the'} path below${flags.join().includes("'") ? ' without quotes' : ''}`;
   const saving = first.risk === 'credential' ? '' : `list ${paths} in ~/${includeFile}, or `;
