@@ -15,7 +15,7 @@ export { hasOwnZone } from './core/remote/zones.js';
 export { comparePlaces, isSameMachine } from './core/places.js';
 export {
   type Ending,
-  type NodeStatisticsPrinter,
+  type ClusterAccount,
   type JobNote,
   type LogStamp,
   type WorkspaceManifest,

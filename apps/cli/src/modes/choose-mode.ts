@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import process from 'node:process';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, getMode } from '@das/contracts';
-import { type NodeStatisticsPrinter, ManifestFolder } from '@das/remote-execution';
+import { type ClusterAccount, ManifestFolder } from '@das/remote-execution';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
@@ -95,7 +95,7 @@ const readDefaults = (client: ClusterClient) => withWaitNotes({ client }, client
 const createWorkspaceMode = (
   { io, options, note }: Context,
   plan: ModePlan,
-  { cluster, database, user }: NodeStatisticsPrinter,
+  { cluster, database, user }: ClusterAccount,
   earlier?: ManifestSource['earlier'],
 ): JobMode =>
   new WorkspaceMode(

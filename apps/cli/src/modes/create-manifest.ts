@@ -5,7 +5,7 @@ import { type CommandSpec, type Language, type Variables, withUnixLines } from '
 import { toPlainJson } from '@das/input';
 import { findShellProgram, getUserFolder } from '@das/platform/basics';
 import {
-  type NodeStatisticsPrinter,
+  type ClusterAccount,
   type JobNote,
   type WorkspaceManifest,
   type ManifestCode,
@@ -27,7 +27,7 @@ import { findLackingProgram, listNeededPrograms } from './needed-programs.js';
 import { toSeriesKey } from './series/other-series.js';
 
 /** All that a workspace manifest needs besides the job. */
-export interface ManifestSource extends NodeStatisticsPrinter {
+export interface ManifestSource extends ClusterAccount {
   readonly io: ProcessIo;
   /** The values of `--include`. */
   readonly include: readonly string[];

@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { api, isJobEnded } from '@das/contracts';
 import { type Clock, succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type NodeStatisticsPrinter, type ManifestFolder, tidyManifests } from '@das/remote-execution';
+import { type ClusterAccount, type ManifestFolder, tidyManifests } from '@das/remote-execution';
 import { findJob, stopAbandonedJobs, toEnding } from './series/abandoned-jobs.js';
 
 /** Time for which the manifests of other jobs may delay the end of a command (ms). */
@@ -17,7 +17,7 @@ export const tidyEveryMs = 5_000;
 export async function tidyJobs(
   client: ClusterClient,
   manifests: ManifestFolder,
-  { cluster, database, user }: NodeStatisticsPrinter,
+  { cluster, database, user }: ClusterAccount,
   except?: string,
 ): Promise<void> {
   const signal = AbortSignal.timeout(tidyMs);

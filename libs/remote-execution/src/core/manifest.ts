@@ -186,10 +186,10 @@ const unnamedMs = dayMs;
 const unreachableMs = 90 * dayMs;
 
 /** The cluster and the account that have a job. */
-export type NodeStatisticsPrinter = Pick<JobNote, 'cluster' | 'database' | 'user'>;
+export type ClusterAccount = Pick<JobNote, 'cluster' | 'database' | 'user'>;
 
 /** Returns whether a client can ask for the job of a note. Another cluster, database or user would take the job for deleted. */
-export const canAskFor = (note: JobNote, client: NodeStatisticsPrinter): note is JobNote & { job: string } =>
+export const canAskFor = (note: JobNote, client: ClusterAccount): note is JobNote & { job: string } =>
   note.job !== undefined &&
   note.cluster === client.cluster &&
   note.database === client.database &&

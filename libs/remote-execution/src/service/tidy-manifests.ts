@@ -1,10 +1,10 @@
-import { type Ending, type NodeStatisticsPrinter, canAskFor, isAbandoned } from '../core/manifest.js';
+import { type Ending, type ClusterAccount, canAskFor, isAbandoned } from '../core/manifest.js';
 import type { ManifestFolder, Shelf } from '../manifests/manifest-folder.js';
 import { removeStagedLeftovers } from '../manifests/staging-journal.js';
 import { endManifest } from './returns.js';
 
 /** The cluster with which a client works. */
-export interface JobSource extends NodeStatisticsPrinter {
+export interface JobSource extends ClusterAccount {
   readonly findState: (job: string) => Promise<'open' | 'deleted' | Ending>;
 }
 
