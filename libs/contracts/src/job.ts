@@ -73,8 +73,10 @@ export const openInputSchema = z.strictObject({
   leaseMs: openDuration
     .default(30_000)
     .describe('time without a request of the client after which the job is cancelled, also if it is sealed (ms)'),
-  exclusive: z.boolean().optional().describe('only the token that submits the job may add items'),
-  partialLines: z.boolean().optional().describe('log a line before its end, so that a progress bar moves'),
+  exclusive: z
+    .boolean()
+    .optional()
+    .describe('only the token that submits the job may add items; the log also has partial lines'),
 });
 export type OpenInput = z.infer<typeof openInputSchema>;
 

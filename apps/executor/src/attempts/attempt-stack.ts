@@ -102,7 +102,8 @@ export class AttemptStack {
   #addLogs<Result>(inner: Runner<Result>): LoggingRunner<Result> {
     const { node, clock, logs, createId, outputStorage, writePage } = this.context;
     const { command, input } = this.spec;
-    const hasPartialLines = input.kind === 'blocks' && input.open?.partialLines === true;
+    // An exclusive job belongs to one program, which copies the log to its own streams. Older nodes would reject a new field for that.
+    const hasPartialLines = input.kind === 'blocks' && input.open?.exclusive === true;
     const log = { node, clock, logs, assignment: this.assignment, bounds: this.#bounds, hasPartialLines };
     const onLost = (item: number): void => this.stopper.stop('disk', item);
     const findItemText = this.items.findText;

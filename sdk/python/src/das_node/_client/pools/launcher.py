@@ -81,7 +81,7 @@ class Launcher:
     def open_job(self, moment: Moment, params: Mapping[str, str]) -> Accepted:
         """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
         # The item of another token could forge the outcomes that this process unpickles.
-        source = {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS, 'exclusive': True, 'partialLines': True}}
+        source = {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS, 'exclusive': True}}
         preparation = hide_token(moment.preparation, self.connection.endpoint.token)
         spec = {**self.describe_job(preparation), 'input': source, 'keep': False}
         spec['params'].update(params)
