@@ -16,7 +16,9 @@ from das_node.errors import warn
 from . import internals
 from .namespace import MAIN, get_main_globals
 
-DEFAULT_START_METHOD = multiprocessing.get_all_start_methods()[0]
+# The first lock of a program selects the default method, which must not look like a change. A worker does not know
+# the methods that libraries add, such as loky.
+OTHER_START_METHODS = multiprocessing.get_all_start_methods()[1:]
 
 
 class Preparation(NamedTuple):
@@ -36,9 +38,8 @@ def read_preparation(is_workspace_job: bool) -> Preparation:
     if not is_workspace_job:
         return Preparation(*common)
     main = get_main_globals()
-    # The first lock of a program selects the default method, which must not look like a change.
     method = multiprocessing.get_start_method(allow_none=True)
-    chosen = None if method == DEFAULT_START_METHOD else method
+    chosen = method if method in OTHER_START_METHODS else None
     return Preparation(*common, chosen, main.get('__file__'), getattr(main.get('__spec__'), 'name', None))
 
 
