@@ -6,7 +6,10 @@ folder=${self%/*}
 
 # Node.js resets ignored signals when it starts, so this shell notes them first: `nohup das run … &` must survive a hangup.
 DAS_IGNORED_SIGNALS=
-if [ -r "/proc/$$/status" ]; then
+if [ -n "${BASH_VERSION-}" ]; then
+  # bash ignores SIGQUIT for itself, so only its child has the signals of the caller.
+  DAS_IGNORED_SIGNALS=$(exec 2>/dev/null; exec sed -n 's/^SigIgn:.//p' /proc/self/status)
+elif [ -r "/proc/$$/status" ]; then
   while read -r name value; do
     [ "$name" = SigIgn: ] && DAS_IGNORED_SIGNALS=$value && break
   done <"/proc/$$/status"

@@ -21,9 +21,13 @@ export async function inheritAttributes(
   if (wanted === undefined || ofNode === undefined) return own;
   const unmet = listUnmetAttributes(submitter, nodeSettings).filter((name) => !own.lowerLimits?.includes(name));
   if (unmet.includes('groups'))
-    throw createRefusal('it was started with other groups than your command', `Run ${remedy}`);
+    throw createRefusal(
+      'it was started with other groups than your command',
+      `Run ${remedy}. A service gets new groups only after a reboot`,
+    );
   if (unmet.length > 0) {
-    const message = `items have the ${unmet.join(', ')} of ${node}, and not of your command; to change that, run ${remedy}`;
+    const isOwn = spec.workspace?.ownNodes?.includes(node) === true;
+    const message = `items have the ${unmet.join(', ')} of ${node}, and not of your command${isOwn ? `; to change that, run ${remedy}` : ''}`;
     await note(spec.job, `attributes-${node}`, message);
   }
   const { workspace } = own.script;
