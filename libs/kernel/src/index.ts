@@ -35,3 +35,4 @@ export {
 } from './errors.js';
 export { shareBatches, shareRuns } from './share-runs.js';
 export { groupBy } from './group-by.js';
+export { parseProcessStat } from './process-stat.js';

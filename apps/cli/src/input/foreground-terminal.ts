@@ -1,7 +1,7 @@
 /* The terminal for a question that the person does not expect. All functions throw the errors of the system. */
 import { constants, fstatSync, openSync, readFileSync, readSync, statSync, writeFileSync } from 'node:fs';
 import { ReadStream } from 'node:tty';
-import { tryOr } from '@das/kernel';
+import { tryOr, parseProcessStat } from '@das/kernel';
 import { type ProcessIo, getIgnoredSignals } from '../process-io.js';
 import { closeInput } from './ask-terminal.js';
 
@@ -12,11 +12,8 @@ export function findForegroundSession({ terminal, env }: ProcessIo): string | un
   if (!terminal || isDetached) return undefined;
   const output = fstatSync(1);
   if (output.isFIFO() || output.isSocket()) return undefined;
-  // See proc_pid_stat(5). Node.js lacks tcgetpgrp.
-  const status = readFileSync('/proc/self/stat', 'latin1');
-  const [_state, _parent, group, session, _device, foregroundGroup] = status
-    .slice(status.lastIndexOf(')') + 2)
-    .split(' ');
+  // Node.js lacks tcgetpgrp.
+  const { group, session, foregroundGroup } = parseProcessStat(readFileSync('/proc/self/stat', 'latin1'));
   return group === foregroundGroup ? session : undefined;
 }
 

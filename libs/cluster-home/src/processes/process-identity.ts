@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import type { Clock } from '@das/kernel';
+import { type Clock, parseProcessStat } from '@das/kernel';
 
 /** Identifies a process, even if a later process gets the same process ID. */
 export interface ProcessIdentity {
@@ -10,17 +10,13 @@ export interface ProcessIdentity {
   readonly started: string;
 }
 
-const startTimeField = 22;
-
 /** Returns the identity of a running process. Returns undefined if it does not exist or is a zombie. */
 export async function identify(pid: number): Promise<ProcessIdentity | undefined> {
   if (!Number.isInteger(pid) || pid <= 0 || !exists(pid)) return undefined;
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
   if (stat === undefined) return process.platform === 'linux' ? undefined : { pid, started: '' };
-  // The second field is the program's name in brackets. The name can contain spaces and brackets, so the text is divided after the last
-  // bracket.
-  const [state, ...rest] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return state === 'Z' ? undefined : { pid, started: rest[startTimeField - 4] ?? '' };
+  const { state, startTime } = parseProcessStat(stat);
+  return state === 'Z' ? undefined : { pid, started: startTime };
 }
 
 /** Returns true if this process is still running. */

@@ -1,13 +1,11 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import process from 'node:process';
-import { tryOr } from '@das/kernel';
+import { tryOr, parseProcessStat } from '@das/kernel';
 import type { WorkspaceManifest } from '../core/manifest.js';
 import type { CallerAttributes, ProcessAttributes } from '../core/process-attributes.js';
 import { parseProcessLimits } from '../core/process-limits.js';
 
 const namespaces = ['cgroup', 'ipc', 'mnt', 'net', 'pid', 'time', 'user', 'uts'];
-/** The numbers of fields in proc_pid_stat(5). */
-const statFields = { state: 3, nice: 19, priority: 40, policy: 41 } as const;
 
 const readOwn = (name: string): string => tryOr(() => readFileSync(`/proc/self/${name}`, 'utf8').trim(), '');
 const findField = (status: string, name: string): string => new RegExp(`^${name}:\t(.*)`, 'm').exec(status)?.[1] ?? '';
@@ -25,14 +23,11 @@ export function readProcessSettings(
 }
 
 function readAttributes(status: string): ProcessAttributes {
-  const stat = readOwn('stat');
-  // The name of the program precedes the state, and can contain spaces and brackets.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const getNumber = (name: keyof typeof statFields): number => Number(fields[statFields[name] - statFields.state]);
+  const { nice, policy, priority } = parseProcessStat(readOwn('stat'));
   const groups = (process.getgroups?.() ?? []).sort((one, other) => one - other);
   return {
-    nice: getNumber('nice'),
-    policy: [getNumber('policy'), getNumber('priority')],
+    nice: Number(nice),
+    policy: [Number(policy), Number(priority)],
     cpus: findField(status, 'Cpus_allowed_list').split(',').flatMap(expandRange),
     groups: [...new Set([process.getegid?.() ?? 0, ...groups])],
     fixed: readFixed(status),

@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSyn
 import { hostname } from 'node:os';
 import { basename, join, relative } from 'node:path';
 import process from 'node:process';
+import { parseProcessStat } from '@das/kernel';
 import { encodeExactly } from '@das/bundles';
 import { createFileSync } from '@das/atomic-fs';
 import { createId } from '@das/platform/basics';
@@ -25,9 +26,7 @@ export interface Stage {
 /** Returns a text that differs for all processes that ever have this ID. Returns undefined if none runs. */
 function identifyProcess(pid: string): string | undefined {
   try {
-    const status = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const [state, ...fields] = status.slice(status.lastIndexOf(')') + 2).split(' ');
-    const startedAt = fields[18];
+    const { state, startTime: startedAt } = parseProcessStat(readFileSync(`/proc/${pid}/stat`, 'utf8'));
     return state === 'Z'
       ? undefined
       : toDigest(`${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')}${startedAt}`);
