@@ -58,7 +58,7 @@ it('draws each bar from one event', () => {
     formatShares: (nodeStatistics) => listShares({ nodeStatistics }, true),
   });
   for (const m2 of [1, 2])
-    view.showEvent({ ...progress, committed: m2, shares: createNodeStatistics({ m2 }) } as JobEvent);
+    view.showEvent({ ...(progress as JobEvent), committed: m2, shares: createNodeStatistics({ m2 }) } as JobEvent);
   expect(shown.bars).toEqual([1, 2].map((n) => expect.stringContaining(`${n}/3 items (m2 ${n})`)));
 });
 

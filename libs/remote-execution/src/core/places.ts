@@ -16,6 +16,8 @@ export interface Place {
   readonly usr: Inode;
   /** The working directory of the job. */
   readonly folder: Inode;
+  /** The mount namespace, and its mounts below that folder. Version 0.1.0 does not record them. */
+  readonly mounts?: { readonly namespace: string; readonly inFolder: readonly string[] } | undefined;
 }
 
 /** The place of a node. */
@@ -30,6 +32,21 @@ export type Sharing = { readonly shares: 'machine' | 'files' } | { readonly refu
 
 const otherSystem = { refusal: 'it sees other system files than you, as in a container' };
 const otherFolder = { refusal: 'it sees another folder at the path in which you have submitted the job' };
+const otherMounts = { refusal: 'it was started with other mounts in your folder, as in a sandbox' };
+
+/** Returns the device, the root and the path of each mount below a folder. The format of `table` is in proc_pid_mountinfo(5). */
+export function listMountsBelow(folder: string, table: string): string[] {
+  const start = `${folder}/`.replaceAll(/[ \t\n\\]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`);
+  const mounts = table.split('\n').map((line) => line.split(' ').slice(2, 5));
+  return mounts.flatMap((fields) => (fields[2]?.startsWith(start) === true ? fields.join(' ') : [])).sort();
+}
+
+/** Within one namespace, a difference only means that the person has mounted something since the submission. */
+const hasOtherMounts = ({ mounts: one }: Place, { mounts: other }: Place): boolean =>
+  one !== undefined &&
+  other !== undefined &&
+  one.namespace !== other.namespace &&
+  one.inFolder.join() !== other.inFolder.join();
 
 /** Returns whether two processes have run on one machine with one root folder, also in different boots. */
 export const isSameMachine = (one: Place, other: Place): boolean =>
@@ -42,7 +59,8 @@ export function comparePlaces(submitter: Place, node: NodePlace): Sharing {
     submitter[name].inode === node[name].inode && (!isSameBoot || submitter[name].device === node[name].device);
   if (isSameBoot || submitter.host === node.host) {
     if (!isSame('root') || !isSame('usr')) return otherSystem;
-    return isSame('folder') ? { shares: 'machine' } : otherFolder;
+    if (!isSame('folder')) return otherFolder;
+    return isSameBoot && hasOtherMounts(submitter, node) ? otherMounts : { shares: 'machine' };
   }
   if (node.isContainer) return otherSystem;
   if (!node.isNetworkFolder)

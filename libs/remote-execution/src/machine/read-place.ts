@@ -1,9 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import process from 'node:process';
 import { tryOr } from '@das/kernel';
-import type { Inode, NodePlace, Place } from '../core/places.js';
+import { type Inode, type NodePlace, type Place, listMountsBelow } from '../core/places.js';
 import type { User } from '../core/remote/accounts.js';
 
 /** The types of statfs(2) for file systems that several hosts mount. */
@@ -43,6 +43,10 @@ export async function readPlace(folder: string): Promise<Place> {
     root: await readInode('/'),
     usr: await readInode('/usr'),
     folder: await readInode(folder),
+    mounts: {
+      namespace: tryOr(() => readlinkSync('/proc/self/ns/mnt'), ''),
+      inFolder: listMountsBelow(folder, readText('/proc/self/mountinfo')),
+    },
   };
 }
 

@@ -10,4 +10,6 @@ it('a removed installation is a reason to restart only the cluster that was star
   await recordInheritance(home, [join(home, 'removed')]);
   expect(findRestartReason(home, process.pid)).toBe('its installation was removed');
   expect(findRestartReason(home, process.pid + 1)).toBeUndefined();
+  jest.spyOn(process, 'getuid').mockReturnValueOnce(-1);
+  expect(findRestartReason(home, process.pid)).toBeUndefined();
 });
