@@ -28,7 +28,7 @@ const privateKey =
 const secretValue = /^(export )?[A-Z\d_]+_(KEY|PASS|PAT|DSN)=["']?[^\s"'$]|<(password|passphrase)>[^<$]/m;
 /** The settings of tools travel without an option, and have many languages. So a weak sign counts, even in a comment. */
 const secretInSetting =
-  /(pass(word|wd|phrase)?|secret|token|auth(orization)?|cookie|bearer|_pat|_sas|(_|user)pwd?|(api|access|account|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S|^(--)?(pass|cookie) |bearer |create (\w+ ){0,3}secret|:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
+  /(pass(word|wd|phrase)?|secret|token|auth(orization)?|cookie|bearer|_pat|_sas|(_|user)pwd?|(api|access|account|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S|^(--)?(pass|cookie) |bearer |(password|secret|token)\w*(\s*=\s*\S| to ')|\bsig=|create (\w+ ){0,3}secret|:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
 /** Matches the start of a value that is empty, a reference, an object or a version; the special tokens of language models; the options of clang-tidy. */
 const harmless =
   /[=:](?=[ \t]*(["']?(\$[{(\w]|[~^]?\d+\.\d+\.)|null\b|true\b|false\b|""|''|\{))|(bos|eos|unk|pad|sep|cls|mask)_token|\bkey(?=:\s+['"]?[a-z]+(-[a-z\d]+)+\.[A-Z][A-Za-z]+['"]?,?\s+value:)/g;

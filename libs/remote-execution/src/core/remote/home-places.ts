@@ -21,16 +21,16 @@ export const softwarePlaces =
 export const settingPlaces =
   parsePlaces(`.git{config,ignore,ignore_global,attributes} .curlrc .wgetrc .popt .jq .inputrc .terminfo
   .vimrc .editorconfig .sqliterc .parallel .Rprofile .R/Makevars .condarc .python-version .tool-versions .npmrc .gemrc
-  .cargo/config{,.toml} .octaverc .gnuplot .ffmpeg .latexmkrc .fonts.conf .keras/keras.json .julia/{config,environments}
+  .cargo/config{,.toml} .octaverc .gnuplot .ffmpeg .latexmkrc .fonts.conf .keras/keras.json .julia/{config,dev,environments}
   .gdal .clang-{tidy,format} .conan2/{profiles,settings.yml,global.conf} .magick .ExifTool_config .duckdbrc .mlrrc .ripgreprc .pandoc
   .shellcheckrc .pylintrc .flake8 .mypy.ini .prettierrc .rustfmt.toml .perltidyrc .tidyrc .povray .embossrc .rootrc .astropy/config
   .config/{ruff,black,mypy,yamllint,shellcheckrc,rustfmt,latexmk,octave/octaverc}
   .config/{git,pip,uv,go,ccache,fontconfig,matplotlib,ImageMagick,snakemake,user-dirs.dirs} .local/share/pandoc`);
 
-/** Downloaded models, other data and packages that people edit. No change is discarded, and no host keeps them. */
+/** Downloaded models and other data. Scripts also keep their results there, so no change is discarded. */
 export const downloadPlaces =
   parsePlaces(`.cache/{torch,whisper,clip,ms-playwright} .cache/huggingface/{hub,transformers} .keras/models
-  .julia/dev .local/share/{proj,cartopy} .cache/typst/packages .EasyOCR/model .u2net nltk_data scikit_learn_data
+  .local/share/{proj,cartopy} .cache/typst/packages .EasyOCR/model .u2net nltk_data scikit_learn_data
   .texlive202{2,3,4,5,6,7}`);
 
 /** The caches of fonts, compilers and packages. Their programs rebuild them, so a remote worker discards their changes. */

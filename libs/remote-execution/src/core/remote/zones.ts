@@ -62,6 +62,8 @@ const cacheInSoftware =
   /^\/var\/cache\/fontconfig|\/node_modules\/\.(cache|vite|vite-temp|vitest)(\/|$)|\/\.(package-cache(-mutate)?|global-cache|lock)$/;
 /** Hugging Face notes there which files a model lacks, also when it downloads nothing. */
 const cacheInDownloads = /\/huggingface\/hub\/[^/]+\/\.no_exist(\/|$)/;
+/** People edit these packages, so no host may keep them as software. The weak signs of a secret would match most of their code. */
+const sourceInSettings = /\/\.julia\/dev\/[^/]+\/(src|ext)\//;
 
 /** Returns the folder of the operating system that contains a path. */
 export const findSystemFolder = (path: string): string | undefined =>
@@ -87,7 +89,8 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   const zone = allowed ?? usual;
   if (zone === 'cache' && (find('logs') ?? path) !== path && !find('included')) return { zone, isAbsent: true };
   const isOfTool = find('listed') !== undefined || (allowed === 'state' && traits.bytes <= searchedBytesMax);
-  const use = zone === 'software' ? zone : isOfTool && !find('cache') ? 'setting' : 'data';
+  const use =
+    zone === 'software' ? zone : isOfTool && !find('cache') && !sourceInSettings.test(path) ? 'setting' : 'data';
   const isSecret = (): boolean => traits.isLinkedCredential || isCredential(path, traits, use);
   const place = find('credential') ?? (traits.kind === 'file' && isSecret() ? path : undefined);
   if (place !== undefined && !contains(place, find('included') ?? '/'))
