@@ -35,6 +35,8 @@ describe('the commands', () => {
     ['retry', 'retry last'],
     ['wc ::: a', 'run wc ::: a'],
     ['rm ::: a', 'run rm ::: a'],
+    ['uv run x.py ::: a', 'run uv run x.py ::: a'],
+    ['kill j-7', 'cancel j-7'],
     ['gzip -k', 'run gzip -k'],
     ['rnu wc ::: a', 'run wc ::: a'],
     ['job.py --range 0:3', 'run job.py --range 0:3'],

@@ -53,17 +53,29 @@ export class HintingCommand extends Command {
     if (code === 'commander.missingArgument') return word === 'id' && takesJob(path) ? `das ${path} last` : undefined;
     if (code !== 'commander.unknownCommand' && code !== 'commander.unknownOption') return undefined;
     if (this.parent !== null) return ['run', 'retry'].includes(path) ? findSynonym(flagSynonyms, word) : undefined;
-    const isJob = this.line.some((one) => one === 'run' || /^:::|\{.{0,2}\}/.test(one)) || /[./]/.test(word);
-    if (isJob) return formatRunLine(this.line, isSimilar(word, 'run') && word.length > 2 ? word : 'run');
-    if (code === 'commander.unknownOption') return undefined;
+    return code === 'commander.unknownCommand' ? this.#suggestCommand(word) : this.#moveFlags();
+  }
+
+  #moveFlags(): string | undefined {
+    return isJobLine(this.line) ? formatRunLine(this.line, 'run') : undefined;
+  }
+
+  #suggestCommand(word: string): string {
+    const isTypo = word.length > 2 && isSimilar(word, 'run');
+    if (isJobLine(this.line) || /[./]/.test(word)) return formatRunLine(this.line, isTypo ? word : undefined);
+    const synonym = findSynonym(commandSynonyms, word)?.replace('last', () =>
+      formatShellWords([this.args[1] ?? 'last']),
+    );
     const similar = suggestCommands(this, word).map((one) => `das ${one}`);
-    return findSynonym(commandSynonyms, word) ?? (similar.join(' or ') || formatRunLine(this.line, 'run'));
+    return synonym ?? (similar.join(' or ') || formatRunLine(this.line));
   }
 }
 
+const isJobLine = (line: readonly string[]): boolean => line.some((word) => /^run$|^:::|\{.{0,2}\}/.test(word));
+
 /** Returns the line with `run` as its first word. `typed` is the spelling with which the line may have that word already. */
-function formatRunLine(line: readonly string[], typed: string): string {
-  const typedAt = line.indexOf(typed);
+function formatRunLine(line: readonly string[], typed?: string): string {
+  const typedAt = typed === undefined ? -1 : line.indexOf(typed);
   const words = line.filter((_, at) => at !== typedAt);
   return `das run ${formatShellWords(words.slice(0, wordsShownMax))}${words.length > wordsShownMax ? ' …' : ''}`;
 }

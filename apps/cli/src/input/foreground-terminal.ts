@@ -34,13 +34,15 @@ export const printLegibly = (text: string): void => writeFileSync('/dev/tty', `$
 /** Linux buffers 4 KiB of input, and further keys wait behind them. */
 const discardedBytesMax = 1024 * 1024;
 
-/** Discards all that the person has typed so far. Node.js lacks tcflush. */
-export function discardKeys(): void {
+/** Discards all that the person has typed so far, and returns whether there was anything. Node.js lacks tcflush. */
+export function discardKeys(): boolean {
   const descriptor = openSync('/dev/tty', constants.O_RDWR | constants.O_NONBLOCK);
   // Only the raw mode releases an unfinished line.
   const input = new ReadStream(descriptor).setRawMode(true);
   const keys = Buffer.alloc(4_096);
-  for (let bytes = 0, last = 1; last > 0 && bytes < discardedBytesMax; bytes += last)
+  let bytes = 0;
+  for (let last = 1; last > 0 && bytes < discardedBytesMax; bytes += last)
     last = tryOr(() => readSync(descriptor, keys), 0);
   closeInput(input.setRawMode(false), descriptor);
+  return bytes > 0;
 }

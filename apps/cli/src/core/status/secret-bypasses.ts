@@ -20,7 +20,7 @@ export function adviseOnSecrets(secrets: readonly NeededPath[]): string {
   const settings = [...new Set(secrets.flatMap(listVariables))].map((name) => `${name}=/dev/null`);
   const bypass =
     settings.length > 0
-      ? `If the items need nothing from it, begin your command line with:\n  ${settings.join(' ')}\n  `
+      ? `If the items need nothing from it, repeat your original command line, with this before it:\n  ${settings.join(' ')}\n  `
       : 'If the items need no secret, let their program read a copy without it. ';
   return `${bypass}To give these credentials to other machines instead`;
 }

@@ -68,7 +68,7 @@ describe('the flags of das run', () => {
     ['run rm ::: a --dry-run', '--dry-run must come before'],
     ['run rm_{} --dry-run', '--dry-run must come before'],
     ['run f.py ::: a -o x', '-o must come before'],
-    ...['-o x', '-ox', '-f', '-j4', '-j 4', '--jobs=4', '--tag', '--joblog x'].flatMap((flag) => [
+    ...['-o x', '-ox', '-f', '-j4', '-P 4', '-k', '--jobs=4', '--tag', '--joblog x'].flatMap((flag) => [
       [`run rm ::: a ${flag}`, 'must come before'],
       [`run rm_{} ${flag} ::: a`, 'must come before'],
     ]),

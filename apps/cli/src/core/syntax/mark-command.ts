@@ -107,11 +107,11 @@ function mark({ rest, ...read }: Reading, vocabulary: Vocabulary): Reading {
 const isOwnLongFlag = (word: string, { flags }: Vocabulary): boolean =>
   word.startsWith('--') && (flags.has(toFlag(word)) || findGnuOption(word) === findGnuOption('--dry-run'));
 
-/** GNU parallel uses nearly every letter, so only `-j` counts among its short options. */
+/** GNU parallel uses nearly every letter, so only its most common short options count. */
 function isCommonFlag(word: string, { flags }: Vocabulary): boolean {
   const flag = toFlag(word);
   if (flags.has(flag)) return word === flag || flags.get(flag) !== 'none';
-  return word.startsWith('--') ? findGnuOption(flag) !== undefined : /^-j[\d%+-]*$/.test(word);
+  return word.startsWith('--') ? findGnuOption(flag) !== undefined : /^-([jP][\d%+-]*|k)$/.test(word);
 }
 
 /** Returns the error for a flag of `das run` after a command or after `:::`. */

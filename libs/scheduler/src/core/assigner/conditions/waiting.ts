@@ -216,7 +216,7 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'storage')
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
   if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'question')
-    return { code: 'files', text: 'Its items need a private path, and das run asks for your permission.' };
+    return { code: 'files', text: 'The other machines have paused for a question about a private path.' };
   const text = `No node fits: ${refusal?.reason.message ?? explainNoneSuitable(state, job)}.`.slice(0, 300);
   return { code: 'placement', text, ...(verdict?.since !== undefined && { until: epochMs + verdict.until! - now }) };
 }
