@@ -2,6 +2,7 @@
 import type { JobEvent, Shares } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { FieldFlag } from './core/cli-errors.js';
+import { formatNote } from './core/format-note.js';
 import { formatBar, formatLogLines, formatProgress, toJobProgress } from './core/progress.js';
 import { formatErrorAsJson, formatErrorAsText } from './errors.js';
 import type { ProcessIo } from './process-io.js';
@@ -9,7 +10,7 @@ import type { ProcessIo } from './process-io.js';
 /** Minimum interval between two progress lines (ms). */
 const lineEveryMs = 2_000;
 
-type Streams = Pick<ProcessIo, 'out' | 'err' | 'terminal' | 'showStatus'>;
+type Streams = Pick<ProcessIo, 'out' | 'err' | 'terminal' | 'getColumns' | 'showStatus'>;
 
 /** How a command presents itself. Results go to standard output, and everything else to standard error. */
 export interface Form {
@@ -72,7 +73,7 @@ const createHumanForm = (io: Streams): PlainForm => ({
   print: (_, text) => io.out(`${text}\n`),
   printEither: ({ text }) => text(),
   report: (_, ...lines) => lines.forEach((line) => io.err(line)),
-  note: (message) => io.err(`note: ${message}`),
+  note: (message) => io.err(formatNote(message, io.getColumns?.())),
   warn: (message) => io.err(`warning: ${message}`),
   say: (line) => io.err(line),
   reportError: (thrown, own) => formatErrorAsText(thrown, own).forEach((line) => io.err(line)),
@@ -125,7 +126,7 @@ function openHumanProgress(io: Streams, { clock, bar, output, formatShares }: Pr
   return {
     showEvent(event) {
       if (event.event === 'log') io.err(formatLogLines(event));
-      if (event.event === 'note') io.err(`note: ${event.message}`);
+      if (event.event === 'note') io.err(formatNote(event.message, io.getColumns?.()));
       if (event.event !== 'progress' || !showsProgress) return;
       if (hasBar) io.showStatus?.(formatBar(toJobProgress(event), event.shares && formatShares?.(event.shares)), bar);
       else showLine(formatProgress(toJobProgress(event)));

@@ -34,6 +34,8 @@ export interface ProcessIo {
   readonly streamed?: boolean;
   /** True if standard error is a terminal, so that a progress bar can be shown. */
   readonly terminal: boolean;
+  /** Returns the width of that terminal. It is 0 or undefined if it is unknown. */
+  readonly getColumns?: () => number | undefined;
   /** True if standard output is a terminal. */
   readonly isOutputTerminal?: boolean;
   /** The terminal, if both standard input and standard output are connected to one. */
@@ -225,6 +227,7 @@ export function createProcessIo(variables: ProcessIo['env']): ProcessIo {
     stdin: process.stdin,
     ...describeStdin(),
     terminal: process.stderr.isTTY,
+    getColumns: () => process.stderr.columns,
     screen: process.stdin.isTTY && process.stdout.isTTY ? { input: process.stdin, output: process.stdout } : undefined,
     ...createOutput(),
     outliveLogin: async () => (await import('./outlive-login.js')).outliveLogin(env, new SystemClock()),

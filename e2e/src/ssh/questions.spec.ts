@@ -18,7 +18,7 @@ const tmux = (words: string) => site.laptop.run(`LANG=C.UTF-8 tmux -S ~/socket $
 const readScreen = () => tmux('capture-pane -p -J -S -');
 const waitFor = (pattern: RegExp) =>
   until(`the terminal shows ${pattern}`, async () => pattern.test(await readScreen()), 180_000);
-const waitForQuestion = (place: string) => waitFor(new RegExp(String.raw`\n  ${place}\n(.*\n){4}${prompt}$`));
+const waitForQuestion = (place: string) => waitFor(new RegExp(String.raw`\n  ${place}\n(.*\n){4,6}${prompt}$`));
 const waitForHost = () => until('an item waits on lab1', async () => held.list(site.getServer('lab1')).length > 0);
 
 async function type(line: string): Promise<void> {
@@ -74,6 +74,7 @@ it('earlier keys are no answer, and earlier output cannot hide the question', as
   await tmux('send-keys a Enter a');
   await site.laptop.run('touch project/go');
   await waitForQuestion('~/.toolrc');
+  expect(await readScreen()).toContain('was discarded');
   const styled = await tmux('capture-pane -p -e');
   const before = styled.slice(0, styled.indexOf('needs to read'));
   expect(before.lastIndexOf('[0m')).toBeGreaterThanOrEqual(before.lastIndexOf('[8m'));

@@ -7,7 +7,7 @@ it('only a whole word agrees', () => {
 
 it('a question says how far "always" reaches, and where it is saved', () => {
   expect(formatAccessQuestion({ node: 'm2', place: '~/.rc' })).toMatch(
-    /file:\n {2}~\/\.rc\n[^]*always \(saved in ~\/\.config\/das\/include/,
+    /file:\n {2}~\/\.rc\n[^]*always, for all jobs \(saved in ~\/\.config\/das\/include/,
   );
   expect(formatAccessQuestion({ node: 'm2', place: '~/db', project: '~/p' })).toMatch(
     /folder[^]*always, for jobs in ~\/p /,

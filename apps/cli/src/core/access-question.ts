@@ -13,9 +13,9 @@ export function formatAccessQuestion({ node, place, project }: AccessQuestion): 
   return [
     `${node} needs to read a private ${isFolder ? 'folder, with its subfolders' : 'file'}:`,
     `  ${place}`,
-    'All machines of the job could read it, but not change it.',
+    'All machines of the job could read it, with any unrecognized secret in it.',
     '  y  yes, for this job',
-    `  a  always${isFolder ? `, for jobs in ${toOneLine(project)}` : ''} (saved in ~/${includeFile})`,
+    `  a  always${isFolder ? `, for jobs in ${toOneLine(project)}` : ', for all jobs'} (saved in ~/${includeFile})`,
     `  n  no (also after ${answerWaitMs / 1_000} s)`,
   ].join('\n');
 }

@@ -1,5 +1,5 @@
 import { place } from '../testing/manifests.js';
-import { type NodePlace, comparePlaces } from './places.js';
+import { type NodePlace, comparePlaces, listMountsBelow } from './places.js';
 
 const renumbered = {
   root: { device: '8', inode: '2' },
@@ -28,3 +28,18 @@ it.each<[string, Partial<NodePlace>, RegExp]>([
   const node = { ...place, isContainer: false, isNetworkFolder: false, ...changes };
   expect(JSON.stringify(comparePlaces(place, node))).toMatch(expected);
 });
+
+const see = (namespace: string, path: string) => ({
+  ...place,
+  isContainer: false,
+  isNetworkFolder: false,
+  mounts: { namespace, inFolder: listMountsBelow('/my data', `36 35 0:52 / ${path} rw - tmpfs tmpfs rw\n`) },
+});
+
+it.each([
+  ['other', String.raw`/my\040data/results`, 'refusal'],
+  ['other', String.raw`/my\040data2`, 'shares'],
+  ['own', String.raw`/my\040data/results`, 'shares'],
+])('a node in the %s namespace with a mount at %s has the outcome %s', (namespace, path, outcome) =>
+  expect(comparePlaces(see('own', '/sys'), see(namespace, path))).toHaveProperty(outcome),
+);

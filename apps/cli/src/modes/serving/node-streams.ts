@@ -143,7 +143,7 @@ export function formatTrustNote(nodes: readonly string[], workFolders: readonly 
   const folders = outermost.map((path) => toOneLine(shortenPath(path, home)));
   return [
     `this job trusts ${formatMachines(nodes)}; an intruder there could run code as you`,
-    "  readable: the job's files, public files, your software, settings, variables",
+    '  readable: job and public files, your software, variables, common settings',
     `  writable: files in ${folders.length > 0 ? formatList(folders, foldersShownMax) : 'temporary folders'}`,
   ].join('\n');
 }
