@@ -21,7 +21,7 @@ export function createInspectionFault(error: unknown, venv: string | undefined):
   return { fault: { line: 1, column: 1, text: '', message } };
 }
 
-/** A node reads some of its files only when a script needs them. @throws Fault if they are gone, as after `nvm uninstall`. */
+/** A node reads some of its files only when a script needs them. @throws Fault if they were removed, as after `nvm uninstall`. */
 function checkInstallation(): void {
   const missing = [locateFile('package.json'), process.execPath].find((path) => !existsSync(path));
   if (missing === undefined) return;

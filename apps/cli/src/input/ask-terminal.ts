@@ -21,7 +21,7 @@ export function closeInput(input: ReadStream, descriptor: number): void {
 /** Settles when the latest question of this process has ended. */
 let lastTurn: Promise<unknown> = Promise.resolve();
 
-/** Runs `ask` after all earlier questions, so that none reads the answer to another one. Output waits meanwhile. */
+/** Runs `ask` after all earlier questions, so that none reads the answer to another one. Output waits until it ends. */
 export function takeTurn<T>(io: ProcessIo, ask: () => Promise<T>): Promise<T> {
   const turn = lastTurn.then(() => {
     const resume = io.holdOutput?.();

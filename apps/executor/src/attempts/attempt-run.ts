@@ -218,7 +218,7 @@ export class AttemptRun {
     return this.#stack.early.request(graceMs);
   }
 
-  /** Makes a remote attempt give up soon if its file service is gone. */
+  /** Makes a remote attempt give up soon if its file service has exited. */
   limitWait(): void {
     this.#remotePart?.limitWait();
   }

@@ -18,7 +18,7 @@ import type { RunRequest, Runner } from './runner.js';
 import type { JobEnvironment } from '../environments/environment.js';
 import type { AttemptContext } from './attempt-context.js';
 
-/** Time for which a partial line waits for its end (ms). A pipe can cut any line, and its pieces would mix with those of other workers. */
+/** Time for which a partial line waits for its end (ms). A pipe can cut any line, and its pieces would mix with the lines of other workers. */
 const partialLineMs = 200;
 
 interface LogContext extends Pick<AttemptContext, 'node' | 'clock' | 'logs'> {
@@ -117,7 +117,7 @@ class AttemptLogs {
     if (this.context.hasPartialLines && rest !== '') this.#schedulePartialLine(stream, rest);
   }
 
-  /** Text that moves the cursor cannot wait. The bars of other workers would meanwhile appear in the wrong row. */
+  /** Text that moves the cursor cannot wait. The bars of other workers would appear in the wrong row. */
   #schedulePartialLine(stream: LogStream, text: string): void {
     if (text.includes('\r') || text.includes('\u001B[A')) this.#addPartialLine(stream);
     else this.#timers[stream] ??= this.context.clock.callAfter(partialLineMs, () => this.#addPartialLine(stream));

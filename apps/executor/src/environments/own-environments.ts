@@ -30,7 +30,7 @@ export interface OwnSettings extends Pick<
   readonly otherHost?: Env | undefined;
 }
 
-/** What each worker inherits from this node. */
+/** The attributes that each worker inherits from this node. */
 export const nodeSettings = readProcessSettings();
 
 /** Returns the variables of a worker. A command has no interpreter. */

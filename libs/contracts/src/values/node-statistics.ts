@@ -71,7 +71,7 @@ export const compareShares = (one: MachineShare, other: MachineShare): number =>
 
 const sumItems = (shares: readonly MachineShare[]): number => shares.reduce((sum, { items }) => sum + items, 0);
 
-/** Turns the shares of nodes into those of the submitter's machine and at most `max` others. A host appears even if it has never connected. */
+/** Returns the shares of the submitter's machine and of at most `max` others. A host appears even if it has never connected. */
 export function summarizeShares(job: SharedJob, ofNodes: readonly MachineShare[], max: number): Shares {
   const ownNodes = listSubmitterNodes(job);
   const hosts = listWantedHosts(job.options).map((name) => ({ name: name as NodeId, items: 0 }));

@@ -75,7 +75,7 @@ export type ExecutorEffect =
   | { readonly kind: 'stop'; readonly attempt: Attempt }
   /** Start no further item, interrupt the running ones after `graceMs`, and commit the finished ones. */
   | { readonly kind: 'finishEarly'; readonly attempt: Attempt; readonly graceMs: number }
-  /** The end of the job waits for the attempt, so the attempt must not wait long for a submitter that is gone. */
+  /** The end of the job waits for the attempt, so the attempt must not wait long for a submitter that has exited. */
   | { readonly kind: 'limitWait'; readonly attempt: Attempt }
   /** If the attempt has had no effect, stop its worker, and then return it to the leader. */
   | { readonly kind: 'takeBack'; readonly attempt: Attempt }

@@ -11,7 +11,7 @@ export interface CallerAttributes {
   readonly ignoredSignals?: readonly number[] | undefined;
 }
 
-/** What a process inherits besides its folder, variables, umask and limits. */
+/** The attributes that a process inherits besides its folder, variables, umask and limits. */
 export interface ProcessAttributes extends CallerAttributes {
   readonly nice: number;
   readonly policy: NonNullable<ProcessScheduling['policy']>;

@@ -47,7 +47,7 @@ function readFixed(status: string): ProcessAttributes['fixed'] {
     no_new_privs: joinFields('NoNewPrivs'),
     capabilities: joinFields('CapEff', 'CapBnd'),
     'seccomp filters': joinFields('Seccomp', 'Seccomp_filters'),
-    // AppArmor has profiles that confine nothing, such as that of an editor with a terminal.
+    // AppArmor has profiles that confine nothing, for example for an editor with a terminal.
     'security label': readOwn('attr/current').replace(/^.*\(unconfined\)$/, 'unconfined'),
     ...Object.fromEntries(namespaces.map((name) => [`${name} namespace`, readNamespace(name)])),
   };

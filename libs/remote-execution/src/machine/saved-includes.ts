@@ -48,7 +48,7 @@ export function readSavedAnswers(home: string, project: string): Record<AllowedP
   };
 }
 
-/** Opens a file for all later jobs, or a folder for those of the project. @throws file system errors. */
+/** Opens a file for all later jobs, or a folder for the jobs of the project. @throws file system errors. */
 export function saveAnswer(home: string, { role, path }: AllowedPlace, project: string): void {
   const file = join(home, includeFile);
   const answer: Line = role === 'allowedFile' ? { file: path } : { folder: path, project };

@@ -19,7 +19,7 @@ export type AccessAnswer = 'job' | 'always' | 'no' | 'withdrawn';
 /** The person who has submitted a job, as the process of its file service reaches them. */
 export interface Submitter {
   readonly showHint: (needed: NeededPath) => void;
-  /** Omitted if nobody can answer. It must resolve in a limited time. */
+  /** Omitted without a terminal. It must resolve in a limited time. */
   readonly ask?: ((question: AccessQuestion) => Promise<AccessAnswer>) | undefined;
 }
 

@@ -38,7 +38,7 @@ export interface FileServiceOptions {
   /** The tokens that this machine knows. No variable with one of them reaches a node. */
   readonly tokens: readonly string[];
   readonly note: (message: string) => void;
-  /** Omitted if nobody reads the notes of this process. */
+  /** Omitted if no person reads the notes of this process. */
   readonly submitter?: Submitter | undefined;
   readonly onEvent?: ((event: FileServiceEvent) => void) | undefined;
   /** Is needed for hosts that use their own programs. `areFiles`: the items come from `--files`. */

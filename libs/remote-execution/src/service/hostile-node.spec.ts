@@ -122,6 +122,13 @@ it.each([
   expect((await home.read(path)) === text ? await getZone(path) : 'private').toBe(zone);
 });
 
+it('is announced with the real folders that it can change', async () => {
+  addItems(home.at('Documents/taxes.txt'));
+  await open();
+  await home.stat('p');
+  expect(home.events).toMatchObject([{ workFolders: [home.at('p'), home.at('Documents')] }]);
+});
+
 it('gets no file of the programs that no list knows', async () => {
   const files = Object.values(unlistedFiles).flat();
   expect(Object.keys(unlistedFiles).length).toBe(30);

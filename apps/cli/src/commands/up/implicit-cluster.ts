@@ -100,7 +100,7 @@ async function useCluster(context: Context, use: Use): Promise<void> {
   await ensureCluster(context, home, use.isExported);
   // The first start creates the home.
   if (!hasEntered) await enterAsClient(context, clients);
-  if (use.mayRestart) await restartIfUnfit(context, use);
+  if (use.mayRestart) await restartIfUnsuitable(context, use);
   if ('forClient' in context.options) await enterProgram(use);
 }
 
@@ -120,7 +120,7 @@ async function enterProgram({ home, clients }: Use): Promise<void> {
 }
 
 /** Restarts an unused cluster that cannot run items as this command would. In any other cluster, the node reports the difference. */
-async function restartIfUnfit(context: Context, { home, clients, isExported }: Use): Promise<void> {
+async function restartIfUnsuitable(context: Context, { home, clients, isExported }: Use): Promise<void> {
   const pid = (await findSupervisor(home))?.pid;
   const reason = pid === undefined ? undefined : findRestartReason(home, pid);
   if (pid === undefined || reason === undefined) return;

@@ -5,7 +5,7 @@ import { tryOr } from '@das/kernel';
 import { locateProgram } from '@das/kernel/installation';
 import { type Inheritance, listUnmetAttributes, readProcessSettings } from '@das/remote-execution';
 
-/** What a cluster has from the command that has started it. /proc hides a part of this from a client with other groups. */
+/** The attributes that a cluster has from the command that has started it. /proc hides a part of this from a client with other groups. */
 interface StartRecord extends Inheritance {
   readonly pid: number;
   readonly uid: number | undefined;

@@ -68,7 +68,7 @@ async function readAnswer(
     printLegibly(formatAccessQuestion(question));
     await sleep(clock, readingMs, signal);
     if (findSession() === undefined) return undefined;
-    if (discardKeys()) printLegibly('What you have typed so far was discarded. Your shell will not get it.');
+    if (discardKeys()) printLegibly('Your earlier input was discarded. Your shell will not get it.');
     return await askOnTerminal(accessPrompt, true, signal);
   } finally {
     unlock();

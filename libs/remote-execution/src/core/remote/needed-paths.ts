@@ -6,7 +6,7 @@ import type { Role } from './zones.js';
 /** A line of the file `includes`: a refused access, with the node that has tried it. */
 export interface NeededPath extends Include {
   readonly node: string;
-  /** The file service has told the person at once. */
+  /** The file service has shown the hint at once. */
   readonly isReported?: boolean;
   /** The person has allowed the place, so this line cancels the earlier ones about it. */
   readonly isAllowed?: true;
@@ -21,7 +21,7 @@ export interface AllowedPlace {
 /** A longer name could push the beginning of a question out of sight. */
 const shownCharsMax = 200;
 
-/** Returns whether a terminal shows each character of a name, so that the person can tell it from other names. */
+/** Returns whether a terminal shows each character of a name, so that the person can distinguish it from other names. */
 export const isLegible = (name: string): boolean =>
   name.length <= shownCharsMax && !/[\p{C}\p{Default_Ignorable_Code_Point}]|(?! )\p{Z}/u.test(name);
 
@@ -30,6 +30,6 @@ function replaces(later: NeededPath, { path, isWritten, risk }: NeededPath): boo
   return later.path === path ? later.isAllowed === true : later.risk !== 'credential' && contains(later.path, path);
 }
 
-/** Returns the lines that still need a hint. An answer replaces the earlier reads of its place, and a folder those of its files. */
+/** Returns the lines that still need a hint. An answer replaces the earlier reads of its place, and a folder replaces its files. */
 export const selectUnresolved = (lines: readonly NeededPath[]): NeededPath[] =>
   lines.filter((line, at) => !line.isAllowed && !lines.slice(at + 1).some((later) => replaces(later, line)));

@@ -13,7 +13,7 @@ from . import internals
 
 
 def share_log_files() -> list[str]:
-    """Runs in the caller. Returns the files that its handlers have begun anew, and makes these handlers append."""
+    """Runs in the caller. Returns the files that its handlers have truncated, and makes these handlers append."""
     # Windows does not have this module.
     import fcntl
 

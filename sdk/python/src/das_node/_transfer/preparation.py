@@ -1,4 +1,4 @@
-"""What a worker needs before its first import, as in `multiprocessing.spawn.prepare`. Both sides use this module.
+"""The state of a worker before its first import, as in `multiprocessing.spawn.prepare`. Both sides use this module.
 
 The node has already given the worker of a workspace job its flags, folder, variables and `sys.path`.
 """

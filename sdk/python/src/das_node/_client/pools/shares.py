@@ -11,7 +11,7 @@ OWN_MACHINE = 'this machine'
 
 
 class Shares:
-    """The calls of a pool or a cluster. Those of a pool also count for `whole`. All threads may use it."""
+    """The calls of a pool or a cluster. A pool also adds its calls to `whole`. All threads may use it."""
 
     def __init__(self, whole: Shares | None = None) -> None:
         self._whole = whole
