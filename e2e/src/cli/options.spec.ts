@@ -196,6 +196,7 @@ const others = [
   // These need a host, so the tests in ssh/ have them.
   '--sshlogin',
   '--sshloginfile',
+  '--host-programs',
 ];
 
 it('has a case for every option of das run', () => {

@@ -4,11 +4,13 @@ import { machineForTests } from '../pages/machine.js';
 
 needs('tmux');
 
-const openTerminal = machineForTests('das up --nodes 1 --detach');
+// Each shell has its own mount namespace, so the cluster of another shell would cause a note.
+const openTerminal = machineForTests('true');
 
 it('results, standard error, the bar and Ctrl-C do not garble each other in a terminal', async () => {
   const command = String.raw`echo out{}; echo err{} >&2; [ {} = a ] || printf open; [ {} != c ] || sleep 600`;
   const { stdout } = await openTerminal().shell(`export LANG=C.UTF-8 SHELL=/bin/bash; t() { tmux -S socket "$@"; }
+das up --nodes 1 --detach >&2
 show() { until t capture-pane -p | grep -q "$1"; do t has-session || exit; sleep 0.1; done; }
 echo "das run '${command}' ::: a b c; echo exit \\$?; sleep 600" > line
 t new-session -d -x 120 -y 30 "trap : INT; . ./line"
