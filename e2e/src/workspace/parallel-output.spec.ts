@@ -8,8 +8,8 @@ const { run, compare } = prepareComparison();
 const showLog = 'cut -f 1,5- log; rm log';
 
 const lines = String.raw`
-RUN -v --tagstring '{#}:{.}\t' 'echo {}; echo e >&2' ::: a.b "it's" 2> >(grep -v '^job ' > errors); wait $!
-RUN -t --tag echo ::: a b 2>&1 > out | grep -v '^job '
+RUN -v --tagstring '{#}:{.}\t' 'echo {}; echo e >&2' ::: a.b "it's" 2> >(grep -v -e '^job ' -e 'mnt namespace' > errors); wait $!
+RUN -t --tag echo ::: a b 2>&1 > out | grep -v -e '^job ' -e 'mnt namespace'
 RUN --tag -v ::: 'echo a' true
 RUN -j 3 --tagstring {%} 'touch {%}; until [ -e 1 -a -e 2 -a -e 3 ]; do sleep 0.02; done; echo {%}' ::: a b c | sort
 RUN --tag -n 2 seq ::: 1 200000 3 | cksum
