@@ -59,7 +59,7 @@ describe('the command line accepts the commands and options of', () => {
     const hint = '(`|<code>|command: |(run|with|see|until|and) )\\Kdas( [a-z][a-z-]*)+';
     const paths = ['apps', 'libs', 'sdk', 'infra', 'examples', 'docker-compose.yml', ':!*.md', ':!*.spec.ts'];
     const found = execFileSync('git', ['grep', '-IhoP', hint, '--', ...paths], { cwd: repository, encoding: 'utf8' });
-    const prose = /^das (as|cannot|renew|systemd|alloc cannot)\b/;
+    const prose = /^das (as|cannot|is|renew|systemd|alloc cannot)\b/;
     const errors = await checkTexts([...new Set(found.split('\n'))].filter((text) => !prose.test(text)));
     expect(errors.filter((error) => error.includes('unknown command'))).toEqual([]);
   });
