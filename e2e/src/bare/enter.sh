@@ -22,7 +22,8 @@ mount --bind "$work/clone" "$root$clone"
 mkdir -p "$clone/node_modules/.cache"
 mount --bind -o ro "$clone/node_modules" "$root$clone/node_modules"
 mount -t tmpfs tmpfs "$root$clone/node_modules/.cache"
-mount --bind "$work/mirror" "$root/srv"
+mkdir -p "$root/run/mirror"
+mount --bind "$work/mirror" "$root/run/mirror"
 mount --rbind /dev "$root/dev"
 mount -t tmpfs tmpfs "$root/dev/shm"
 mount -t proc proc "$root/proc"
@@ -36,7 +37,7 @@ ip link set lo up
 env -i PATH=$PATH node -e '
 const env = { HOME: "/home/ada", PATH: "/usr/local/bin:/usr/bin", LANG: "C.UTF-8", npm_config_update_notifier: "false" };
 env.DAS_CONDA_MIRROR = env.DAS_DEBIAN_MIRROR = "http://127.0.0.1";
-const forward = (client) => stream.pipeline(client, net.connect("/srv/socket"), client, () => undefined);
+const forward = (client) => stream.pipeline(client, net.connect("/run/mirror/socket"), client, () => undefined);
 net.createServer(forward).listen(80, "127.0.0.1", () =>
   child_process.spawn("sh", ["-ec", process.argv[1]], { uid: 1600, gid: 1600, env, stdio: "inherit" })
     .on("exit", (code) => process.exit(code ?? 1)));
