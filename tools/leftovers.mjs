@@ -35,8 +35,8 @@ function describe(pid, boot) {
 }
 
 /** Matches the command line of a server, a node or a worker of this project. */
-const projectCommand =
-  /^das: |(?:^|\/)(?:nats-server|postgres)(?:\s|:|$)|apps\/[a-z-]+\/dist\/|\/dist\/(?:das|node)\.js/;
+export const projectCommand =
+  /^das: |(?:^|\/)(?:nats-server|postgres|pg_basebackup|patroni|etcd)(?:\s|:|$)|apps\/[a-z-]+\/dist\/|\/dist\/(?:das|node)\.js/;
 
 /**
  * Returns the processes that remain after a run. They have the ID of the run in their environment.

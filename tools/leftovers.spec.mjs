@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { it } from 'node:test';
-import { findLeftovers } from './leftovers.mjs';
+import { findLeftovers, projectCommand } from './leftovers.mjs';
 import { needs } from './test/needs.mjs';
 
 it('findLeftovers returns a remaining process of a run until it exits', needs('linux'), async () => {
@@ -31,4 +31,9 @@ it('findLeftovers ignores the processes of other runs', needs('linux'), async ()
     child.kill('SIGKILL');
     await once(child, 'exit');
   }
+});
+
+it('the programs of a server machine count, although they have a cleared environment', () => {
+  const commands = ['/usr/bin/python3 -s /usr/bin/patroni patroni.yml', '/usr/bin/etcd --name a', 'pg_basebackup -X'];
+  for (const command of commands) assert.match(command, projectCommand);
 });

@@ -1,4 +1,5 @@
 // The temporary folder, the environment and the processes of one run, and the check that the tests leave nothing behind.
+import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { chmodSync, closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,6 +26,13 @@ function kill(pid, signal) {
   } catch {
     // The process has just exited.
   }
+}
+
+/** An interrupted test cannot unmount its disks, and a mount point cannot be deleted. */
+function unmountBelow(folder) {
+  const { stdout } = spawnSync('findmnt', ['--list', '--noheadings', '--output', 'TARGET'], { encoding: 'utf8' });
+  const paths = (stdout ?? '').split('\n').filter((path) => path.startsWith(`${folder}/`));
+  for (const path of paths.reverse()) spawnSync('umount', ['--lazy', path]);
 }
 
 /** Further certificates triple the CPU time of each start of Node.js, and the tests talk only to their own servers. */
@@ -113,6 +121,7 @@ export class Scratch {
       for (const { pid } of found) kill(pid, 'SIGKILL');
       await pause(exitMs);
     }
+    unmountBelow(this.folder);
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
     this.stalls?.remove();
     for (const signal of interrupts) process.off(signal, this.#interrupt);
