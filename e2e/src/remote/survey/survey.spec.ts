@@ -19,6 +19,7 @@ const cheapTitles = [
   'pytest',
   'SQLite, a database for each item',
   'SQLite, one shared database',
+  'SQLite, queries on a database outside the project',
 ];
 const programs = [...toolPrograms, ...languagePrograms, ...applicationPrograms].filter(
   ({ title }) => table !== undefined || cheapTitles.includes(title),

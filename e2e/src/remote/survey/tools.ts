@@ -49,6 +49,13 @@ export const toolPrograms: Program[] = [
     expected: 'home',
   },
   {
+    title: 'SQLite, queries on a database outside the project',
+    needs: ['sqlite'],
+    setup: 'sqlite3 ~/all.db "create table t (n); insert into t values (7)"',
+    command: 'sqlite3 -json ~/all.db "select n as {} from t"',
+    prints: /^\[{"a":7}\]\n\[{"b":7}\]\n$/,
+  },
+  {
     title: 'curl',
     needs: ['curl'],
     settings: '~/.curlrc',

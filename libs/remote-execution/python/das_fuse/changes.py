@@ -8,6 +8,7 @@ import stat
 
 from .log import describe_folder
 from .losses import check_discarded, check_new
+from .node import is_writable_zone
 from .outcomes import Refusal
 from .tree import list_ancestors
 
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
 def list_writes(log: Log, software: JsonObject) -> JsonObject:
     """Returns the `PartWrites`. Raises Refusal if the log cannot express the changes. `software`: the `SoftwareUse`
     of the shared mount, or empty."""
+    check_writers(log)
     names = {os.path.join(folder.path, name): folder.children.get(name) for folder, name in log.names if folder.names}
     new = {path: node for path, node in sorted(names.items()) if node and not log.is_real(node)}
     changed = [node for node in log.changed if node.zone == 'work' and node.names > 0]
@@ -54,6 +56,13 @@ def wrap(change: JsonObject, node: Node | None = None) -> JsonObject:
     ranges = node.content.list_ranges()
     data = {'dataBytes': sum(end - start for start, end in ranges)}
     return {'change': {**change, **data}, 'content': {'file': node.content.file or '', 'ranges': ranges}}
+
+
+def check_writers(log: Log) -> None:
+    """The kernel can hold the changes of a mapping until it is closed. So an open file could hide a forbidden write."""
+    for node in log.changed:
+        if node.writers > 0 and not is_writable_zone(node.zone):
+            raise Refusal('unsupported', node.path, 'leaves a file open for writing')
 
 
 def check_node(node: Node) -> None:

@@ -59,7 +59,7 @@ class Overlay:
             raise Refusal('unsupported', detail='opens too many files for RLIMIT_NOFILE of that machine')
         access = flags & os.O_ACCMODE
         is_writer = access != os.O_RDONLY
-        if is_writer:
+        if is_writer and not self._may_only_read(node, access):
             self._check_zone(node.path, node.zone)
         # The kernel sends no request to read an empty file.
         if node.entry.get('kind') == 'other' or (node.is_private and node.content.size == 0):
@@ -80,6 +80,10 @@ class Overlay:
         node.handles += 1
         node.writers += is_writer
         return is_writer
+
+    def _may_only_read(self, node: Node, access: int) -> bool:
+        """Returns whether a refusal waits for the first change. SQLite opens a database for writing even for a query."""
+        return access == os.O_RDWR and node.zone in ('readable', 'private') and not self.has_ended
 
     def close(self, node: Node, is_writer: bool) -> None:
         self._handles -= node.zone != 'software'

@@ -44,6 +44,10 @@ class SoftwareOverlay(Overlay):
         if node.zone != 'cache':
             raise Refusal('shared', node.path)
 
+    def _may_only_read(self, node: Node, access: int) -> bool:
+        # No part would notice a mapping that stays open.
+        return False
+
     def _check_zone(self, path: str, zone: str) -> None:
         if zone in ('work', 'state'):
             raise Refusal('unsupported', path, 'changes a file within a folder of software')

@@ -43,7 +43,7 @@ async function endPart(): Promise<unknown[]> {
 beforeAll(async () => {
   needs('fuse', 'python');
   bench = new MountBench();
-  for (const name of ['../notes/diary', '../.ssh/id', '../tools/lib']) write(name, 'text');
+  for (const name of ['../notes/diary', '../.ssh/id', '../tools/lib', '../data/table']) write(name, 'text');
   write('../notes/empty', '');
   write('../notes/locked', 'text', 0o000);
   write('../tools/fixed', 'text', 0o444);
@@ -64,6 +64,9 @@ describe('the zones of a mount', () => {
     ['ls ../notes', 'read', '../notes'],
     ['echo x > ../data/new', 'write', '../data/new'],
     ['echo x > ../notes/new', 'write', '../notes/new'],
+    ['cat <> ../notes/diary', 'read', '../notes/diary'],
+    ['echo x | cat 1<> ../notes/diary', 'write', '../notes/diary'],
+    ['echo x | cat 1<> ../data/table', 'write', '../data/table'],
     ['echo x >> ../tools/lib', 'write', '../tools/lib'],
     ['chmod +x ../tools/lib', 'write', '../tools/lib'],
     ['rm ../tools/lib', 'write', '../tools/lib'],
@@ -79,6 +82,28 @@ describe('the zones of a mount', () => {
 
   it('shows the attributes of private files, and the content of software', async () => {
     expect(await run('stat -c %s ../notes/diary; cat ../tools/lib')).toBe('4\ntext');
+  });
+
+  it('permits a file that it may not change to be opened for both directions, and read', async () => {
+    expect(await run('cat <> ../data/table')).toBe('text');
+    expect(await endPart()).toEqual([]);
+  });
+
+  it.each([
+    ['truncates', 'os.ftruncate(f, 0)'],
+    ['extends', 'os.posix_fallocate(f, 0, 9)'],
+    ['changes a mapping of', 'mmap.mmap(f, 0)[0] = 0'],
+  ])('refuses a program that %s such a file', async (_, code) => {
+    const own = await bench.startShell();
+    await own.run(`python3 -ISc 'import mmap, os; f = os.open("../data/table", os.O_RDWR); ${code}'`);
+    expect(takeRefusals()).toContainEqual(['write', '../data/table']);
+  });
+
+  it('refuses a part that leaves such a file open, because a mapping could hide a change', async () => {
+    await run('exec 4<> ../data/table');
+    await shell.mount.endPart();
+    await run('exec 4>&-');
+    expect(takeRefusals()).toEqual([['unsupported', '../data/table', 'leaves a file open for writing']]);
   });
 
   it('keeps cache files for later parts, and returns none', async () => {
