@@ -121,7 +121,8 @@ function formatIncludes(includes: readonly NeededPath[], loss: string, step: str
   const event = `${loss}, because an item ${first.access}, which is private${more}`;
   const secrets = includes.some(({ risk }) => risk === 'hidden') ? ' (which also shares any secret there)' : '';
   const aim = first.risk === 'credential' ? adviseOnSecrets(includes) : `To permit that${secrets}`;
-  const caution = includes.some(({ isWritten }) => isWritten) ? ' Items must not write the same file there.' : '';
+  const hasWrite = includes.some(({ isWritten }) => isWritten);
+  const caution = hasWrite ? ' A host can write there if each item has its own files.' : '';
   const paths = `${flags.length > 1 ? 'each' : 'the'} path${flags.join().includes("'") ? ' without quotes' : ''}`;
   const saving = first.risk === 'credential' ? '' : `list ${paths} in ~/${includeFile}, or `;
   return `${event}.${caution} ${aim}, ${saving}${step} ${flags.join(' ')}`;
