@@ -20,6 +20,8 @@ const secretName =
   /^(\.?(\w+[_-])?tokens?|\.?(git-)?credentials.*|\.(\w*[_-])?[zR]?history|krb5cc_.*|x509up_.*)$|\.(tfstate(\.backup)?|kdbx|p12|pfx|keytab)$/;
 const codeName = /\.([cm]?[jt]sx?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$/;
 const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|config|properties|tfvars|xml)$/;
+/** Conda and Conan save variables in such files, which a shell reads. */
+const shellName = /\.(ba|c|z|fi)?sh$/;
 const packageFolder =
   /^\/(usr(?!\/(src|local\/etc))|nix)\/|\/((site|dist)-packages|node_modules|pkgs|pkg\/mod|registry|R|texmf-dist)\//;
 /** A header without a body occurs in source code. */
@@ -28,7 +30,10 @@ const privateKey =
 const secretValue = /^(export )?[A-Z\d_]+_(KEY|PASS|PAT|DSN)=["']?[^\s"'$]|<(password|passphrase)>[^<$]/m;
 /** The settings of tools travel without an option, and have many languages. So a weak sign counts, even in a comment. */
 const secretInSetting =
-  /(pass(word|wd|phrase)?|secret|token|auth(orization)?|cookie|bearer|_pat|_sas|(_|user)pwd?|(api|access|account|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S|^(--)?(pass|cookie) |bearer |(password|secret|token)\w*(\s*=\s*\S| to ')|\bsig=|create (\w+ ){0,3}secret|:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
+  /(pass(word|wd|phrase)?|secret|token|cred(ential)?s|_cred(ential)?|auth(orization)?|cookie|bearer|_pat|_sas|(_|user)pwd?|(api|access|account|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S|^(--)?(pass|cookie) |bearer |(password|secret|token)\w*(\s*=\s*\S| to ')|\bsig=|create (\w+ ){0,3}secret|:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
+/** The weak signs would match most source code. So there, a secret is a long text under a telling name, or in a URL. */
+const secretInSource =
+  /(pass(word|wd|phrase)|secret|token|cred(ential)?s|(api|access)_?key)"?\s*(=>?|,)\s*"[^\s"$]{8,}"|bearer [\w.-]{8}|:\/\/[^/\s:@$]+:[^/\s@$]+@/i;
 /** Matches the start of a value that is empty, a reference, an object or a version; the special tokens of language models; the options of clang-tidy. */
 const harmless =
   /[=:](?=[ \t]*(["']?(\$[{(\w]|[~^]?\d+\.\d+\.)|null\b|true\b|false\b|""|''|\{))|(bos|eos|unk|pad|sep|cls|mask)_token|\bkey(?=:\s+['"]?[a-z]+(-[a-z\d]+)+\.[A-Z][A-Za-z]+['"]?,?\s+value:)/g;
@@ -42,11 +47,14 @@ export interface TestedFile {
   readonly readHead: (() => string) | undefined;
 }
 
+/** `source`: the person's own code among the settings of a tool. */
+export type FileUse = 'software' | 'setting' | 'source' | 'data';
+
 /** Returns whether a file contains a private key or a secret of `das`. Outside installed packages, secret names and settings count too. */
 export function isCredential(
   path: string,
   { bytes, readHead, tokens = [] }: TestedFile,
-  use: 'software' | 'setting' | 'data' = 'data',
+  use: FileUse = 'data',
 ): boolean {
   const isSoftware = use === 'software';
   const name = getName(path);
@@ -63,9 +71,13 @@ export function isCredential(
     (bytes > searchedBytesMax || secretInSetting.test(head.replace(harmless, '\n')))
   )
     return true;
+  if (use === 'source' && secretInSource.test(head)) return true;
+  const isSetting = isSoftware ? isSettingOfSoftware(name, head) : settingName.test(name);
   // People keep their own scripts among the installed ones.
-  const isSearched =
-    path.includes('/.local/bin/') || (settingName.test(name) && !(isSoftware && head.startsWith('#!')));
+  const isSearched = path.includes('/.local/bin/') || isSetting;
   if (isPackage || !isSearched) return false;
   return secretValue.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n'));
 }
+
+const isSettingOfSoftware = (name: string, head: string): boolean =>
+  (settingName.test(name) || shellName.test(name)) && !head.startsWith('#!');

@@ -1,7 +1,7 @@
 /* Decides what a remote node may do with each path of the submitter (ADR 122). All paths are absolute, and their folders are no links. */
 import type { FileEntry, PathFacts, Zone } from '@das/contracts';
 import { contains, getParent, listAncestors } from '../path-names.js';
-import { type TestedFile, isCredential, searchedBytesMax } from './credentials.js';
+import { type FileUse, type TestedFile, isCredential, searchedBytesMax } from './credentials.js';
 import { sharedInHome } from './home-places.js';
 import { isImportable } from './python-modules.js';
 
@@ -62,7 +62,7 @@ const cacheInSoftware =
   /^\/var\/cache\/fontconfig|\/node_modules\/\.(cache|vite|vite-temp|vitest)(\/|$)|\/\.(package-cache(-mutate)?|global-cache|lock)$/;
 /** Hugging Face notes there which files a model lacks, also when it downloads nothing. */
 const cacheInDownloads = /\/huggingface\/hub\/[^/]+\/\.no_exist(\/|$)/;
-/** People edit these packages, so no host may keep them as software. The weak signs of a secret would match most of their code. */
+/** People edit these packages, so no host may keep them as software. */
 const sourceInSettings = /\/\.julia\/dev\/[^/]+\/(src|ext)\//;
 
 /** Returns the folder of the operating system that contains a path. */
@@ -89,8 +89,7 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   const zone = allowed ?? usual;
   if (zone === 'cache' && (find('logs') ?? path) !== path && !find('included')) return { zone, isAbsent: true };
   const isOfTool = find('listed') !== undefined || (allowed === 'state' && traits.bytes <= searchedBytesMax);
-  const use =
-    zone === 'software' ? zone : isOfTool && !find('cache') && !sourceInSettings.test(path) ? 'setting' : 'data';
+  const use = zone === 'software' ? zone : findUse(path, isOfTool && !find('cache'));
   const isSecret = (): boolean => traits.isLinkedCredential || isCredential(path, traits, use);
   const place = find('credential') ?? (traits.kind === 'file' && isSecret() ? path : undefined);
   if (place !== undefined && !contains(place, find('included') ?? '/'))
@@ -98,6 +97,11 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
   const isBytecode = `${path}/`.includes('/__pycache__/') && (zone !== 'private' || traits.kind === undefined);
   if (find('work')?.includes('/__pycache__')) return { zone };
   return { zone: isBytecode || (zone === 'software' && cacheInSoftware.test(path)) ? 'cache' : zone };
+}
+
+function findUse(path: string, isAmongSettings: boolean): FileUse {
+  if (!isAmongSettings) return 'data';
+  return sourceInSettings.test(path) ? 'source' : 'setting';
 }
 
 /** Returns whether a place exists, and no mode below it bars the way to a path. */
