@@ -35,7 +35,8 @@ const enterMachine = (root: string, { network, home, bootId }: MachineOptions): 
   ...['bwrap', '--dev-bind', '/', '/', '--dev', '/dev', '--bind', '/dev/shm', '/dev/shm'],
   ...['nvidia0', 'nvidia1', 'nvidiactl', 'nvidia-uvm'].flatMap((name) => ['--dev-bind', '/dev/null', `/dev/${name}`]),
   ...['--ro-bind', repository, join(root, 'clone'), '--ro-bind', process.execPath, join(root, 'bin/node')],
-  ...(home === undefined ? [] : ['--tmpfs', '/home', '--bind', join(root, 'home'), home]),
+  // Each shell gets a new tmpfs. If it were writable, the node of another shell would refuse the jobs.
+  ...(home === undefined ? [] : ['--tmpfs', '/home', '--bind', join(root, 'home'), home, '--remount-ro', '/home']),
   ...(bootId === undefined ? [] : ['--ro-bind', bootId, '/proc/sys/kernel/random/boot_id']),
   ...(isRoot ? ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups'] : []),
 ];

@@ -26,7 +26,7 @@ export class InstalledPackage {
 
   constructor(readonly home: string) {
     this.folder = join(home, '.local/lib/node_modules/das-node');
-    const hideClone = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs empty "$0" && exec "$@"', repository];
+    const hideClone = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs -o ro empty "$0" && exec "$@"', repository];
     const account = ['setpriv', `--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups'];
     const variables = [`HOME=${home}`, `PATH=${home}/.local/bin:${process.env['PATH']}`];
     this.asUser = [...hideClone, ...account, 'env', '-u', 'DAS_NODE_PROGRAM', '-u', 'NODE_OPTIONS', ...variables];

@@ -1,6 +1,6 @@
 // @tier release
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { findSupervisor } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
@@ -142,6 +142,17 @@ describe('a cluster that cannot give an attribute', () => {
   ])('%s if its installation was removed after das %s', async (_, command, ended) => {
     await run(`das down; ${install('old')}; old/das ${command}; rm -r old`);
     expect(await run('das run job.mjs --range 0:1')).toMatchObject(ended);
+  });
+
+  it('loses no file in a mount that only its node has', async () => {
+    needs('bubblewrap');
+    await run('das down; mkdir project; echo precious > project/input');
+    await run('bwrap --dev-bind / / --tmpfs /var/tmp das up --detach');
+    const moved = await run(`cd project; das run 'mv {} /var/tmp/${basename(folder)}' ::: input`);
+    const found = await run(
+      `das down >&2; cat project/input /var/tmp/${basename(folder)}; rm -f /var/tmp/${basename(folder)}`,
+    );
+    expect({ notes: moved.stderr, content: found.stdout }).toMatchObject({ content: 'precious\n' });
   });
 
   describe('such as a group', () => {

@@ -1,5 +1,5 @@
 import { place } from '../testing/manifests.js';
-import { type NodePlace, comparePlaces, listMountsBelow } from './places.js';
+import { type NodePlace, comparePlaces, listMountsOfJob } from './places.js';
 
 const renumbered = {
   root: { device: '8', inode: '2' },
@@ -29,17 +29,25 @@ it.each<[string, Partial<NodePlace>, RegExp]>([
   expect(JSON.stringify(comparePlaces(place, node))).toMatch(expected);
 });
 
-const see = (namespace: string, path: string) => ({
+const see = (namespace: string, mount: string) => ({
   ...place,
   isContainer: false,
   isNetworkFolder: false,
-  mounts: { namespace, inFolder: listMountsBelow('/my data', `36 35 0:52 / ${path} rw - tmpfs tmpfs rw\n`) },
+  mounts: { namespace, digest: listMountsOfJob('/tmp/my data', `36 35 0:52 / ${mount} - tmpfs tmpfs rw\n`).join() },
 });
 
 it.each([
-  ['other', String.raw`/my\040data/results`, 'refusal'],
-  ['other', String.raw`/my\040data2`, 'shares'],
-  ['own', String.raw`/my\040data/results`, 'shares'],
-])('a node in the %s namespace with a mount at %s has the outcome %s', (namespace, path, outcome) =>
-  expect(comparePlaces(see('own', '/sys'), see(namespace, path))).toHaveProperty(outcome),
-);
+  ['other', String.raw`/tmp/my\040data/results rw`, 'refusal'],
+  ['other', String.raw`/tmp/my\040data/settings ro`, 'refusal'],
+  ['other', '/home/ada/results rw,relatime', 'refusal'],
+  ['other', '/tmp rw', 'refusal'],
+  ['other', '/run/media/ada/disk rw', 'refusal'],
+  ['other', String.raw`/tmp/my\040data2 rw`, 'shares'],
+  ['other', '/run/user/1000 rw', 'shares'],
+  ['other', '/snap/core/1 ro', 'shares'],
+  ['own', String.raw`/tmp/my\040data/results rw`, 'shares'],
+])('a node in the %s namespace with the mount %s has the outcome %s', (namespace, mount, outcome) => {
+  const plain = see('own', '/sys rw');
+  expect(comparePlaces(plain, see(namespace, mount))).toHaveProperty(outcome);
+  expect(comparePlaces(see(namespace, mount), plain)).toHaveProperty(outcome);
+});

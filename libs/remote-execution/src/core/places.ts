@@ -16,8 +16,8 @@ export interface Place {
   readonly usr: Inode;
   /** The working directory of the job. */
   readonly folder: Inode;
-  /** The mount namespace, and its mounts below that folder. Version 0.1.0 does not record them. */
-  readonly mounts?: { readonly namespace: string; readonly inFolder: readonly string[] } | undefined;
+  /** The mount namespace, and a digest of {@link listMountsOfJob}. Version 0.1.0 does not record them. */
+  readonly mounts?: { readonly namespace: string; readonly digest: string } | undefined;
 }
 
 /** The place of a node. */
@@ -32,21 +32,28 @@ export type Sharing = { readonly shares: 'machine' | 'files' } | { readonly refu
 
 const otherSystem = { refusal: 'it sees other system files than you, as in a container' };
 const otherFolder = { refusal: 'it sees another folder at the path in which you have submitted the job' };
-const otherMounts = { refusal: 'it was started with other mounts in your folder, as in a sandbox' };
+const otherMounts = { refusal: 'it was started with other mounts than yours, as in a sandbox' };
 
-/** Returns the device, the root and the path of each mount below a folder. The format of `table` is in proc_pid_mountinfo(5). */
-export function listMountsBelow(folder: string, table: string): string[] {
+/** The mounts at these paths come and go with sessions and programs. Desktops mount removable disks in /run/media. */
+const transientMount = /^\/(proc|sys|dev|run(?!\/media\/))(\/|$)|^(\/var)?\/tmp\//;
+
+/**
+ * Returns the device, the root and the path of each mount that is below the folder of a job, or that could receive its files.
+ * The format of `table` is in proc_pid_mountinfo(5).
+ */
+export function listMountsOfJob(folder: string, table: string): string[] {
   const start = `${folder}/`.replaceAll(/[ \t\n\\]/g, (char) => `\\${char.charCodeAt(0).toString(8).padStart(3, '0')}`);
-  const mounts = table.split('\n').map((line) => line.split(' ').slice(2, 5));
-  return mounts.flatMap((fields) => (fields[2]?.startsWith(start) === true ? fields.join(' ') : [])).sort();
+  const mounts = table.split('\n').flatMap((line) => {
+    const [device, root, path = '', options = ''] = line.split(' ').slice(2);
+    const canReceiveFiles = options.startsWith('rw') && !transientMount.test(path);
+    return canReceiveFiles || path.startsWith(start) ? `${device} ${root} ${path}` : [];
+  });
+  return mounts.sort();
 }
 
 /** Within one namespace, a difference only means that the person has mounted something since the submission. */
 const hasOtherMounts = ({ mounts: one }: Place, { mounts: other }: Place): boolean =>
-  one !== undefined &&
-  other !== undefined &&
-  one.namespace !== other.namespace &&
-  one.inFolder.join() !== other.inFolder.join();
+  one !== undefined && other !== undefined && one.namespace !== other.namespace && one.digest !== other.digest;
 
 /** Returns whether two processes have run on one machine with one root folder, also in different boots. */
 export const isSameMachine = (one: Place, other: Place): boolean =>

@@ -1,9 +1,10 @@
+import { hash } from 'node:crypto';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import process from 'node:process';
 import { tryOr } from '@das/kernel';
-import { type Inode, type NodePlace, type Place, listMountsBelow } from '../core/places.js';
+import { type Inode, type NodePlace, type Place, listMountsOfJob } from '../core/places.js';
 import type { User } from '../core/remote/accounts.js';
 
 /** The types of statfs(2) for file systems that several hosts mount. */
@@ -45,7 +46,7 @@ export async function readPlace(folder: string): Promise<Place> {
     folder: await readInode(folder),
     mounts: {
       namespace: tryOr(() => readlinkSync('/proc/self/ns/mnt'), ''),
-      inFolder: listMountsBelow(folder, readText('/proc/self/mountinfo')),
+      digest: hash('sha256', listMountsOfJob(folder, readText('/proc/self/mountinfo')).join('\n')),
     },
   };
 }

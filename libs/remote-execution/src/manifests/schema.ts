@@ -64,7 +64,7 @@ export const manifestSchema = jobNoteSchema.extend({
     root: inode,
     usr: inode,
     folder: inode,
-    mounts: z.object({ namespace: z.string(), inFolder: z.array(z.string()) }).optional(),
+    mounts: z.object({ namespace: z.string(), digest: z.string() }).optional(),
   }),
   interpreter: path.optional(),
   interpreterFlags: z.array(z.string()).optional(),
