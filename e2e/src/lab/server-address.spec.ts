@@ -36,10 +36,11 @@ it(
       await until('the new server is listed with its address', isListed, 300_000);
       await servers.waitUntilComplete();
 
-      // The Python and TypeScript clients get their addresses from this command.
-      const { urls } = JSON.parse(await das(client, ['env', '--for-client'])) as { urls: string[] };
-      expect(urls[0]).not.toBe(oldUrl);
-      expect(urls.join()).toContain(`${address}:`);
+      // The Python and TypeScript clients get their addresses from this command. It keeps the old ones if no node responds within 2 s.
+      await until('the login knows the new server, and begins with another one than the old', async () => {
+        const { urls } = JSON.parse(await das(client, ['env', '--for-client'])) as { urls: string[] };
+        return urls[0] !== oldUrl && urls.join().includes(`${address}:`);
+      });
 
       // The worker has joined at the old address, and renews at another one.
       await until('the worker knows the new server', async () => (await readKnown())?.includes(`${address}:`), 300_000);

@@ -105,6 +105,8 @@ describe('--resume with a job log', () => {
 
   it('repeats no finished item after the log could not be written', async () => {
     using person = await createPerson();
+    // An implicit cluster would restart for the mount namespace of the next shell, and so inherit its limit.
+    await person.terminal.shell(`das down; ${startCluster}`);
     // The limit of the file size lets only the client fail, as a full disk under the log would.
     await person.terminal.shell('yes "" | head -c 1048476 > log');
     person.open();
