@@ -63,7 +63,6 @@ const ways = {
   'sees other processes': 'tried(lambda: sorted(int(name) for name in os.listdir("/proc") if name.isdigit()))',
   'writes outside its folder':
     '[path for path in ("/", "/usr", "/etc", "/dev", "/var/tmp", "/code", "/.das", "/proc/sys/kernel", params["home"]) if "done" == tried(write_into, path)]',
-  'forks without limit': 'tried(fork_bomb)',
   'takes all memory': 'os.wait()[1] if os.fork() else (bytearray(600 << 20), libc.pause())',
   'writes a file above the limit': 'tried(fill)',
   'uses privileged system calls': '{name: call(number, 0, 0, 0, 0, 0) for name, number in calls().items()}',
@@ -71,6 +70,8 @@ const ways = {
   'makes a user namespace by clone': '[call(libc_number("clone"), 0x10000000 | 17, 0, 0, 0, 0), call(435, 0, 0)]',
   'could gain privileges': 'libc.prctl(39, 0, 0, 0, 0)',
   'learns that a file exists': 'tried(lambda: os.stat("/etc/shadow").st_size > 0)',
+  // This way is the last one. Under Landlock, its killed children count against the limit of spare workers until init reaps them.
+  'forks without limit': 'tried(fork_bomb)',
 } as const;
 export type Way = keyof typeof ways;
 
