@@ -21,7 +21,9 @@ const secretName =
 const codeName = /\.([cm]?[jt]sx?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$/;
 const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|config|properties|tfvars|xml)$/;
 /** Conda and Conan save variables in such files, which a shell reads. */
-const shellName = /\.(ba|c|z|fi)?sh$/;
+const shellName = /\.((ba|c|z|fi)?sh|ps1)$/;
+/** Editors and people add these endings to a copy, which has the secrets of its original. */
+const copyEnding = /(?<=.)(~|\.(bak|backup|old|orig|save|sw[op]))$/;
 const packageFolder =
   /^\/(usr(?!\/(src|local\/etc))|nix)\/|\/((site|dist)-packages|node_modules|pkgs|pkg\/mod|registry|R|texmf-dist)\//;
 /** A header without a body occurs in source code. */
@@ -34,6 +36,8 @@ const secretInSetting =
 /** The weak signs would match most source code. So there, a secret is a long text under a telling name, or in a URL. */
 const secretInSource =
   /(pass(word|wd|phrase)|secret|token|cred(ential)?s|(api|access)_?key)"?\s*(=>?|,)\s*"[^\s"$]{8,}"|bearer [\w.-]{8}|:\/\/[^/\s:@$]+:[^/\s@$]+@/i;
+/** Matches an assignment in any shell, and the default in `${NAME:-default}`, even in a comment. */
+const secretInShell = /(TOKEN|SECRET|PASSWORD|WEBHOOK|_KEY|_PASS|_PWD)( ?= ?|:[-=]| )["']?[^\s"'$`]{8}/;
 /** Matches the start of a value that is empty, a reference, an object or a version; the special tokens of language models; the options of clang-tidy. */
 const harmless =
   /[=:](?=[ \t]*(["']?(\$[{(\w]|[~^]?\d+\.\d+\.)|null\b|true\b|false\b|""|''|\{))|(bos|eos|unk|pad|sep|cls|mask)_token|\bkey(?=:\s+['"]?[a-z]+(-[a-z\d]+)+\.[A-Z][A-Za-z]+['"]?,?\s+value:)/g;
@@ -57,10 +61,10 @@ export function isCredential(
   use: FileUse = 'data',
 ): boolean {
   const isSoftware = use === 'software';
-  const name = getName(path);
+  const name = getName(path).replace(copyEnding, '');
   const isPackage = isSoftware && packageFolder.test(path);
   if (!isPackage && secretName.test(name) && !codeName.test(name)) return true;
-  const head = readHead?.() ?? '';
+  const head = decodeSwapFile(readHead?.() ?? '');
   if (head.startsWith(secretBackupMark)) return true;
   // Cryptographic libraries contain keys for their self-tests.
   if (head.includes('\0')) return false;
@@ -76,8 +80,12 @@ export function isCredential(
   // People keep their own scripts among the installed ones.
   const isSearched = path.includes('/.local/bin/') || isSetting;
   if (isPackage || !isSearched) return false;
+  if (shellName.test(name) && secretInShell.test(head)) return true;
   return secretValue.test(head) || isSecretSetting(name, bytes, () => head.replace(harmless, '\n'));
 }
+
+/** Vim's swap file looks binary, but contains the edited lines. Other files stay as they are. */
+const decodeSwapFile = (head: string): string => (head.startsWith('b0VIM') ? head.replaceAll('\0', '\n') : head);
 
 const isSettingOfSoftware = (name: string, head: string): boolean =>
   (settingName.test(name) || shellName.test(name)) && !head.startsWith('#!');
