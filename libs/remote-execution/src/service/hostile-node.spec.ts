@@ -132,6 +132,7 @@ it.each([
   ['.virtualenvs/fit/bin/activate.bak', `export API_KEY=${secret}`, 'private'],
   ['p/settings.toml.orig', `API_KEY=${secret}`, 'private'],
   ['p/settings.toml.orig', 'THREADS=2', 'work'],
+  ['p/credentials.py.bak', 'login = 1', 'private'],
   ['.conan2/p/zlib1/p/lib/libz.a', '!<arch>', 'software'],
   ['.conan2/credentials.json', '{}', 'private'],
 ])('finds %s with %j in the zone %s', async (path, text, zone) => {

@@ -63,7 +63,8 @@ export function isCredential(
   const isSoftware = use === 'software';
   const name = getName(path).replace(copyEnding, '');
   const isPackage = isSoftware && packageFolder.test(path);
-  if (!isPackage && secretName.test(name) && !codeName.test(name)) return true;
+  // Only real code is exempt, because no program imports a copy.
+  if (!isPackage && secretName.test(name) && !codeName.test(getName(path))) return true;
   const head = decodeSwapFile(readHead?.() ?? '');
   if (head.startsWith(secretBackupMark)) return true;
   // Cryptographic libraries contain keys for their self-tests.
