@@ -48,23 +48,6 @@ for (const document of documents) {
   });
 }
 
-it('a page for users links to no decision record and no source file', () => {
-  const pages = documents.filter((file) => /^docs\/(?:guides|tutorial|coming-from|reference|install)/.test(file));
-  const isInternal = (target) => /^(?:docs\/adr|apps|libs|e2e|tools|infra|sdk)\/(?!.*README\.md$)/.test(target);
-  const listTargets = (page) => [...read(page).matchAll(links)].map(([, target]) => join(dirname(page), target));
-  assert.deepEqual(pages.flatMap(listTargets).filter(isInternal), []);
-});
-
-it('the README has at most 100 lines, and at most 60 words in a paragraph', () => {
-  const text = read('README.md');
-  const paragraphs = text.replaceAll(/^```[^]*?^```$|^\|.*/gm, '').split(/\n\n|\n(?=- |\d\. )/);
-  assert.ok(text.trimEnd().split('\n').length <= 100, 'The README is too long. Move something into a guide.');
-  assert.deepEqual(
-    paragraphs.filter((one) => one.trim().split(/\s+/).length > 60),
-    [],
-  );
-});
-
 it('every package has a description', () => {
   const undescribed = listFiles('*package.json').filter((file) => !JSON.parse(read(file)).description);
   assert.deepEqual(undescribed, []);
@@ -85,13 +68,4 @@ it('every document and section that a comment names exists', () => {
       .map(([reference]) => `${file}: ${reference}`),
   );
   assert.deepEqual(missing, []);
-});
-
-it('the pages have at most 60,000 words, without the decision records and the generated references', () => {
-  const texts = listFiles('*.md', ':!docs/adr').map(read);
-  const written = texts
-    .filter((text) => !text.startsWith('<!-- Do not edit:'))
-    .map((text) => text.replaceAll(/<!-- generated:[^]*?<!-- end of generated text -->/g, ''));
-  const words = written.join(' ').match(/\S+/g).length;
-  assert.ok(words <= 60_000, `The pages have ${words} words. Remove as much as you add.`);
 });

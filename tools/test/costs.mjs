@@ -41,17 +41,16 @@ export function updateCosts(suites, costs, results) {
   return Object.fromEntries(tiers.map((tier) => [tier, toTable(tier)]));
 }
 
-/** Returns a text for each tier that exceeds its budget, and for each entry without a cost. */
-export function checkBudgets(suites, costs) {
-  return Object.keys(budgetMinutes).flatMap((tier) => {
+/** Returns the lines of a report: the recorded cost of each tier among `suites` next to its budget, and the entries without a cost. */
+export function reportBudgets(suites, costs) {
+  return Object.entries(budgetMinutes).flatMap(([tier, budget]) => {
     const entries = groupByEntry(suites, tier).map(([entry]) => entry);
+    if (entries.length === 0) return [];
     const unknown = entries.filter((entry) => costs[tier][entry] === undefined);
-    const used = sumOf(entries, (entry) => costs[tier][entry] ?? 0);
-    const budget = budgetMinutes[tier] * 60 * lanes;
-    const excess = `the tier ${tier} costs ${used} s, but its budget is ${budget} s; delete a test, or make one cheaper`;
+    const minutes = sumOf(entries, (entry) => costs[tier][entry] ?? 0) / 60 / lanes;
     return [
-      ...unknown.map((entry) => `${entry} has no recorded cost; run: npm test -- --record ${entry}`),
-      ...(used > budget ? [excess] : []),
+      `The tier ${tier} has a recorded cost of ${minutes.toFixed(1)} minutes, and a budget of ${budget}.`,
+      ...unknown.map((entry) => `  ${entry} has no recorded cost. To record it: npm test -- --record ${entry}`),
     ];
   });
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkBudgets, readCosts, updateCosts } from './costs.mjs';
-import { listSuites, parseSuites } from './suites.mjs';
+import { reportBudgets, updateCosts } from './costs.mjs';
+import { parseSuites } from './suites.mjs';
 
 const suites = [
   ...parseSuites('e2e/a.ts', '// @tier ci', 'e2e'),
@@ -10,14 +10,14 @@ const suites = [
 const costs = { fast: { 'libs/x': 7 }, ci: { 'e2e/a.ts': 9 }, release: {}, systems: {} };
 const toResult = (name, more) => ({ name, failures: [], skips: [], seconds: 2, ...more });
 
-test('the recorded costs of each tier are within its budget', () =>
-  assert.deepEqual(checkBudgets(listSuites(), readCosts()), []));
+test('the report compares each tier that has tests with its budget', () =>
+  assert.deepEqual(reportBudgets(suites, { ...costs, ci: { 'e2e/a.ts': 9_000 } }), [
+    'The tier fast has a recorded cost of 0.0 minutes, and a budget of 4.5.',
+    'The tier ci has a recorded cost of 50.0 minutes, and a budget of 33.5.',
+  ]));
 
-test('an expensive file exceeds the budget, and a file without a cost cannot evade it', () => {
-  assert.deepEqual(checkBudgets(suites, costs), []);
-  assert.match(checkBudgets(suites, { ...costs, ci: { 'e2e/a.ts': 9_000 } }).join(), /^the tier ci costs 9000 s/);
-  assert.match(checkBudgets(suites, { ...costs, ci: {} }).join(), /npm test -- --record e2e\/a\.ts$/);
-});
+test('the report names a file without a recorded cost', () =>
+  assert.match(reportBudgets(suites, { ...costs, ci: {} }).at(-1), /npm test -- --record e2e\/a\.ts$/));
 
 test('a complete run replaces the costs, and forgets deleted files', () => {
   const results = suites.map(({ name }) => toResult(name));

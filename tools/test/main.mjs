@@ -3,7 +3,7 @@
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepareBuild } from '../prepare.mjs';
-import { readCosts, updateCosts, writeCosts } from './costs.mjs';
+import { readCosts, reportBudgets, updateCosts, writeCosts } from './costs.mjs';
 import { checkCoverage } from './coverage.mjs';
 import { execute } from './execute.mjs';
 import { formatFailure } from './failures.mjs';
@@ -102,6 +102,7 @@ const outcome = isClean ? await (options.isCi ? runCi() : runTests(selected)) : 
 const results = [...checks, ...outcome.results, toResult('leftovers', await scratch.close())];
 if (outcomeFile) writeFileSync(outcomeFile, JSON.stringify({ ...outcome, results }));
 if (options.shouldRecord) writeCosts(updateCosts(suites, readCosts(), results));
+if (selected.length === inTiers.length) for (const line of reportBudgets(selected, readCosts())) console.log(line);
 const stalls = scratch.stalls ? `, ${scratch.stalls.count} stalls` : '';
 const { text, isPassed } = summarize(results, {
   selected: isClean ? selected : [],
