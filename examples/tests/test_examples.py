@@ -2,16 +2,12 @@
 """Runs every example script with little data in one process: `python3 -m unittest discover examples/tests`."""
 
 import importlib.util
-import json
 import subprocess
 import tempfile
-import threading
 import time
 import unittest
 from collections import Counter, defaultdict
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
-from unittest import mock
 
 EXAMPLES = Path(__file__).resolve().parent.parent
 
@@ -82,91 +78,25 @@ class WordCount(unittest.TestCase):
         self.assertEqual(map_reduce(self.job, items), dict(expected))
 
 
-class FlakyServer(BaseHTTPRequestHandler):
-    """Sends the next of `replies`: (status, body), or None to close the connection."""
-
-    replies = []
-    requests = []
-
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        self.requests.append((self.path, json.loads(body)))
-        reply = self.replies.pop(0)
-        if reply is None:
-            return
-        status, answer = reply
-        self.send_response(status)
-        self.end_headers()
-        self.wfile.write(json.dumps(answer).encode())
-
-    def log_message(self, *_):
-        pass
-
-
-def answer(one, other):
-    targets = [{"handle": "1", "type": "Concept", "name": one}, {"handle": "2", "type": "Concept", "name": other}]
-    return [{"v1": "1", "v2": "2"}, {"handle": f"{one}-{other}", "type": "Similarity", "targets": targets}]
-
-
 class DasQuality(unittest.TestCase):
+    """The tests of `split` need a server, and are in e2e/src/das-quality."""
+
     job = load("das-quality/das_quality.py")
 
-    def setUp(self):
-        self.server = HTTPServer(("127.0.0.1", 0), FlakyServer)
-        self.thread = threading.Thread(target=self.server.serve_forever, args=(0.01,))
-        self.thread.start()
-        FlakyServer.requests = []
-        self.params = {"url": f"http://127.0.0.1:{self.server.server_port}/"}
-        patch = mock.patch.object(self.job.time, "sleep")
-        self.sleep = patch.start()
-        self.addCleanup(patch.stop)
-
-    def tearDown(self):
-        self.server.shutdown()
-        self.thread.join()
-        self.server.server_close()
-
-    def split(self, *replies, **params):
-        FlakyServer.replies = list(replies)
-        return list(self.job.split({**self.params, **params}))
-
-    def test_asks_once_and_yields_an_item_per_answer(self):
-        items = self.split((200, [answer("human", "monkey"), [None, [answer("a", "b")[1]]]]))
-        self.assertEqual([item["assignment"] for item in items], [{"v1": "1", "v2": "2"}, None])
-        self.assertEqual([len(item["links"]) for item in items], [1, 1])
-        [(path, request)] = FlakyServer.requests
-        self.assertEqual((path, request["action"]), ("/function/query-engine", "query"))
-        self.assertEqual(request["input"]["query"], self.job.SIMILARITIES)
-
-    def test_takes_another_query_as_text_or_as_it_is(self):
-        query = {"atom_type": "node", "type": "Concept", "name": "ent"}
-        self.split((200, []), query=query)
-        self.split((200, []), query=json.dumps(query))
-        self.assertEqual([request["input"]["query"] for _, request in FlakyServer.requests], [query, query])
-
-    def test_asks_again_when_the_server_fails(self):
-        items = self.split((500, {"error": "down"}), None, (503, {}), (500, {}), (200, [answer("a", "b")]))
-        self.assertEqual(len(items), 1)
-        self.assertEqual(self.sleep.call_args_list, [mock.call(0.2)] * 4)
-
-    def test_gives_up_after_five_attempts(self):
-        with self.assertRaisesRegex(RuntimeError, "after 5 attempt.*500.*down"):
-            self.split(*[(500, {"error": "down"})] * 5)
-
-    def test_does_not_repeat_what_the_server_refuses(self):
-        with self.assertRaisesRegex(RuntimeError, "after 1 attempt.*400.*malformed"):
-            self.split((400, {"error": "malformed"}))
+    def score(self, expression, cpu_ms=0):
+        return self.job.map({"handles": [["1"]], "metta_expressions": [[expression]]}, {"cpu_ms": cpu_ms})
 
     def test_scores_an_answer_from_itself(self):
-        [item] = self.split((200, [answer("human", "humor")]))
-        score = self.job.map(item, {})
-        self.assertEqual(score, {"handle": "human-humor", "names": ["human", "humor"], "quality": 0.428571})
-        self.assertEqual(self.job.map({"assignment": None, "links": []}, {})["quality"], 0.0)
+        score = self.score('(Similarity "human" "humor")')
+        self.assertEqual(score, {"handle": "1", "names": ["human", "humor"], "quality": 0.428571})
+        self.assertEqual(self.score("(Alone a)")["quality"], 0.0)
+
+    def test_finds_names_at_any_depth_with_and_without_quotes(self):
+        self.assertEqual(self.score('(Says "a (b)" (Likes c (Concept "d")))')["names"], ["a (b)", "c", "d"])
 
     def test_burns_as_much_cpu_time_as_told(self):
-        item = {"assignment": None, "links": []}
         started = time.thread_time()
-        self.job.map(item, {"cpu_ms": "20"})
+        self.score("(Alone a)", cpu_ms=20)
         self.assertGreaterEqual(time.thread_time() - started, 0.02)
 
     def test_ranks_the_best_hundred(self):

@@ -139,6 +139,7 @@ export const table = {
   numpy: { paths: toModules('numpy'), apt: ['python3-numpy'] },
   matplotlib: { paths: toModules('matplotlib'), apt: ['python3-matplotlib'] },
   sympy: { paths: toModules('mpmath', 'sympy'), apt: ['python3-mpmath', 'python3-sympy'] },
+  'websocket-client': { paths: toModules('websocket'), apt: ['python3-websocket'] },
   tqdm: { paths: toModules('tqdm'), apt: ['python3-tqdm'] },
   dask: { paths: toModules('dask'), apt: ['python3-dask'] },
   notebook: {

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { runDas } from '../support/command-line.js';
-import { clusterForTests, parseLines, repository, shared } from '../support/harness.js';
+import { clusterForTests, repository, shared } from '../support/harness.js';
 
 const folder = createTestFolder();
 const running = clusterForTests(shared.twoNodes);
@@ -19,39 +19,6 @@ describe('das run', () => {
     expect(JSON.parse(primes.stdout)).toMatchObject({ count: 78_498, largest: 999_983 });
     const count = await das(['run', example('word-count/word_count.py'), '--input', example('word-count/corpus')]);
     expect(count.stdout).toContain('{"key":"the","value":105618}');
-  });
-
-  it('queries a remote DAS server once and ranks the results', async () => {
-    const server = spawn(process.execPath, [join(repository, 'examples/das-server/dist/main.js'), '--port', '0'], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    try {
-      const url = await new Promise<string>((found) => {
-        server.stdout.on('data', (chunk) => {
-          const match = /http:\/\/[\d.]+:\d+/.exec(String(chunk));
-          if (match) found(match[0]);
-        });
-      });
-      const script = join(repository, 'examples/das-quality/das_quality.py');
-      const refused = await das(['run', script]);
-      expect({ code: refused.code, stderr: refused.stderr }).toEqual({
-        code: 2,
-        stderr: expect.stringContaining('url'),
-      });
-      const offline = await das(['run', script, '--sandbox', '--retries', '1', '--param', `url=${url}`]);
-      expect({ code: offline.code, stderr: offline.stderr }).toEqual({
-        code: 1,
-        stderr: expect.stringContaining('--network'),
-      });
-      const { code, stdout } = await das(['run', script, '--param', `url=${url}`]);
-      const ranked = parseLines<{ quality: number }>(stdout);
-      expect(code).toBe(0);
-      expect(ranked).toHaveLength(14);
-      expect(ranked.map(({ quality }) => quality)).toEqual(ranked.map(({ quality }) => quality).sort((a, b) => b - a));
-    } finally {
-      server.kill('SIGTERM');
-      await new Promise((done) => server.once('exit', done));
-    }
   });
 });
 

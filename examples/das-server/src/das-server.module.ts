@@ -1,51 +1,36 @@
-import { performance } from 'node:perf_hooks';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Module, type DynamicModule } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import type { NestExpressApplication } from '@nestjs/platform-express';
-import type { AtomTable } from './core/atom-table.js';
-import type { Rng } from './core/rng.js';
 import { ErrorFilter } from './error.filter.js';
-import { Faults, type FaultSettings } from './faults.js';
-import { QueryEngineController, STOPWATCH, type Stopwatch } from './query-engine.controller.js';
-import { QueryEngine } from './query-engine.js';
+import { ExecutionsController } from './executions/executions.controller.js';
+import { ExecutionsGateway } from './executions/executions.gateway.js';
+import { ExecutionsService, SERVER_SETTINGS, type ServerSettings } from './executions/executions.service.js';
+import { PingController } from './ping.controller.js';
 
-export interface ServerParts {
-  readonly table: AtomTable;
-  readonly faults: FaultSettings;
-  /** Selects the requests that fail. */
-  readonly rng: Rng;
-  readonly sleep?: (ms: number) => Promise<unknown>;
-  readonly stopwatch?: Stopwatch;
-}
+/** The longest query fits, even if JSON escapes each of its characters. */
+const bodyBytesMax = 16 * 1024;
+/** Each connection can run a search, and hold one message in memory. */
+const connectionsMax = 128;
 
-const bodyBytesMax = 256 * 1024;
-
-@Module({})
+@Module({ controllers: [ExecutionsController, PingController], providers: [ExecutionsService, ExecutionsGateway] })
 class DasServerModule {
-  static of(parts: ServerParts): DynamicModule {
-    return {
-      module: DasServerModule,
-      controllers: [QueryEngineController],
-      providers: [
-        { provide: QueryEngine, useValue: new QueryEngine(parts.table) },
-        { provide: Faults, useValue: new Faults(parts.faults, parts.rng, parts.sleep ?? ((ms) => sleep(ms))) },
-        { provide: STOPWATCH, useValue: parts.stopwatch ?? (() => performance.now() / 1000) },
-      ],
-    };
+  static register(settings: ServerSettings): DynamicModule {
+    return { module: DasServerModule, providers: [{ provide: SERVER_SETTINGS, useValue: settings }] };
   }
 }
 
 /** Creates the application. Call `listen` to start it. */
-export async function createServer(parts: ServerParts): Promise<NestExpressApplication> {
-  const app = await NestFactory.create<NestExpressApplication>(DasServerModule.of(parts), {
+export async function createServer(settings: ServerSettings): Promise<NestExpressApplication> {
+  const app = await NestFactory.create<NestExpressApplication>(DasServerModule.register(settings), {
     bodyParser: false,
+    forceCloseConnections: true,
     logger: ['error', 'warn'],
   });
-  // Read every body as text, because older clients send no Content-Type. `parseEnvelope` parses and checks the text.
-  app.useBodyParser('text', { type: () => true, limit: bodyBytesMax });
+  // A real server also ignores the Content-Type, so `curl -d` needs no header.
+  app.useBodyParser('json', { type: () => true, limit: bodyBytesMax });
   app.useGlobalFilters(new ErrorFilter());
   app.disable('x-powered-by');
   app.disable('etag');
+  app.getHttpServer().maxConnections = connectionsMax;
   return app;
 }

@@ -1,108 +1,146 @@
-import type { NestExpressApplication } from '@nestjs/platform-express';
-import request, { type Test } from 'supertest';
-import { createServer, type ServerParts } from './das-server.module.js';
-import { animals, link } from './testing/animals.js';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import type { INestApplication } from '@nestjs/common';
+import { WebSocket } from 'ws';
+import { AtomTable } from './core/atom-table.js';
+import { parseMetta } from './core/metta.js';
+import { createServer } from './das-server.module.js';
+import { executionsMax, ExecutionsService, runningMax } from './executions/executions.service.js';
+import { buildTable } from './knowledge-base.js';
+import {
+  type Exchange,
+  listAnswers,
+  readRecording,
+  type RecordedMessage,
+  type RecordedRequest,
+  type RecordedStream,
+} from './testing/recordings.js';
 
-const table = animals();
-const running: NestExpressApplication[] = [];
+const recording = readRecording('master');
+const similarities = recording['all similarities']!;
+const animals = buildTable({ files: [join(__dirname, '../animals.metta')], similarities: 0, seed: 1 });
+/** With this latency, a query runs until it is cancelled. */
+const foreverMs = 3_600_000;
+const idPattern = /exec-\w{32}/g;
+let app: INestApplication;
 
-async function start(parts: Partial<ServerParts> = {}): Promise<(body: unknown, path?: string) => Test> {
-  const app = await createServer({ table, faults: { latencyMs: 0, failRate: 0 }, rng: () => 1, ...parts });
-  running.push(app);
+async function startServer(table = animals, latencyMs = 0): Promise<void> {
+  app = await createServer({ table, latencyMs });
   await app.listen(0, '127.0.0.1');
-  const url = await app.getUrl();
-  return (body, path = '/function/query-engine') =>
-    request(url)
-      .post(path)
-      .send(body as object);
 }
 
-afterEach(async () => {
-  await Promise.all(running.splice(0).map((app) => app.close()));
+afterEach(() => app.close());
+
+async function sendRequest({ method, path, request }: RecordedRequest): Promise<RecordedRequest> {
+  const reply = await fetch((await app.getUrl()) + path, { method, body: JSON.stringify(request) });
+  const isJson = reply.headers.get('content-type')?.includes('json');
+  return { method, path, request, status: reply.status, response: await (isJson ? reply.json() : reply.text()) };
+}
+
+async function readStream(websocket: string): Promise<RecordedStream> {
+  const socket = new WebSocket((await app.getUrl()) + websocket);
+  const messages: RecordedMessage[] = [];
+  socket.on('message', (data: Buffer) => messages.push(JSON.parse(data.toString()) as RecordedMessage));
+  const [code, reason] = (await once(socket, 'close')) as [number, Buffer];
+  return { websocket, messages, close: { code, reason: reason.toString() } };
+}
+
+/** Acts as the client of a recording, and returns the exchanges with this server. */
+async function repeat(recorded: readonly Exchange[]): Promise<Exchange[]> {
+  const exchanges: Exchange[] = [];
+  for (const exchange of recorded) {
+    const id = JSON.stringify(exchanges).match(idPattern)?.[0] ?? '';
+    if ('websocket' in exchange) exchanges.push(await readStream(exchange.websocket.replace(idPattern, id)));
+    else exchanges.push(await sendRequest({ ...exchange, path: exchange.path.replace(idPattern, id) }));
+  }
+  return exchanges;
+}
+
+/** Removes the IDs, the times and the wording of errors, and replaces each list of answers by its length. */
+const toOutline = (exchanges: readonly Exchange[]): unknown =>
+  JSON.parse(JSON.stringify(exchanges).replace(idPattern, 'ID'), (key, value: unknown) => {
+    if (key === 'answers') return (value as unknown[]).length;
+    return ['duration_ms', 'error', 'error_message', 'message', 'reason'].includes(key) ? typeof value : value;
+  });
+
+const sortAnswers = (exchanges: readonly Exchange[]) =>
+  listAnswers(exchanges).sort((one, other) => String(one.handles).localeCompare(String(other.handles)));
+
+async function expectSameReplies(recorded: readonly Exchange[]): Promise<Exchange[]> {
+  const exchanges = await repeat(recorded);
+  expect(toOutline(exchanges)).toEqual(toOutline(recorded));
+  expect(sortAnswers(exchanges)).toEqual(sortAnswers(recorded));
+  return exchanges;
+}
+
+describe('the server replies as the recorded master does', () => {
+  const {
+    'the same stream, read again after its end': again = [],
+    '250 answers, from another knowledge base': many = [],
+    max_answers: limited = [],
+    cancelled = [],
+    ...others
+  } = recording;
+
+  it.each(Object.entries(others))('in the case "%s"', async (_, recorded) => {
+    await startServer();
+    await expectSameReplies(recorded);
+  });
+
+  it('to a second reader of a stream', async () => {
+    await startServer();
+    const [, first, , second] = await expectSameReplies([...similarities, ...again]);
+    expect(second).toEqual(first);
+  });
+
+  it('with several chunks', async () => {
+    const table = new AtomTable();
+    const texts = listAnswers(many).flatMap((answer) => answer.metta_expressions.flat());
+    for (const expression of parseMetta(texts.join(' '))) table.add(expression);
+    await startServer(table);
+    await expectSameReplies(many);
+  });
+
+  it('with max_answers, which selects any of the answers', async () => {
+    await startServer();
+    const exchanges = await repeat(limited);
+    expect(toOutline(exchanges)).toEqual(toOutline(limited));
+    expect(listAnswers(similarities)).toEqual(expect.arrayContaining(listAnswers(exchanges)));
+  });
+
+  it('to a cancellation', async () => {
+    await startServer(animals, foreverMs);
+    await expectSameReplies(cancelled);
+  });
 });
 
-describe('over HTTP', () => {
-  it.each(['/function/query-engine', '/prod/query-engine'])('handles requests at %s', async (path) => {
-    const post = await start();
-    const response = await post({ action: 'ping', input: {} }, path);
-    expect({ status: response.status, body: response.body }).toEqual({ status: 200, body: { message: 'pong' } });
-    expect(response.headers['content-type']).toMatch('application/json');
+describe('the limits of the server', () => {
+  const withQuery = (query: string): Exchange[] =>
+    JSON.parse(JSON.stringify(similarities).replace('(Similarity $v1 $v2)', query)) as Exchange[];
+
+  it('end a query with too many answers before it sends any', async () => {
+    await startServer();
+    const exchanges = await repeat(withQuery('(and ($a $b $c) ($d $e $f) ($g $h $i) ($j $k $l))'));
+    expect(listAnswers(exchanges)).toEqual([]);
+    expect(exchanges[2]).toMatchObject({ response: { error_message: expect.stringContaining('100000 answers') } });
   });
 
-  it('returns the answers of a query, and its duration', async () => {
-    const times = [10, 10.25];
-    const post = await start({ stopwatch: () => times.shift() ?? 0 });
-    const response = await post({ action: 'query', input: { query: link('Similarity', '$v1', '$v2') } });
-    expect(response.status).toBe(200);
-    expect(response.body).toHaveLength(14);
-    expect(response.headers['content-type']).toMatch('application/json');
-    expect(response.headers['x-handler-method-timestamp']).toBe('0.250000');
+  it('refuse a large request', async () => {
+    await startServer();
+    expect(await repeat(withQuery('a'.repeat(20_000)).slice(0, 1))).toMatchObject([{ status: 413 }]);
   });
 
-  it('accepts JSON with another Content-Type', async () => {
-    const post = await start();
-    const response = await post(undefined).type('form').send('{"action":"count_atoms","input":{}}');
-    expect(response.body).toEqual([14, 26]);
+  it('refuse a query while too many are running', async () => {
+    await startServer(animals, foreverMs);
+    const exchanges = await repeat(Array.from({ length: runningMax + 1 }, () => similarities[0]!));
+    expect(exchanges.slice(-2)).toMatchObject([{ status: 202 }, { status: 503 }]);
   });
 
-  it.each([
-    ['{"action":"ping"', 400],
-    [{ action: 'ping', input: { more: 1 } }, 400],
-    [{ action: 'fetch', input: {} }, 404],
-    [{ action: 'get_atom', input: { handle: '0'.repeat(32) } }, 404],
-    ['x'.repeat(300_000), 413],
-    ['', 400],
-  ])('rejects %.40j with %i and a reason', async (body, status) => {
-    const post = await start();
-    const response = await post(undefined).type('json').send(body);
-    expect(response.status).toBe(status);
-    expect(response.body).toEqual({ error: expect.stringMatching(/.{10}/) as string });
-    expect(response.text).not.toMatch(/\bat .*:\d+/);
-  });
-
-  it('returns 404 for other paths', async () => {
-    const post = await start();
-    expect((await post({}, '/')).status).toBe(404);
-  });
-});
-
-describe('faults over HTTP', () => {
-  const ping = { action: 'ping', input: {} };
-
-  it('return 500 or close the connection', async () => {
-    const numbers = [0, 0.1, 0, 0.9, 1];
-    const post = await start({ faults: { latencyMs: 0, failRate: 0.5 }, rng: () => numbers.shift() ?? 1 });
-    const failed = await post(ping);
-    expect({ status: failed.status, body: failed.body }).toEqual({
-      status: 500,
-      body: { error: 'the server failed (imitated: --fail-rate)' },
-    });
-    await expect(post(ping)).rejects.toThrow(/socket hang up|ECONNRESET/);
-    expect((await post(ping)).status).toBe(200);
-  });
-
-  it('delay each request by the latency', async () => {
-    const slept: number[] = [];
-    const post = await start({ faults: { latencyMs: 700, failRate: 0 }, sleep: async (ms) => void slept.push(ms) });
-    expect((await post(ping)).status).toBe(200);
-    expect(slept).toEqual([700]);
-  });
-
-  it('do not reveal internal errors to clients', async () => {
-    const broken = Object.create(table) as typeof table;
-    Object.defineProperty(broken, 'nodeCount', {
-      get: () => {
-        throw new Error('secret');
-      },
-    });
-    const log = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
-    const post = await start({ table: broken });
-    const response = await post({ action: 'count_atoms', input: {} });
-    expect({ status: response.status, body: response.body }).toEqual({
-      status: 500,
-      body: { error: 'internal error' },
-    });
-    expect(log).toHaveBeenCalled();
-    log.mockRestore();
+  it('remove the oldest execution that has ended', async () => {
+    await startServer();
+    const executions = app.get(ExecutionsService);
+    const [first, second] = Array.from({ length: executionsMax + 1 }, () => executions.start({}));
+    expect(() => executions.get(first!.id)).toThrow('unknown');
+    expect(executions.get(second!.id)).toBe(second);
   });
 });

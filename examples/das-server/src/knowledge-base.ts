@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { AtomTable } from './core/atom-table.js';
 import { generate } from './core/generate.js';
-import { loadMetta, type Declarations } from './core/metta.js';
+import { parseMetta } from './core/metta.js';
 import { createRng } from './core/rng.js';
 
 export interface Contents {
-  /** MeTTa files. The declared types of a file also apply to the next files. */
+  /** MeTTa files. */
   readonly files: readonly (string | URL)[];
   /** Number of Similarity links to generate. 0: none. */
   readonly similarities: number;
@@ -18,8 +18,9 @@ export interface Contents {
  */
 export function buildTable({ files, similarities, seed }: Contents): AtomTable {
   const table = new AtomTable();
-  const types: Declarations = new Map();
-  for (const file of files) loadMetta(readFileSync(file, 'utf8'), table, types);
+  for (const file of files) {
+    for (const expression of parseMetta(readFileSync(file, 'utf8'))) table.add(expression);
+  }
   if (similarities > 0) generate(table, similarities, createRng(seed));
   return table;
 }

@@ -1,12 +1,8 @@
 import 'reflect-metadata';
-import type { NestExpressApplication } from '@nestjs/platform-express';
-import { createRng } from './core/rng.js';
 import { createServer } from './das-server.module.js';
 import { buildTable } from './knowledge-base.js';
 import { parseOptions, usage, UsageError, type Options } from './options.js';
 
-/** Maximum time for running requests to complete after SIGTERM or SIGINT (ms). */
-const graceMs = 2_000;
 const animals = new URL('../animals.metta', import.meta.url);
 
 async function serve(options: Options): Promise<void> {
@@ -16,20 +12,11 @@ async function serve(options: Options): Promise<void> {
     similarities: options.generate ?? 0,
     seed: options.seed,
   });
-  const app = await createServer({
-    table,
-    faults: { latencyMs: options.latency, failRate: options['fail-rate'] },
-    rng: createRng(options.seed),
-  });
+  const app = await createServer({ table, latencyMs: options.latency });
   await app.listen(options.port, options.host);
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void stop(app));
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void app.close());
   const url = await app.getUrl();
-  process.stdout.write(`das-server: ${table.nodeCount} nodes, ${table.linkCount} links; listening on ${url}\n`);
-}
-
-async function stop(app: NestExpressApplication): Promise<void> {
-  setTimeout(() => app.getHttpServer().closeAllConnections(), graceMs).unref();
-  await app.close();
+  process.stdout.write(`das-server: ${table.expressionCount} expressions; listening on ${url}\n`);
 }
 
 try {

@@ -1,132 +1,78 @@
-import { compositeHash, nodeHandle, typeHash, type Handle } from './handles.js';
+import { createHash } from 'node:crypto';
+import { formatMetta, type Term } from './metta.js';
 
-/** Position of an atom in the table. Numbers keep indexes and comparisons small. Clients see only handles. */
-export type AtomId = number;
-
-interface Node {
-  readonly kind: 'node';
-  readonly handle: Handle;
-  readonly type: string;
-  readonly name: string;
+/** A symbol or an expression. A table has one object for each atom, so `===` compares atoms. */
+export interface Atom {
+  /** The ID of the atom, which is the same on every DAS server. */
+  readonly handle: string;
+  readonly metta: string;
+  /** A symbol has no elements. */
+  readonly elements: readonly Atom[];
 }
 
-export interface Link {
-  readonly kind: 'link';
-  readonly handle: Handle;
-  readonly type: string;
-  readonly targets: readonly AtomId[];
-  /** True if the link was added as a top-level link, not only inside of another link. */
-  toplevel: boolean;
+/** The expressions with one number of elements, also by the element at each position. */
+interface Index {
+  readonly all: Atom[];
+  readonly byElement: Map<Atom, Atom[]>[];
 }
 
-export type Atom = Node | Link;
+const computeMd5 = (text: string): string => createHash('md5').update(text).digest('hex');
+const expressionHash = computeMd5('Expression');
 
-/** The links of one type, and an index of them by the position and ID of each target. */
-interface TypeIndex {
-  readonly hash: Handle;
-  readonly links: AtomId[];
-  readonly byTarget: Map<AtomId, AtomId[]>[];
-}
-
-const none: readonly AtomId[] = [];
-
-/** Contains all atoms in the order in which they were added. Answers have the same order. Adding an atom twice has no effect.
- * Because of the indexes, a link pattern with one known target never checks all links of its type.
- */
+/** A knowledge base in memory. It lists expressions in the order in which they were added. */
 export class AtomTable {
-  readonly #atoms: Atom[] = [];
-  readonly #ids = new Map<Handle, AtomId>();
-  readonly #links: AtomId[] = [];
-  readonly #types = new Map<string, TypeIndex>();
-  readonly #incoming = new Map<AtomId, AtomId[]>();
+  readonly #atoms = new Map<string, Atom>();
+  readonly #indexes = new Map<number, Index>();
+  #expressionCount = 0;
 
-  get nodeCount(): number {
-    return this.#atoms.length - this.#links.length;
+  get expressionCount(): number {
+    return this.#expressionCount;
   }
 
-  get linkCount(): number {
-    return this.#links.length;
-  }
-
-  addNode(type: string, name: string): AtomId {
-    const handle = nodeHandle(type, name);
-    return this.#ids.get(handle) ?? this.#add({ kind: 'node', handle, type, name });
-  }
-
-  addLink(type: string, targets: readonly AtomId[], toplevel: boolean): AtomId {
-    const index = this.#typeIndex(type);
-    const handle = compositeHash(
-      index.hash,
-      targets.map((target) => this.atom(target).handle),
-    );
-    const known = this.#ids.get(handle);
-    if (known === undefined) return this.#addNewLink({ kind: 'link', handle, type, targets, toplevel }, index);
-    if (toplevel) this.link(known).toplevel = true;
-    return known;
-  }
-
-  find(handle: Handle): AtomId | undefined {
-    return this.#ids.get(handle);
-  }
-
-  atom(id: AtomId): Atom {
-    const atom = this.#atoms[id];
-    if (atom === undefined) throw new RangeError(`no atom number ${id}`);
-    return atom;
-  }
-
-  link(id: AtomId): Link {
-    const atom = this.atom(id);
-    if (atom.kind !== 'link') throw new TypeError(`atom ${atom.handle} is not a link`);
-    return atom;
-  }
-
-  allLinks(): readonly AtomId[] {
-    return this.#links;
-  }
-
-  linksOfType(type: string): readonly AtomId[] {
-    return this.#types.get(type)?.links ?? none;
-  }
-
-  linksAt(type: string, position: number, target: AtomId): readonly AtomId[] {
-    return this.#types.get(type)?.byTarget[position]?.get(target) ?? none;
-  }
-
-  /** Returns every link that has the atom as a target, without duplicates. */
-  incoming(id: AtomId): readonly AtomId[] {
-    return this.#incoming.get(id) ?? none;
-  }
-
-  #add(atom: Atom): AtomId {
-    const id = this.#atoms.push(atom) - 1;
-    this.#ids.set(atom.handle, id);
-    return id;
-  }
-
-  #addNewLink(link: Link, index: TypeIndex): AtomId {
-    const id = this.#add(link);
-    this.#links.push(id);
-    index.links.push(id);
-    link.targets.forEach((target, position) => {
-      append((index.byTarget[position] ??= new Map()), target, id);
-    });
-    for (const target of new Set(link.targets)) append(this.#incoming, target, id);
-    return id;
-  }
-
-  #typeIndex(type: string): TypeIndex {
-    let index = this.#types.get(type);
-    if (index === undefined) {
-      index = { hash: typeHash(type), links: [], byTarget: [] };
-      this.#types.set(type, index);
+  /** Adds a term and all terms in it. Adding a term twice has no effect. */
+  add(term: Term): Atom {
+    const metta = formatMetta(term);
+    let atom = this.find(metta);
+    if (atom !== undefined) return atom;
+    if (typeof term === 'string') {
+      atom = { handle: computeMd5(`Symbol ${term}`), metta, elements: [] };
+    } else {
+      const elements = term.map((element) => this.add(element));
+      const handles = [expressionHash, ...elements.map(({ handle }) => handle)];
+      atom = { handle: computeMd5(handles.join(' ')), metta, elements };
+      this.#addToIndex(atom);
     }
-    return index;
+    this.#atoms.set(metta, atom);
+    return atom;
   }
-}
 
-function append(index: Map<AtomId, AtomId[]>, key: AtomId, value: AtomId): void {
-  const values = index.get(key);
-  if (values === undefined) index.set(key, [value]);
-  else values.push(value);
+  /** Returns the atom with this MeTTa text. */
+  find(metta: string): Atom | undefined {
+    return this.#atoms.get(metta);
+  }
+
+  /**
+   * Returns the shortest list of an index that contains all expressions with these elements. It can contain others too. `undefined`
+   * stands for any element.
+   */
+  listCandidates(elements: readonly (Atom | undefined)[]): readonly Atom[] {
+    const index = this.#indexes.get(elements.length);
+    if (index === undefined) return [];
+    return elements
+      .map((element, position) => (element ? (index.byElement[position]?.get(element) ?? []) : index.all))
+      .reduce((shortest, list) => (list.length < shortest.length ? list : shortest));
+  }
+
+  #addToIndex(expression: Atom): void {
+    const index = this.#indexes.get(expression.elements.length) ?? { all: [], byElement: [] };
+    this.#indexes.set(expression.elements.length, index);
+    this.#expressionCount += 1;
+    index.all.push(expression);
+    for (const [position, element] of expression.elements.entries()) {
+      const lists = (index.byElement[position] ??= new Map<Atom, Atom[]>());
+      const list = lists.get(element) ?? [];
+      list.push(expression);
+      lists.set(element, list);
+    }
+  }
 }

@@ -1,4 +1,4 @@
-import type { AtomId, AtomTable } from './atom-table.js';
+import type { AtomTable } from './atom-table.js';
 import type { Rng } from './rng.js';
 
 const consonants = 'bdfghjklmnprstv';
@@ -21,39 +21,39 @@ export const similaritiesMax = 2_000_000;
  */
 export function generate(table: AtomTable, similarities: number, rng: Rng): void {
   const count = Math.max(conceptsMin, Math.ceil(similarities / similaritiesPerConcept));
-  const concepts = Array.from({ length: count }, (_, index) => table.addNode('Concept', conceptName(index)));
+  const concepts = Array.from({ length: count }, (_, index) => `"${createName(index)}"`);
   addTaxonomy(table, concepts, rng);
   addSimilarities(table, concepts, similarities, rng);
 }
 
-function addTaxonomy(table: AtomTable, concepts: readonly AtomId[], rng: Rng): void {
+function addTaxonomy(table: AtomTable, concepts: readonly string[], rng: Rng): void {
   concepts.forEach((concept, index) => {
-    if (index > 0) table.addLink('Inheritance', [concept, pick(concepts, index, rng)], true);
+    if (index > 0) table.add(['Inheritance', concept, pick(concepts, index, rng)]);
   });
 }
 
-function addSimilarities(table: AtomTable, concepts: readonly AtomId[], wanted: number, rng: Rng): void {
-  const goal = table.linkCount + wanted;
+function addSimilarities(table: AtomTable, concepts: readonly string[], wanted: number, rng: Rng): void {
+  const goal = table.expressionCount + wanted;
   // A repeated pair adds nothing, so the loop continues until there are enough links. This always ends: the smallest knowledge base has
   // 8 concepts with 56 possible links and needs at most 32 of them.
-  while (table.linkCount < goal) {
+  while (table.expressionCount < goal) {
     const one = pick(concepts, concepts.length, rng);
     const other = pick(concepts, concepts.length, rng);
     if (one === other) continue;
-    table.addLink('Similarity', [one, other], true);
-    if (table.linkCount < goal) table.addLink('Similarity', [other, one], true);
+    table.add(['Similarity', one, other]);
+    if (table.expressionCount < goal) table.add(['Similarity', other, one]);
   }
 }
 
 /** Returns a random concept from the first `count`. */
-function pick(concepts: readonly AtomId[], count: number, rng: Rng): AtomId {
+function pick(concepts: readonly string[], count: number, rng: Rng): string {
   const concept = concepts[Math.floor(rng() * count)];
   if (concept === undefined) throw new RangeError(`no concept among the first ${count}`);
   return concept;
 }
 
 /** Returns a pronounceable name that is different for every index. */
-function conceptName(index: number): string {
+function createName(index: number): string {
   let rest = (index * nameStride) % nameCount;
   let name = '';
   for (let i = 0; i < 4; i++) {

@@ -1,56 +1,41 @@
-import type { Handle } from './handles.js';
+import { parseMetta, type Term } from './metta.js';
 
-export interface NodePattern {
-  readonly atom_type: 'node';
-  readonly type: string;
-  readonly name: string;
+/** A pattern is an expression that can contain variables, such as `$a`. */
+export type Query =
+  | { readonly kind: 'pattern'; readonly elements: readonly Term[] }
+  | { readonly kind: 'and' | 'or'; readonly clauses: readonly Query[] };
+
+/** Thrown if a query is invalid or exceeds a limit. Its execution ends with this message. */
+export class QueryError extends Error {
+  override readonly name = 'QueryError';
 }
 
-export interface VariablePattern {
-  readonly atom_type: 'variable';
-  readonly name: string;
-}
-
-/** Extension of this server: matches the atom with this handle. */
-export interface AtomPattern {
-  readonly atom_type: 'atom';
-  readonly handle: Handle;
-}
-
-export interface LinkPattern {
-  readonly atom_type: 'link';
-  readonly type: string;
-  readonly targets: readonly Term[];
-}
-
-/** A target of a link pattern. */
-export type Term = NodePattern | VariablePattern | AtomPattern | LinkPattern;
-
-/** Matches if all its patterns match. A list of patterns has the same meaning. */
-export interface AndPattern {
-  readonly atom_type: 'and';
-  readonly targets: Conjunction;
-}
-
-/** Extension of this server: returns the answers of each alternative, one alternative after the other. */
-export interface OrPattern {
-  readonly atom_type: 'or';
-  readonly targets: readonly Pattern[];
-}
+/** Maximum number of symbols and expressions in a query. It limits the depth of the search and the size of an answer. */
+const termsMax = 64;
+/** Maximum length of a query. Every answer repeats the names of the variables. */
+const charactersMax = 2_000;
 
 /**
- * Extension of this server: removes each answer of the other patterns for which this pattern matches, too. Variables that the other
- * patterns do not bind match any atom.
+ * Parses a query such as `(and (Inheritance $a $b) (Inheritance $b "animal"))`.
+ * @throws MettaSyntaxError, QueryError
  */
-export interface NotPattern {
-  readonly atom_type: 'not';
-  readonly targets: readonly [Pattern];
+export function parseQuery(text: string): Query {
+  if (text.length > charactersMax) throw new QueryError(`A query can have at most ${charactersMax} characters.`);
+  const [expression, ...others] = parseMetta(text);
+  if (expression === undefined || others.length > 0)
+    throw new QueryError('A query must be one expression. Combine several with (and …) or (or …).');
+  if (countTerms(expression) > termsMax)
+    throw new QueryError(`A query can have at most ${termsMax} symbols and expressions.`);
+  return toQuery(expression);
 }
 
-/** A pattern that a client can query. */
-export type Pattern = NodePattern | AtomPattern | LinkPattern | AndPattern | OrPattern;
+const countTerms = (term: Term): number =>
+  typeof term === 'string' ? 1 : term.reduce((sum, element) => sum + countTerms(element), 1);
 
-/** The patterns of a conjunction. They must not all be `not` patterns. */
-export type Conjunction = readonly (Pattern | NotPattern)[];
-
-export type Query = Pattern | Conjunction;
+function toQuery(term: Term): Query {
+  if (typeof term === 'string') throw new QueryError(`The clause ${term} must be an expression in parentheses.`);
+  const [head, ...clauses] = term;
+  if (head !== 'and' && head !== 'or') return { kind: 'pattern', elements: term };
+  if (clauses.length === 0) throw new QueryError(`(${head}) needs at least one clause.`);
+  return { kind: head, clauses: clauses.map(toQuery) };
+}

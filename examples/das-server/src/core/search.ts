@@ -1,142 +1,98 @@
-import type { AtomId, AtomTable } from './atom-table.js';
-import { QueryTooLargeError } from './errors.js';
-import { unbound, type Goal, type LinkGoal, type Slot } from './plan.js';
+import type { Atom, AtomTable } from './atom-table.js';
+import type { Term } from './metta.js';
+import { type Query, QueryError } from './query.js';
 
-/** Maximum number of links that one query may check. This takes a few seconds. */
-const stepsMax = 50_000_000;
+/** One way in which a query matches. */
+export interface Answer {
+  /** The values of the variables, by their names with `$`. */
+  readonly assignment: ReadonlyMap<string, Atom>;
+  /** The expressions that match the patterns, from left to right. */
+  readonly expressions: readonly Atom[];
+}
 
-/** A backtracking search. At every step, it selects the goal with the fewest remaining candidates, according to the indexes of the
- * table. Whenever `solve` yields, `binding` contains the current answer.
+export interface SearchLimits {
+  readonly answersMax: number;
+  /** A step reads an index, or compares a pattern with an expression. */
+  readonly stepsMax: number;
+}
+
+/** A real server sends this many answers in one message. */
+const answersPerChunk = 100;
+/** After this many steps, the caller can serve other requests. */
+const stepsPerTurn = 2_000;
+
+/** Returns limits within which one pattern can match the whole table, while a product of several patterns ends early. */
+export function chooseLimits(table: AtomTable): SearchLimits {
+  const answersMax = Math.max(100_000, table.expressionCount);
+  return { answersMax, stepsMax: 10 * answersMax };
+}
+
+/**
+ * Yields the first `wanted` answers in chunks, always in the same order. It also yields an empty chunk at regular intervals, so that a
+ * search without answers does not block its caller.
+ * @throws QueryError if the search exceeds a limit.
  */
-export class Search {
-  readonly binding: AtomId[];
-  readonly #trail: Slot[] = [];
-  #steps = 0;
-
-  constructor(
-    private readonly table: AtomTable,
-    initial: readonly AtomId[],
-    private readonly limit = stepsMax,
-  ) {
-    this.binding = [...initial];
-  }
-
-  /** Yields once for each answer that satisfies all goals. @throws QueryTooLargeError */
-  *solve(goals: readonly Goal[]): Generator<void, void> {
-    const next = this.#cheapest(goals);
-    if (next === undefined) {
-      yield;
-      return;
+export function* search(table: AtomTable, query: Query, limits: SearchLimits, wanted = Infinity): Generator<Answer[]> {
+  const chunk: Answer[] = [];
+  let answers = 0;
+  let steps = 0;
+  for (const answer of solve(table, [query], { assignment: new Map(), expressions: [] })) {
+    if (answer === undefined) {
+      steps += 1;
+      if (steps > limits.stepsMax) throw createLimitError(`${limits.stepsMax} steps`);
+      if (steps % stepsPerTurn === 0) yield [];
+      continue;
     }
-    const rest = goals.filter((goal) => goal !== next);
-    switch (next.kind) {
-      case 'link':
-        return yield* this.#tryLinks(next, rest);
-      case 'or':
-        for (const branch of next.branches) yield* this.solve([branch, ...rest]);
-        return;
-      case 'and':
-        return yield* this.solve([...next.parts, ...rest]);
-      case 'not':
-        if (!this.#holds(next.goal)) yield* this.solve(rest);
-        return;
-      case 'atom':
-        return yield* this.#tryAtom(next.self, next.atom, rest);
-      case 'never':
-        return;
+    answers += 1;
+    if (answers > limits.answersMax) throw createLimitError(`${limits.answersMax} answers`);
+    chunk.push(answer);
+    if (answers === wanted) break;
+    if (chunk.length === answersPerChunk) yield chunk.splice(0);
+  }
+  yield chunk;
+}
+
+const createLimitError = (limit: string): QueryError =>
+  new QueryError(`The query exceeds the limit of ${limit}. Use fewer patterns, or let them share variables.`);
+
+/** Yields each extension of `partial` that meets all goals, by backtracking. It yields `undefined` for each step. */
+function* solve(table: AtomTable, [goal, ...rest]: readonly Query[], partial: Answer): Generator<Answer | undefined> {
+  if (goal === undefined) {
+    yield partial;
+  } else if (goal.kind === 'pattern') {
+    yield undefined;
+    const known = goal.elements.map((element) => findValue(table, element, partial));
+    for (const candidate of table.listCandidates(known)) {
+      yield undefined;
+      const assignment = new Map(partial.assignment);
+      if (!match(goal.elements, candidate, assignment)) continue;
+      yield* solve(table, rest, { assignment, expressions: [...partial.expressions, candidate] });
     }
+  } else if (goal.kind === 'and') {
+    yield* solve(table, [...goal.clauses, ...rest], partial);
+  } else {
+    for (const clause of goal.clauses) yield* solve(table, [clause, ...rest], partial);
   }
+}
 
-  *#tryAtom(self: Slot, atom: AtomId, rest: readonly Goal[]): Generator<void, void> {
-    const mark = this.#trail.length;
-    this.#bind(self, atom);
-    yield* this.solve(rest);
-    this.#undoTo(mark);
-  }
+const isVariable = (symbol: string): boolean => symbol.startsWith('$');
 
-  *#tryLinks(goal: LinkGoal, rest: readonly Goal[]): Generator<void, void> {
-    const mark = this.#trail.length;
-    for (const candidate of this.#candidates(goal)) {
-      if (++this.#steps > this.limit) throw new QueryTooLargeError(`it looks at more than ${this.limit} links`);
-      if (this.#unify(goal, candidate)) {
-        if (rest.length === 0) yield;
-        else yield* this.solve(rest);
-      }
-      this.#undoTo(mark);
-    }
-  }
+/** Returns the atom for which a symbol or an assigned variable stands. */
+function findValue(table: AtomTable, term: Term, { assignment }: Answer): Atom | undefined {
+  if (typeof term !== 'string') return undefined;
+  return isVariable(term) ? assignment.get(term) : table.find(term);
+}
 
-  #holds(goal: Goal): boolean {
-    const mark = this.#trail.length;
-    const found = this.solve([goal]).next().done !== true;
-    this.#undoTo(mark);
-    return found;
+/** Returns whether a pattern matches an atom, and adds the values of its new variables to `assignment`. */
+function match(pattern: Term, atom: Atom, assignment: Map<string, Atom>): boolean {
+  if (typeof pattern !== 'string') {
+    if (pattern.length !== atom.elements.length) return false;
+    return pattern.every((element, position) => {
+      const value = atom.elements[position];
+      return value !== undefined && match(element, value, assignment);
+    });
   }
-
-  #cheapest(goals: readonly Goal[]): Goal | undefined {
-    let [cheapest] = goals;
-    if (goals.length === 1 || cheapest === undefined) return cheapest;
-    let least = this.#cost(cheapest);
-    for (const goal of goals) {
-      const cost = this.#cost(goal);
-      if (cost < least) {
-        cheapest = goal;
-        least = cost;
-      }
-    }
-    return cheapest;
-  }
-
-  /** Returns the maximum number of candidates of a goal, according to the indexes. */
-  #cost(goal: Goal): number {
-    switch (goal.kind) {
-      case 'link':
-        return this.#candidates(goal).length;
-      case 'or':
-        return goal.branches.reduce((sum, branch) => sum + this.#cost(branch), 0);
-      case 'and':
-        return Math.min(...goal.parts.map((part) => this.#cost(part)));
-      case 'not':
-        return goal.outer.every((slot) => this.#at(slot) !== unbound) ? 0 : Infinity;
-      default:
-        return 0;
-    }
-  }
-
-  #candidates(goal: LinkGoal): readonly AtomId[] {
-    const self = this.#at(goal.self);
-    if (self !== unbound) return [self];
-    let fewest: readonly AtomId[] | undefined;
-    for (const [position, slot] of goal.targets.entries()) {
-      const target = this.#at(slot);
-      if (target === unbound) continue;
-      const links = this.table.linksAt(goal.type, position, target);
-      if (fewest === undefined || links.length < fewest.length) fewest = links;
-    }
-    return fewest ?? this.table.linksOfType(goal.type);
-  }
-
-  #unify(goal: LinkGoal, candidate: AtomId): boolean {
-    const link = this.table.atom(candidate);
-    if (link.kind !== 'link' || link.type !== goal.type || link.targets.length !== goal.targets.length) return false;
-    if (goal.toplevel && !link.toplevel) return false;
-    return this.#bind(goal.self, candidate) && link.targets.every((target, i) => this.#bind(goal.targets[i], target));
-  }
-
-  #bind(slot: Slot | undefined, atom: AtomId): boolean {
-    if (slot === undefined) return false;
-    const held = this.#at(slot);
-    if (held !== unbound) return held === atom;
-    this.binding[slot] = atom;
-    this.#trail.push(slot);
-    return true;
-  }
-
-  #undoTo(mark: number): void {
-    for (const slot of this.#trail.splice(mark)) this.binding[slot] = unbound;
-  }
-
-  #at(slot: Slot): AtomId {
-    return this.binding[slot] ?? unbound;
-  }
+  if (!isVariable(pattern)) return pattern === atom.metta;
+  if (!assignment.has(pattern)) assignment.set(pattern, atom);
+  return assignment.get(pattern) === atom;
 }

@@ -1,0 +1,95 @@
+import { randomBytes } from 'node:crypto';
+import { performance } from 'node:perf_hooks';
+import { setImmediate as yieldTurn, setTimeout as sleep } from 'node:timers/promises';
+import type { AtomTable } from '../core/atom-table.js';
+import { parseQuery } from '../core/query.js';
+import { type Answer, chooseLimits, search } from '../core/search.js';
+import { formatAnswer, type Outcome, parseParameters, type QueryParameters } from './messages.js';
+
+/**
+ * One run of a query. It only counts the answers, and repeats the search for each reader of its stream. The order is always the same, so
+ * it can replay the stream without keeping any answer in memory.
+ */
+export class Execution {
+  readonly id = `exec-${randomBytes(16).toString('hex')}`;
+  readonly #cancellation = new AbortController();
+  readonly #ended: Promise<void>;
+  #outcome: Outcome | undefined;
+  #parameters: QueryParameters | undefined;
+
+  /** Starts the search after `latencyMs`. */
+  constructor(
+    private readonly table: AtomTable,
+    params: unknown,
+    latencyMs: number,
+  ) {
+    this.#ended = this.#run(params, latencyMs);
+  }
+
+  get isRunning(): boolean {
+    return this.#outcome === undefined;
+  }
+
+  cancel(): void {
+    this.#cancellation.abort();
+  }
+
+  /** Returns the reply to a request for the status. */
+  describe(): object {
+    const outcome = this.#outcome;
+    const empty = { execution_id: this.id, duration_ms: 0, received_count: 0, total_items: 0 };
+    if (outcome?.status === 'completed')
+      return { ...empty, ...outcome, received_count: this.#parameters?.count_flag ? 1 : outcome.total_items };
+    if (outcome?.status === 'error') return { ...empty, status: 'error', error_message: outcome.message };
+    return { ...empty, status: outcome?.status ?? 'running' };
+  }
+
+  /** Yields all messages of the stream from its start. `signal` stops the search if the reader has left. */
+  async *readMessages(signal: AbortSignal): AsyncGenerator<object> {
+    const wrap = (command: string, params?: object) => ({ command, params: { execution_id: this.id, ...params } });
+    yield wrap('execution_status', { status: 'running' });
+    await this.#ended;
+    let seq = 0;
+    let count = 0;
+    for await (const answers of this.#readChunks(signal)) {
+      seq += 1;
+      count += answers.length;
+      yield wrap('query_answers', { answers, received_count: count, seq });
+    }
+    yield wrap('execution_status', this.#outcome);
+  }
+
+  async #run(params: unknown, latencyMs: number): Promise<void> {
+    const { signal } = this.#cancellation;
+    const startedMs = performance.now();
+    try {
+      this.#parameters = parseParameters(params);
+      await sleep(latencyMs, undefined, { signal });
+      let count = 0;
+      for await (const chunk of this.#search(this.#parameters, signal)) count += chunk.length;
+      const durationMs = Math.round(performance.now() - startedMs);
+      this.#outcome = { status: 'completed', duration_ms: durationMs, total_items: count };
+    } catch (error) {
+      this.#outcome = signal.aborted ? { status: 'aborted' } : { status: 'error', message: (error as Error).message };
+    }
+  }
+
+  async *#readChunks(signal: AbortSignal): AsyncGenerator<unknown[]> {
+    const parameters = this.#parameters;
+    if (this.#outcome?.status !== 'completed' || parameters === undefined) return;
+    if (parameters.count_flag) {
+      yield [String(this.#outcome.total_items)];
+      return;
+    }
+    for await (const chunk of this.#search(parameters, signal))
+      yield chunk.map((answer) => formatAnswer(answer, parameters.populate_metta_mapping));
+  }
+
+  async *#search(parameters: QueryParameters, signal: AbortSignal): AsyncGenerator<Answer[]> {
+    const query = parseQuery(parameters.query.tokens.join(' '));
+    for (const chunk of search(this.table, query, chooseLimits(this.table), parameters.max_answers || Infinity)) {
+      if (chunk.length > 0) yield chunk;
+      await yieldTurn(undefined, { signal });
+    }
+  }
+}
