@@ -129,7 +129,7 @@ async function installPrograms() {
   const { createContext } = await importBuilt('apps/cli/dist/context.js');
   const { createProcessIo } = await importBuilt('apps/cli/dist/process-io.js');
   await prepareMachine(createContext({ ...createProcessIo(process.env), isClone: true }, {}), 'up').catch(
-    ({ message, hint }) => fail(`error: ${message}`, `hint: ${hint}`),
+    ({ message, hint }) => fail(`error: ${message}`, ...(hint ? [`hint: ${hint}`] : [])),
   );
 }
 

@@ -17,6 +17,18 @@ it('prepare prints nothing if everything is up to date', needs('nats', 'postgres
   assert.deepEqual({ status, stdout, stderr }, { status: 0, stdout: '', stderr: '' });
 });
 
+it('the compiled command line finds the files of the clone if its standard streams are pipes', () => {
+  // These are the steps of prepare on a machine that lacks a program.
+  const script = `
+    const { createProcessIo } = await import('../apps/cli/dist/process-io.js');
+    createProcessIo({});
+    const { findPin } = await import('@das/binary-installer');
+    console.log(import.meta.resolve('@das/binary-installer').includes('node_modules'), findPin('node').main);`;
+  const args = ['--input-type=module', '-e', script];
+  const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: import.meta.dirname, encoding: 'utf8' });
+  assert.deepEqual({ stdout, stderr }, { stdout: 'false bin/node\n', stderr: '' });
+});
+
 it('installWithApt shows the output of apt-get only after a failure', needs('root'), (test) => {
   const folder = mkdtempSync(join(tmpdir(), 'das-apt-'));
   const { PATH } = process.env;

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync } from 'node:fs';
+import { closeSync } from 'node:fs';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { tryOr } from '@das/kernel';
@@ -7,6 +7,7 @@ import type { CallerAttributes } from '@das/remote-execution';
 import { parseCallerAttributes, parseSignalMask } from './core/caller-attributes.js';
 import { toTerminalText } from './core/format.js';
 import { StatusLine } from './core/status-line.js';
+import { statStream } from './stat-stream.js';
 
 /** The parts of a terminal that a full-screen command such as `das top` uses. */
 export interface Terminal {
@@ -108,7 +109,7 @@ export function toOutputError(where: string, thrown: unknown): Error {
 
 function describeStdin(): Pick<ProcessIo, 'piped' | 'streamed'> {
   try {
-    const stdin = fstatSync(0);
+    const stdin = statStream(0);
     const streamed = stdin.isFIFO() || stdin.isSocket();
     return { piped: streamed || stdin.isFile(), streamed };
   } catch {
@@ -143,7 +144,7 @@ function closeLostTerminalsAtExit(): void {
 
 /** Returns whether standard output leads to the same place as standard error, or to another program. */
 function describeStdout(): { readonly isShared: boolean; readonly isPipe: boolean } {
-  const [out, err] = [1, 2].map((descriptor) => tryOr(() => fstatSync(descriptor), undefined));
+  const [out, err] = [1, 2].map((descriptor) => tryOr(() => statStream(descriptor), undefined));
   const isShared = (process.stdout.isTTY && process.stderr.isTTY) || (out?.ino === err?.ino && out?.dev === err?.dev);
   return { isShared, isPipe: !isShared && (out?.isFIFO() === true || out?.isSocket() === true) };
 }

@@ -2,11 +2,12 @@
  * Node.js sets O_NONBLOCK on a standard stream that is a pipe or a socket. All processes that have inherited the stream share this flag, so
  * their reads and writes would fail with EAGAIN (ADR 140).
  */
-import { constants, fstatSync, openSync, readFileSync, readlinkSync, write } from 'node:fs';
+import { constants, openSync, readFileSync, readlinkSync, write } from 'node:fs';
 import { Socket } from 'node:net';
 import { Readable, Writable } from 'node:stream';
 import { tryOr } from '@das/kernel';
 import { SystemClock, yieldTurn } from '@das/platform/basics';
+import { statStream } from './stat-stream.js';
 
 /** The default capacity of a pipe. */
 const chunkBytes = 65_536;
@@ -37,7 +38,7 @@ export function readDescriptorFlags(descriptor: number): number | undefined {
 function isBlockingPipeOrSocket(descriptor: number): boolean {
   const flags = readDescriptorFlags(descriptor);
   if (flags === undefined || (flags & constants.O_NONBLOCK) !== 0) return false;
-  const stats = fstatSync(descriptor);
+  const stats = statStream(descriptor);
   return stats.isFIFO() || stats.isSocket();
 }
 

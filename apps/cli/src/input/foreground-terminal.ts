@@ -1,16 +1,18 @@
 /* The terminal for a question that the person does not expect. All functions throw the errors of the system. */
-import { constants, fstatSync, openSync, readFileSync, readSync, statSync, writeFileSync } from 'node:fs';
+import { constants, openSync, readFileSync, readSync, statSync, writeFileSync } from 'node:fs';
 import { ReadStream } from 'node:tty';
 import { tryOr, parseProcessStat } from '@das/kernel';
 import { type ProcessIo, getIgnoredSignals } from '../process-io.js';
+import { statStream } from '../stat-stream.js';
 import { closeInput } from './ask-terminal.js';
 
 /** Returns the ID of the session if this process may read its terminal, and no reader of its output competes for the keys. */
 export function findForegroundSession({ terminal, env }: ProcessIo): string | undefined {
   // A script has no job control. Its background commands ignore SIGINT, and read /dev/null unless their input is redirected.
-  const isDetached = getIgnoredSignals(env).includes('SIGINT') || fstatSync(0).rdev === statSync('/dev/null').rdev;
+  const isDetached =
+    getIgnoredSignals(env).includes('SIGINT') || statStream(0).rdev === statSync('/dev/null', { bigint: true }).rdev;
   if (!terminal || isDetached) return undefined;
-  const output = fstatSync(1);
+  const output = statStream(1);
   if (output.isFIFO() || output.isSocket()) return undefined;
   // Node.js lacks tcgetpgrp.
   const { group, session, foregroundGroup } = parseProcessStat(readFileSync('/proc/self/stat', 'latin1'));
