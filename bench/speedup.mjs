@@ -4,12 +4,11 @@
 // `node bench/speedup.mjs [--rounds 3] [--items 1200] [--cpu-ms 15]` writes the figures to bench/results/speedup.json, and
 // draws docs/images/speedup.svg. With `--bus mqtt`, the nodes use mosquitto, and the only output file is bench/results/speedup-mqtt.json.
 // With other items, nodes or CPU times, it writes no file. It fails if a speed-up is below 0.7·N.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
+import { provideWebsocketClient, startDasServer } from '../tools/das-quality.mjs';
 import { drawLineChart } from './lib/plot.mjs';
 import { median, withCluster } from './lib/cluster.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
@@ -49,35 +48,26 @@ function removeGroups() {
   rmdirSync(root);
 }
 
-/**
- * Starts the server of the example, to which the job sends one request. The server runs outside of the cgroups, so it uses no CPU time of a
- * node.
- */
-async function dasServer() {
-  const program = join(repository, 'examples/das-server/dist/main.js');
-  const child = spawn(process.execPath, [program, '--port', '0', '--generate', String(items)], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  // After Ctrl-C, the server may exit before `stop` is called. So this promise is created now, and not in `stop`.
-  const exited = once(child, 'exit');
-  const stop = async () => {
-    child.kill('SIGTERM');
-    await exited;
-  };
-  for await (const line of createInterface({ input: child.stdout })) {
-    const url = /http:\/\/[\d.]+:\d+/.exec(line)?.[0];
-    if (url) return { url, stop };
-  }
-  throw new Error('the DAS server did not start');
+/** Returns an archive with the two files of the job, and with the package that the Python of the nodes may lack. */
+async function packCode() {
+  const job = ['-C', join(repository, 'examples/das-quality'), 'das_quality.py', 'das_query.py'];
+  const library = ['-C', await provideWebsocketClient(), 'websocket'];
+  return new Blob([execFileSync('tar', ['-c', '--exclude=__pycache__', ...job, ...library])]);
 }
 
-const code = {
-  text: readFileSync(join(repository, 'examples/das-quality/das_quality.py'), 'utf8'),
-  filename: 'das_quality.py',
-};
+function createSubmission(archive, url) {
+  const spec = { code: { entry: 'das_quality.py' }, params: { url, cpu_ms: cpuMs }, network: true, timeoutMs: 60_000 };
+  const form = new FormData();
+  form.set('spec', JSON.stringify(spec));
+  form.set('code', archive, 'das-quality.tar');
+  return form;
+}
+
+const archive = await packCode();
 const raw = new Map(counts.map((count) => [count, []]));
 makeGroups();
-const server = await dasServer();
+// The server runs outside of the cgroups, so it uses no CPU time of a node.
+const server = await startDasServer(items);
 try {
   for (let round = 1; round <= rounds; round += 1) {
     for (const count of counts) {
@@ -85,8 +75,7 @@ try {
       const options = { nodes: count, slots: 1, nodeEnv, program: join(import.meta.dirname, 'lib/limited-node.mjs') };
       const measured = await withCluster({ ...options, env: { DAS_TEST_BUS: bus } }, async (das) => {
         await pause(settleMs);
-        const submission = { code, params: { url: server.url, cpu_ms: cpuMs }, network: true, timeoutMs: 60_000 };
-        const { job, wallMs } = await das.measureJob(submission);
+        const { job, wallMs } = await das.measureJob(createSubmission(archive, server.url));
         return { wallMs, items: job.items.total };
       });
       raw.get(count).push(measured);

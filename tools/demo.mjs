@@ -1,36 +1,28 @@
-// `npm run demo`: counts the words of a collection of texts on three nodes. Shows the progress, the result and the work of each node.
-// Deletes all of its files at the end.
+// `npm run demo`: scores the answers of a query to a DAS server on three nodes. Shows the progress, the ranking and the work of each node.
+// It needs neither Docker nor root, and deletes its cluster at the end.
 import { spawn } from 'node:child_process';
-import { createReadStream, readdirSync, rmSync, statSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { provideWebsocketClient, startDasServer } from './das-quality.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const home = join(root, '.das', 'demo');
-const example = join(root, 'examples', 'word-count');
 const nodes = 3;
-const topWords = 20;
-const output = join(home, 'counts.ndjson');
+const answers = 2_000;
+/** CPU time for each answer (ms). Without it, one node would finish the job before the others have started their workers. */
+const cpuMs = 5;
+const shownAnswers = 10;
+const output = join(home, 'ranking.ndjson');
 let cluster;
-
-const measureSize = (folder) =>
-  readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .reduce(
-      ({ files, bytes }, entry) => ({
-        files: files + 1,
-        bytes: bytes + statSync(join(entry.parentPath, entry.name)).size,
-      }),
-      { files: 0, bytes: 0 },
-    );
+let server;
 
 /** Runs the command line of this clone. The command uses the cluster of the demo, even if the environment specifies another cluster. */
-function runDas(args) {
+function runDas(args, variables = {}) {
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^DAS_(URL|TOKEN|HOME)/.test(name)));
   const child = spawn(process.execPath, [join(root, 'apps/cli/dist/main.js'), '--home', home, ...args], {
     cwd: root,
-    env,
+    env: { ...env, ...variables },
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   return new Promise((resolve, reject) => {
@@ -52,32 +44,33 @@ async function start() {
   });
 }
 
-async function readTopWords() {
-  const counts = [];
-  for await (const line of createInterface({ input: createReadStream(output) })) {
-    const { key: word, value: count } = JSON.parse(line);
-    counts.push({ word, count });
+function printRanking() {
+  console.log(
+    `\nThe best ${shownAnswers} of ${answers} answers, by the share of letters that their names have in common:`,
+  );
+  for (const line of readFileSync(output, 'utf8').split('\n', shownAnswers)) {
+    const { quality, names } = JSON.parse(line);
+    console.log(`  ${quality.toFixed(3)}  ${names.join(' ')}`);
   }
-  return { words: counts.length, best: counts.sort((a, b) => b.count - a.count).slice(0, topWords) };
 }
 
 const formatSeconds = (ms) => `${(ms / 1000).toFixed(1)} s`;
 
 async function runDemo() {
-  const folder = join(example, 'corpus');
-  const { files, bytes } = measureSize(folder);
+  const packages = await provideWebsocketClient(interrupt.signal);
+  server = await startDasServer(answers);
+  console.log(`A stand-in for a DAS server listens on ${server.url}.`);
   console.log(`Starting ${nodes} nodes with their own NATS and Postgres in ${relative(process.cwd(), home) || home} …`);
   const starting = Date.now();
   cluster = await start();
   console.log(`Ready in ${formatSeconds(Date.now() - starting)}: ${cluster.urls.join('  ')}\n`);
-  console.log(`$ das run examples/word-count/word_count.py --files ${relative(root, folder)}`);
-  console.log(`  (${files} files, ${(bytes / 1e6).toFixed(1)} MB of text)`);
+  const script = 'examples/das-quality/das_quality.py';
+  const command = ['run', script, '--param', `url=${server.url}`, '--param', `cpu_ms=${cpuMs}`];
+  console.log(`$ das ${command.join(' ')}`);
   const running = Date.now();
-  await runDas(['run', join(example, 'word_count.py'), '--files', folder, '--output', output]);
+  await runDas([...command, '--output', output], { PYTHONPATH: packages, PYTHONDONTWRITEBYTECODE: '1' });
   const wallMs = Date.now() - running;
-  const { words, best } = await readTopWords();
-  console.log(`\nThe ${best.length} most frequent of ${words} words:`);
-  for (const { word, count } of best) console.log(`${String(count).padStart(9)}  ${word}`);
+  printRanking();
   console.log();
   await runDas(['job', 'last', '--report']);
   console.log(`\nWall time: ${formatSeconds(wallMs)} from submission to the last byte of the result.`);
@@ -87,7 +80,7 @@ const interrupt = new AbortController();
 let interrupted = false;
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.on(signal, () => {
-    // The running `das` command also receives Ctrl-C, and cancels its own job. So only the cluster must be stopped here.
+    // The running `das` command also receives Ctrl-C, and cancels its own job. So only the servers and the nodes must be stopped here.
     interrupted = true;
     interrupt.abort();
   });
@@ -97,9 +90,10 @@ try {
   await runDemo();
 } catch (thrown) {
   if (!interrupted) console.error(`error: ${thrown instanceof Error ? thrown.message : thrown}`);
+  if (!interrupted && thrown.hint) console.error(`hint: ${thrown.hint}`);
   process.exitCode = interrupted ? 130 : 1;
 } finally {
-  await cluster?.stop();
+  await Promise.all([cluster?.stop(), server?.stop()]);
   rmSync(home, { recursive: true, force: true });
   if (!interrupted) console.log('All processes are stopped.');
 }

@@ -55,4 +55,11 @@ export const recipes = {
     move: { 'usr/sbin': 'bin' },
     keep: ['bin/nats-server'],
   },
+  // For the example das-quality. This version still runs on Python 3.9, the oldest one that nodes support.
+  'websocket-client': {
+    conda: 'websocket-client=1.8',
+    move: { 'site-packages': 'lib' },
+    keep: ['lib/websocket'],
+    omit: /^lib\/websocket\/tests/,
+  },
 };

@@ -74,7 +74,15 @@ export const systemPrograms = {
 };
 
 /** The programs that the mirror of the tests serves. */
-const mirrored = ['node', 'python', 'bubblewrap', 'nats-server', 'postgres-17', `postgres-${otherPostgresVersion}`];
+const mirrored = [
+  'node',
+  'python',
+  'bubblewrap',
+  'nats-server',
+  'postgres-17',
+  `postgres-${otherPostgresVersion}`,
+  'websocket-client',
+];
 export const mirroredArchives = mirrored.flatMap((name) => pins[name]?.archives ?? []);
 const isMirrorFilled = () =>
   mirrored.every((name) => name in pins) &&

@@ -58,6 +58,14 @@ it('runs the first command of the README without another step, and restores a ba
   expect(output).toMatch(/^42$[^]*^43$/m);
 });
 
+it('runs the demo on three nodes, and downloads all that it needs', async () => {
+  // The new folder hides the programs that the other tests have downloaded.
+  const output = await run('DAS_PROGRAMS_DIR=~/demo-programs npm run demo');
+  expect(output).toContain('downloading Postgres 17, Python, bubblewrap and nats-server');
+  expect(output).toMatch(/The best 10 of 2000 answers.*\n(?: {2}[01]\.\d{3} {2}\w+ \w+\n){10}/);
+  expect(output).toContain('All processes are stopped.');
+});
+
 it('runs tests that need Postgres, NATS and Python, and names the needs of those that it skips', async () => {
   // With a title, a skip is no failure, as in a plain `npm test`.
   const output = await run('npm test -- servers/src/postgres/binaries e2e/src/jobs/main-path tools/names -t .');

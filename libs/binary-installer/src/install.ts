@@ -84,18 +84,22 @@ async function publish({ id, main, append = {} }: Pin, draft: string, folder: st
     await appendFile(join(draft, path), text, { mode: 0o755 });
   }
   if (process.getuid?.() === 0) await promisify(execFile)('chmod', ['-R', 'a+rX', draft]);
-  await promisify(execFile)(join(draft, main), ['--version'], { env: {} }).catch((thrown: unknown) => {
+  if (main !== undefined) await checkProgram(id, join(draft, main), folder);
+  await flushTree(draft);
+  await rename(draft, join(folder, id)).catch((thrown: unknown) => {
+    if (!existsSync(join(folder, id))) throw thrown;
+  });
+  await flushFolder(folder);
+}
+
+async function checkProgram(id: string, file: string, folder: string): Promise<void> {
+  await promisify(execFile)(file, ['--version'], { env: {} }).catch((thrown: unknown) => {
     throw new StartError(`the downloaded ${id} does not run here: ${getErrorMessage(thrown).trim()}`, {
       hint: id.startsWith('nats-server')
         ? `this build needs glibc 2.34; copy nats-server from https://github.com/nats-io/nats-server/releases into ${join(folder, 'bin')}`
         : 'it needs glibc 2.28, and a folder without noexec (DAS_PROGRAMS_DIR); or use the package manager of your system',
     });
   });
-  await flushTree(draft);
-  await rename(draft, join(folder, id)).catch((thrown: unknown) => {
-    if (!existsSync(join(folder, id))) throw thrown;
-  });
-  await flushFolder(folder);
 }
 
 async function explainFailure(thrown: unknown, pins: readonly Pin[], folder: string): Promise<StartError> {

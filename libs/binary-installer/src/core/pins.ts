@@ -19,8 +19,8 @@ export interface Cut {
 export interface Pin extends Cut {
   /** The name of its folder: program, version, architecture, and a digest of everything that determines its content. */
   readonly id: string;
-  /** The file that shows, with `--version`, that the program runs. */
-  readonly main: string;
+  /** The file that shows, with `--version`, that the program runs. A library has none. */
+  readonly main?: string;
   /** Text to append to files, by path. A new file is executable. */
   readonly append?: Readonly<Record<string, string>>;
   readonly archives: readonly Archive[];
