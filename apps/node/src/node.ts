@@ -92,13 +92,15 @@ async function startNode(env: Env, database: Promise<void> | undefined): Promise
     log.error({ err }, 'unexpected error; the node exits');
     process.exit(exitFailed);
   });
+  const isChild = process.argv.includes(serviceFlag);
   // The process of one service uses the credential that its parent has written.
-  if (!process.argv.includes(serviceFlag)) await keepOwnCredential(common, env, log);
+  if (!isChild) await keepOwnCredential(common, env, log);
   const onRefused = (error: CredentialError): void => void fail(error);
   const services = sortByStartOrder(DAS_NODE_SERVICES);
   if (DAS_NODE_PROCESSES === 'single') {
-    const node = await startInProcess(services, env, database, onRefused);
-    await notifySupervisor({ kind: 'services', pids: Object.fromEntries(services.map((name) => [name, process.pid])) });
+    const own = isChild ? services.filter((name) => name === process.argv.at(-1)) : services;
+    const node = await startInProcess(own, env, { services, database, onRefused });
+    await notifySupervisor({ kind: 'services', pids: Object.fromEntries(own.map((name) => [name, process.pid])) });
     return node;
   }
   await database;

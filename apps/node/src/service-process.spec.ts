@@ -11,8 +11,8 @@ const program = `
 import { appendFileSync } from 'node:fs';
 process.on('disconnect', () => process.exit(1));
 process.on('SIGTERM', () => process.exit(0));
-const { FAKE, STARTS, DAS_REST_PORT, DAS_NODE_SERVICES, DAS_NODE_PROCESSES } = process.env;
-appendFileSync(STARTS, [process.pid, DAS_REST_PORT, DAS_NODE_SERVICES, DAS_NODE_PROCESSES].join(' ') + '\\n');
+const { FAKE, STARTS, DAS_REST_PORT, DAS_NODE_PROCESSES } = process.env;
+appendFileSync(STARTS, [process.pid, DAS_REST_PORT, process.argv[3], DAS_NODE_PROCESSES].join(' ') + '\\n');
 if (FAKE === 'fails') process.send({ kind: 'failed', message: 'executor could not start: no python' }, () => process.exit(1));
 else if (FAKE === 'dies') process.exit(7);
 else process.send({ kind: 'started', rest: 'http://127.0.0.1:4567' });

@@ -18,7 +18,7 @@ const healthyAfterMs = 60_000;
 /** Maximum duration of an orderly stop (ms). After this time, the process is killed. */
 const stopTimeoutMs = 10_000;
 
-/** The argument that marks the process of one service. */
+/** The argument that marks the process of one service. The name of the service follows it. */
 export const serviceFlag = '--service';
 
 export interface ServiceProcessOptions {
@@ -102,10 +102,10 @@ export class ServiceProcess {
   async #spawn(): Promise<ChildProcess> {
     const { name, program, env, pidFile } = this.options;
     const port = this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port };
-    const child = spawn(process.execPath, [program, serviceFlag], {
+    const child = spawn(process.execPath, [program, serviceFlag, name], {
       argv0: formatProcessTitle(name, env['DAS_NODE']),
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      env: { ...env, ...port, DAS_NODE_PROCESSES: 'single', DAS_NODE_SERVICES: name },
+      env: { ...env, ...port, DAS_NODE_PROCESSES: 'single' },
     });
     this.#child = child;
     // Only people and tools read the PID file, so the service runs even if the file cannot be written.

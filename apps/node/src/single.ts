@@ -2,6 +2,7 @@ import {
   type Env,
   type RunningService,
   type ServiceName,
+  type StartOptions,
   ConfigError,
   CredentialError,
   describeStartFailure,
@@ -9,6 +10,13 @@ import {
 } from '@das/platform';
 import { loadService } from './composition.js';
 import { type RunningNode, notifySupervisor } from './control.js';
+
+interface NodeOptions {
+  /** All services of the node in the order of their start, including those in other processes. */
+  readonly services: readonly ServiceName[];
+  readonly database: Promise<void> | undefined;
+  readonly onRefused: (error: CredentialError) => void;
+}
 
 /**
  * Starts the services in this process, one after the other. If a service cannot start, closes the services that have already started.
@@ -19,13 +27,12 @@ import { type RunningNode, notifySupervisor } from './control.js';
 export async function startInProcess(
   names: readonly ServiceName[],
   env: Env,
-  database?: Promise<void>,
-  onRefused?: (error: CredentialError) => void,
+  { services, database, onRefused }: NodeOptions,
 ): Promise<RunningNode> {
-  // The services of one process cannot share a health port. The API reports the health of the node, and on a worker the executor does.
-  const isWorker = names.length > 1 && !names.includes('job-splitter');
+  const options = { onRefused, onBrokers, hasMembership: services.includes('membership') };
+  // The services of a node cannot share a health port. The last one gets it: the job-splitter, or on a worker the executor.
   const start = (name: ServiceName) =>
-    startNamed(name, isWorker && name === 'executor' ? env : { ...env, DAS_HEALTH_PORT: undefined }, onRefused);
+    startNamed(name, name === services.at(-1) ? env : { ...env, DAS_HEALTH_PORT: undefined }, options);
   // The executor mostly waits for the test of its sandbox. In a running cluster it must not start early, because it would get work at once.
   const executor = database && names.includes('executor') ? start('executor') : undefined;
   const early = executor?.catch(() => undefined);
@@ -45,13 +52,9 @@ export async function startInProcess(
 
 const onBrokers = (addresses: readonly string[]): void => void notifySupervisor({ kind: 'brokers', addresses });
 
-async function startNamed(
-  name: ServiceName,
-  env: Env,
-  onRefused?: (error: CredentialError) => void,
-): Promise<RunningService> {
+async function startNamed(name: ServiceName, env: Env, options: StartOptions): Promise<RunningService> {
   try {
-    return await startService(await loadService(name), env, { onRefused, onBrokers });
+    return await startService(await loadService(name), env, options);
   } catch (thrown) {
     throw thrown instanceof ConfigError || thrown instanceof CredentialError
       ? thrown

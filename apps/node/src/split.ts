@@ -21,7 +21,7 @@ export async function startSplit(
   env: Env,
   { node, home, clock, note, onRefused }: SplitOptions,
 ): Promise<RunningNode> {
-  // Each process runs the same program as this one. Environment variables determine which service it runs.
+  // Each process runs the same program as this one. An argument determines which service it runs.
   const program = process.argv[1] ?? '';
   const services = names.map((name) => {
     const pidFile = join(home, 'pids', `${node}-${name}.pid`);

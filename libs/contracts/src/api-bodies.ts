@@ -209,6 +209,7 @@ export const nodeViewSchema = z.object({
   isUnlisted: z.boolean().optional().describe('the database has not replied, so role and reservation are unknown'),
   seenAt: z.number().optional().describe('last contact of an absent node, to within a minute (ms since 1970)'),
   leader: z.boolean(),
+  services: z.array(z.string()).optional().describe('running services; for an absent node, the last known ones'),
   ...nodeIdentity,
   restUrl: z.string().optional(),
   slots: z.int(),

@@ -59,6 +59,8 @@ export * from './values/remote/remote-progress.js';
 export * from './values/remote/stored-fit.js';
 export * from './nodes/running-attempts.js';
 export { type NodePermit, limitOffer, listExcess, nodePermitSchema } from './values/node-permit.js';
+export { type ServiceName, serviceNames } from './values/service-names.js';
+export { type ServiceSummary, formatInstances, summarizeServices } from './nodes/instances.js';
 export { selectNodes } from './nodes/selection.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';

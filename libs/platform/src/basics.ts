@@ -9,7 +9,7 @@ export { frozenAfterMs, replyToPings, watchChild } from './service/child-watch.j
 export { SystemClock } from './clock.js';
 export { createId, createUuid, createRandomKey } from './ids.js';
 export { ConfigError, type InvalidSetting, type Env, loadConfig, readSecretSetting, secretSettings } from './config.js';
-export { formatProcessTitle, isInPod, readEnvironment } from './environment.js';
+export { formatProcessTitle, getHostName, isInPod, readEnvironment, withNodeName } from './environment.js';
 export { countCores } from './machine/cores.js';
 export {
   findProgram,

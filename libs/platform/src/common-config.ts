@@ -26,7 +26,9 @@ export const commonConfig = z.object({
     .string({ error: 'required: the name of this node' })
     .regex(/^[A-Za-z0-9_-]{1,64}$/, 'expected 1 to 64 of A-Z a-z 0-9 _ -')
     .transform(parseNodeId)
-    .describe('Name of the node, unique in the cluster.')
+    .describe(
+      'Name of the node, unique in the cluster. Default: the host name, so that replicas of a container differ.',
+    )
     .meta({ isSaved: false }),
   DAS_HOME: z
     .string()
@@ -128,7 +130,7 @@ export const commonConfig = z.object({
     .describe('Whether requests between services are traced too. Their traces have links to the trace of the job.'),
   DAS_HEALTH_PORT: optionalIntegerSetting(
     { min: 0, max: 65_535 },
-    'Port for GET /health/live and /health/ready of this service. 0 selects a free port. Default: no port.',
+    'Port for GET /health/live and /health/ready. Of several services, the one that starts last replies. 0 selects a free port. Default: no port.',
   ),
   DAS_BIND: z
     .string()

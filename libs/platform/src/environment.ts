@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import type { Env } from './config.js';
 
 /**
@@ -15,3 +16,12 @@ export const formatProcessTitle = (role: string, node = readEnvironment()['DAS_N
 
 /** Returns whether this process runs in Kubernetes, which sets this variable in every container. */
 export const isInPod = (env: Env): boolean => Boolean(env['KUBERNETES_SERVICE_HOST']);
+
+/** Gives a node without DAS_NODE the name of its host. So the replicas of a container can have the same environment. */
+export const withNodeName = (env: Env): Env => ({ ...env, DAS_NODE: env['DAS_NODE'] || getHostName() });
+
+/** Returns the host name without its domain, as the name of a node. */
+export function getHostName(): string {
+  const [host = ''] = hostname().split('.');
+  return host.replace(/[^A-Za-z0-9_-]/g, '-').slice(0, 40) || 'node';
+}

@@ -88,3 +88,4 @@ export type { ClaimVerdict, StoredClaim } from './ports/claims.js';
 export * from './rules/token-rules.js';
 export { type EarlierFacts, decideSearch, hasBegun, hasLeftovers, isRival } from './core/series/series-jobs.js';
 export { type ItemMatch, NumberMatch, SeriesMatch } from './core/series/series-match.js';
+export { type StoredReport, addInstanceReport, judgeInstances } from './core/instances.js';

@@ -73,7 +73,7 @@ export const nodeProgram = locateProgram('node');
  * The other nodes get the ports after them, in order.
  */
 function createPeerEnvironment({ env, gossipBind }: ClusterOptions, index: number): Record<string, string> {
-  const fixed = ['DAS_GOSSIP_PORT', 'DAS_OBJECTS_PORT'].filter((name) => Number(env[name] ?? 0) > 0);
+  const fixed = ['DAS_GOSSIP_PORT', 'DAS_OBJECTS_PORT', 'DAS_HEALTH_PORT'].filter((name) => Number(env[name] ?? 0) > 0);
   return {
     ...Object.fromEntries(fixed.map((name) => [name, String(Number(env[name]) + index)])),
     ...(gossipBind === undefined || env['DAS_GOSSIP_BIND'] ? {} : { DAS_GOSSIP_BIND: gossipBind }),

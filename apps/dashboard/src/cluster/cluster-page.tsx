@@ -9,6 +9,7 @@ import styles from './cluster.module.css';
 import { describeJobs, describeReturn, describeCluster } from './headline.js';
 import { JobsPanel } from './jobs-panel.js';
 import { NodesPanel } from './nodes-panel.js';
+import { ServicesPanel } from './services-panel.js';
 import { SlotsPanel } from './slots-panel.js';
 
 /** The servers of the database, and whether the cluster survives the loss of one machine. */
@@ -81,6 +82,7 @@ export function ClusterPage() {
         <div>
           <NodesPanel />
           <JobsPanel />
+          <ServicesPanel />
         </div>
         <div>
           <ChangesPanel />

@@ -13,10 +13,13 @@ import {
   takePage,
 } from '@das/contracts';
 import {
+  type StoredReport,
+  addInstanceReport,
   checkRegistration,
   checkRemoval,
   decideAdmission,
   isTemporary,
+  judgeInstances,
   requireAdmin,
   toInvitation,
 } from '@das/store-core';
@@ -24,12 +27,17 @@ import { Injectable } from '@nestjs/common';
 import { Any, type EntityManager, IsNull, Not, Raw } from 'typeorm';
 import { TokenEntity } from '../access/token.entity.js';
 import { readToken } from '../access/tokens.repository.js';
-import { Database } from '../database/database.service.js';
+import { Database, type Query } from '../database/database.service.js';
 import { inline, nowMs, sql } from '../database/sql.js';
 import { NodeEntity } from './node.entity.js';
 
 /** Maximum number of nodes or keys in a reply. */
 const pageRows = 1_000;
+
+interface ReportRow {
+  readonly report: StoredReport | null;
+  readonly now: number;
+}
 
 /** Stores the nodes of a secured cluster, with their roles and keys. */
 @Injectable()
@@ -105,23 +113,25 @@ export class NodesRepository {
     });
   }
 
-  /** A node repeats its report, so the commit waits neither for the disk nor for a standby. */
-  async reportNode({ node, id, report }: RequestOf<typeof reportNode>): Promise<ReplyOf<typeof reportNode>> {
-    const rows = await this.db.query(sql`update nodes set report = ${JSON.stringify(report)}, seen_at = ${nowMs},
-      id = case when id = ${id} then id
-        when exists (select from nodes where id = ${id} and removed_at is null) then id else coalesce(${id}, id) end,
-      removed_at = case when temporary = 'valid' and ${report.hasLeft === true} then ${nowMs} end
-    where name = ${node} and removed_at is null returning set_config('synchronous_commit', 'off', true)`);
-    return { isListed: rows.length > 0 };
+  reportNode({ service, ...request }: RequestOf<typeof reportNode>): Promise<ReplyOf<typeof reportNode>> {
+    if (service === undefined) return saveReport((statement) => this.db.query(statement), request);
+    return this.db.runEntityTransaction(async (_, query) => {
+      const [row] = await query<ReportRow>(sql`select report, ${nowMs} as now from nodes
+        where name = ${request.node} and removed_at is null for update`);
+      if (row === undefined) return { isListed: false };
+      const report = addInstanceReport(row.report ?? undefined, service, request.report, row.now);
+      return saveReport(query, { ...request, report });
+    });
   }
 
   async listNodeRows({ after = '' }: RequestOf<typeof listNodeRows>): Promise<ReplyOf<typeof listNodeRows>> {
     const rows = await this.db
-      .query<object>(sql`select name, role, id, invitation, permit, report, seen_at as "seenAt" from nodes
+      .query<ReportRow>(sql`select name, role, id, invitation, permit, report, seen_at as "seenAt", ${nowMs} as now from nodes
     where removed_at is null and name collate "C" > ${after} order by name collate "C" limit ${inline(pageRows + 1)}`);
-    const nodes = rows.map(
-      (row) => Object.fromEntries(Object.entries(row).filter(([, value]) => value !== null)) as NodeRow,
-    );
+    const nodes = rows.map(({ report, now, ...row }) => ({
+      ...(Object.fromEntries(Object.entries(row).filter(([, value]) => value !== null)) as NodeRow),
+      ...judgeInstances(report ?? undefined, now),
+    }));
     const { entries, ...position } = takePage(nodes, ({ name }) => name, { limit: pageRows });
     return { nodes: entries, ...position };
   }
@@ -147,6 +157,19 @@ export class NodesRepository {
       return { keys: ended.map((node) => node.nats_key) };
     });
   }
+}
+
+/** A node repeats its report, so the commit waits neither for the disk nor for a standby. */
+async function saveReport(
+  query: Query,
+  { node, id, report }: RequestOf<typeof reportNode>,
+): Promise<ReplyOf<typeof reportNode>> {
+  const rows = await query(sql`update nodes set report = ${JSON.stringify(report)}, seen_at = ${nowMs},
+      id = case when id = ${id} then id
+        when exists (select from nodes where id = ${id} and removed_at is null) then id else coalesce(${id}, id) end,
+      removed_at = case when temporary = 'valid' and ${report.hasLeft === true} then ${nowMs} end
+    where name = ${node} and removed_at is null returning set_config('synchronous_commit', 'off', true)`);
+  return { isListed: rows.length > 0 };
 }
 
 async function readNode(entities: EntityManager, name: string): Promise<RegisteredNode | undefined> {

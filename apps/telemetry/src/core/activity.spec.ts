@@ -74,6 +74,19 @@ describe('Activity', () => {
     expect(titles(activity)).toEqual(['node-4 joined', 'node-4 left', 'node-4 joined']);
   });
 
+  it.each([
+    [[], 'node-4 left'],
+    [[attempt], 'node-4 does not respond'],
+  ])(
+    'counts a stopping executor that falls silent as left only if it has returned its attempts (%#)',
+    (attempts, title) => {
+      const activity = new Activity();
+      activity.recordHeartbeat(heartbeat({ draining: true, attempts }), at(0));
+      activity.check(at(9_000), true);
+      expect(titles(activity)).toEqual([title, 'node-4 joined']);
+    },
+  );
+
   it('reports each new leader once, with the reason for the change', () => {
     const activity = new Activity();
     activity.recordLeader(node, 3, at(0));

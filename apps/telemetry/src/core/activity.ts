@@ -13,6 +13,8 @@ interface KnownNode {
   readonly availableAt: number;
   /** Undefined if this service has received no heartbeat of the node. */
   readonly attempts: number | undefined;
+  /** Whether the last heartbeat came from an executor that stops, and has returned all its attempts. */
+  readonly hasFinished?: boolean;
   state: 'available' | 'unavailable' | 'left';
   /** If the node is unavailable, a text about its failure for users. */
   loss: string;
@@ -37,13 +39,21 @@ export class Activity {
   #resignation: string | undefined;
 
   recordHeartbeat(heartbeat: ExecutorHeartbeat, now: EpochMs): void {
-    const { node, slots, attempts, machine } = heartbeat;
+    const { node, slots, attempts, machine, draining } = heartbeat;
+    const hasFinished = draining && attempts.length === 0;
     const known = this.#nodes.get(node);
     const isNew =
       known === undefined || known.state === 'left' || (known.state === 'available' && known.attempts === undefined);
     const isBack = known?.state === 'unavailable';
     const at = isNew ? now - (machine?.upMs ?? 0) : isBack ? now : known.availableAt;
-    this.#nodes.set(node, { seenAt: now, availableAt: at, attempts: attempts.length, state: 'available', loss: '' });
+    this.#nodes.set(node, {
+      seenAt: now,
+      availableAt: at,
+      attempts: attempts.length,
+      hasFinished,
+      state: 'available',
+      loss: '',
+    });
     if (isNew || isBack)
       this.#add({ at, kind: 'good', what: `${node} ${isNew ? 'joined' : 'is back'}`, more: countSlots(slots) });
   }
@@ -85,7 +95,11 @@ export class Activity {
     for (const [node, known] of this.#nodes) {
       if (!isConnected && known.state === 'available') known.seenAt = now;
       const silentMs = now - known.seenAt;
-      if (known.state === 'available' && silentMs > silentMsMax) this.#addLoss(node, known);
+      if (known.state === 'available' && silentMs > silentMsMax) {
+        // Gossip does not announce the departure of a node without a membership service.
+        if (known.hasFinished) this.recordLeft(node, known.seenAt);
+        else this.#addLoss(node, known);
+      }
       if (known.state !== 'available' && silentMs > nodeAgeMsMax) this.#nodes.delete(node);
     }
   }

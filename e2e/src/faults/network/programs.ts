@@ -59,11 +59,11 @@ export class User {
   }
 
   /** Returns a client of the node at this address. */
-  rest(url: string, token: string): Rest {
-    return new Rest(url, token, (address, init) => this.#send(address, init));
+  rest(url: string, token: string, timeoutMs = requestMs): Rest {
+    return new Rest(url, token, (address, init) => this.#send(address, init, timeoutMs));
   }
 
-  #send(url: string, init: RequestInit): Promise<Response> {
+  #send(url: string, init: RequestInit, timeoutMs: number): Promise<Response> {
     this.#lastId += 1;
     const id = this.#lastId;
     return new Promise((resolve, reject) => {
@@ -71,7 +71,7 @@ export class User {
         if (error === undefined) resolve(new Response(body, { status: status ?? 0 }));
         else reject(new Error(`${url}: ${error}`));
       });
-      this.child.send({ id, url, init, timeoutMs: requestMs });
+      this.child.send({ id, url, init, timeoutMs });
     });
   }
 

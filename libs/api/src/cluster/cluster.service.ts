@@ -145,7 +145,7 @@ export class ClusterService {
 
   /** A node need not have an executor, so a missing reply is no reason. */
   private async checkExecutor(): Promise<string | undefined> {
-    const asked = this.bus.request(executorHealth, {}, { node: this.node, timeoutMs: askMs });
+    const asked = this.bus.request(executorHealth, {}, { node: this.node, timeoutMs: askMs, once: true });
     return asked.then(
       ({ body }) => (body.ready ? undefined : `executor: ${body.reasons.join('; ')}`),
       () => undefined,

@@ -30,7 +30,7 @@ const memoryStepBytes = 100_000_000;
 /** A heartbeat outweighs gossip for this time (ms). By default, the leader gives work to the node for just as long. */
 const heardMs = 3_000;
 
-type KnownNode = Omit<Member, 'incarnation' | 'sinceMs' | 'services'>;
+type KnownNode = Omit<Member, 'incarnation' | 'sinceMs'>;
 
 /** What this node has heard about the others. */
 export interface Observations {
@@ -69,12 +69,28 @@ function viewNodes(nodes: readonly KnownNode[], { self, loads, leader }: Observa
 const isWorking = (load: NodeStatus | undefined): boolean =>
   load !== undefined && load.agoMs <= heardMs && (!load.draining || load.running > 0);
 
-function toKnownNode({ name, role, permit, report }: NodeRow, member: Member | undefined): KnownNode {
+/** Returns the state and the services of a node: from gossip, or for a node without a membership service from the reports of its services. */
+function judgeNode(
+  { report, instances = [] }: NodeRow,
+  member: Member | undefined,
+): Pick<Member, 'state' | 'services'> {
+  // The last gossip message of a node can be lost. Its report then still shows that it has not failed.
+  const absence = report?.hasLeft ? 'left' : 'dead';
+  if (member) return { state: member.state === 'dead' ? absence : member.state, services: member.services };
+  for (const state of ['alive', 'dead', 'left'] as const) {
+    const services = instances.filter((instance) => instance.state === state).map(({ service }) => service);
+    if (services.length > 0) return { state, services };
+  }
+  return { state: absence, services: [] };
+}
+
+function toKnownNode(row: NodeRow, member: Member | undefined): KnownNode {
+  const { name, role, permit, report } = row;
   return {
     ...member,
     node: name,
     role,
-    state: member?.state ?? (report?.hasLeft ? 'left' : 'dead'),
+    ...judgeNode(row, member),
     address: report?.address ?? 'bus',
     version: report?.version,
     // Clients send their tokens to this address.
@@ -121,6 +137,7 @@ function toNodeView(member: KnownNode, load: NodeStatus | undefined, leader: Nod
     state: member.state,
     ...(member.role && { role: member.role }),
     leader: member.node === leader,
+    services: member.services,
     restUrl: member.restUrl,
     ...(load?.id === undefined ? {} : { id: load.id }),
     labels: load?.labels ?? member.labels,

@@ -145,7 +145,7 @@ export class JobCreatorService {
   }
 
   async #countFreeSlots(slots: RequestOf<typeof countFreeSlots>): Promise<number> {
-    const asked = this.bus.request(countFreeSlots, slots, { node: this.node, timeoutMs: slotsTimeoutMs });
+    const asked = this.bus.request(countFreeSlots, slots, { node: this.node, timeoutMs: slotsTimeoutMs, once: true });
     return asked.then(
       ({ body }) => body.free,
       () => 0,

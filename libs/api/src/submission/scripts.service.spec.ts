@@ -171,3 +171,21 @@ describe('a script in a workspace job', () => {
     expect(await inspect(other)).toEqual(first);
   });
 });
+
+it.each([
+  ['waits for its own executor while it restarts', ['node-1', 'node-2'], 'node-1'],
+  ['waits for its own executor if it knows no other', [], 'node-1'],
+  ['without an executor asks another node at once', ['node-2'], 'node-2'],
+])('a node %s', async (_, executors, expected) => {
+  const awaited: string[] = [];
+  const request = async (_operation: unknown, _body: unknown, { node, once }: { node: string; once?: boolean }) => {
+    if (once) throw new Fault('SERVICE_UNAVAILABLE', 'no responders');
+    awaited.push(node);
+    return { body: { functions } };
+  };
+  const nodes = { listCodeReaders: async () => executors.map(parseNodeId) };
+  await new ScriptsService(parseNodeId('node-1'), new FakeClock(), { request } as never, {} as never, nodes).inspect(
+    submission(),
+  );
+  expect(awaited).toEqual([expected]);
+});

@@ -131,10 +131,27 @@ export class ScriptsService {
   /** Returns the functions of a script, or its first syntax error. @throws Fault SERVICE_UNAVAILABLE if no executor replies. */
   async parse(request: RequestOf<typeof inspectScript>, readers: Readers): Promise<ReplyOf<typeof inspectScript>> {
     try {
-      return await this.askNode(this.node, request);
+      return await this.askOwnNode(request, readers);
     } catch (error) {
       if (!(error instanceof Fault && (error.retryable || lacksInterpreter(error)))) throw error;
       return this.askOthers(request, readers, error);
+    }
+  }
+
+  /** Waits for an executor that restarts, but not if this node has none. Every new script would then be delayed by the whole timeout. */
+  private async askOwnNode(
+    request: RequestOf<typeof inspectScript>,
+    readers: Readers,
+  ): Promise<ReplyOf<typeof inspectScript>> {
+    const timeoutMs = apiLimits.inspectTimeoutMs;
+    const endMs = this.clock.monotonic() + timeoutMs;
+    try {
+      return (await this.bus.request(inspectScript, request, { node: this.node, timeoutMs, once: true })).body;
+    } catch (error) {
+      if (!(error instanceof Fault && error.retryable)) throw error;
+      const known = error.code === 'SERVICE_UNAVAILABLE' ? await this.nodes.listCodeReaders(readers) : [];
+      if (known.length > 0 && !known.includes(this.node)) throw error;
+      return this.askNode(this.node, request, endMs);
     }
   }
 

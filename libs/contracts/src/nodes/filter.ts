@@ -4,6 +4,7 @@ import { count } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import { nodeRoleSchema } from '../values/node-credential.js';
 import { afterField } from '../values/pages.js';
+import { serviceSummarySchema } from './instances.js';
 
 /** Selects nodes or members. The options of `das nodes` come from this schema. */
 export const nodeFilterSchema = z.strictObject({
@@ -52,6 +53,7 @@ export const nodeSummarySchema = z
     roles: groups('role'),
     versions: groups('version'),
     labels: groups('label (K=V)'),
+    services: z.array(serviceSummarySchema).optional().describe('instances of each service; omitted by version 0.2.0'),
   })
   .describe('totals of all nodes that match the filter, on all pages');
 export type NodeSummary = z.infer<typeof nodeSummarySchema>;

@@ -1,10 +1,14 @@
 import type { NodeView } from '../api-bodies.js';
 import type { NodeFilter, NodeQuery, NodeSummary } from './filter.js';
+import { summarizeServices } from './instances.js';
 import { type PageRequest, takePage } from '../values/pages.js';
 import { toLabelledNode } from '../values/placement.js';
 
 /** The fields of a node that filters and summaries read. */
-export type ListedNode = Pick<NodeView, 'name' | 'id' | 'state' | 'role' | 'labels' | 'drained' | 'warning'> & {
+export type ListedNode = Pick<
+  NodeView,
+  'name' | 'id' | 'state' | 'role' | 'labels' | 'drained' | 'warning' | 'services'
+> & {
   readonly version?: string | undefined;
   readonly slots?: number | undefined;
 };
@@ -63,6 +67,7 @@ function summarize(nodes: readonly ListedNode[]): NodeSummary {
     roles: countGroups(nodes.flatMap(({ role }) => role ?? [])),
     versions: countGroups(nodes.flatMap(({ version }) => version ?? [])),
     labels: countGroups(nodes.flatMap(({ labels = {} }) => Object.entries(labels).map((pair) => pair.join('=')))),
+    services: summarizeServices(nodes),
   };
 }
 

@@ -5,6 +5,7 @@ import { count, digestSchema, nodeIdSchema } from '../values/ids.js';
 import { natsKeySchema, nodeRoleSchema } from '../values/node-credential.js';
 import { nodePermitSchema } from '../values/node-permit.js';
 import { afterField, nextField } from '../values/pages.js';
+import { serviceNames } from '../values/service-names.js';
 
 /* The list of the nodes of a secured cluster. Only this list says who a node is, because a worker can send false gossip (ADR 75). */
 
@@ -29,6 +30,8 @@ export const findNode = defineOperation(
 
 /** Interval at which a node repeats its report (ms). */
 export const reportEveryMs = 60_000;
+/** Interval at which a service reports itself if its node has no membership service (ms). Nothing else shows that it is alive. */
+export const instanceReportEveryMs = 2_000;
 
 const nodeReportSchema = nodePermitSchema
   .omit({ isReserved: true })
@@ -45,7 +48,15 @@ export type NodeReport = z.infer<typeof nodeReportSchema>;
 /** Records a contact of a node. An ID that another node has is ignored. A temporary node that has left is removed. */
 export const reportNode = defineOperation(
   'store.report-node',
-  z.object({ node: nodeIdSchema, id: z.uuid().optional(), report: nodeReportSchema }),
+  z.object({
+    node: nodeIdSchema,
+    id: z.uuid().optional(),
+    report: nodeReportSchema,
+    service: z
+      .enum(serviceNames)
+      .optional()
+      .describe('on a node without a membership service: the sender, whose report adds to those of the other services'),
+  }),
   z.object({ isListed: z.boolean() }),
   aboutSender,
 );
@@ -57,6 +68,10 @@ const nodeRowSchema = z.object({
   invitation: z.string().optional().describe('ID of the invitation with which the node has joined'),
   permit: nodePermitSchema.optional(),
   report: nodeReportSchema.optional(),
+  instances: z
+    .array(z.object({ service: z.string(), state: z.enum(['alive', 'dead', 'left']) }))
+    .optional()
+    .describe('the services that report themselves, because the node has no membership service'),
   seenAt: z.number().optional().describe('time of the last contact (ms since 1970, clock of the database)'),
 });
 export type NodeRow = z.infer<typeof nodeRowSchema>;

@@ -26,6 +26,10 @@ export class AttributesPublisher {
     private readonly clock: Clock,
   ) {}
 
+  get facts(): NodeAttributes {
+    return this.#facts;
+  }
+
   describe(facts: NodeAttributes): void {
     this.#facts = { ...this.#facts, ...facts };
     if (this.#stop !== undefined) this.#publish();

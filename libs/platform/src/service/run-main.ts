@@ -1,7 +1,7 @@
 import { DasError, getErrorMessage } from '@das/kernel';
 import { SystemClock } from '../clock.js';
 import { ConfigError, type Env } from '../config.js';
-import { readEnvironment } from '../environment.js';
+import { readEnvironment, withNodeName } from '../environment.js';
 import { limitHeapGrowth } from './heap-growth.js';
 import type { RunningService, ServiceDefinition } from './service.js';
 import { startService } from './start-service.js';
@@ -24,7 +24,7 @@ export interface ProcessHost {
 }
 
 const createProcessHost = (): ProcessHost => ({
-  env: readEnvironment(),
+  env: withNodeName(readEnvironment()),
   exit: (code) => process.exit(code),
   complain: (line) => void process.stderr.write(`${line}\n`),
   onSignal: (listener) => {

@@ -1,4 +1,4 @@
-import type { Operation } from '@das/contracts';
+import type { Operation, ServiceName } from '@das/contracts';
 import type { DynamicModule, INestApplication, Type } from '@nestjs/common';
 import type { Clock, NodeId } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
@@ -6,15 +6,7 @@ import type { NodeAttributes } from './attributes.js';
 import type { CredentialFile } from '../credentials/credential-file.js';
 import type { Logger } from '../logging.js';
 
-export const serviceNames = [
-  'membership',
-  'election',
-  'job-splitter',
-  'executor',
-  'results-store',
-  'telemetry',
-] as const;
-export type ServiceName = (typeof serviceNames)[number];
+export { type ServiceName, serviceNames } from '@das/contracts';
 
 /**
  * Everything that the platform provides to a service. A Nest provider injects only the members that it uses, each with its own token

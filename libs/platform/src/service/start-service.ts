@@ -19,6 +19,7 @@ import { CredentialFile, checkCredential, getCredentialPath, watchExpiry } from 
 import { connectToNats, watchBrokers, watchRefusals } from './connect.js';
 import { connectToMqtt } from './connect-mqtt.js';
 import { checkHealth, listenForHealth } from './health.js';
+import { InstanceReporter } from './instance-reporter.js';
 import { createId } from '../ids.js';
 import { type Logger, createLogger } from '../logging.js';
 import {
@@ -42,6 +43,8 @@ export interface StartOptions {
   readonly transport?: { readonly bus: MessageBus; readonly events?: EventLog };
   readonly clock?: Clock;
   readonly log?: Logger;
+  /** Whether the caller also starts the membership service of this node. Otherwise, the service finds out whether one runs. */
+  readonly hasMembership?: boolean;
   /** Called if the credential of the running service has expired or was revoked. The service cannot work again. */
   readonly onRefused?: ((error: CredentialError) => void) | undefined;
   /** Receives the addresses of a NATS cluster at the start, and whenever they may have changed. */
@@ -165,6 +168,11 @@ async function start(input: StartContext): Promise<RunningService> {
   }
   closers.add(attributes.repeatForMembership());
   closers.add(attributes.start());
+  if (input.options.hasMembership !== true) {
+    const reporter = new InstanceReporter(context, () => attributes.facts);
+    reporter.start();
+    closers.add(() => reporter.stop());
+  }
   log.info(url === undefined ? {} : { url }, `${definition.name} is up`);
   return { name: definition.name, url, close: () => closers.close() };
 }

@@ -1,5 +1,4 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
-import { hostname } from 'node:os';
 import { join } from 'node:path';
 import {
   type JoinReply,
@@ -10,7 +9,7 @@ import {
 } from '@das/contracts';
 import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
-import { CredentialError, computePin, createId, replaceFile } from '@das/platform/basics';
+import { CredentialError, computePin, createId, getHostName, replaceFile } from '@das/platform/basics';
 import { toReachableUrls } from '@das/supervisor';
 import { z } from 'zod';
 import type { Context } from '../../context.js';
@@ -161,12 +160,6 @@ async function createCandidate(
   await mkdir(join(home, 'credentials'), { recursive: true, mode: 0o700 });
   await replaceFile(getFile(home, candidateName), JSON.stringify(candidate));
   return candidate;
-}
-
-/** Returns the host name without its domain, as the name of a node. */
-function getHostName(): string {
-  const [host = ''] = hostname().split('.');
-  return host.replace(/[^A-Za-z0-9_-]/g, '-').slice(0, 40) || 'node';
 }
 
 const createUniqueName = (): string => `${getHostName()}-${createId().slice(0, 6)}`;

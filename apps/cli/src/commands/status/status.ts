@@ -8,7 +8,7 @@ import { describeHost } from '../../core/status/host-lines.js';
 import { describeJobs } from '../../core/status/job-lines.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { formatCaller } from '../../output/cluster/access-lines.js';
-import { formatSummary } from '../../output/cluster/node-lists.js';
+import { formatServices, formatSummary } from '../../output/cluster/node-lists.js';
 import { formatNodes, listWarnings } from '../nodes.js';
 import { examine, hasFault } from './examine.js';
 import { type ClusterView, describeSurvival, listLeaderProblems } from './examine-cluster.js';
@@ -46,6 +46,7 @@ export async function printStatus(context: Context): Promise<void> {
     role: machine?.role,
     local,
     nodes,
+    services: cluster?.summary.services,
     hosts,
     caller,
     leader,
@@ -98,6 +99,7 @@ function formatCluster({ nodes, summary, caller, leader, survival, jobs }: Clust
     ...(nodes.length > limits.listedNodesMax
       ? [...formatSummary(summary), `        \`das nodes${summary.problems > 0 ? ' --problems' : ''}\` lists the nodes`]
       : [formatNodes(nodes), ...listWarnings(nodes), ...suggestForDead(nodes)]),
+    ...(summary.services ? ['', formatServices(summary.services), ''] : []),
     ...label('user', [formatCaller(caller)]),
     ...label('leader', [`${leader.leader ?? 'none'}, term ${leader.term}`, ...listLeaderProblems(leader)]),
     ...label('jobs', jobs ? describeJobs(jobs, nodes) : ['unknown']),

@@ -1,4 +1,4 @@
-import type { MembersView, NodeSummary } from '@das/contracts';
+import { type MembersView, type NodeSummary, type ServiceSummary, formatInstances } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
 import { formatCount, formatNumber, formatTable } from '../../core/format.js';
 
@@ -32,6 +32,12 @@ export function formatMembers({ reportedBy, members: list, gossip }: MembersView
     );
   }
   return lines.join('\n');
+}
+
+/** Formats a table with the instances of each service. */
+export function formatServices(services: readonly ServiceSummary[]): string {
+  const rows = services.map((one) => [one.service, one.running.count, one.lost.count, formatInstances(one)]);
+  return formatTable(['SERVICE', 'RUNNING', 'LOST', 'NODES'], rows);
 }
 
 /** Formats the totals of a list of nodes, and its groups. */

@@ -75,6 +75,21 @@ export function accessRules(given: NewScenario): void {
       expect(await list()).toMatchObject([{ name: node2 }]);
     });
 
+    it('combine the reports of their services, until a membership service reports for the node', async () => {
+      expect(await s.store.reportNode({ node: node1, service: 'executor', report })).toEqual({ isListed: false });
+      await s.store.registerNode({ name: node1, role: 'authority', natsKey: createKey('B') });
+      await Promise.all([
+        s.store.reportNode({ node: node1, service: 'executor', report: { version: '1', slots: 2, hasLeft: true } }),
+        s.other.reportNode({ node: node1, service: 'job-splitter', report }),
+      ]);
+      const [row] = await list();
+      expect(row?.report).toEqual({ ...report, slots: 2 });
+      expect(row?.instances).toHaveLength(2);
+      expect(row?.instances?.filter(({ state }) => state === 'left')).toEqual([{ service: 'executor', state: 'left' }]);
+      await s.store.reportNode({ node: node1, report });
+      expect((await list())[0]?.instances).toBeUndefined();
+    });
+
     it.each([true, false])(
       'lose their row and key at their end only if they are temporary (in order: %s)',
       async (hasLeft) => {

@@ -1,4 +1,5 @@
 import { type RegisteredNode, takePage } from '@das/contracts';
+import { addInstanceReport, judgeInstances } from '../../core/instances.js';
 import { checkRegistration, checkRemoval, decideAdmission, isTemporary, toInvitation } from '../../rules/admission.js';
 import { requireAdmin } from '../../rules/token-rules.js';
 import type { MemoryData, MemoryOperation } from './data.js';
@@ -61,18 +62,19 @@ export const removeNode: MemoryOperation<'removeNode'> = (context, { name, proof
   };
 };
 
-export const reportNode: MemoryOperation<'reportNode'> = ({ data, clock }, { node, id, report }) => {
+export const reportNode: MemoryOperation<'reportNode'> = ({ data, clock }, { node, id, service, ...request }) => {
   const present = listPresent(data);
   const row = present.find(({ name }) => name === node);
   if (row === undefined) return { isListed: false };
   if (id !== undefined && present.every((other) => other.id !== id)) row.id = id;
+  const report = service ? addInstanceReport(row.report, service, request.report, clock.now()) : request.report;
   Object.assign(row, { report, seenAt: clock.now(), isRemoved: row.temporary === 'valid' && report.hasLeft === true });
   return { isListed: true };
 };
 
-export const listNodeRows: MemoryOperation<'listNodeRows'> = ({ data }, page) => {
+export const listNodeRows: MemoryOperation<'listNodeRows'> = ({ data, clock }, page) => {
   const { entries, ...position } = takePage(listPresent(data), ({ name }) => name, page);
-  return { nodes: entries.map((row) => ({ ...row })), ...position };
+  return { nodes: entries.map((row) => ({ ...row, ...judgeInstances(row.report, clock.now()) })), ...position };
 };
 
 export const retireNodes: MemoryOperation<'retireNodes'> = (

@@ -1,0 +1,14 @@
+import { addInstanceReport, judgeInstances } from './instances.js';
+
+it.each([
+  [false, 10_000, 'alive'],
+  [false, 10_001, 'dead'],
+  [true, 0, 'left'],
+  [true, 10_001, 'left'],
+])('an instance (has left: %s) that was silent for %i ms is %s', (hasLeft, silentMs, state) => {
+  const stored = addInstanceReport(undefined, 'executor', { version: '1', hasLeft }, 500);
+  expect(judgeInstances(stored, 500 + silentMs)).toEqual({
+    report: { version: '1' },
+    instances: [{ service: 'executor', state }],
+  });
+});
