@@ -68,6 +68,15 @@ export const cutStream = (stream: Stream, count: number, fault?: Stream['fault']
   ...(fault && { fault }),
 });
 
+/** Returns a stream of master with its answers in another order, as a second query has them. */
+export function rotateAnswers(stream: Stream, count: number): Stream {
+  const rotated = structuredClone(stream);
+  const answers = listAnswers([stream]);
+  answers.push(...answers.splice(0, count));
+  for (const { params } of rotated.messages) params?.answers?.splice(0, 100, ...answers.splice(0, 100));
+  return rotated;
+}
+
 /** Ranks the answers of `(Similarity $v1 $v2)` in a serial loop that shares no code with the job. */
 export function rankSerially(stream: Stream): object[] {
   const scores = listAnswers([stream]).map(({ assignment_metta: { v1, v2 }, handles }) => {

@@ -5,7 +5,16 @@ import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { runDasWith, startProcess } from '../support/command-line.js';
 import { clusterForTests, parseLines, repository, shared, type TestCluster, until } from '../support/harness.js';
-import { cutStream, exampleFolder, listAnswers, longCase, rankSerially, readCase } from './cases.js';
+import {
+  cutStream,
+  defaultParameters,
+  editStep,
+  exampleFolder,
+  longCase,
+  rankSerially,
+  readCase,
+  rotateAnswers,
+} from './cases.js';
 import { ReplayServer } from './replay-server.js';
 
 needs('websocket-client');
@@ -35,11 +44,22 @@ describe('das run das_quality.py', () => {
   it.each([
     ['MettaParser error', readCase('master', 'invalid MeTTa')],
     ['The query was cancelled', readCase('master', 'cancelled')],
-    ['The result is incomplete', { ...longCase, stream: cutStream(longCase.stream, 3) }],
+    ['param populate_metta_mapping true', readCase('1.2.0', 'all similarities', [defaultParameters])],
   ])('prints "%s" and no ranking', async (error, { query, start, stream }) => {
     await using server = await ReplayServer.start([...start, stream]);
     const ended = await runJob(running, server.url, query, '--retries', '1');
     expect(ended).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(error) });
+  });
+
+  it('prints no ranking if each retry gets an incomplete stream in another order', async () => {
+    const { query, start, stream } = longCase;
+    const executions = Array.from({ length: 20 }, (_, index) =>
+      [...start, cutStream(rotateAnswers(stream, index), 3)].map((step) => editStep(step, 'exec-', `exec-${index}-`)),
+    );
+    await using server = await ReplayServer.start(executions.flat());
+    const ended = await runJob(running, server.url, query);
+    expect(ended).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('The result is incomplete') });
+    expect(server.requests.length).toBeLessThan(executions.length);
   });
 
   it('gets the ranking of a real server from the stand-in, in a sandbox with the network', async () => {
@@ -64,10 +84,8 @@ describe('a node that is killed during split', () => {
 
   it('loses and repeats no answer, although the second query has another order', async () => {
     const { query, start, stream } = longCase;
-    const reversed = structuredClone(stream);
-    const answers = listAnswers([stream]).reverse();
-    for (const { params } of reversed.messages) params?.answers?.splice(0, 100, ...answers.splice(0, 100));
-    await using server = await ReplayServer.start([...start, cutStream(stream, 2, 'silence'), reversed]);
+    const rotated = rotateAnswers(stream, 50);
+    await using server = await ReplayServer.start([...start, cutStream(stream, 2, 'silence'), rotated]);
 
     const ended = runJob(running, server.url, query);
     await until('an answer is scored', async () => (await running.node(1).view('last')).items.committed > 0);
