@@ -42,6 +42,20 @@ describe('the web page', () => {
     await tab.close();
   });
 
+  it('shows the time left of a running job, and hides a report from before its first slot', async () => {
+    const tab = await page.context().newPage();
+    const report = /\/report$/;
+    const empty = { slots: 0, wallMs: 0, slotMs: 0, speedUp: 0, shares: [], nodes: [], notes: [] };
+    await tab.route(report, (route) => route.fulfill({ json: empty }));
+    await tab.goto(`${running.node(1).url}/#/jobs/${job}`);
+    await tab.getByText(/^about .+ left$/).waitFor();
+    await tab.waitForResponse(report);
+    await tab.getByText('has not used a slot').waitFor({ state: 'hidden' });
+    await tab.unroute(report);
+    await tab.getByText('What the slots did').waitFor();
+    await tab.close();
+  });
+
   it('uses a ticket once, downloads with its session, and signs out in all tabs', async () => {
     const { ticket } = await running.node(1).call(api.createTicket, {});
     const first = await openPage(getBrowser());

@@ -75,7 +75,7 @@ export function JobPage({ id, path = '' }: { readonly id: string; readonly path:
 
 function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
   const now = useNodeTime();
-  const report = useReport(job).data;
+  const report = useReport(job, row).data;
   const submission = useSubmission(job.id, (job.outputFormat ?? job.command) !== undefined).data;
   const command = submission && formatCommand(submission);
   return (
@@ -137,7 +137,7 @@ function Overview({ job, row }: { readonly job: JobView; readonly row: JobRow })
       {hasRunning && !hasEnded(job) && <RunningPanel job={job.id} />}
       {hasNodeStatistics({ ...job, options: job }) && <MachinesPanel job={job} />}
       <div className={styles.pair}>
-        {hasReport && <ReportPanel job={job} onPeriod={showPeriod} />}
+        {hasReport && <ReportPanel job={job} row={row} onPeriod={showPeriod} />}
         {hasFailures ? <FailuresPanel job={job} /> : <Results job={job} isShort />}
       </div>
       {hasFailures && <Results job={job} isShort />}

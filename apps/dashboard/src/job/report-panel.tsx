@@ -1,4 +1,4 @@
-import type { JobView, Report } from '@das/contracts';
+import type { JobRow, JobView, Report } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { formatDuration } from '@das/kernel';
 import { client, useSupport } from '../api.js';
@@ -10,33 +10,42 @@ import { describeSpeedUp, shareTexts, toShareRows } from './shares.js';
 import { hasEnded } from '../live/use-job.js';
 
 /** Shortest interval at which the report of a running job is read again (ms). */
-const pollMsMin = 10_000;
+const pollMsMin = 2_000;
 /** Longest interval at which that report is read again (ms). */
 const pollMsMax = 30_000;
-/** Returns that interval. The older a job is, the more slowly its report changes. This does not apply before the job uses its first slot. */
-const toPollMs = ({ slotMs, wallMs }: Report): number =>
-  slotMs === 0 ? pollMsMin : Math.min(pollMsMax, Math.max(pollMsMin, wallMs / 10));
+
+/** Returns whether the job has got its first slot after the report was read. */
+const isOutdated = ({ slotMs }: Report, { state, slots }: JobRow): boolean =>
+  slotMs === 0 && state === 'running' && slots > 0;
+
+/** Returns the time until a report is read again (ms). The older a job is, the more slowly its report changes. */
+const toPollMs = (report: Report | undefined, row: JobRow): number =>
+  report === undefined || isOutdated(report, row)
+    ? pollMsMin
+    : Math.min(pollMsMax, Math.max(pollMsMin, report.wallMs / 4));
 
 /** Returns the report of a job. All components that call this function share one request. */
-export function useReport(job: JobView) {
+export function useReport(job: JobView, row: JobRow) {
   const isSupported = useSupport('GET /v1/jobs/{id}/report');
   return useQuery({
     queryKey: ['report', job.id, hasEnded(job)],
     queryFn: () => client.call('GET /v1/jobs/{id}/report', { job: job.id }),
     enabled: isSupported,
-    refetchInterval: ({ state: { data } }) => !hasEnded(job) && (data === undefined ? pollMsMin : toPollMs(data)),
+    refetchInterval: ({ state: { data } }) => !hasEnded(job) && toPollMs(data, row),
   });
 }
 
 interface Props {
   readonly job: JobView;
+  readonly row: JobRow;
   /** Shows a period in the timeline (ms since 1970). */
   readonly onPeriod: (from: number, to: number) => void;
 }
 
 /** Shows what the slots did during the job, and what would make the job faster. */
-export function ReportPanel({ job, onPeriod }: Props) {
-  const { data, error, refetch } = useReport(job);
+export function ReportPanel({ job, row, onPeriod }: Props) {
+  const { data: report, error, refetch } = useReport(job, row);
+  const data = report && isOutdated(report, row) ? undefined : report;
   const isEmpty = data?.slotMs === 0;
   return (
     <Panel title="Where the time went" note={data !== undefined && !isEmpty ? describeSpeedUp(data) : undefined}>

@@ -228,7 +228,7 @@ export class TimelineChart {
     const top = hasMarks ? space.marks : space.top;
     const rows = placeRows(data.timeline.slots, this.#open, top, data.timeline.widths !== undefined);
     g.font = `500 12.5px ${palette.sans}`;
-    const names = new Set([...rows.rows.map(({ node }) => node), 'items/s']);
+    const names = new Set([...rows.rows.map(({ node }) => node), 'peak 000']);
     const nameWidth = Math.max(...[...names].map((name) => g.measureText(name).width));
     const left = space.left + Math.min(nameWidth, width * (data.timeline.widths ? 0.3 : 0.2)) + 14;
     const axis = createAxis(this.#view ?? { from: 0, to: end }, data.idle, left, width - space.right);

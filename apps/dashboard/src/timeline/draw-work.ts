@@ -92,7 +92,9 @@ export function drawRate(scene: Scene): void {
   g.fillText('items/s', space.left, rateBottom);
   if (most === 0 || right <= axis.left) return;
   g.fillStyle = palette['text-3'];
-  g.fillText(formatRate(most), space.left, rateBottom - 16);
+  // While the job runs, its progress shows the speed. A second number, measured in another way, would seem to contradict it.
+  if (timeline.endedAt !== undefined)
+    g.fillText(`peak ${rateFormat.format(most)}`, space.left, rateBottom - 16, axis.left - space.left);
   g.beginPath();
   g.moveTo(axis.left, rateBottom);
   rates.forEach((rate, x) => {
@@ -104,5 +106,4 @@ export function drawRate(scene: Scene): void {
   g.fill();
 }
 
-const formatRate = (rate: number): string =>
-  rate < 10 ? (Math.round(rate * 10) / 10).toString() : Math.round(rate).toLocaleString('en');
+const rateFormat = new Intl.NumberFormat('en', { notation: 'compact' });

@@ -19,7 +19,7 @@ const stored = (change: Partial<StoredRow> = {}): StoredRow => ({
 const context = (change: Partial<RowContext> = {}): RowContext => ({
   slots: 2,
   rate: undefined,
-  oldestMs: 0,
+  leftMs: undefined,
   now: 10_000,
   freeSlots: 0,
   ...change,
@@ -36,22 +36,14 @@ describe('toRow', () => {
     });
   });
 
-  it('estimates the time left from the measured speed, or from the average since the submission', () => {
-    expect(toRow(stored(), context())).toMatchObject({ state: 'running', rate: 25, leftMs: 30_000 });
-    expect(toRow(stored(), context({ rate: 75 }))).toMatchObject({ rate: 75, leftMs: 10_000 });
-    expect(toRow(stored({ sealed: false }), context())).not.toHaveProperty('leftMs');
-  });
-
-  it('estimates nothing while an item has been running for longer than the estimate', () => {
-    const estimate = (rate: number, oldestMs: number) => toRow(stored(), context({ rate, oldestMs })).leftMs;
-    expect(estimate(75, 9_000)).toBe(10_000);
-    expect(estimate(75, 60_000)).toBeUndefined();
-    expect(estimate(750, 2_000)).toBe(1_000);
+  it('derives no speed and no estimate from the time since the submission, which includes waiting', () => {
+    const { rate, leftMs, summary } = toRow(stored(), context());
+    expect({ rate, leftMs, summary }).toEqual({ summary: '250 done so far' });
   });
 
   it.each<[string, Partial<StoredRow>, Partial<RowContext>]>([
-    ['25 items/s, 30 s left', {}, {}],
-    ['25 items/s, 30 s left, 1 item failed', { failed: 1 }, {}],
+    ['25 items/s, 30 s left', {}, { rate: 25, leftMs: 30_000 }],
+    ['25 items/s, 30 s left, 1 item failed', { failed: 1 }, { rate: 25, leftMs: 30_000 }],
     ['The first items run', { committed: 0 }, {}],
     ['All items are done. The last steps combine the results', { state: 'gathering' }, {}],
     ['All slots are busy', {}, { slots: 0 }],
@@ -87,6 +79,13 @@ describe('toJobChanges', () => {
 });
 
 describe('ProgressRates', () => {
+  it('leaves out the time before the first result', () => {
+    const rates = new ProgressRates();
+    for (const [second, done] of [0, 0, 0, 0, 1, 11, 21, 31].entries())
+      rates.record([{ id: 'a', done }], second * 1_000);
+    expect(rates.getRate('a')).toBe(10);
+  });
+
   it('measures the speed over the last 15 s, and forgets jobs that do not run', () => {
     const rates = new ProgressRates();
     rates.record([{ id: 'a', done: 0 }], 0);

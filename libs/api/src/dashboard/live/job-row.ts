@@ -11,8 +11,8 @@ export interface RowContext {
   readonly slots: number;
   /** Items per second; undefined if it is not measured. */
   readonly rate: number | undefined;
-  /** Time for which the oldest running item has been running (ms); 0 if no item runs. */
-  readonly oldestMs: number;
+  /** The leader's estimate of the time until the end (ms), if it has one. */
+  readonly leftMs: number | undefined;
   /** Current time on the database's clock (ms). */
   readonly now: number;
   /** Slots of the cluster that run no attempt. */
@@ -25,9 +25,7 @@ export function toRow(job: StoredRow, context: RowContext): JobRow {
   const { committed: done, failed, items, createdAt, finishedAt } = job;
   const state = toJobGroup(job, context.slots > 0);
   const wallMs = Math.max(0, (finishedAt ?? context.now) - createdAt);
-  // If the current speed was not measured, use the average speed since the submission.
-  const rate = context.rate ?? (wallMs > 0 ? (1_000 * done) / wallMs : 0);
-  const leftMs = state === 'running' ? estimateLeftMs(job, rate, context.oldestMs) : undefined;
+  const { rate, leftMs } = context;
   const row = {
     id: job.job,
     name: job.name,
@@ -39,21 +37,10 @@ export function toRow(job: StoredRow, context: RowContext): JobRow {
     wallMs,
     ...(job.sealed ? { items } : {}),
     waiting: context.waiting,
-    ...(state === 'running' && done > 0 ? { rate: Math.round(rate * 10) / 10 } : {}),
-    ...(leftMs === undefined ? {} : { leftMs: Math.round(leftMs) }),
+    ...(state === 'running' && rate !== undefined ? { rate: Math.round(rate * 10) / 10 } : {}),
+    ...(state === 'running' && leftMs !== undefined ? { leftMs } : {}),
   };
   return { ...row, summary: summarize(job, row, context).slice(0, rowLimits.summaryChars) };
-}
-
-/** Returns undefined if an item has already run for longer than the estimate. The speed of the other items does not predict its end. */
-function estimateLeftMs(
-  { sealed, items, committed, failed }: StoredRow,
-  rate: number,
-  oldestMs: number,
-): number | undefined {
-  if (!sealed || rate === 0 || committed === 0) return undefined;
-  const leftMs = (1_000 * (items - committed - failed)) / rate;
-  return oldestMs > Math.max(leftMs, estimateMsMin) ? undefined : leftMs;
 }
 
 function summarize(job: StoredRow, row: Omit<JobRow, 'summary'>, context: RowContext): string {
@@ -71,14 +58,15 @@ function summarize(job: StoredRow, row: Omit<JobRow, 'summary'>, context: RowCon
   }
 }
 
-function describeProgress({ state, failed }: StoredRow, { rate, leftMs }: Omit<JobRow, 'summary'>): string {
+function describeProgress({ state, failed }: StoredRow, { done, rate, leftMs }: Omit<JobRow, 'summary'>): string {
   if (state === 'gathering') return 'All items are done. The last steps combine the results';
   const facts = [
     ...(rate === undefined ? [] : [`${formatCount(rate)} items/s`]),
     ...(leftMs === undefined ? [] : [`${formatEstimate(leftMs)} left`]),
     ...(failed === 0 ? [] : [`${formatCount(failed)} ${failed === 1 ? 'item' : 'items'} failed`]),
   ];
-  return facts.length === 0 ? 'The first items run' : facts.join(', ');
+  if (facts.length > 0) return facts.join(', ');
+  return done === 0 ? 'The first items run' : `${formatCount(done)} done so far`;
 }
 
 function describeWaiting(

@@ -1,15 +1,15 @@
 import { clusterActivity, jobEnded, listJobRows, summarizeJobs } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
+import { MemoryEventLog } from '@das/messaging/testing';
 import { LiveStateService } from './live-state.service.js';
 
-const createState = (bus: object, monotonic: () => number): LiveStateService =>
+const createState = (bus: object, monotonic: () => number, events = {}, nodes: object[] = []): LiveStateService =>
   new LiveStateService(
     { monotonic, callAfter: () => undefined } as never,
     { subscribe: async () => undefined, ...bus } as never,
-    {} as never,
-    { read: async () => ({ nodes: [] }) } as never,
+    events as never,
+    { read: async () => ({ nodes }) } as never,
     { find: () => ({}) } as never,
-    { readOrOmit: async () => ({ nodes: [] }) } as never,
   );
 
 it('the state of the web page contains a job that has just ended, without reading the ended jobs every second', async () => {
@@ -50,6 +50,27 @@ it('the state of the web page contains a job that has just ended, without readin
   endJob();
   now += 1_000;
   expect((await state.getLiveJobs()).rows.map((row) => row.state)).toEqual(['succeeded']);
+});
+
+it('the time left is that of the newest progress event, which the command line shows', async () => {
+  let now = 0;
+  const progress = { job: parseJobId('j-1'), sealed: true, items: 900, committed: 100, failed: 0 };
+  const rows = [{ ...progress, name: 'score', state: 'running', createdAt: 0 }];
+  const events = new MemoryEventLog();
+  const nodes = [{ state: 'alive', jobSlots: { [progress.job]: 2 } }];
+  const state = createState({ request: async () => ({ body: { rows, now: 7_000 } }) }, () => now, events, nodes);
+  const readLeftMs = async () => {
+    now += 1_000;
+    return (await state.listRows({ groups: [], limit: 1 })).rows[0]?.leftMs;
+  };
+  expect(await readLeftMs()).toBeUndefined();
+  // The leader withdraws its estimate while an item takes unusually long.
+  for (const etaMs of [15_000, undefined, 9_000]) {
+    await events.append({ event: 'progress', ...progress, at: now, running: 2, etaMs });
+    expect(await readLeftMs()).toBe(etaMs);
+  }
+  jest.spyOn(events, 'findNewest').mockRejectedValue(new Error('the store is unavailable'));
+  expect(await readLeftMs()).toBeUndefined();
 });
 
 it('a lost node is in the list of changes, even if many jobs have changed since', async () => {

@@ -26,10 +26,9 @@ import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
 import { toShownCounts } from '@das/store-core';
 import { ClusterService, type LeaderView } from '../../cluster/cluster.service.js';
 import { JobEndWatch } from '../job-end-watch.js';
-import { HeartbeatsService, type KnownHeartbeat } from '../../shared/heartbeats.service.js';
-import { listRunningItems } from '../../jobs/running-items.js';
 import { WaitingReasonsService } from '../../jobs/waiting-reasons.service.js';
 import { toJobChanges } from './job-changes.js';
+import { JobEstimates } from './job-estimates.js';
 import { toRow } from './job-row.js';
 import { selectWatched } from './watched-nodes.js';
 import { ProgressRates } from './progress-rates.js';
@@ -73,8 +72,6 @@ interface Slots {
   readonly leader: LeaderView | undefined;
   /** Number of slots that each running job uses. */
   readonly jobs: ReadonlyMap<string, number>;
-  /** The attempt with the oldest item of each job. */
-  readonly oldest: readonly KnownHeartbeat[];
   readonly all: number;
   readonly busy: number;
 }
@@ -83,6 +80,7 @@ interface Slots {
 @Injectable()
 export class LiveStateService implements OnApplicationShutdown {
   readonly #rates = new ProgressRates();
+  readonly #estimates: JobEstimates;
   readonly #seen = new Map<string, { readonly slots: number; readonly at: number }>();
   readonly #jobReads = new LRUCache<string, () => Promise<LiveJob>>({ max: jobReadsMax });
   readonly #getSlots: () => Promise<Slots>;
@@ -110,10 +108,10 @@ export class LiveStateService implements OnApplicationShutdown {
     @Inject(EVENT_LOG) private readonly events: EventLog,
     private readonly clusterView: ClusterService,
     private readonly reasons: WaitingReasonsService,
-    private readonly heartbeats: HeartbeatsService,
   ) {
     const toAgeMax = (): number => sharedMs;
     this.#endWatch = new JobEndWatch(bus, clock, () => (this.#ends += 1));
+    this.#estimates = new JobEstimates(clock, events, toAgeMax);
     this.#getSlots = shareResult(clock, toAgeMax, () => this.#readSlots());
     this.#getJobs = shareResult(clock, toProgressAgeMax, () => this.#readJobs());
     this.#getEndedRows = this.#shareUntilEnd(sharedMs, quietRowsMs, () => this.#readEndedRows());
@@ -186,20 +184,20 @@ export class LiveStateService implements OnApplicationShutdown {
       this.#getSlots(),
       this.#getJobs(),
       this.bus.request(getJob, { job: id }, { timeoutMs: storeMs }),
-      this.#findNewestLog(id),
+      this.#omitIfLate(this.events.findNewest(id, 'log')),
     ]);
     if (body.job === undefined) throw new Fault('JOB_NOT_FOUND', `job ${id} does not exist`);
     const { spec, state, sealed, items, createdAt, finishedAt, failure } = body.job;
     const { committed, failed } = toShownCounts(body.counts ?? { committed: 0, failed: 0 }, body.job.rejected);
     const row = { job: id, name: spec.name, state, sealed, items, committed, failed, createdAt };
     const end = { ...(finishedAt === undefined ? {} : { finishedAt }), ...(failure === undefined ? {} : { failure }) };
-    return { ...this.#toRow({ ...row, ...end }, slots, event.now), newestLog };
+    return { ...(await this.#toRow({ ...row, ...end }, slots, event.now)), newestLog };
   }
 
-  /** Returns the position of the newest output of a job. Returns undefined if the event log does not reply soon. */
-  #findNewestLog(id: JobId): Promise<number | undefined> {
+  /** Resolves with undefined if a read of the event log fails or is slow, because a page is useful without it. */
+  #omitIfLate<T>(read: Promise<T>): Promise<T | undefined> {
     const late = new Promise<undefined>((resolve) => this.clock.callAfter(sharedMs, () => resolve(undefined)));
-    return Promise.race([this.events.findNewest(id, 'log').catch(() => undefined), late]);
+    return Promise.race([read.catch(() => undefined), late]);
   }
 
   async #readChanges(): Promise<Change[]> {
@@ -218,15 +216,15 @@ export class LiveStateService implements OnApplicationShutdown {
       { timeoutMs: storeMs + rowLimits.searchMsMax },
     );
     const { now, rows, ...position } = body;
-    return { ...position, rows: rows.map((row) => this.#toRow(row, slots, now)) };
+    return { ...position, rows: await Promise.all(rows.map((row) => this.#toRow(row, slots, now))) };
   }
 
-  #toRow(row: StoredRow, { jobs, oldest: known, all, busy }: Slots, now: number) {
-    const [oldest] = jobs.has(row.job) ? listRunningItems(row.job, known) : [];
+  async #toRow(row: StoredRow, { jobs, all, busy }: Slots, now: number) {
+    const mayHaveEstimate = row.state === 'running' && row.sealed && jobs.has(row.job);
     return toRow(row, {
       slots: jobs.get(row.job) ?? 0,
       rate: this.#rates.getRate(row.job),
-      oldestMs: oldest?.ms ?? 0,
+      leftMs: mayHaveEstimate ? await this.#omitIfLate(this.#estimates.getLeftMs(row.job)) : undefined,
       now,
       freeSlots: all - busy,
       ...this.reasons.find(row.job, row.state),
@@ -234,10 +232,7 @@ export class LiveStateService implements OnApplicationShutdown {
   }
 
   async #readSlots(): Promise<Slots> {
-    const [{ nodes, leader }, { nodes: oldest }] = await Promise.all([
-      this.clusterView.read(),
-      this.heartbeats.readOrOmit({ perJob: 1 }),
-    ]);
+    const { nodes, leader } = await this.clusterView.read();
     const now = this.clock.monotonic();
     const available = nodes.filter(isAvailable);
     const jobs = new Map<string, number>();
@@ -252,7 +247,7 @@ export class LiveStateService implements OnApplicationShutdown {
     const all = sum('slots');
     const busy = sum('running');
     this.isFull = all > 0 && busy >= all;
-    return { nodes, leader, jobs, oldest, all, busy };
+    return { nodes, leader, jobs, all, busy };
   }
 
   async #readJobs(): Promise<{ event: JobsEvent; changes: Change[] }> {
@@ -272,7 +267,7 @@ export class LiveStateService implements OnApplicationShutdown {
       open.rows.map(({ job, committed }) => ({ id: job, done: committed })),
       this.clock.monotonic(),
     );
-    const rows = stored.map((row) => this.#toRow(row, slots, open.now));
+    const rows = await Promise.all(stored.map((row) => this.#toRow(row, slots, open.now)));
     const count = (state: 'running' | 'waiting'): number => rows.filter((row) => row.state === state).length;
     const counts = isComplete
       ? { ...summary.counts, running: count('running'), waiting: count('waiting') }

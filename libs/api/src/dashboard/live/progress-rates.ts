@@ -14,7 +14,8 @@ export class ProgressRates {
   record(jobs: readonly { readonly id: string; readonly done: number }[], now: number): void {
     this.#samples = new Map(
       jobs.map(({ id, done }) => {
-        const recent = (this.#samples.get(id) ?? []).filter(({ at }) => now - at <= windowMs);
+        // The time before the first result goes to `split` and to starting workers, and says nothing about the speed.
+        const recent = (this.#samples.get(id) ?? []).filter((sample) => sample.done > 0 && now - sample.at <= windowMs);
         return [id, [...recent, { at: now, done }]];
       }),
     );
