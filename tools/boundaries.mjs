@@ -29,7 +29,7 @@ export const projects = {
   // The package @das-node/client. Its entry point for browsers must not reach `home`.
   'sdk/typescript': {
     das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home'],
-    npm: ['@nestjs/common'],
+    npm: ['@nestjs/common', 'fflate'],
     node: false,
   },
   'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'yauzl', 'ignore', 'iconv-lite'], node: true },

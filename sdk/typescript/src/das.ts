@@ -1,8 +1,8 @@
-import { toSubmittedCode } from './code.js';
 import type { Connection } from './connection.js';
 import { checkParams, readLines } from './items.js';
 import { Job } from './job.js';
 import { mapItems } from './map.js';
+import { createSubmission } from './submission.js';
 import type { JsonCode, MapOptions, Params, Received, SettledItem, SubmitOptions, WaitOptions } from './types.js';
 
 /** A client of a cluster, which `connect` returns. If a node fails, all calls continue on another one. */
@@ -78,9 +78,8 @@ export class Das {
     const connection = this.#connection;
     return connection.run(signal, async (stop) => {
       checkParams(options.params);
-      const spec = { ...options, code: toSubmittedCode(code) };
-      const body = items === undefined ? spec : toForm(spec, await readLines(items, stop.signal));
-      const { id } = await connection.submit(body, stop.signal);
+      const lines = items === undefined ? undefined : await readLines(items, stop.signal);
+      const { id } = await connection.submit(createSubmission(options, code, lines), stop.signal);
       if (stop.signal.aborted) await connection.abandon(id);
       stop.signal.throwIfAborted();
       return new Job<Received<Result>>(connection, id, typeof code === 'function');
@@ -96,12 +95,4 @@ export class Das {
   close(): Promise<void> {
     return this.#connection.close();
   }
-}
-
-/** The items are a part of a form, because the JSON of a submission has room for only a few. */
-function toForm(spec: object, lines: readonly string[]): FormData {
-  const form = new FormData();
-  form.append('spec', JSON.stringify({ ...spec, input: { format: 'ndjson' } }));
-  form.append('input', new Blob([lines.map((line) => `${line}\n`).join('')]), 'items.ndjson');
-  return form;
 }

@@ -1,10 +1,10 @@
 import { type CompletedItem, JobFeeder, ProblemError, followCompleted } from '@das/api-client';
-import { toSubmittedCode } from './code.js';
 import type { Connection } from './connection.js';
 import { JobError } from './errors.js';
 import { toSettled } from './job.js';
 import { checkParams } from './items.js';
 import { type Entry, ReadAhead } from './read-ahead.js';
+import { createSubmission } from './submission.js';
 import type { Code, MapOptions, SettledItem } from './types.js';
 
 /** The cluster seals the job after `idleMs` without items, and cancels it after `leaseMs` without a request. */
@@ -20,7 +20,7 @@ export async function* mapItems<Item, Result, P>(
 ): AsyncGenerator<SettledItem<Item, Result>, void> {
   if (!(readAhead >= 1)) throw new RangeError(`readAhead must be at least 1, but it is ${readAhead}`);
   checkParams(options.params);
-  const submission = { ...options, code: toSubmittedCode(code), input: { open }, keep: false };
+  const submission = createSubmission({ ...options, input: { open }, keep: false }, code);
   const { stop, release } = connection.begin(signal);
   const window = new ReadAhead<Item, Result>({ ordered, readAhead }, stop.signal);
   void window.read(items);

@@ -14,6 +14,8 @@ export type MapFunction<Item, Result, P = Params> = (this: void, item: Item, par
 export interface Script {
   readonly language: 'python' | 'javascript' | 'typescript' | 'command';
   readonly text: string;
+  /** Further files by their relative paths, such as modules that the script imports. They appear read-only in its working directory. */
+  readonly files?: Readonly<Record<string, string | Uint8Array>>;
 }
 
 /** What the nodes run. */

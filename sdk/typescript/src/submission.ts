@@ -1,0 +1,46 @@
+import { strToU8, zipSync } from 'fflate';
+import { toSubmittedCode } from './code.js';
+import type { Code, Script } from './types.js';
+
+/**
+ * Returns the body of a submission: JSON, or a form if it has items or files. `lines` are the items, each as JSON. They are a part of the
+ * form, because the JSON of a submission has room for only a few.
+ * @throws TypeError if the code cannot be sent.
+ */
+export function createSubmission(
+  options: object,
+  code: Code<never, unknown, never>,
+  lines?: readonly string[],
+): object {
+  const { fields, archive } = packCode(code);
+  const spec = { ...options, code: fields, ...(lines && { input: { format: 'ndjson' } }) };
+  if (lines === undefined && archive === undefined) return spec;
+  const form = new FormData();
+  form.append('spec', JSON.stringify(spec));
+  if (archive) form.append('code', archive, 'code.zip');
+  if (lines) form.append('input', new Blob([lines.map((line) => `${line}\n`).join('')]), 'items.ndjson');
+  return form;
+}
+
+/** Returns the field `code` of a submission, and the archive of a script that has further files. */
+function packCode(code: Code<never, unknown, never>): { fields: object; archive?: Blob } {
+  const fields = toSubmittedCode(code);
+  const files = typeof code === 'function' ? {} : (code.files ?? {});
+  if (Object.keys(files).length === 0) return { fields };
+  // The text of a command is no file, so it stays outside the archive.
+  if (fields.language === 'command') return { fields, archive: createArchive(files) };
+  const { language, filename, text } = fields;
+  if (Object.hasOwn(files, filename))
+    throw new TypeError(`the script itself gets the name ${filename}, so rename that entry of \`files\``);
+  return { fields: { language, entry: filename }, archive: createArchive({ ...files, [filename]: text }) };
+}
+
+function createArchive(files: NonNullable<Script['files']>): Blob {
+  const entries = Object.entries(files).map(([path, content]) => {
+    if (typeof content === 'string') return [path, strToU8(content)] as const;
+    // The library would take any other object for a folder.
+    if (!ArrayBuffer.isView(content)) throw new TypeError(`the file ${path} must be a string or a Uint8Array`);
+    return [path, content] as const;
+  });
+  return new Blob([zipSync(Object.fromEntries(entries))]);
+}
