@@ -2,7 +2,6 @@ import {
   type JobView,
   type Submission,
   describePart,
-  getMode,
   getOption,
   getOptionName,
   isJobEnded,
@@ -16,6 +15,7 @@ import { formatChangeable } from '../core/changes.js';
 import { formatCount, formatNumber, toTerminalText } from '../core/format.js';
 import { formatShares, listMachineLines, listShares, nameNode } from '../core/status/share-lines.js';
 import { describeRunningItem } from './stall-watch.js';
+import { formatSandboxHint } from './sandbox-hint.js';
 
 /** Returns the lines that report the outcome of a job on standard error. `isHere`: the job was submitted from this machine. `remark` describes its items. */
 export function formatOutcome(job: JobView, isHere = false, remark = '', skippedFailures = 0): string[] {
@@ -227,18 +227,3 @@ function formatLimit(limit: string, value: number): string {
 
 const formatItems = ({ state, keptItems, items: { committed, failed, total, final } }: JobView): string =>
   `${formatNumber(committed)} done${keptItems ? ` (${formatNumber(keptItems)} kept)` : ''}, ${formatNumber(failed)} failed, of ${formatNumber(total)}${final || isJobEnded(state) ? '' : ' so far'}`;
-
-const hint =
-  'the job ran in a sandbox, which has only what you send: add --include FILE for a missing file, --env NAME for a variable, or --network';
-
-/** Failures of the user's code. Only these can be caused by something that the sandbox lacks. */
-const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED', 'COMMAND_NOT_RUN']);
-
-/** Returns what a sandbox job lacks, if its code has failed. */
-function formatSandboxHint(job: JobView): string[] {
-  const { failure } = job;
-  if (failure === undefined || getMode(job) === 'workspace') return [];
-  // If several items have failed, the hint of the cluster begins with their number, and may name no remedy.
-  const hasRemedy = failure.hint !== undefined && job.items.failed <= 1;
-  return hasRemedy || !codes.has(failure.code) ? [] : [`  hint: ${hint}`];
-}

@@ -1,0 +1,19 @@
+import type { JobView } from '@das/contracts';
+import { formatSandboxHint } from './sandbox-hint.js';
+
+const formatFor = (code: string, message: string): string =>
+  formatSandboxHint({ items: { failed: 1 }, failure: { code, message } } as JobView).join('\n');
+
+describe('the hint for a failed sandbox job', () => {
+  const missing = "ModuleNotFoundError: No module named 'numpy.linalg'";
+
+  it.each(['SCRIPT_IMPORT', 'ITEM_RAISED'])('leads to requirements.txt if a Python script lacks a module: %s', (code) =>
+    expect(formatFor(code, missing)).toContain('the package that provides numpy into a file requirements.txt'),
+  );
+
+  it('does not offer that file for a command, for which no node installs it', () =>
+    expect(formatFor('COMMAND_FAILED', missing)).not.toContain('requirements.txt'));
+
+  it('names the options for files, environment variables and the network otherwise', () =>
+    expect(formatFor('ITEM_RAISED', 'KeyError: 1')).toMatch(/--include FILE.*--env NAME.*--network/));
+});
