@@ -62,6 +62,25 @@ it('a user logs in with the printed line and runs a job, until the token is revo
   await expectClients(ada, {}, /revoked.*das /s);
 });
 
+it('`das env` names the given file of the CA, and so needs no writable home', async () => {
+  const { url, token } = await createToken('eve');
+  const file = join(running.home, 'ca.crt');
+  const ended = await callDas(['env'], folder, {
+    HOME: '/proc/none',
+    DAS_URL: url,
+    DAS_TOKEN: token,
+    DAS_CA_FILE: file,
+  });
+  expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining(`export DAS_CA_FILE=${file}\n`) });
+});
+
+it('prints a credential for NATS instead of the token, so that the output can be saved as its file', async () => {
+  const { stdout, stderr } = await dasAsAdmin('token', 'create', 'app', '--nats-credential', '-');
+  expect(stdout).toMatch(/^-----BEGIN NATS USER JWT-----\n.*BEGIN USER NKEY SEED/s);
+  expect(stdout).not.toContain('das login');
+  expect(stderr).toMatch(/the sender is \w{10}/);
+});
+
 it('all clients explain an expired token', async () => {
   const { url, token } = await createToken('bob', '--expires', '1s');
   await until('the token has expired', async () => /bob .* expired/.test((await dasAsAdmin('token', 'list')).stdout));

@@ -16,6 +16,7 @@ export {
   resolveToken,
 } from './client/endpoint.js';
 export { LocalNodes } from './client/local-nodes.js';
+export { readCaFile } from './client/trust.js';
 export {
   type ClusterState,
   HomeInUseError,

@@ -1,5 +1,13 @@
+import { resolve } from 'node:path';
 import type { Hosts } from '@das/contracts';
-import { type Credentials, listRunningProcesses, readState, resolveHome, writePrivateFile } from '@das/cluster-home';
+import {
+  type Credentials,
+  listRunningProcesses,
+  readCaFile,
+  readState,
+  resolveHome,
+  writePrivateFile,
+} from '@das/cluster-home';
 import { formatShellWords } from '@das/kernel';
 import { computePin } from '@das/platform/basics';
 import type { CliClient } from '../client/cli-client.js';
@@ -38,10 +46,16 @@ async function listVariables({ options, io }: Context, { endpoint }: CliClient) 
     DAS_HOME: home?.named ? home.path : undefined,
     DAS_TOKEN: token,
     // CURL_CA_BUNDLE would make `curl` reject every other server.
-    DAS_CA_FILE: ca && (await writePrivateFile(io.env, `ca-${computePin(ca)}.crt`, ca)),
+    DAS_CA_FILE: ca && (await provideCaFile(io, ca)),
     // The tools of NATS read this name. DAS_NATS_URL would tell the next cluster to start no server of its own.
     NATS_URL: state?.nats?.url,
   };
+}
+
+/** Returns the path of a file with the certificate `ca`. A given file needs no copy, for which a container may have no writable home. */
+async function provideCaFile({ env, cwd }: Context['io'], ca: string): Promise<string> {
+  if ((await readCaFile(env)) === ca) return resolve(cwd, env['DAS_CA_FILE']!);
+  return writePrivateFile(env, `ca-${computePin(ca)}.crt`, ca);
 }
 
 /** Returns what the Python and TypeScript clients need to know. */

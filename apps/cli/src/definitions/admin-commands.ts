@@ -29,7 +29,10 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .option('--expires <duration>', 'time after which the token is invalid, such as 12h or 30d (default: never)')
     .option('--note <text>', 'purpose of the token, for `das token list`')
     .option('--certificate', 'also write USER.crt, USER.key and ca.crt for gRPC to the current folder')
-    .option('--nats-credential <file>', 'also write a credential for NATS to this file')
+    .option(
+      '--nats-credential <file>',
+      'also write a credential for NATS to this file; with -, print it instead of the token',
+    )
     .action(bound(async () => (await loadTokens()).createToken));
   token
     .command('list')

@@ -68,20 +68,27 @@ async function loadClusterAuthority(
   return authority;
 }
 
-/** Checks that this machine can issue a NATS credential. Returns its key, and the function that writes it. @throws UsageError. */
+/**
+ * Checks that this machine can issue a NATS credential. Returns its key, and the function that writes it to `file`, or for `-` to the
+ * standard output.
+ * @throws UsageError.
+ */
 export async function prepareNatsCredential(
   context: Context,
   client: ClusterClient,
   file: string,
 ): Promise<{ natsKey: string; write(token: TokenRecord): Promise<void> }> {
   const authority = await loadClusterAuthority(context, client, '--nats-credential');
-  const path = resolve(context.io.cwd, file);
-  if (existsSync(path)) throw new UsageError(`${path} exists`, { hint: 'move it, or name another file' });
+  const path = file === '-' ? undefined : resolve(context.io.cwd, file);
+  if (path && existsSync(path)) throw new UsageError(`${path} exists`, { hint: 'move it, or name another file' });
   const { natsKey, natsSeed } = createNatsKeys();
   const write = async ({ id: tokenId, expiresAt }: TokenRecord): Promise<void> => {
     const jwt = await issueNatsCredential(authority, { tokenId, natsKey, expiresAt });
-    await createFile(path, formatCreds(jwt, natsSeed));
-    context.note(`wrote ${file}; the sender is ${tokenId}, and the inbox prefix is _INBOX.client.${tokenId}`);
+    const credential = Buffer.from(formatCreds(jwt, natsSeed)).toString();
+    if (path === undefined) await context.print({ id: tokenId, credential }, credential.trimEnd());
+    else await createFile(path, credential);
+    const saved = path === undefined ? '' : `wrote ${file}; `;
+    context.note(`${saved}the sender is ${tokenId}, and the inbox prefix is _INBOX.client.${tokenId}`);
   };
   return { natsKey, write };
 }

@@ -1,3 +1,4 @@
+import type { ClusterClient } from '@das/api-client';
 import { type TokenRecord, api } from '@das/contracts';
 import { formatShellWords, toIsoString } from '@das/kernel';
 import type { Context, GlobalOptions } from '../../context.js';
@@ -29,6 +30,16 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   // The node validates the scopes.
   const scopes = scope?.split(',').map((name) => name.trim()) as TokenRecord['scopes'] | undefined;
   const created = await client.call(api.createToken, { user, scopes, validMs, note, natsKey: forNats?.natsKey });
+  // The standard output can carry only one of the two, because the user saves it as a file.
+  if (nats !== '-') await printLogin(context, client, created);
+  context.note(
+    `${nats === '-' ? 'the credential' : 'this line'} is shown only once; \`das token revoke ${created.id}\` makes the token invalid`,
+  );
+  await issue?.(created);
+  await forNats?.write(created);
+}
+
+async function printLogin(context: Context, client: ClusterClient, created: { token: string }): Promise<void> {
   const { nodes } = await client.call(api.listNodes, {}).catch(() => ({ nodes: [] }));
   // A node that listens on all addresses has a loopback address in the home, which is useless on another machine.
   const outside = findOutsideUrl(client);
@@ -39,9 +50,6 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   const isReplaced = created.token.includes('.') && /\/\/(127\.0\.0\.1|\[::1\]):/.test(outside);
   const url = (isReplaced ? announced[0] : undefined) ?? outside;
   await context.print({ ...created, url }, formatWithSecret(created.token, formatShellWords(['das', 'login', url])));
-  context.note(`this line is shown only once; \`das token revoke ${created.id}\` makes the token invalid`);
-  await issue?.(created);
-  await forNats?.write(created);
 }
 
 /** `das token list`: prints the tokens and the invitations. */
