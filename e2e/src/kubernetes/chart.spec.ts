@@ -48,6 +48,12 @@ describe('the API server', () => {
     expect(await readOutput(check('--set database.existingSecret=mine'))).not.toContain('das-db');
   });
 
+  it('gives only the workers the image that is set for them', async () => {
+    const values = `${chart} --set worker.image=with-numpy`;
+    expect(await plane.ask(`helm template ${values} -s templates/worker.yaml`)).toContain('image: "with-numpy"');
+    expect((await plane.ask(`helm template ${values}`)).match(/with-numpy/g)).toHaveLength(1);
+  });
+
   it('accepts workers for remote execution, and only these get /dev/fuse, /proc and the seccomp profile', async () => {
     const remote = `helm template ${chart} --set worker.copies.device=example.com/fuse`;
     const rights = /example.com\/fuse|procMount: Unmasked|hostUsers: false|das-seccomp.json/g;

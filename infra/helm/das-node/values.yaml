@@ -28,6 +28,8 @@ control:
   envFrom: []
 
 worker:
+  # The image of the workers, if it differs from `image`. For example, only they need the packages that scripts import.
+  image: ''
   # Has no effect with autoscaling.
   replicas: 2
   slots: 2

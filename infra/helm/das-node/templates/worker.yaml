@@ -22,7 +22,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: node
-          image: {{ include "das.image" . }}
+          image: {{ with .Values.worker.image }}{{ quote . }}{{ else }}{{ include "das.image" . }}{{ end }}
           command: [das, join, "https://{{ $name }}:8080", --invitation-file, /setup/worker/invitation, --bind, 0.0.0.0]
           envFrom: {{ toJson .Values.worker.envFrom }}
           env:
