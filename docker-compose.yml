@@ -1,6 +1,7 @@
 # Three control nodes, a worker, NATS and Postgres. The service `setup` creates all secrets. See docs/guides/cluster/containers.md.
 #   docker compose up --build --wait
 #   docker compose run --rm das nodes
+# demo.env adds Jaeger, a stand-in for a DAS server, and a NestJS application that runs a job on its answers.
 
 x-server: &server
   restart: unless-stopped
@@ -33,10 +34,19 @@ x-environment: &environment
   DAS_SLOTS: ${DAS_SLOTS:-2}
   DAS_METRICS_PORT: 9464
   DAS_METRICS_BIND: 0.0.0.0
+  # The index for the requirements.txt of a job. With an empty value, the nodes refuse such jobs.
+  DAS_PIP_SOURCE: ${DAS_PIP_SOURCE-https://pypi.org/simple}
+  OTEL_TRACES_EXPORTER:
   OTEL_EXPORTER_OTLP_TRACES_ENDPOINT:
+  OTEL_EXPORTER_ZIPKIN_ENDPOINT:
 
 x-after-setup: &after-setup
   setup: { condition: service_completed_successfully, restart: true }
+
+x-after-nodes: &after-nodes
+  node-1: { condition: service_healthy }
+  node-2: { condition: service_healthy }
+  node-3: { condition: service_healthy }
 
 x-control: &control
   <<: *node
@@ -62,6 +72,16 @@ x-client: &client
   DAS_URL: https://node-1:8080,https://node-2:8080,https://node-3:8080
   DAS_TOKEN_FILE: /setup/admin/token
   DAS_CA_FILE: /setup/admin/ca.crt
+
+# The service `das-server` builds this image.
+x-example: &example
+  <<: [*restricted, *server]
+  image: das-node-examples
+  profiles: [demo]
+  init: true
+  mem_limit: 512m
+
+x-example-health: &example-health { interval: 5s, timeout: 10s, start_period: 600s }
 
 services:
   setup:
@@ -104,10 +124,7 @@ services:
         das node invite --role worker --uses any | grep -o 'das_[^ ]*' > /setup/worker/next
         mv /setup/worker/next /setup/worker/invitation
     volumes: ['admin:/setup/admin:ro', 'invitation:/setup/worker']
-    depends_on:
-      node-1: { condition: service_healthy }
-      node-2: { condition: service_healthy }
-      node-3: { condition: service_healthy }
+    depends_on: *after-nodes
     healthcheck: { disable: true }
 
   worker:
@@ -123,9 +140,15 @@ services:
     <<: *das
     profiles: [cli]
     entrypoint: [das]
-    environment: *client
+    # It uses the published ports, so the addresses that it prints also work in a browser and for programs on the host.
+    network_mode: host
+    environment:
+      <<: *client
+      DAS_URL: https://127.0.0.1:8081,https://127.0.0.1:8082,https://127.0.0.1:8083
+      # `das token create` signs certificates and credentials for NATS with it.
+      DAS_AUTHORITY: /setup/nodes/authority.json
     working_dir: /project
-    volumes: ['${DAS_PROJECT:-.}:/project', 'admin:/setup/admin:ro']
+    volumes: ['${DAS_PROJECT:-.}:/project', 'admin:/setup/admin:ro', 'authority:/setup/nodes:ro']
     healthcheck: { disable: true }
 
   bus:
@@ -134,6 +157,7 @@ services:
     command: -c /setup/bus/bus.conf
     # The owner of the files of `setup`.
     user: '1000:1000'
+    ports: ['127.0.0.1:${DAS_BUS_PORT:-4222}:4222']
     volumes: ['bus:/setup/bus:nocopy']
     depends_on: *after-setup
     healthcheck:
@@ -188,6 +212,58 @@ services:
     mem_limit: 1g
     ports: ['127.0.0.1:16686:16686']
 
+  # The stand-in for a DAS server. Only the nodes need it, so it publishes no port.
+  das-server:
+    <<: *example
+    build: { context: ., dockerfile: infra/Dockerfile, target: examples }
+    command: node das-server/dist/main.js --host 0.0.0.0 --metta das-server/animals.metta --generate 2000
+    healthcheck: { <<: *example-health, test: [CMD, node, -e, "fetch('http://127.0.0.1:40009/ping')"] }
+
+  # Gives the application a token of its own, which can only submit jobs. A later start keeps that token while it is valid.
+  app-setup:
+    <<: *das
+    profiles: [demo]
+    environment: { <<: *client, DAS_AUTHORITY: /setup/nodes/authority.json }
+    working_dir: /setup/demo
+    command:
+      - bash
+      - -euo
+      - pipefail
+      - -c
+      - |
+        if [ -s token ] && DAS_TOKEN_FILE=token das jobs > /dev/null; then exit 0; fi
+        umask 077
+        rm -f nats.creds
+        cp /setup/admin/ca.crt .
+        das token create demo --scope submit,network --nats-credential nats.creds | grep -o 'das_[^ ]*' > next
+        mv next token
+    volumes: ['admin:/setup/admin:ro', 'authority:/setup/nodes:ro', 'demo:/setup/demo']
+    depends_on: *after-nodes
+    healthcheck: { disable: true }
+
+  # The NestJS application of examples/nest-client.
+  app:
+    <<: *example
+    pull_policy: never
+    command: node nest-client/dist/main.js
+    environment:
+      <<: *client
+      LISTEN_ADDRESS: 0.0.0.0
+      DAS_TOKEN_FILE: /setup/demo/token
+      DAS_CA_FILE: /setup/demo/ca.crt
+      NATS_URL: tls://bus:4222
+      NATS_CREDS: /setup/demo/nats.creds
+      ATOMSPACE_URL: ${ATOMSPACE_URL:-http://das-server:40009}
+      DASHBOARD_URL: https://127.0.0.1:8081
+      # The real score takes microseconds, so one node would finish the job before the others have started.
+      SCORE_CPU_MS: ${SCORE_CPU_MS:-5}
+    ports: ['127.0.0.1:3001:3000']
+    volumes: ['demo:/setup/demo:ro,nocopy']
+    depends_on:
+      app-setup: { condition: service_completed_successfully, restart: true }
+      das-server: { condition: service_healthy }
+    healthcheck: { <<: *example-health, test: [CMD, node, -e, "fetch('http://127.0.0.1:3000')"] }
+
   prometheus:
     <<: *server
     image: prom/prometheus:v3.5.0
@@ -209,6 +285,7 @@ volumes:
   admin:
   authority:
   invitation:
+  demo:
   bus:
   db-setup:
   db:

@@ -5,14 +5,28 @@ WORKDIR /clone
 COPY . .
 RUN npm ci --no-audit --no-fund && npm run package -- /package && npm install --global --prefix /installed /package/das-node-*.tgz
 
+# The examples for the demo: the stand-in for a DAS server, and the NestJS application with the packed client.
+FROM build AS build-examples
+RUN npx tsc -p examples/nest-client && npm run package:client -- /package && npm prune --omit=dev --no-audit --no-fund \
+  && mkdir -p node_modules/@das-node/client \
+  && tar -xzf /package/das-node-client-*.tgz -C node_modules/@das-node/client --strip-components 1
+
+FROM node:22-bookworm-slim AS examples
+WORKDIR /examples
+COPY --from=build-examples /clone/node_modules node_modules
+COPY --from=build-examples /clone/examples .
+USER node
+
+# The last stage is the default of `docker build`.
 FROM node:22-bookworm-slim
 LABEL org.opencontainers.image.title="DAS Node" \
   org.opencontainers.image.description="Runs a script on all your machines" \
   org.opencontainers.image.licenses="Apache-2.0"
 # A backup needs pg_dump in the major version of the server. Debian has only 15, so the script adds the repository of Postgres.
 ARG POSTGRES_CLIENTS="postgresql-client-17 postgresql-client-18"
+# pip installs the requirements.txt of a job. The example das-quality imports websocket-client.
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends bubblewrap ca-certificates postgresql-common python3 util-linux \
+  && apt-get install -y --no-install-recommends bubblewrap ca-certificates postgresql-common python3 python3-pip python3-websocket util-linux \
   && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y \
   && apt-get install -y --no-install-recommends $POSTGRES_CLIENTS \
   && rm -rf /var/lib/apt/lists/*
@@ -20,7 +34,7 @@ COPY --from=build /installed /usr/local
 # Scripts run as the user of the container, `node`, which can write only to /data and /tmp.
 # New volumes get the owner and the mode of these folders.
 RUN install -d -o node -g node /data /setup /setup/db \
-  && install -d -o node -g node -m 700 /setup/admin /setup/nodes /setup/bus /setup/worker
+  && install -d -o node -g node -m 700 /setup/admin /setup/nodes /setup/bus /setup/worker /setup/demo
 USER node
 VOLUME /data
 ENV NODE_ENV=production DAS_HOME=/data DAS_BIND=0.0.0.0 DAS_REST_PORT=8080

@@ -36,11 +36,10 @@ const dasFlags = listWords(`${reference} --help --version`, flags);
 const scriptWords = listWords(scripts, /[a-z][\w-]*/g);
 const allVariables = listWords(`${product} ${tooling}`, variables);
 const productVariables = listWords(product, variables);
+const composeFiles = ['docker-compose.yml', 'infra/compose/services.yml'];
 /** The settings of nodes, the variables of clients and of Compose, and those that items get. */
 const documented = listWords(
-  [reference, ...['docs/reference/settings.md', 'docs/reference/commands.md', 'docker-compose.yml'].map(read)].join(
-    ' ',
-  ),
+  [reference, ...['docs/reference/settings.md', 'docs/reference/commands.md', ...composeFiles].map(read)].join(' '),
   variables,
 );
 const productSegments = listWords(`${product} ${files.join(' ')}`, segments);

@@ -50,6 +50,7 @@ export const programEnv = {
   DAS_TEST_DOWNLOADS: chooseFolder('downloads'),
   DAS_TEST_BARE_DEBIAN: chooseFolder('bare-debian'),
   DAS_TEST_SYSTEMS: chooseFolder('systems'),
+  DAS_TEST_STAND_INS: chooseFolder('stand-ins'),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
@@ -105,6 +106,13 @@ export const table = {
   parallel: { paths: ['/usr/bin/env_parallel'], apt: ['parallel'] },
   rsync: { programs: ['rsync'], apt: ['rsync'] },
   docker: { programs: ['docker', 'dockerd'], apt: ['docker.io'] },
+  compose: { programs: ['docker-compose'], conda: fromConda(['docker-compose']) },
+  iptables: { programs: ['iptables'], apt: ['iptables'] },
+  'stand-in-images': {
+    paths: [programEnv.DAS_TEST_STAND_INS],
+    apt: ['debootstrap'],
+    command: ['sh', join(root, 'tools/docker/build-stand-ins.sh'), programEnv.DAS_TEST_STAND_INS],
+  },
   serf: { programs: ['serf'], apt: ['serf'] },
   memberlist: {
     programs: ['go'],

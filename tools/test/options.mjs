@@ -7,7 +7,7 @@ const usage = `usage: npm test [-- OPTIONS]
   (nothing)          the checks of formatting and types, and the tier fast
   --ci               the same as an ordinary user, with lint and the tier ci
   --release [FILE…]  only the tier release, or a part of it
-  --systems [FILE…]  only the tier systems, which boots virtual machines, or a part of it
+  --systems [FILE…]  only the tier systems, which starts virtual machines and containers, or a part of it
   --nightly          all other tiers with a new seed, and with random runs that take hours
   FILE… [-t TITLE]   only the test files that have one of these texts in their path; FILE@split and FILE@mqtt select a variant
   --project FOLDER   the tiers fast and ci of one project, such as e2e

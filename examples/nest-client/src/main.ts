@@ -5,5 +5,6 @@ import { AppModule } from './app.module.js';
 
 const app = await NestFactory.create(AppModule, { forceCloseConnections: true });
 app.enableShutdownHooks();
-await app.listen(process.env['PORT'] ?? 3000, '127.0.0.1');
+// The application has no authentication, so by default only this machine can reach it.
+await app.listen(process.env['PORT'] ?? 3000, process.env['LISTEN_ADDRESS'] ?? '127.0.0.1');
 Logger.log(`listening at ${await app.getUrl()}`);

@@ -14,6 +14,7 @@ import {
 import type { ClientProxy } from '@nestjs/microservices';
 import { Observable, firstValueFrom, timeout } from 'rxjs';
 import { countPrimes } from './count-primes.js';
+import { sender } from './nats-access.js';
 
 /** The injection token of the `ClientProxy`. */
 export const NATS = Symbol('NATS');
@@ -42,7 +43,7 @@ export class PrimesController {
     const code = { filename: 'primes.js', text: `export const map = ${countPrimes.toString()}` };
     const submission = { name: 'primes', code, input: { items: listBlocks(blocks) }, params };
     const { id } = await firstValueFrom(
-      this.nats.send<JobView>('das.v1.jobs.submit.primes', submission).pipe(timeout(30_000)),
+      this.nats.send<JobView>(`das.v1.jobs.submit.${sender}`, submission).pipe(timeout(30_000)),
     );
     return { id };
   }

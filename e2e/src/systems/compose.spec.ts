@@ -1,0 +1,171 @@
+// @tier systems
+// Builds the images, and follows the README and the guide to containers. Each `describe` has one cluster, and its tests run in order.
+import { join } from 'node:path';
+import type { JobView, NodeView } from '@das/contracts';
+import { createWheel } from '@das/testing';
+import { needs } from '@das/testing/run';
+import { listBlocks, readPage } from '../pages/page.js';
+import { lines, until, writeFiles } from '../support/harness.js';
+import { DockerEngine } from './docker-engine.js';
+
+needs('python');
+const engine = new DockerEngine();
+const guide = 'docs/guides/cluster/containers.md';
+/** Three nodes are 21 processes, which start slowly on two busy cores (ms). */
+const waitMs = 600_000;
+
+/** Returns the lines of all shell blocks in a section of a page. */
+const listCommands = (page: string, section: string): string[] =>
+  listBlocks(readPage(page, section)).flatMap(({ language, code }) =>
+    language === 'sh' ? code.trim().split('\n') : [],
+  );
+
+/** Returns functions that use the cluster of a `docker compose` command. */
+function useCluster(compose: string) {
+  const das = (words: string) => engine.run(`${compose} run --rm das ${words}`);
+  const readJson = async <T>(words: string) => JSON.parse(await das(`${words} --json`)) as T;
+  const readJob = () => readJson<JobView>('job last');
+  const listNodes = () => readJson<{ nodes: NodeView[] }>('nodes');
+  return { das, readJson, readJob, listNodes };
+}
+
+describe('the demo', () => {
+  const [start = '', ask = ''] = listCommands('README.md', 'The whole design in containers');
+  const compose = 'docker compose --env-file demo.env';
+  const { das, readJson, listNodes } = useCluster(compose);
+  // With 40 ms for each of the 2,000 answers, the job is still running when the leader is killed.
+  const env = { SCORE_CPU_MS: '40', DAS_PIP_SOURCE: '/wheels', COMPOSE_FILE: 'docker-compose.yml:.das/wheels.json' };
+  // The build ignores this folder. Any other new file would make it start again, without a network.
+  const project = join(engine.clone, '.das');
+  const serialLoop = `import json, das_quality as job
+params = {"url": "http://das-server:40009", "query": "(Similarity $a $b)", "cpu_ms": 0}
+print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(params))))`;
+
+  beforeAll(async () => {
+    const nodes = ['node-1', 'node-2', 'node-3', 'worker'].map((name) => [name, { volumes: ['./.das:/wheels:ro'] }]);
+    await writeFiles(project, { 'wheels.json': JSON.stringify({ services: Object.fromEntries(nodes) as object }) });
+    createWheel(project);
+    await engine.run(start, env);
+  }, waitMs);
+  afterAll(() => engine.run(`${compose} down --volumes --timeout 1`));
+
+  it('has the same commands in the guide', () => expect(listCommands(guide, 'Run the demo')).toEqual([start, ask]));
+
+  it('takes a query, but neither code nor an address', async () => {
+    const post = (form: string) => engine.run(`curl -s -w ' %{http_code}' localhost:3001/ranking -d '${form}'`);
+    expect(await post('query=(A $b)&url=http://db:5432')).toMatch(/the only field is query.* 400$/);
+    expect(await post('code=1')).toMatch(/query must be.* 400$/);
+    expect(await post('query=(Similarity')).toMatch(/parenthesis is missing.*"trace":.* 502$/);
+  });
+
+  it('prints an address that signs a browser on the host in', async () => {
+    const { origin, hash } = new URL(await das('open'));
+    const ticket = new URLSearchParams(hash.slice(1)).get('ticket');
+    await engine.run(`${compose} cp node-1:/setup/admin/ca.crt .`);
+    await engine.run(
+      `curl -sSf --cacert ca.crt -H 'Origin: ${origin}' ${origin}/v1/session --json '{"ticket":"${ticket}"}'`,
+    );
+  });
+
+  it('serves a NestJS application in the network of the cluster, and one on the host, over REST and NATS', async () => {
+    const variables = ['DAS_URL', 'DAS_TOKEN', 'DAS_CA_FILE', 'NATS_URL', 'NATS_CREDS'].map((name) => `-e ${name}`);
+    const run = `docker run -d --name on-host --network host --user 0 -v $PWD:$PWD:ro ${variables.join(' ')}`;
+    const recipe = listCommands(guide, 'Connect a NestJS application');
+    await engine.run([...recipe, `${run} das-node-examples node nest-client/dist/main.js`].join('\n'));
+    await until('the application listens', async () => (await engine.shell('curl localhost:3000')).code === 0, waitMs);
+    for (const port of [3000, 3001])
+      for (const way of ['rest', 'nats']) {
+        const submitted = await engine.run(`curl -sSf -X POST 'localhost:${port}/primes/${way}?blocks=10'`);
+        const { id } = JSON.parse(submitted) as { id: string };
+        expect(await engine.run(`curl -sSf localhost:${port}/primes/${id}`)).toBe('{"primes":78498}');
+      }
+    await engine.run('docker rm --force on-host');
+  });
+
+  it('leads from a missing module to its package', async () => {
+    const [command = ''] = listCommands(guide, 'Add packages');
+    await writeFiles(project, { 'job.py': 'import tiny_das\ndef map(n):\n    return n + tiny_das.ANSWER\n' });
+    const failed = await engine.shell(command.replace(' --include requirements.txt', ''), { DAS_PROJECT: project });
+    expect(failed.stderr).toMatch(/hint: .*provides tiny_das into a file requirements.txt.*--include/);
+
+    await writeFiles(project, { 'requirements.txt': 'tiny-das\n' });
+    expect(await engine.run(command, { DAS_PROJECT: project })).toBe('42\n43\n44');
+  });
+
+  it('ranks like a serial loop while the leader is killed, and links to the trace', async () => {
+    const asked = engine.run(ask);
+    const running = await until(
+      'answers are scored',
+      async () => {
+        const { jobs } = await readJson<{ jobs: JobView[] }>('jobs --all');
+        return jobs.find(({ name, finishedAt, items }) => name === 'das-quality' && !finishedAt && items.committed > 0);
+      },
+      waitMs,
+    );
+    const leader = (await listNodes()).nodes.find((node) => node.leader)!.name;
+    await engine.run(`${compose} kill ${leader}`);
+    expect((await readJson<JobView>(`job ${running.id}`)).finishedAt).toBeUndefined();
+
+    const { ranking, dashboard, trace } = JSON.parse(await asked) as {
+      ranking: unknown[];
+      dashboard: string;
+      trace: string;
+    };
+    const python = `${compose} run --rm --no-deps -v $PWD/examples/das-quality:/job:ro -w /job app-setup python3`;
+    expect(ranking).toEqual(JSON.parse(await engine.run(`${python} -c '${serialLoop}'`)));
+    expect(ranking).toHaveLength(100);
+    expect(dashboard).toBe(`https://127.0.0.1:8081/#/jobs/${running.id}`);
+    await until(
+      'the trace shows the work of several nodes',
+      async () => {
+        const { stdout } = await engine.shell(`curl -s ${trace.replace('/trace/', '/api/traces/')}`);
+        return new Set(stdout.match(/(?<="operationName":"map [^"]* on )[\w-]+/g)).size > 1;
+      },
+      waitMs,
+    );
+  });
+
+  it('shows that a worker has left after it was scaled down', async () => {
+    await engine.run(`${compose} up --wait --no-deps --scale worker=0 worker`, env);
+    const findWorker = async () => (await listNodes()).nodes.find(({ role }) => role === 'worker');
+    await until('the worker has left', async () => (await findWorker())?.state === 'left');
+  });
+});
+
+describe('the separate services', () => {
+  const [start = '', status = ''] = listCommands(guide, 'Give each service its own container');
+  const compose = 'docker compose -f infra/compose/services.yml';
+  const { das, readJob } = useCluster(compose);
+  const waitForStatus = (...patterns: RegExp[]) =>
+    until(
+      `the status has ${patterns.join(', ')}`,
+      async () => {
+        const { stdout } = await engine.shell(status);
+        return patterns.every((pattern) => pattern.test(stdout));
+      },
+      waitMs,
+    );
+
+  beforeAll(async () => {
+    await engine.run(
+      `printf 'FROM das-node\\nUSER root\\nRUN ln -s /bin/echo /usr/bin/only-here\\nUSER node' | docker build -t my-executor -`,
+    );
+    await engine.run(start, { DAS_EXECUTOR_IMAGE: 'my-executor' });
+  }, waitMs);
+  afterAll(() => engine.run(`${compose} down --volumes --timeout 1`));
+
+  it('run a job with the image of the executor, while one of two stores is killed', async () => {
+    await waitForStatus(/^results-store +2 +0 /m, /^executor +2 +0 /m, /^election +1 +0 +node-1$/m);
+    const output = das(`run --range 0:200 --command 'sleep 1; only-here {}'`);
+    await until(
+      'results are stored',
+      async () => (await readJob().catch(() => undefined))?.items.committed || undefined,
+      waitMs,
+    );
+    await engine.run(`docker kill $(${compose} ps --quiet results-store | head -n 1)`);
+    expect((await readJob()).finishedAt).toBeUndefined();
+
+    expect(`${await output}\n`).toBe(lines(200, (n) => n));
+    await waitForStatus(/^results-store +1 +1 .*; lost on /m);
+  });
+});

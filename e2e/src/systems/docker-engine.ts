@@ -1,0 +1,69 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
+import { type Ended, startProcess } from '../support/command-line.js';
+import { repository } from '../support/harness.js';
+
+const script = join(repository, 'tools/docker/local-docker.sh');
+/** The build installs and compiles the whole project (ms). */
+const buildMsMax = 1_800_000;
+
+/** The stand-in for Jaeger has no OTLP receiver. */
+const zipkin = {
+  OTEL_TRACES_EXPORTER: 'zipkin',
+  OTEL_EXPORTER_ZIPKIN_ENDPOINT: 'http://jaeger:9411/api/v2/spans',
+};
+
+/** A Docker engine for the tests of one file. It has the images of this working tree, and a network without a way out. */
+export class DockerEngine {
+  readonly #folder = createTestFolder();
+  readonly #engineFolder = join(this.#folder, 'engine');
+  /** A copy of the working tree, in which all commands run. */
+  readonly clone = join(this.#folder, 'clone');
+  readonly #env = { PATH: process.env['PATH'], HOME: this.#folder, DAS_TEST_RUN: process.env['DAS_TEST_RUN'] };
+  #server: { child: ChildProcess; exited: Promise<unknown> } | undefined;
+
+  constructor() {
+    needs('mount', 'docker', 'compose', 'iptables', 'iproute', 'stand-in-images', 'git', 'curl');
+    beforeAll(() => this.#start(), buildMsMax);
+    afterAll(async () => {
+      this.#server?.child.stdin?.end();
+      await this.#server?.exited;
+    });
+  }
+
+  /** Runs lines of bash where the engine and its published ports can be reached. The first line that fails ends them. */
+  shell(lines: string, env: NodeJS.ProcessEnv = {}): Promise<Ended> {
+    const words = [script, 'enter', this.#engineFolder, 'bash', '-ec', lines];
+    return startProcess(words, this.clone, { ...this.#env, ...zipkin, COMPOSE_PROGRESS: 'quiet', ...env }).ended;
+  }
+
+  /** Like {@link shell}, but resolves with the standard output. @throws Error if a line fails. */
+  async run(lines: string, env?: NodeJS.ProcessEnv): Promise<string> {
+    return readOutput(lines, await this.shell(lines, env));
+  }
+
+  async #start(): Promise<void> {
+    mkdirSync(this.clone);
+    const copy = 'git ls-files -z --cached --others --exclude-standard | tar -c --null -T - --ignore-failed-read';
+    const standIns = process.env['DAS_TEST_STAND_INS']!;
+    for (const words of [
+      ['sh', '-c', `${copy} | tar -x -C "$0"`, this.clone],
+      [script, 'build', this.#engineFolder, standIns, this.clone],
+    ])
+      readOutput(words.join(' '), await startProcess(words, repository, this.#env).ended);
+    const child = spawn(script, ['serve', this.#engineFolder], { env: this.#env, stdio: ['pipe', 'pipe', 'inherit'] });
+    const exited = once(child, 'exit');
+    this.#server = { child, exited };
+    const isReady = await Promise.race([once(child.stdout, 'data').then(() => true), exited.then(() => false)]);
+    if (!isReady) throw new Error('the Docker engine did not start');
+  }
+}
+
+function readOutput(command: string, { code, stdout, stderr }: Ended): string {
+  if (code !== 0) throw new Error(`${command}\nexited with ${code}:\n${stdout.slice(-5_000)}${stderr.slice(-5_000)}`);
+  return stdout.trim();
+}
