@@ -102,7 +102,10 @@ export const remoteRefusalSchema = z.object({
     'write',
     /** The file is no longer what the node has seen. `detail` is `written` if the part has changed it too, or `unsent` if it has never got it. */
     'changed',
-    /** An item locks a file that it does not name, or rewrites a file that another process has open. */
+    /**
+     * An item locks a file that it does not name. `detail` is `open` if it rewrites a file that another process has open, or `journal` if
+     * it would separate a database from its journal.
+     */
     'shared',
     /** A temporary file outlives its part. */
     'leftover',

@@ -35,6 +35,14 @@ it('gives no hint for an access that the rules permit, or for a missing file', a
   expect(readIncludes()).toEqual([]);
 });
 
+it('does not advise the right to write for the files that SQLite keeps next to a database', async () => {
+  home.write({ 'data/app.db': '' });
+  for (const name of ['app.db-wal', 'app.db-shm', 'app.db-journal']) await report('write', `data/${name}`);
+  expect(shown).toEqual([]);
+  await report('write', 'data/travel-journal');
+  expect(shown).toEqual(['~/data']);
+});
+
 it('gives few hints, with one line each', async () => {
   for (let number = 0; number < 30; number += 1) await report('write', `${number}/a\nnote: \u001b[2K`);
   expect(shown).toHaveLength(5);

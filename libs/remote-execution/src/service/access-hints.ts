@@ -1,6 +1,7 @@
 import type { RemoteRefusal, RemoteSettings, FileRequest } from '@das/contracts';
 import type { NeededPath } from '../core/remote/needed-paths.js';
 import { findInclude } from '../core/remote/refusals.js';
+import { toDatabasePath } from '../core/replay/databases.js';
 import { resolveLinks } from '../machine/resolve-links.js';
 import type { AccessQuestions, QuestionContext } from './access-questions.js';
 import { withWalker } from './walker.js';
@@ -51,8 +52,16 @@ export class AccessHints {
     const { zone, secret, stats } = withWalker((walker) => this.context.inspector.look(walker, path, true));
     const isRefused = kind === 'write' ? zone !== 'work' : zone === 'private' && (stats ?? secret) !== undefined;
     if (!isRefused || zone === 'hidden') return undefined;
+    // With the right to write, the part would still fall back, because it locks the database or leaves its journal.
+    if (kind === 'write' && this.#belongsToDatabase(path)) return undefined;
     const detail = kind === 'read' && stats?.isDirectory() === true ? 'folder' : undefined;
     return { kind, path, detail, ...secret };
+  }
+
+  #belongsToDatabase(path: string): boolean {
+    const database = toDatabasePath(path);
+    if (database === undefined) return false;
+    return withWalker((walker) => this.context.inspector.look(walker, database)).stats?.isFile() === true;
   }
 
   /** Returns false if the node has named too many places. */

@@ -27,6 +27,7 @@ type Text = readonly [message: string, hint: string];
 const noRemedy = '';
 const gitHint = 'Run Git once before or after the job, and not in its items';
 const lockHint = 'Give each item its own build folder or file, for example with the number of the item in its name';
+const journalHint = 'Give each item its own database, and let every program close it before it exits';
 const clashHint =
   'If several items write this file, results can be wrong: give each its own file, and run all again. An edit of your own does no harm';
 const returnHint = "Give each item its own file, and name it with --return, as in --return '{.}.out'";
@@ -121,6 +122,13 @@ function explainChange(shown: string, detail: string): Text {
   return [`an item writes ${shown}, which another item or program has changed at the same time`, clashHint];
 }
 
+function explainSharing(shown: string, detail: string): Text {
+  if (detail === 'open') return [`an item overwrites ${shown}, which another process has open`, clashHint];
+  if (detail === 'journal')
+    return [`an item uses the database ${shown}, whose journal is still in use or was left behind`, journalHint];
+  return [`an item locks ${shown}, and other machines cannot see that lock`, lockHint];
+}
+
 /** Returns the texts for a host that uses its own programs. */
 const explainTransfer = ({ path = '/', detail = '' }: RemoteRefusal, shown: string) =>
   ({
@@ -154,10 +162,7 @@ export function explainRefusal(refusal: RemoteRefusal, folders: Folders = { fold
     read: explainAccess(refusal, folders),
     write: explainAccess(refusal, folders),
     changed: explainChange(shown, detail),
-    shared:
-      detail === 'open'
-        ? [`an item overwrites ${shown}, which another process has open`, clashHint]
-        : [`an item locks ${shown}, and other machines cannot see that lock`, lockHint],
+    shared: explainSharing(shown, detail),
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
     unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, noRemedy],
     untrusted: ['you have not run das login --trust for this cluster', 'Run it, or use --sandbox'],

@@ -78,6 +78,14 @@ export class DryRun {
     return { folder, entry };
   }
 
+  /** Returns the entry that has a path now. Unlike {@link open}, it accepts any path, so no change may use the entry. */
+  lookUp(path: string): Entry | undefined {
+    let entry: Entry | undefined = this.#root;
+    for (const name of listNamesBelow('/', path))
+      entry = entry?.kind === 'folder' ? this.#find(entry, name) : undefined;
+    return entry;
+  }
+
   /** Returns the innermost folder above a path that exists before the log, with its path at that time. */
   findHost(path: string): string {
     return this.#walk(getParent(path)).findLast(({ origin }) => origin !== undefined)!.origin!;

@@ -6,6 +6,7 @@ import { planReplay } from './plan.js';
 import { type Step, divideIntoBatches } from './steps.js';
 
 const folder = { kind: 'folder' } as const;
+const toSize = (bytes: number) => ({ identity: { inode: `${bytes}`, bytes: `${bytes}`, modifiedNs: '1' } });
 const entries: Record<string, Partial<DiskEntry>> = {
   '/p': folder,
   '/p/a': {},
@@ -27,6 +28,12 @@ const entries: Record<string, Partial<DiskEntry>> = {
   '/p/tmp': { ...folder, isOwn: false, mode: 0o1777 },
   '/p/tmp/theirs': { isOwn: false },
   '/p/staging': folder,
+  '/p/closed.db': toSize(4_096),
+  '/p/open.db': toSize(8_192),
+  '/p/open.db-wal': {},
+  '/p/queried.db': toSize(12_288),
+  '/p/queried.db-wal': toSize(0),
+  '/p/deleted.db-wal': {},
   '/home': folder,
   '/home/a': {},
 };
@@ -66,6 +73,29 @@ function findRefusal(log: FileChange[], host?: string): string | undefined {
     return error.refusal.kind === 'submitterDisk' ? error.refusal.detail : error.refusal.kind;
   }
 }
+
+describe('a database and its journal', () => {
+  const pages = { bytes: 16_384 };
+
+  it.each<[string, FileChange[]]>([
+    ['a new write-ahead log', [change('create', 'closed.db-wal')]],
+    ['a new rollback journal', [change('create', 'closed.db-journal')]],
+    ['a new log of DuckDB', [change('append', 'closed.db.wal', { newMode: 0o644 })]],
+    ['a longer log', [change('append', 'open.db-wal')]],
+    ['a new log of a changed database', [change('write', 'closed.db', pages), change('create', 'closed.db-wal')]],
+    ['a new log of a renamed database', [rename('closed.db', 'n'), change('create', 'n-wal')]],
+    ['a database that has changed without its log', [change('write', 'open.db', pages)]],
+    ['a new database next to an old log', [change('create', 'deleted.db', pages)]],
+  ])('do not return separately: %s', (_, log) => expect(findRefusal(log)).toBe('shared'));
+
+  it.each<[string, FileChange[]]>([
+    ['the part has created both', [change('create', 'n', pages), change('create', 'n-wal')]],
+    ['the part has removed the log', [change('write', 'open.db', pages), change('remove', 'open.db-wal')]],
+    ['a query has left an empty log', [change('create', 'closed.db-wal', { bytes: 0, dataBytes: 0 })]],
+    ['the old log is empty', [change('write', 'queried.db', pages)]],
+    ['only the name resembles a journal', [change('create', 'a-journal'), change('create', 'n-journal')]],
+  ])('return if %s', (_, log) => expect(findRefusal(log)).toBeUndefined());
+});
 
 it.each<[string, FileChange[], string | undefined]>([
   [

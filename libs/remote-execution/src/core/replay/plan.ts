@@ -1,5 +1,6 @@
 import type { FileChange } from '@das/contracts';
 import { contains, getName, getParent } from '../path-names.js';
+import { checkDatabases } from './databases.js';
 import { type Disk, DryRun, type Entry, RefusalError } from './dry-run.js';
 import type { Range, Step } from './steps.js';
 
@@ -24,9 +25,11 @@ const conflict = (path: string): RefusalError => new RefusalError({ kind: 'chang
  * work, both where it is before the log and where the change finds it. @throws RefusalError if a step is forbidden or would fail.
  */
 export function planReplay(log: readonly FileChange[], disk: Disk, findStaged: FindStaged): Step[] {
-  const planner = new Planner(log, new DryRun(disk), findStaged);
+  const run = new DryRun(disk);
+  const planner = new Planner(log, run, findStaged);
   const steps = log.flatMap((change, index) => planner.plan(change, index) ?? []);
   planner.checkLinks();
+  checkDatabases(log, run);
   return steps;
 }
 
