@@ -28,6 +28,28 @@ describe('a host without /dev/fuse', () => {
     expect(await site.laptop.run(line)).toBe('/home/bob bob 2\n1');
   });
 
+  it('prints the variables for data like a serial loop', async () => {
+    const variables = 'TMP=work TEMP=300 TMPDIR=work XDG_DATA_HOME=work LD_WINDOW=5';
+    const command = 'echo rm -rf $TMP/* $TEMP/* $TMPDIR/* $XDG_DATA_HOME/* $LD_WINDOW/*';
+    const setup = `mkdir -p data/work; cd data; touch work/a; export ${variables}`;
+    const expected = await site.laptop.run(`${setup}; for n in 1; do ${command} $n; done`);
+
+    expect(await site.laptop.run(`${setup}; ${onHost} '${command} {}' ::: 1`)).toBe(expected);
+  });
+
+  it('gives a script a temporary folder of its own, and returns no part that leaves a file there', async () => {
+    const setup = `cd data; export TMPDIR=~/data/work; echo 'echo rm -rf $TMPDIR/*; $1 $(mktemp)' >clean`;
+
+    expect(await site.laptop.run(`${setup}; ${onHost} sh clean ::: unlink`)).toMatch(/^rm -rf \/home\/bob\/\S+\/\*$/);
+    expect((await site.laptop.shell(`${setup}; ${onHost} sh clean ::: touch`)).stderr).toContain('leaves $TMPDIR/tmp.');
+  });
+
+  it('runs no command that names a path of software which its login lacks', async () => {
+    const ended = await site.laptop.shell(`cd data; JAVA_HOME=/usr/lib/jvm ${onHost} 'echo $JAVA_HOME/{}' ::: 1`);
+
+    expect(ended).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('lacks $JAVA_HOME') });
+  });
+
   it('finds an included file of the home', async () => {
     const line = `echo mine >.toolrc; cd script; echo 'cat ~/.toolrc' >tool; ${onHost} --include ~/.toolrc sh tool ::: 1`;
 

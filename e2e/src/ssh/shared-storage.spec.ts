@@ -65,6 +65,11 @@ describe('a host without /dev/fuse and bubblewrap', () => {
     expect(other).toMatchObject({ code: 0, stdout: '[1,2,3]\n', stderr: expect.not.stringContaining('interrupted') });
   });
 
+  it('keeps a TMPDIR in the shared folder', async () => {
+    const line = `mkdir temp; touch temp/a; TMPDIR=temp das run -S 0/:,1/ada@m2 'echo rm -rf $TMPDIR/* {}' ::: 1`;
+    expect(await shell(line)).toMatchObject({ code: 0, stdout: 'rm -rf temp/a 1\n' });
+  });
+
   it('runs a script with --sandbox, as the refusal of --host-programs advises', async () => {
     const script = `echo 'def map(n): return n * 2' >job.py`;
     const refused = await shell(`${script}; das run job.py --range 1:3 -S 0/:,1/ada@m2 --host-programs`);

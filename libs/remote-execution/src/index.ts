@@ -49,7 +49,7 @@ export {
 } from './core/series.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
 export { listNamedPrograms } from './core/named-programs.js';
-export { listNamedVariables, shellVariables, toFunctionName } from './core/named-variables.js';
+export { listMentionedVariables, listNamedVariables, shellVariables, toFunctionName } from './core/named-variables.js';
 export { isNotedVariable, isSessionVariable } from './core/environment/session-variables.js';
 export { ClientWatch } from './service/client-watch.js';
 export {
@@ -84,6 +84,7 @@ export { StreamKey } from './stream/stream-key.js';
 export { markAnnounced } from './manifests/announcements.js';
 export { RefusalError } from './core/replay/dry-run.js';
 export { type HostEntry, type PlacedInput, isUntouched, listTransferChanges } from './core/transfer/changes.js';
-export { combineWithLogin, isOfHost, moveVariables } from './core/transfer/host-places.js';
+export { isOfHost } from './core/transfer/host-places.js';
+export { combineWithLogin, moveVariables } from './core/transfer/host-variables.js';
 export type { CommandRenderer } from './service/inputs/item-words.js';
 export { getKind } from './service/inspector.js';

@@ -2,6 +2,7 @@
 export { hidesSockets, probeMount } from './mount/probe-mount.js';
 export { WorkerFilesLostError } from './mount/ports.js';
 export { addMountVariables } from './mount/mount-plan.js';
+export { findLeftover } from './mount/temp-files.js';
 export { MountLauncher } from './mount/mount-launcher.js';
 export { SoftwareMounts } from './mount/software-mounts.js';
 export { MountTemplate } from './mount/mount-template.js';

@@ -23,6 +23,13 @@ const sandboxHint = 'To use this node, add --sandbox';
 export const createRefusal = (reason: string, hint = sandboxHint): NodeIncompatibleError =>
   new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', reason, hint);
 
+/** Returns the error of a host that would run a command without a variable that it names. */
+export const refuseVariable = (name: string): NodeIncompatibleError =>
+  createRefusal(
+    `it lacks $${name}, which the command uses`,
+    'To use this node, set the variable there, for example in DAS_SSH_SETUP, or export its value under another name',
+  );
+
 /** This node lacks the account or the files of the submitter, so it can run the job only remotely. */
 export class NotSharedError extends NodeIncompatibleError {
   constructor(reason: string) {

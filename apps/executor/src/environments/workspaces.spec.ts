@@ -24,6 +24,7 @@ async function createNode(
   changes: Partial<WorkspaceManifest> = {},
   ofNode = {},
   sharedStorage = new SharedStorage(undefined, async () => true),
+  env: Record<string, string> = { TMPDIR: '/b', DAS_TOKEN: 'of the node' },
 ) {
   const place = await readNodePlace('/');
   const stored = new Map<string, WorkspaceManifest>().set('w', {
@@ -39,7 +40,7 @@ async function createNode(
   const manifests = new ManifestFolder({ HOME: createTestFolder() });
   const workspaces = new Workspaces({
     node: parseNodeId('lab-2'),
-    env: { TMPDIR: '/b', DAS_TOKEN: 'of the node' },
+    env,
     limits: { ...testNodeLimits, fileBytes: testNodeLimits.total.diskBytes },
     checker: new ManifestChecker({ readManifest: async (id) => stored.get(id) }, 'c', clock, readPlace),
     manifests,
@@ -174,6 +175,21 @@ describe('a host that shares the folder', () => {
     const host = await createSshHost({}, jest.fn(async () => true).mockResolvedValueOnce(false));
     await host.open(trusting, assignment);
     expect(await host.open(trusting, assignment)).toHaveProperty('binding.isOwnEnvironment');
+  });
+
+  it('takes no part if the command names a variable of Slurm that it lacks', async () => {
+    const host = await createSshHost({ transfer, shellText: 'echo $SLURM_TMPDIR', variables: { SLURM_TMPDIR: '/a' } });
+    await expect(host.open(trusting, assignment)).rejects.toThrow('it lacks $SLURM_TMPDIR');
+  });
+
+  it.each([
+    ['keeps the TMPDIR of the submitter if it has that folder', 'tmp', 'tmp'],
+    ['uses the folder of the worker if it lacks the TMPDIR of the submitter', '/missing/folder', '/worker'],
+  ])('without a TMPDIR of its own %s', async (_, TMPDIR, expected) => {
+    const changes = { interpreter: undefined, variables: { TMPDIR } };
+    const { workspaces } = await createNode(changes, otherHost, undefined, {});
+    const { script, locateWorkspace } = await workspaces.open(spec, assignment);
+    expect((locateWorkspace?.('/worker') ?? script.workspace)?.variables).toMatchObject({ TMPDIR: expected });
   });
 
   it('takes no part if it lacks a program, not even in a transfer folder', async () => {

@@ -16,6 +16,7 @@ import { inheritAttributes } from './inherit-attributes.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedManifest, type ManifestChecker, createRefusal } from './manifest-checker.js';
 import type { SharedStorage } from './shared-storage.js';
+import { checkSlurmVariables, supplyTempFolder } from './shared-variables.js';
 
 export interface WorkspacesContext extends OwnContext {
   readonly env: Env;
@@ -51,7 +52,9 @@ export class Workspaces implements Environments {
       await note(spec.job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`);
     const base = await createOwnEnvironment(this.context, spec, this.#toSettings(checked));
     const own =
-      checked.shares === 'machine' ? await inheritAttributes(this.context, spec, checked.manifest, base) : base;
+      checked.shares === 'machine'
+        ? await inheritAttributes(this.context, spec, checked.manifest, base)
+        : supplyTempFolder(base, checked.manifest);
     const recover = () => this.#recover(spec, assignment, checked).catch(refuseRecords);
     return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined }, recover };
   }
@@ -85,7 +88,10 @@ export class Workspaces implements Environments {
     if (forgery !== undefined)
       throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
     // This also guards the journals, which an attempt in a mount must not take over.
-    if (checked.shares === 'files') await this.context.sharedStorage.check(spec, checked.manifest);
+    if (checked.shares === 'files') {
+      await this.context.sharedStorage.check(spec, checked.manifest);
+      checkSlurmVariables(checked.manifest, this.context.env);
+    }
     // A job runs only while its client wants it (ADR 121). The leader retries until the job is cancelled or paused.
     if ((await this.#clients.observe(checked.manifest)) === 'present') return checked;
     throw new NodeIncompatibleError('CLIENT_ABSENT', 'it has no contact to the client of the job', '');

@@ -304,7 +304,8 @@ export const remoteSettingsSchema = z.object({
   transfer: z
     .object({
       hostVariables: z.array(z.string()).describe('such a host takes them from its login'),
-      movedVariables: z.array(z.string()).describe('the host variables that otherwise lead into the transfer folder'),
+      movedVariables: z.array(z.string()).describe('the host variables that otherwise lead to a folder of the worker'),
+      requiredVariables: z.array(z.string()).describe('the other host variables that the command names'),
       movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
     })
     .optional(),

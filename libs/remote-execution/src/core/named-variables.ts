@@ -22,11 +22,10 @@ const findRead = (text: string): string[] => [
     .flatMap((rest) => rest.split('))', 1)[0]!.split(/\W+/)),
 ];
 
+type Command = Pick<JobNote, 'shellText' | 'code'> & { readonly variables: Variables };
+
 /** Returns the variables that the command of a job names, also through exported functions, whether they are set or not. */
-export function listNamedVariables(
-  { shellText = '', code, variables }: Pick<JobNote, 'shellText' | 'code'> & { readonly variables: Variables },
-  find = findRead,
-): Set<string> {
+export function listNamedVariables({ shellText = '', code, variables }: Command, find = findRead): Set<string> {
   const names = new Set(find([shellText, ...(code.command?.words ?? [])].join(' ')));
   // The loop also visits the names that it adds.
   for (const name of names) {
@@ -35,4 +34,10 @@ export function listNamedVariables(
   }
   for (const name of shellVariables) names.delete(name);
   return names;
+}
+
+/** Returns the variables of a job whose names occur in its command. A name counts without `$` too, as in `printenv NAME`. */
+export function listMentionedVariables(job: Command): string[] {
+  const texts = [job.shellText ?? '', ...(job.code.command?.words ?? []), ...listNamedVariables(job)];
+  return texts.flatMap((text) => text.split(/\W+/)).filter((word) => Object.hasOwn(job.variables, word));
 }

@@ -1,6 +1,6 @@
 import { type Variables, settingNames } from '@das/contracts';
 import { containsToken } from '@das/kernel';
-import { listNamedVariables } from './named-variables.js';
+import { listMentionedVariables } from './named-variables.js';
 import type { WorkspaceManifest } from './manifest.js';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
@@ -62,20 +62,15 @@ export function selectRemoteVariables(
   return { variables: Object.fromEntries(wanted.filter(([name]) => !withheld.includes(name))), withheld };
 }
 
-/**
- * Returns why a command cannot run with only the `sent` variables, or undefined if it can. The text completes "an item …". A name counts
- * without `$` too, as in `printenv NAME`.
- */
+/** Returns why a command cannot run with only the `sent` variables, or undefined if it can. The text completes "an item …". */
 export function explainWithheld(
-  { code, shellText = '', variables }: Pick<WorkspaceManifest, 'code' | 'shellText' | 'variables'>,
+  job: Pick<WorkspaceManifest, 'code' | 'shellText' | 'variables'>,
   sent: Variables,
   tokens: readonly string[],
 ): string | undefined {
-  const name = [shellText, ...(code.command?.words ?? []), ...listNamedVariables({ code, shellText, variables })]
-    .flatMap((text) => text.split(/\W+/))
-    .find((word) => Object.hasOwn(variables, word) && !Object.hasOwn(sent, word) && !ofWorker.test(word));
+  const name = listMentionedVariables(job).find((one) => !Object.hasOwn(sent, one) && !ofWorker.test(one));
   if (name === undefined) return undefined;
-  if (containsToken(variables[name]!, tokens))
+  if (containsToken(job.variables[name]!, tokens))
     return `uses $${name}, and a token of the cluster never leaves your machine`;
   // `--env` refuses the names of `das`.
   const way = isDasVariable(name) ? 'if you export it under another name' : `with --env ${name}`;

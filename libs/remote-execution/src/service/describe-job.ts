@@ -7,9 +7,9 @@ import { selectAccounts } from '../core/remote/accounts.js';
 import { listSharedFolders } from '../core/remote/shared-folders.js';
 import type { PathRules } from '../core/remote/zones.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
-import { listNamedVariables } from '../core/named-variables.js';
+import { listMentionedVariables, listNamedVariables } from '../core/named-variables.js';
 import { contains } from '../core/path-names.js';
-import { classifyVariables } from '../core/transfer/host-places.js';
+import { classifyVariables } from '../core/transfer/host-variables.js';
 import { readProject } from '../machine/read-path-rules.js';
 import { tryRead } from '../machine/try-read.js';
 import { readUser } from '../machine/read-place.js';
@@ -54,8 +54,9 @@ export function describeTransfer(
   const { include, variables: granted } = manifest.grants;
   const project = readProject(manifest);
   const outside = include.filter((path) => project === undefined || !contains(project, path.replace(/:rw$/, '')));
+  const uses = { granted, named: listNamedVariables(manifest), mentioned: listMentionedVariables(manifest) };
   return {
-    ...classifyVariables(variables, { granted, named: listNamedVariables(manifest) }, openOwnDisk(inspector)),
+    ...classifyVariables(variables, uses, openOwnDisk(inspector)),
     movesHome: outside.some((path) => contains(getUserFolder(manifest.variables), path)),
   };
 }

@@ -15,6 +15,9 @@ import {
 /** Returns the folder of a worker that stands for the root folder of the submitter. It is deleted with the worker. */
 export const getTransferRoot = (workerFolder: string): string => join(workerFolder, 'root');
 
+/** Returns the folder of a worker that stands for the TMPDIR of the submitter. It is deleted with the worker. */
+export const getTempFolder = (workerFolder: string): string => join(workerFolder, 'tmp');
+
 /**
  * The copies of the submitter's files for one worker. An untouched file stays for the next part that needs it. All paths are the submitter's.
  * All methods throw file system errors.

@@ -1,14 +1,15 @@
+import { mkdir } from 'node:fs/promises';
 import type { RemoteRefusal } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
 import { tryOr } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import { type MountChange, RefusalError } from '@das/remote-execution';
-import { WorkerFilesLostError } from '@das/remote-execution/mount';
+import { WorkerFilesLostError, findLeftover } from '@das/remote-execution/mount';
 import type { PooledWorker } from '@das/workers';
 import { noQuestions } from '../prefetch/early-answers.js';
 import { RemotePart } from '../remote-part.js';
 import { InputFetch } from './input-fetch.js';
-import { TransferFolder, getTransferRoot } from './transfer-folder.js';
+import { TransferFolder, getTempFolder, getTransferRoot } from './transfer-folder.js';
 
 /** A worker outlives the part that has started it. */
 const folders = new WeakMap<PooledWorker, TransferFolder>();
@@ -43,6 +44,7 @@ export class TransferPart extends RemotePart {
     this.process = worker.process;
     this.#folder = folders.get(worker) ?? new TransferFolder(getTransferRoot(worker.place.folder));
     folders.set(worker, this.#folder);
+    await mkdir(getTempFolder(worker.place.folder), { recursive: true }).catch((error: Error) => this.#fail(error));
     const texts: string[] = [];
     for await (const text of items) texts.push(text);
     const areFiles = spec.input.kind === 'blocks' && spec.input.files === true;
@@ -70,8 +72,10 @@ export class TransferPart extends RemotePart {
   protected override async listChanges(worker: PooledWorker): Promise<readonly MountChange[]> {
     const listing = this.#folder!.listChanges(this.#clockOffsetMs);
     const changes = await listing.catch((error: Error) => (worker.alive ? this.#fail(error) : []));
+    const leftover = await findLeftover(getTempFolder(worker.place.folder));
     // The folder is deleted with its worker, so the list can be incomplete.
     if (!worker.alive) throw new WorkerFilesLostError();
+    if (leftover !== undefined) throw this.line.refuse({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
     const replaced = changes.find(({ change }) => change.kind === 'expect' && change.seen !== undefined)?.change;
     if (replaced === undefined || this.#trouble === undefined) return changes;
     const detail = `would replace a file after an error there: ${this.#trouble.slice(0, 150)}`;

@@ -1,0 +1,85 @@
+/*
+ * Decides which variables a host with its own programs gets (ADR 138). A variable for data is never unset there, because a line that
+ * empties the folder `$OUT/` would then empty the root folder of the host.
+ */
+import type { RemoteSettings, Variables } from '@das/contracts';
+import { shellVariables, toFunctionName } from '../named-variables.js';
+import { findSystemFolder } from '../remote/zones.js';
+import { type OwnDisk, isKnown, isOfHost } from './host-places.js';
+
+/** These variables describe a login or its software, whatever their value is. People use names such as `TMP` or `LD_WINDOW` for data. */
+const ofLogin = [
+  /^(PATH|(JAVA_|PYTHON)?HOME|SHELL|HOSTNAME|(OLD)?PWD|_)$/,
+  /^LD_(LIBRARY_PATH(_\d+)?|RUN_PATH|PRELOAD|AUDIT)$/,
+  /^XDG_((DATA|CONFIG)_DIRS|SESSION_\w+|SEAT(_PATH)?|VTNR|CURRENT_DESKTOP|MENU_PREFIX)$/,
+];
+/** A command that names one of these uses its value. Other programs only need the account and a temporary folder of their own machine. */
+const ofAccount = /^(USER|LOGNAME|TMPDIR)$/;
+/** The folders in a home that programs use if these variables are unset (XDG Base Directory Specification). */
+const usualFolders = new Map([
+  ['XDG_CACHE_HOME', '.cache'],
+  ['XDG_CONFIG_HOME', '.config'],
+  ['XDG_DATA_HOME', '.local/share'],
+  ['XDG_STATE_HOME', '.local/state'],
+]);
+
+/** How a job refers to its variables. */
+export interface VariableUses {
+  /** `--env` names these. */
+  readonly granted: readonly string[];
+  /** The command expands these. */
+  readonly named: ReadonlySet<string>;
+  /** The command contains these names, with or without `$`. */
+  readonly mentioned: readonly string[];
+}
+
+/** The folders of one worker on a host. `root` is its transfer folder. */
+export type WorkerFolders = Readonly<Record<'root' | 'temp' | 'loginHome', string>>;
+
+/** Returns the variables that a host does not take as they are. */
+export function classifyVariables(
+  variables: Variables,
+  { granted, named, mentioned }: VariableUses,
+  disk: OwnDisk,
+): Record<'hostVariables' | 'movedVariables' | 'requiredVariables', string[]> {
+  const names = Object.keys(variables).filter((name) => !granted.includes(name) && toFunctionName(name) === undefined);
+  const listPaths = (name: string): string[] =>
+    variables[name]!.split(':').filter((text) => /^\/[^/]/.test(text) && !isOfHost(text) && isKnown(text, disk));
+  const isInEnvironment = (path: string): boolean => !findSystemFolder(path) && disk.findZone(path) === 'software';
+  const unnamed = names.filter((name) => !isOfLogin(name) && !named.has(name));
+  const replaced = unnamed.filter((name) => ofAccount.test(name) || listPaths(name).length > 0);
+  const movedVariables = replaced.filter((name) => name === 'TMPDIR' || !listPaths(name).every(isInEnvironment));
+  const hostVariables = [...names.filter(isOfLogin), ...replaced];
+  const withheld = hostVariables.filter((name) => !movedVariables.includes(name) && !shellVariables.has(name));
+  const requiredVariables = withheld.filter((name) => variables[name] !== '' && mentioned.includes(name));
+  return { hostVariables, movedVariables, requiredVariables };
+}
+
+const isOfLogin = (name: string): boolean => ofLogin.some((pattern) => pattern.test(name));
+
+/** Returns the variables of a job on a host, without the moved ones that its login lacks or leaves empty. */
+export function combineWithLogin({ variables, transfer }: RemoteSettings, login: Variables): Variables {
+  const sent = Object.entries(variables).filter(([name]) => transfer?.hostVariables.includes(name) !== true);
+  const own = Object.entries(login).filter(
+    ([name, value]) => value !== '' || transfer?.movedVariables.includes(name) !== true,
+  );
+  return Object.fromEntries([...own, ...sent]);
+}
+
+/** Returns the values that the variables with a path of data have if the login of the host lacks them. */
+export function moveVariables(settings: RemoteSettings, folders: WorkerFolders): Variables {
+  const moved = Object.keys(settings.variables).filter((name) => settings.transfer?.movedVariables.includes(name));
+  return Object.fromEntries(moved.map((name) => [name, moveValue(name, settings, folders)]));
+}
+
+function moveValue(name: string, settings: RemoteSettings, { root, temp, loginHome }: WorkerFolders): string {
+  // This folder must exist. Otherwise `mktemp` would fail, and leave the variable of a script empty.
+  if (name === 'TMPDIR') return temp;
+  const value = settings.variables[name]!;
+  const usual = usualFolders.get(name);
+  const isUsual = usual !== undefined && value.replace(/\/$/, '') === `${settings.home}/${usual}`;
+  // Such a value only repeats the default, so it follows HOME. A cache stays the host's, because its changes could not return.
+  if (isUsual && (name === 'XDG_CACHE_HOME' || settings.transfer?.movesHome !== true)) return `${loginHome}/${usual}`;
+  const move = (text: string): string => (text.startsWith('/') && !findSystemFolder(text) ? root + text : text);
+  return value.split(':').map(move).join(':');
+}
