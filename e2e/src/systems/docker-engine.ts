@@ -35,7 +35,7 @@ export class DockerEngine {
     });
   }
 
-  /** Runs lines of bash where the engine and its published ports can be reached. The first line that fails ends them. */
+  /** Runs lines of bash where the engine and its published ports can be reached. Bash stops at the first line that fails. */
   shell(lines: string, env: NodeJS.ProcessEnv = {}): Promise<Ended> {
     const words = [script, 'enter', this.#engineFolder, 'bash', '-ec', lines];
     return startProcess(words, this.clone, { ...this.#env, ...zipkin, COMPOSE_PROGRESS: 'quiet', ...env }).ended;
