@@ -8,6 +8,8 @@ export interface RunningNode {
 
 /** Message from a node to the supervisor that started it. */
 export type Notice =
+  /** The settings are valid, and the credential is written. */
+  | { readonly kind: 'configured' }
   | { readonly kind: 'started'; readonly rest: string | undefined }
   /** These services have started, each in the process with this ID. */
   | { readonly kind: 'services'; readonly pids: Readonly<Record<string, number>> }

@@ -86,10 +86,12 @@ describe('a built node', () => {
       env: { ...env, ...nats, DAS_NODE: 'node-1', DAS_HOME: home, DAS_TOKEN: 'x'.repeat(20) },
       silent: true,
     });
-    const exited = once(child, 'exit');
+    const exited = once(child, 'close');
+    const messages: unknown[] = [];
+    child.on('message', (message) => messages.push(message));
     child.send({ kind: 'ping' });
-    expect((await once(child, 'message'))[0]).toEqual({ kind: 'pong' });
     await exited;
+    expect(messages).toContainEqual({ kind: 'pong' });
   });
 
   it('reports why it waits if its start has no time limit', async () => {

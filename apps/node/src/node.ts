@@ -94,7 +94,10 @@ async function startNode(env: Env, database: Promise<void> | undefined): Promise
   });
   const isChild = process.argv.includes(serviceFlag);
   // The process of one service uses the credential that its parent has written.
-  if (!isChild) await keepOwnCredential(common, env, log);
+  if (!isChild) {
+    await keepOwnCredential(common, env, log);
+    await notifySupervisor({ kind: 'configured' });
+  }
   const onRefused = (error: CredentialError): void => void fail(error);
   const services = sortByStartOrder(DAS_NODE_SERVICES);
   if (DAS_NODE_PROCESSES === 'single') {

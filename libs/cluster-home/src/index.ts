@@ -23,6 +23,7 @@ export {
   checkHomeIsFree,
   claimHome,
   findSupervisor,
+  getSettingsFile,
   getStateFile,
   getTokenFile,
   identifySelf,

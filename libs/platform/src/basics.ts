@@ -8,6 +8,7 @@ export { generateToken, hashToken, isSignedToken } from './access/token-text.js'
 export { frozenAfterMs, replyToPings, watchChild } from './service/child-watch.js';
 export { SystemClock } from './clock.js';
 export { createId, createUuid, createRandomKey } from './ids.js';
+export { hasRestTls } from './rest-tls.js';
 export { ConfigError, type InvalidSetting, type Env, loadConfig, readSecretSetting, secretSettings } from './config.js';
 export { formatProcessTitle, getHostName, isInPod, readEnvironment, withNodeName } from './environment.js';
 export { countCores } from './machine/cores.js';

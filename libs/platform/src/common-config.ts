@@ -179,9 +179,3 @@ function readToken(path: string): string {
   if (text !== '') return text;
   throw new ConfigError([{ variable: 'DAS_TOKEN_FILE', message: `${path} is empty; expected the cluster token` }]);
 }
-
-/** Returns whether the REST API of a node requires TLS. It does not in a loopback cluster, or if a proxy in front has TLS. */
-export const hasRestTls = (env: Env): boolean =>
-  Boolean(env['DAS_CREDENTIAL_FILE'] || env['DAS_AUTHORITY']) &&
-  env['DAS_TLS'] !== 'off' &&
-  env['DAS_LOOPBACK'] !== 'true';

@@ -1,14 +1,8 @@
 export * from './basics.js';
 export { attributesEveryMs } from './service/attributes.js';
 export { CredentialFile, getCredentialPath, readCredential, writeCredential } from './credentials/credential-file.js';
-export {
-  type CommonConfig,
-  type Tokens,
-  commonConfig,
-  hasRestTls,
-  loadCommonConfig,
-  loadTokens,
-} from './common-config.js';
+export { type CommonConfig, type Tokens, commonConfig, loadCommonConfig, loadTokens } from './common-config.js';
+export { hasRestTls } from './rest-tls.js';
 export { keepRenewed } from './credentials/keep-renewed.js';
 export { type LogFields, type Logger, createLogger } from './logging.js';
 export { readNatsOptions } from './service/connect.js';

@@ -4,6 +4,7 @@ export { startCluster } from './cluster.js';
 export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './home-watch.js';
 export { JoinedNode, findLocalAddress } from './joined/joined-node.js';
 export { toReachableUrls } from './joined/renewal.js';
+export { ReadyProbe } from './ready-probe.js';
 export { replaceHomeSecrets } from './replace-secrets.js';
 export { setUpDeployment, setUpKubernetes } from './setup/deployment.js';
 export { setUpOwnNats } from './setup/nats-files.js';

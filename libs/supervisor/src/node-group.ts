@@ -1,12 +1,15 @@
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { getTokenFile, saveRefusal } from '@das/cluster-home';
+import { getSettingsFile, getTokenFile, saveRefusal } from '@das/cluster-home';
+import { findStablePort } from '@das/embedded-servers';
 import { getErrorMessage, parseNodeId, startLimitMs } from '@das/kernel';
-import { type CredentialError, type Env, type Gpu, waitsWithoutLimit } from '@das/platform/basics';
+import { type CredentialError, type Env, type Gpu, replaceFile, waitsWithoutLimit } from '@das/platform/basics';
 import { createNodeEnvironment, nodeProgram } from './cluster-options.js';
 import type { Component } from './lifecycle.js';
 import { chooseRestPorts, keepPorts } from './machines/kept-ports.js';
 import type { Machine, MachineContext } from './machines/machine.js';
-import { NodeProcess } from './node-process.js';
+import { type NodeOptions, NodeProcess } from './node-process.js';
+import { findLastStage, formatSettingsFile, listOmittedServices, predictRestUrl } from './omitted-services.js';
 
 /** The nodes of one machine. `start` only creates them, so that a watch can begin before {@link run} and end before `stop`. */
 export class NodeGroup implements Component {
@@ -27,7 +30,13 @@ export class NodeGroup implements Component {
   async start(): Promise<void> {
     const { options, address, getRecord } = this.context;
     const ports = await chooseRestPorts({ ...options, bind: address.bind }, getRecord());
-    this.all = options.nodes.map((name, index) => this.#createNode(name, index, ports[name]));
+    const nodes: NodeProcess[] = [];
+    for (const [index, name] of options.nodes.entries()) {
+      const port = ports[name];
+      const isComplete = listOmittedServices(options).length === 0;
+      nodes.push(isComplete ? this.#createNode(name, index, port) : await this.#createPartialNode(name, index, port));
+    }
+    this.all = nodes;
   }
 
   /** Resolves when all nodes are ready. @throws the error of a node or of the database. */
@@ -48,9 +57,21 @@ export class NodeGroup implements Component {
     // A node may wait for the renewal of its credential.
     this.machine.joined?.stop();
     await Promise.allSettled(this.all.map((node) => node.stop()));
+    await Promise.allSettled(this.all.map(({ name }) => rm(getSettingsFile(this.context.home, name), { force: true })));
   }
 
-  #createNode(name: string, index: number, port: number | undefined): NodeProcess {
+  /** Creates a node that lacks services, and saves its settings for the programs that replace them. */
+  async #createPartialNode(name: string, index: number, keptPort: number | undefined): Promise<NodeProcess> {
+    const { options, home, address } = this.context;
+    // The API may start later or in another program, so it cannot report a port that it has chosen.
+    const port = keptPort || (await findStablePort(address.bind));
+    const env = this.#createEnv(name, index, port);
+    await replaceFile(getSettingsFile(home, name), formatSettingsFile(env));
+    const lastStage = findLastStage(listOmittedServices(options));
+    return this.#createNode(name, index, port, { lastStage, rest: predictRestUrl(env) });
+  }
+
+  #createNode(name: string, index: number, port: number | undefined, more: Partial<NodeOptions> = {}): NodeProcess {
     const { options, home, watch } = this.context;
     return new NodeProcess({
       ...watch,
@@ -61,6 +82,7 @@ export class NodeGroup implements Component {
       onBrokers: (addresses) => this.machine.broker.recordServers?.(addresses),
       joined: this.machine.joined,
       isPatient: waitsWithoutLimit(options.env),
+      ...more,
     });
   }
 

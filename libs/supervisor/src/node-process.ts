@@ -6,6 +6,7 @@ import { type Cancel, DasError, type NodeId, getErrorMessage, redactUrls, startL
 import { CredentialError, formatProcessTitle, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
 import { type WatchOptions, openLog, planRestart, readLastLine } from '@das/embedded-servers';
 import { z } from 'zod';
+import type { StartStage } from './omitted-services.js';
 import { ReadyProbe } from './ready-probe.js';
 
 /**
@@ -16,6 +17,7 @@ const stopWithinMs = 15_000;
 
 /** Messages that a node process sends over its IPC channel. */
 const noticeSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('configured') }),
   z.object({ kind: z.literal('started'), rest: z.string().optional() }),
   z.object({ kind: z.literal('brokers'), addresses: z.unknown() }),
   z.object({ kind: z.literal('report'), report: localReportSchema }),
@@ -58,6 +60,10 @@ export interface NodeOptions extends WatchOptions {
   /** Returns the environment for each start, because the addresses of the servers can change. */
   readonly createEnv: () => Readonly<Record<string, string | undefined>>;
   readonly logFile: string;
+  /** The stage at which a start is complete. @default ready */
+  readonly lastStage?: StartStage;
+  /** The URL of the API, if it is known before the start. */
+  readonly rest?: string | undefined;
   /** If true, a start may take any time, because an orchestrator watches it. */
   readonly isPatient?: boolean;
   /** Receives the addresses that the NATS servers have announced to the node. They are not validated. */
@@ -98,7 +104,9 @@ export class NodeProcess implements NodeHandle {
   #failures = 0;
   #cancelRestartPause: Cancel = () => undefined;
 
-  constructor(private readonly options: NodeOptions) {}
+  constructor(private readonly options: NodeOptions) {
+    this.rest = options.rest;
+  }
 
   get name(): NodeId {
     return this.options.name;
@@ -256,8 +264,8 @@ export class NodeProcess implements NodeHandle {
           const isFinal = notice.data.isFinal && !this.options.joined?.needsRenewal();
           return reject(isFinal ? this.#giveUp(notice.data.message) : new Error(notice.data.message));
         }
-        this.rest = notice.data.rest;
-        resolve();
+        if (notice.data.kind === 'started') this.rest = notice.data.rest ?? this.rest;
+        if (notice.data.kind === 'started' || this.options.lastStage === 'configured') resolve();
       });
     });
   }
@@ -280,7 +288,8 @@ export class NodeProcess implements NodeHandle {
   }
 
   async #waitUntilReady(probe: ReadyProbe): Promise<void> {
-    if (this.rest !== undefined) await probe.waitUntilReady(this.rest);
+    const { lastStage = 'ready' } = this.options;
+    if (this.rest !== undefined && lastStage === 'ready') await probe.waitUntilReady(this.rest);
   }
 
   #onExit(livedMs: number, exit: number | string | null): void {

@@ -14,6 +14,7 @@ import { type Cancel, type Clock, redactUrls } from '@das/kernel';
 import type { WatchedServer } from '@das/embedded-servers';
 import { type ClusterOptions, findLocalUrl, isLoopbackCluster } from './cluster-options.js';
 import type { NodeProcess } from './node-process.js';
+import { listOmittedServices } from './omitted-services.js';
 
 /**
  * Interval between checks that the state file still exists (ms). If the file was deleted, the command line cannot find the cluster until
@@ -88,6 +89,7 @@ export async function describeCluster(
     version: 1,
     ...cluster,
     isLoopback: isLoopbackCluster(options),
+    omittedServices: listOmittedServices(options),
     supervisor: await identifySelf(),
     ...described,
     nodes: await Promise.all(nodes.map((node) => describeNode(node, options))),

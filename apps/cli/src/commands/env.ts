@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import type { Hosts } from '@das/contracts';
 import {
+  type ClusterState,
   type Credentials,
   listRunningProcesses,
   readCaFile,
@@ -14,6 +15,7 @@ import type { CliClient } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { createClusterUnknownError } from '../errors.js';
+import { noteOmittedServices } from '../output/cluster/omitted-services.js';
 import { type MachineFlags, planMachines } from '../plan/machines.js';
 import { openJobHosts } from './hosts/open-hosts.js';
 
@@ -29,16 +31,18 @@ export async function printEnv(context: Context<EnvOptions>): Promise<void> {
   // Unlike `--json`, this leaves notes and errors as text, which the clients pass on.
   if (context.options.forClient)
     return context.io.out(`${JSON.stringify(await describeCredentials(context, client))}\n`);
-  const variables = await listVariables(context, client);
+  const home = client.endpoint.home && resolveHome(context.options, context.io);
+  const state = home === undefined ? undefined : await readState(home);
+  if (home !== undefined) noteOmittedServices(context, home, state);
+  const variables = await listVariables(context, client, state);
   const lines = Object.entries(variables).flatMap(([name, value]) =>
     value === undefined ? [] : `export ${name}=${formatShellWords([value])}`,
   );
   await context.print(variables, lines.join('\n'));
 }
 
-async function listVariables({ options, io }: Context, { endpoint }: CliClient) {
+async function listVariables({ io }: Context, { endpoint }: CliClient, state: ClusterState | undefined) {
   const { urls, token, ca, home } = endpoint;
-  const state = home && (await readState(resolveHome(options, io)));
   return {
     // One address, so that `curl` can use it. Our clients learn the others from that node.
     DAS_URL: urls[0],

@@ -37,6 +37,7 @@ const clusterStateSchema = z.object({
   startNote: z.string().optional(),
   tokenFile: z.string(),
   isLoopback: z.boolean().optional().describe('a loopback cluster, whose own clients use no TLS'),
+  omittedServices: z.array(z.string()).optional().describe('the services that DAS_NODE_SERVICES leaves out'),
   ...(serverFields as Record<ServerName, z.ZodOptional<typeof serverSchema>>),
   nodes: z.array(
     z.object({
@@ -67,6 +68,8 @@ const createRunningError = (home: string, pid?: number): HomeInUseError =>
 
 export const getStateFile = (home: string): string => join(home, 'cluster.json');
 export const getTokenFile = (home: string): string => join(home, 'token');
+/** The file with the settings of a node. It exists while the node runs without some of its services. */
+export const getSettingsFile = (home: string, node: string): string => join(home, `${node}.env`);
 
 async function readStoredState(home: string): Promise<z.infer<typeof storedStateSchema> | undefined> {
   const text = await readFile(getStateFile(home), 'utf8').catch((thrown: unknown) => {

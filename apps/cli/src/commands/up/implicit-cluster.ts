@@ -16,7 +16,7 @@ import { readServerRecord } from '@das/embedded-servers';
 import { type Context, createContext } from '../../context.js';
 import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';
-import { warnOfNoexec, warnOfWeakSandboxes } from '../../output/cluster/start-warnings.js';
+import { warnOfNoexec, warnOfSandboxes } from '../../output/cluster/start-warnings.js';
 import { ClusterClients } from './cluster-clients.js';
 import { idleCheckMs, idleStopMs, keepPorts, mayStopEarly, postponeIdleStop } from './idle-stop.js';
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
@@ -152,7 +152,7 @@ async function ensureCluster(context: Context, home: string, isExported: boolean
   try {
     // The background process would convert too, but within the time limit of its start.
     await adaptToPostgres(saved, home);
-    const { nodes } = await startSupervisor({ ...context, io: { ...context.io, env } }, home, [
+    const { nodes, omittedServices = [] } = await startSupervisor({ ...context, io: { ...context.io, env } }, home, [
       'up',
       '--home',
       home,
@@ -160,7 +160,7 @@ async function ensureCluster(context: Context, home: string, isExported: boolean
     ]);
     const end = isExported ? 'runs until `das down`' : `stops after ${idleStopMs / 60_000} minutes without work`;
     context.routine.note(`started a cluster on this machine; it ${end}`);
-    await warnOfWeakSandboxes(context, home, nodes);
+    await warnOfSandboxes(context, home, nodes, omittedServices.length === 0);
     await warnOfNoexec(await withSavedSettings(context), home);
   } catch (thrown) {
     if (thrown instanceof ExitError || !(await waitForRunningCluster(context, home))) throw thrown;

@@ -1,13 +1,14 @@
 import { join } from 'node:path';
 import { api, limits } from '@das/contracts';
-import { resolveEndpoint } from '@das/cluster-home';
+import { readState, resolveEndpoint } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
 import { isPortFree, readServerRecord } from '@das/embedded-servers';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import { trustLines } from './access-lines.js';
 import { type Reach, findOutsideUrl, formatJoinCommand, formatServerCommand, isReachable } from './command-lines.js';
-import { repeatSandboxWarning, warnOfNoexec, warnOfWeakSandboxes } from './start-warnings.js';
+import { noteOmittedServices } from './omitted-services.js';
+import { warnOfNoexec, warnOfSandboxes } from './start-warnings.js';
 
 type StartOptions = GlobalOptions & Omit<Reach, 'settings'> & { readonly supervised?: boolean };
 
@@ -27,11 +28,13 @@ export async function printCluster(
 ): Promise<void> {
   const { home, tokenFile, nodes } = running;
   const isJoined = tokenFile === undefined;
-  if (isJoined) for (const { name } of nodes) await repeatSandboxWarning(context, home, name);
-  else await warnOfWeakSandboxes(context, home, nodes);
+  const state = await readState(home);
+  const isComplete = !state?.omittedServices?.length;
+  await warnOfSandboxes(context, home, nodes, !isJoined && isComplete);
   await warnOfNoexec(context, home);
-  const { command, text } = isJoined ? {} : await inviteMachines(context, home);
-  const servers = isJoined ? [] : await inviteServers(context, home);
+  noteOmittedServices(context, home, state);
+  const { command, text } = isJoined ? {} : await inviteMachines(context, home, isComplete);
+  const servers = isJoined || !isComplete ? [] : await inviteServers(context, home);
   const lines = [
     ...nodes.map(({ name, rest }) => `${name}  ${rest ?? 'worker'}`),
     ...(isJoined ? [] : [`token   ${tokenFile}`]),
@@ -74,12 +77,14 @@ async function inviteServers(context: Context<StartOptions>, home: string): Prom
 async function inviteMachines(
   context: Context<StartOptions>,
   home: string,
+  isComplete: boolean,
 ): Promise<{ command?: string; text?: string }> {
   const { options, io } = context;
   // The output of a supervised process is discarded.
   if (options.supervised === true) return {};
   if (!isReachable(options) || (options.bind !== undefined && !(await isPortFree(0, options.bind))))
     return { text: 'to add machines, start the cluster with --bind and an address that they reach' };
+  if (!isComplete) return { text: 'run `das node invite` to add machines, as soon as all services run' };
   try {
     const client = await openHome(context, home);
     const { invitation, role } = await client.call(api.inviteNode, { uses: 'any' });

@@ -13,12 +13,24 @@ const heartbeatsWithinMs = 5_000;
 /** Returns false if the nodes of this machine run no items. They then need neither a sandbox nor a FUSE mount for remote execution. */
 export const hasSlots = (env: Env): boolean => env['DAS_SLOTS'] !== '0';
 
-/** Prints a warning if nodes that have just started use a weaker sandbox than bubblewrap, or if their sandbox is unknown. */
-export async function warnOfWeakSandboxes(
-  { clock, warn }: Context,
+type StartedNodes = readonly { readonly name: string; readonly rest?: string | undefined }[];
+
+/**
+ * Prints a warning if nodes that have just started use a weaker sandbox than bubblewrap. Without `canAskApi`, it reads their logs: a
+ * machine that has joined has no token, and the API of a node that lacks services may not know its sandbox.
+ */
+export async function warnOfSandboxes(
+  context: Context,
   home: string,
-  started: readonly { readonly name: string; readonly rest?: string | undefined }[],
+  started: StartedNodes,
+  canAskApi: boolean,
 ): Promise<void> {
+  if (canAskApi) return warnOfWeakSandboxes(context, home, started);
+  for (const { name } of started) await repeatSandboxWarning(context, home, name);
+}
+
+/** Prints the warnings that the API reports about the sandboxes, and a warning if a sandbox is unknown. */
+async function warnOfWeakSandboxes({ clock, warn }: Context, home: string, started: StartedNodes): Promise<void> {
   const client = new CliClient(
     { urls: started.flatMap(({ rest }) => rest ?? []), token: resolveToken(home, {}), ca: await readHomeCa(home) },
     clock,
@@ -40,8 +52,8 @@ export async function warnOfWeakSandboxes(
     warn(warning);
 }
 
-/** Prints the warning that the executor of a joined node has logged at its start. This machine has no token to ask the API. */
-export async function repeatSandboxWarning({ warn }: Context, home: string, node: string): Promise<void> {
+/** Prints the warning that the executor of a node has logged at its start. */
+async function repeatSandboxWarning({ warn }: Context, home: string, node: string): Promise<void> {
   const log = await readFile(join(home, 'log', `${node}.log`), 'utf8').catch(() => '');
   const [line] = log.match(/^\{.*"sandbox":"\w+","refused":.*\}$/gm)?.slice(-1) ?? [];
   const { level, message = '' } = JSON.parse(line ?? '{}') as { level?: string; message?: string };
