@@ -8,6 +8,7 @@ import { formatCli } from './reference/cli.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
 import { updateGnuOptions } from './reference/gnu-options.mjs';
+import { formatMessages } from './reference/messages.mjs';
 import { formatOptions } from './reference/options.mjs';
 import { formatPaths } from './reference/paths.mjs';
 import { formatPythonHeads } from './reference/python-heads.mjs';
@@ -27,6 +28,7 @@ for (const [path, generate] of [
   ['docs/reference/settings.md', () => addNotice(formatSettings())],
   ['docs/reference/options.md', () => addNotice(formatOptions())],
   ['docs/reference/errors.md', () => addNotice(formatErrors())],
+  ['docs/reference/messages.md', () => addNotice(formatMessages())],
   ['docs/reference/paths.md', () => addNotice(formatPaths())],
   ['docs/reference/variables.md', () => addNotice(formatVariables())],
   ['docs/adr/index.md', () => addNotice(formatDecisions())],

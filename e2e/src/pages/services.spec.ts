@@ -19,6 +19,16 @@ it('a reader runs, restarts, scales and replaces a service', async () => {
   }
 }, 400_000);
 
+it('the example election leads two nodes, and the second one takes over', async () => {
+  const { folder, shell } = openTerminal();
+  try {
+    await followSteps(listSteps(readPage('examples/lease-election/README.md')), folder, shell);
+  } finally {
+    await shell('das down');
+    signalAll(findProcesses('environ', `\0DAS_HOME=${folder}/home\0`), 'SIGKILL');
+  }
+}, 400_000);
+
 it('each process has a short line in ps, with its node and its role', async () => {
   const { shell } = openTerminal();
   const { stdout, ...ended } = await shell(`set -e; das up --split --detach >&2

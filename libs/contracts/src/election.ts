@@ -63,8 +63,10 @@ export const coordinator = defineAnnouncement(
       .optional()
       .describe('why the leader resigns'),
     to: nodeIdSchema.optional().describe('for a leader that resigns: the node that should take over immediately'),
-    /** Time for which the leader may act after it has sent this message (ms). This is at most the remaining time of its lease. */
-    trustMs: z.number().min(0),
+    trustMs: z
+      .number()
+      .min(0)
+      .describe('time for which the leader may act after this message (ms), at most the remaining time of its lease'),
     lagMs: z.number().min(0).optional().describe('for a busy leader: the largest recent delay of its event loop'),
     voters: votersList.optional().describe('with raft: the list of voters that elected the leader'),
     epoch: z
