@@ -183,7 +183,9 @@ export const jobViewSchema = z.object({
   traceUrl: z
     .string()
     .optional()
-    .describe('address of the trace in Jaeger, if DAS_JAEGER_URL is set; omitted in lists'),
+    .describe(
+      'address of the trace in Jaeger, if DAS_JAEGER_URL is set; it leads nowhere until the job has ended; omitted in lists',
+    ),
   running: z.array(runningItemSchema).optional().describe('the oldest running items, oldest first; omitted in lists'),
   waiting: waitingSchema.optional(),
   options: changeableOptionsSchema.optional().describe('options that `jobs.set` can change; omitted once it cannot'),

@@ -33,6 +33,7 @@ export * from './values/rate.js';
 export * from './values/waiting.js';
 export * from './values/option-text.js';
 export * from './values/origin.js';
+export * from './values/traceparent.js';
 export * from './values/variables.js';
 export * from './access/file-requests.js';
 export * from './access/workspace.js';

@@ -6,6 +6,7 @@ import { ManifestFolder } from '@das/remote-execution';
 import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
+import { toTraceHeaders } from '../core/trace-headers.js';
 import type { Context } from '../context.js';
 import { toCliError } from '../core/cli-errors.js';
 import { formatCount } from '../core/format.js';
@@ -61,7 +62,8 @@ export class SandboxMode implements JobMode {
     if ((program?.code.bundle ?? list) !== undefined) await checkCapacity(client, spec, signal);
     const sent = program && (await createCodeParts(client, program.code, signal));
     const input = list === undefined ? parts.input : await this.#sendFiles(client, list, spec, signal);
-    const all = { ...parts, spec: { ...spec, ...program?.spec, ...sent?.spec }, code: sent?.code, input };
+    const headers = toTraceHeaders(io.env['TRACEPARENT'], note);
+    const all = { ...parts, spec: { ...spec, ...program?.spec, ...sent?.spec }, code: sent?.code, input, headers };
     const job = await submitJob(client, all, `das-${createId()}`, submission);
     // The job runs already, so an error must not end the command. The next command continues this work.
     this.#housework = Promise.allSettled([tidyOpenJobs(client, new ManifestFolder(io.env))]);

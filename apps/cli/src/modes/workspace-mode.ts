@@ -25,6 +25,7 @@ import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.
 import { readAhead } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
+import { toTraceHeaders } from '../core/trace-headers.js';
 import type { GlobalOptions } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { askIfTerminal } from '../input/ask-terminal.js';
@@ -251,7 +252,7 @@ export class WorkspaceMode implements JobMode {
       spec: { ...shared, ...program?.spec },
       code: sent?.code,
       input,
-      headers: this.headers,
+      headers: { ...this.headers, ...toTraceHeaders(this.source.io.env['TRACEPARENT'], this.note) },
     };
     return submitJob(client, all, `das-${createId()}`, submission);
   }

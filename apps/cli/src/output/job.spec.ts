@@ -61,6 +61,12 @@ describe('das job', () => {
     );
   });
 
+  it('says that the trace of a job exists only after its end', () => {
+    const traced = { ...job, traceId: 'ab', traceUrl: 'http://j/trace/ab' };
+    expect(formatJob({ ...traced, state: 'running' })).toContain('/trace/ab (not there until the job has ended)');
+    expect(formatJob({ ...traced, state: 'failed' })).not.toContain('not there');
+  });
+
   it('prints the virtual environment', () =>
     expect(formatJob({ ...job, venv: '/srv/green' })).toContain('venv        /srv/green'));
 });

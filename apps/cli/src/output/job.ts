@@ -167,7 +167,7 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission, isH
     ['deadline', job.finishedAt === undefined ? job.deadlineAt : undefined],
     ['finished', job.finishedAt],
     ['duration', job.wallMs === undefined ? undefined : formatDuration(job.wallMs)],
-    ['trace', job.traceUrl ?? job.traceId],
+    ['trace', formatTrace(job)],
   ];
   // Further lines of a value begin in the column of its first one.
   const lines = rows.flatMap(([name, value]) =>
@@ -175,6 +175,11 @@ export function formatJob(job: JobView & JobExtras, submission?: Submission, isH
   );
   const failed = job.failure ? ['failure', ...formatFailure(job, isHere)] : [];
   return [...lines, ...failed].join('\n');
+}
+
+function formatTrace({ traceId, traceUrl, state }: JobView): string | undefined {
+  const trace = traceUrl ?? traceId;
+  return trace === undefined || isJobEnded(state) ? trace : `${trace} (not there until the job has ended)`;
 }
 
 /** Returns a command as a person would type it. */

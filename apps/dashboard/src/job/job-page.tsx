@@ -100,9 +100,10 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
                 , continues <a href={`#/jobs/${job.retryOf}`}>{job.retryOf}</a>
               </>
             )}
-            {job.traceUrl !== undefined && hasEnded(job) && (
+            {job.traceUrl !== undefined && (
               <>
                 , <a href={job.traceUrl}>trace in Jaeger</a>
+                {!hasEnded(job) && ' (not there until the job has ended)'}
               </>
             )}
           </span>

@@ -14,6 +14,7 @@ import {
   noteLimits,
   readItems,
   hasScope,
+  isTraceparent,
 } from '@das/contracts';
 import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { JobId, NodeId, Clock } from '@das/kernel';
@@ -62,9 +63,6 @@ export interface SubmitOptions extends UploadedInput {
   readonly workspace?: string | undefined;
 }
 
-/** W3C trace context. Invalid values are ignored, as the standard requires. */
-const traceparentPattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/;
-
 /** Accepts jobs and retries from REST and NATS. Validates a submission before it creates the job. The store then notifies the leader. */
 @Injectable()
 export class SubmitterService {
@@ -103,7 +101,8 @@ export class SubmitterService {
    * can submit the job again.
    */
   submit(value: unknown, options: SubmitOptions): Promise<JobRecord> {
-    const client = traceparentPattern.test(options.traceparent ?? '') ? options.traceparent : undefined;
+    // The W3C standard requires that an invalid value is ignored.
+    const client = isTraceparent(options.traceparent) ? options.traceparent : undefined;
     const traceparent = beginJobTrace(options.job, client);
     const span = { traceparent, attributes: { 'das.job': options.job } };
     return withSpan('job.submit', span, async () => {
