@@ -28,7 +28,11 @@ async function takePicture(url) {
     await page.goto(`${url}?uiEmbed=v0&uiTimelineHideMinimap=1`);
     // Hides the phases of all attempts, and then shows them for the first one that has failed.
     await page.locator('.TimelineCollapser--btn').first().click();
-    await page.locator('.span-row', { hasText: 'map 3-6' }).locator('.SpanTreeOffset--iconWrapper').first().click();
+    await page
+      .locator('.span-row', { hasText: 'map items 4-6' })
+      .locator('.SpanTreeOffset--iconWrapper')
+      .first()
+      .click();
     const grip = await page.locator('.VerticalResizer--dragger').boundingBox();
     await page.mouse.move(grip.x + grip.width / 2, grip.y + 10);
     await page.mouse.down();

@@ -4,6 +4,8 @@ export interface JaegerTrace {
   readonly spans: readonly {
     readonly spanID: string;
     readonly operationName: string;
+    /** In microseconds. */
+    readonly duration: number;
     readonly references: readonly { readonly spanID: string }[];
     readonly tags: readonly { readonly key: string; readonly value: unknown }[];
     readonly logs: readonly unknown[];

@@ -48,7 +48,7 @@ def gather(results):
     return len(list(results))
 `;
 
-/** Item 4 fails in both tries, and divides its part. The job runs long enough to kill a node. */
+/** Item 5, which has the value 4, fails in both tries, and divides its part. The job runs long enough to kill a node. */
 export const sweep = {
   code: { language: 'python', filename: 'sweep.py', text },
   input: { range: [0, 24] },

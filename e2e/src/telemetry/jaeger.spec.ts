@@ -1,27 +1,16 @@
 // @tier ci
-import { api } from '@das/contracts';
-import { freePort } from '@das/embedded-servers';
-import { needs } from '@das/testing/run';
-import { clusterForTests, script, until } from '../support/harness.js';
-import { type Jaeger, type JaegerTrace, startJaeger, sweep } from '../support/jaeger.mjs';
+import { api, describePart } from '@das/contracts';
+import { createTestFolder } from '@das/testing/folder';
+import { readJobId, runDasWith } from '../support/command-line.js';
+import { script, until, writeFiles } from '../support/harness.js';
+import { jaegerClusterForTests } from '../support/jaeger-cluster.js';
+import { type JaegerTrace, sweep } from '../support/jaeger.mjs';
 import type { Span } from '../support/otlp-receiver.js';
-import { tracesForTests } from '../support/traces.js';
 
-needs('jaeger');
-
-const { getSettings, readTrace } = tracesForTests();
-let jaeger: Jaeger;
-beforeAll(async () => {
-  jaeger = await startJaeger('jaeger-all-in-one', freePort);
-});
-afterAll(() => jaeger?.stop());
-const running = clusterForTests(() => ({
-  nodes: 2,
-  // This version of Jaeger accepts only Zipkin's format. The receiver gets the same spans by OTLP.
-  env: { ...jaeger.env, ...getSettings(), OTEL_TRACES_EXPORTER: 'otlp,zipkin' },
-}));
+const { running, readTrace, getJaeger } = jaegerClusterForTests();
 
 it('a job with a failed item is one trace in Jaeger, without warnings or missing parents', async () => {
+  const jaeger = getJaeger();
   const code = script(sweep.code.text.replace('time.sleep(0.5)', 'pass'), sweep.code.filename);
   const job = await running.runJob({ ...sweep, code, secondAttempts: false });
   const sent = (await readTrace(job)).spans.length;
@@ -70,9 +59,21 @@ it('the trace of a job continues the trace of the client, and contains the paren
   const parents = attempts.map(({ spanId }) => `"00-${traceId}-${spanId}-01"`);
   expect(parents).toEqual(expect.arrayContaining((await running.node(1).results(job.id)).trimEnd().split('\n')));
   for (const attempt of attempts) {
-    expect(attempt.name).toBe(`${attempt.attributes['das.part']?.replace(':', ' ')} on ${attempt.node}`);
+    expect(attempt.name).toBe(`map ${describePart(attempt.attributes['das.part']!)} on ${attempt.node}`);
     const phases = spans.filter(({ parentSpanId }) => parentSpanId === attempt.spanId);
     if (phases.length > 0) expect(phases.reduce((sum, phase) => sum + lengthMs(phase), 0)).toBe(lengthMs(attempt));
   }
   expect(spans.length).toBeLessThanOrEqual(1 + 5 * attempts.length);
+});
+
+it.each([
+  ['a workspace job', '4bf92f3577b34da6a3ce929d0e0e4702', []],
+  ['a sandbox job', '4bf92f3577b34da6a3ce929d0e0e4703', ['--sandbox']],
+])('das run continues the trace in its TRACEPARENT with %s', async (_, traceId, options) => {
+  const folder = createTestFolder();
+  await writeFiles(folder, { 'job.py': 'def map(x):\n    return x\n' });
+  const env = { TRACEPARENT: `00-${traceId}-00f067aa0ba902b7-01` };
+  const ended = await runDasWith(running, folder, ['run', 'job.py', '--range', '0:1', ...options], { env });
+  const { root } = await readTrace(await running.waitForEnd(readJobId(ended)));
+  expect(root).toMatchObject({ traceId, parentSpanId: '00f067aa0ba902b7' });
 });

@@ -13,7 +13,7 @@ export {
   findTraceId,
   toAttemptSpanId,
   createAttemptTraceparent,
-  isTracedRange,
+  isSampledPart,
   toJobSpanId,
   createJobTraceparent,
 } from './telemetry/job-trace.js';

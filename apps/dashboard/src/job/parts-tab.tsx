@@ -112,8 +112,9 @@ function PartsTable({ parts }: { readonly parts: readonly PartView[] }) {
   );
 }
 
+/** Counts the items from 1, like the timeline and the filter of this table. */
 const formatRange = ({ from, to }: PartView): string =>
-  to - from === 1 ? formatNumber(from) : `${formatNumber(from)} to ${formatNumber(to - 1)}`;
+  to - from === 1 ? formatNumber(to) : `${formatNumber(from + 1)} to ${formatNumber(to)}`;
 
 /** Returns the number of attempts, and the reason of each attempt that ended without a commit. */
 function describeAttempts({ attempts }: PartView): string {

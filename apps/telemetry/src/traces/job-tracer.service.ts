@@ -1,5 +1,5 @@
 import { type JobState, getJob, isJobEnded, jobEnded, listParts } from '@das/contracts';
-import { type Cancel, type JobId, type NodeId, type PartId, getErrorMessage } from '@das/kernel';
+import { type Cancel, type JobId, type NodeId, getErrorMessage } from '@das/kernel';
 import { type ServiceBus, listen } from '@das/messaging';
 import {
   BUS,
@@ -9,20 +9,17 @@ import {
   type Logger,
   NODE_ID,
   isExported,
-  isTracedRange,
   toAttemptSpanId,
   toJobSpanId,
   findTraceId,
 } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { AttemptName, SpanLink } from '../core/traces/planned-span.js';
-import { JobTracePlan } from '../core/traces/plan-job-trace.js';
+import { planJobTrace } from '../core/traces/plan-job-trace.js';
 import { ReporterService } from '../reporter.service.js';
+import { readTracedParts } from './read-traced-parts.js';
 import type { SpanSender } from './span-sender.js';
 
-const partsPerPage = 1_000;
-/** Maximum number of pages of parts that are read for one trace. Further parts of a larger job are omitted. */
-const pagesMax = 200;
 /**
  * Maximum number of ended jobs that wait until their spans are sent. If more jobs end at the same time, the spans of the additional jobs
  * are not sent.
@@ -82,7 +79,11 @@ export class JobTracerService implements OnApplicationBootstrap, OnApplicationSh
   }
 
   #traceJob(job: JobId): void {
-    if (this.#sender === undefined || this.#waiting.length >= waitingMax) return;
+    if (this.#sender === undefined) return;
+    if (this.#waiting.length >= waitingMax) {
+      this.log.info({ job }, `the trace of job ${job} is not sent, because ${waitingMax} other traces are waiting`);
+      return;
+    }
     this.#waiting.push(job);
     this.#work ??= this.#sendAll(this.#sender).finally(() => (this.#work = undefined));
   }
@@ -97,25 +98,14 @@ export class JobTracerService implements OnApplicationBootstrap, OnApplicationSh
   async #send(sender: SpanSender, id: JobId): Promise<void> {
     const { job } = (await this.bus.request(getJob, { job: id })).body;
     if (job?.spec.traceparent === undefined || findTraceId(job.spec.traceparent) === undefined) return;
-    const plan = new JobTracePlan(isTracedRange);
-    let after: { after?: PartId } = {};
-    for (let pages = 0; pages < pagesMax; pages += 1) {
-      const request = { job: id, limit: partsPerPage, withDivided: true, ...after };
-      const { parts, more } = (await this.bus.request(listParts, request)).body;
-      plan.add(parts);
-      const last = parts.at(-1);
-      if (!more || last === undefined) break;
-      after = { after: last.part };
-    }
+    const parts = await readTracedParts(async (page) => (await this.bus.request(listParts, { job: id, ...page })).body);
     const { generation, spec } = job;
     const ids = {
       job: toJobSpanId(id),
       toAttemptId: (name: AttemptName) => toAttemptSpanId({ job: id, generation, ...name }),
     };
-    await sender.send(
-      job.spec.traceparent,
-      plan.finish(job, ids, spec.retry && (await this.#findJobSpan(spec.retry.of))),
-    );
+    const earlier = spec.retry && (await this.#findJobSpan(spec.retry.of));
+    await sender.send(job.spec.traceparent, planJobTrace(job, parts, ids, earlier));
   }
 
   async #findJobSpan(id: JobId): Promise<SpanLink | undefined> {

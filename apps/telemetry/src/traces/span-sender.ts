@@ -4,10 +4,10 @@ import { type Context, ROOT_CONTEXT, type Span, SpanStatusCode, trace } from '@o
 import type { PlannedSpan } from '../core/traces/planned-span.js';
 
 /**
- * Maximum number of attempts that are sent at a time. Each attempt has at most 5 spans, and the queue of the exporter drops spans if it has
- * more than 2,048.
+ * Maximum number of attempts that are sent at a time. Each attempt has at most 5 spans. With 512 spans, the exporter would start a request
+ * that `flush` does not wait for, and the queue of Jaeger drops spans if it has more than 2,000.
  */
-const batchMax = 300;
+const batchMax = 100;
 
 /** Sends planned spans to the collector, on behalf of the services and nodes that did the work. */
 export class SpanSender {

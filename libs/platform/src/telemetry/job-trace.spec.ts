@@ -1,21 +1,23 @@
 import type { PartId, JobId } from '@das/kernel';
 import fc from 'fast-check';
-import { createAttemptTraceparent, isTracedRange, createJobTraceparent } from './job-trace.js';
+import { createAttemptTraceparent, isSampledPart, createJobTraceparent } from './job-trace.js';
+
+const isSampled = (from: number, to: number): boolean => isSampledPart({ kind: 'map', from, to });
 
 const countTraced = (items: number, perPart: number): number => {
   let count = 0;
-  for (let from = 0; from < items; from += perPart) if (isTracedRange(from, from + perPart)) count += 1;
+  for (let from = 0; from < items; from += perPart) if (isSampled(from, from + perPart)) count += 1;
   return count;
 };
 
-describe('the selected parts of a job', () => {
-  it('are all parts of a small job', () => expect(countTraced(50, 1)).toBe(50));
+describe('the sampled parts of a job', () => {
+  it('are all parts of a small job', () => expect(countTraced(1_000, 1)).toBe(1_000));
 
-  it('are at most 160 for a million items, however they are divided', () => {
+  it('are fewer than 1,100 for a million items, however they are divided', () => {
     for (const perPart of [1, 7, 100]) {
       const traced = countTraced(1_000_000, perPart);
       expect(traced).toBeGreaterThan(70);
-      expect(traced).toBeLessThan(160);
+      expect(traced).toBeLessThan(1_100);
     }
   });
 
@@ -28,7 +30,7 @@ describe('the selected parts of a job', () => {
         (from, length, cut) => {
           const middle = from + Math.min(cut, length - 1);
           const to = from + length;
-          expect(isTracedRange(from, to)).toBe(isTracedRange(from, middle) || isTracedRange(middle, to));
+          expect(isSampled(from, to)).toBe(isSampled(from, middle) || isSampled(middle, to));
         },
       ),
     ));

@@ -7,21 +7,16 @@ import type { AttemptRef } from '@das/contracts';
  * already refer to them while the job runs.
  */
 
-/** The trace of a job contains every part with an item below this number. */
-const firstItems = 50;
-/**
- * After the first 50 items, {@link isTracedRange} selects some items. The number of each selected item is about 1.1 times as high as the
- * previous one.
- */
+/** Every item below this number is sampled. It is half of the limit of parts in a trace, which leaves room for failed and slow parts. */
+const firstItems = 1_000;
+/** After the first items, the number of each sampled item is about 1.1 times as high as the previous one. */
 const factor = 1.1;
 
 /**
- * Returns whether the trace of a job always contains the part with these items. All other parts are traced only if something went wrong.
- * A part is always traced if it contains a selected item. The first 50 items are all selected. After them, the gaps between selected items
- * grow. So small jobs are traced completely, and a job with a million items has about 150 traced parts, however it is divided.
- * All services select the same items.
+ * Returns whether a range contains a sampled item. The gaps between these items grow, so a job with a million items has at most about 1,070
+ * sampled parts, however it is divided. The rule needs no size of the job, which is unknown while `split` runs.
  */
-export function isTracedRange(from: number, to: number): boolean {
+function hasSampledItem(from: number, to: number): boolean {
   if (from < firstItems) return to > from;
   const step = Math.ceil(Math.log(from / firstItems) / Math.log(factor));
   // The computed step can be wrong by one, because the logarithm is not exact.
@@ -54,17 +49,19 @@ interface Range {
   readonly from: number;
   readonly to: number;
 }
-const isTraced = ({ kind, from, to }: Range): boolean => kind !== 'map' || isTracedRange(from, to);
+
+/** Returns whether scripts record their own spans in a part. The trace of a large job keeps these parts as its sample. */
+export const isSampledPart = ({ kind, from, to }: Range): boolean => kind !== 'map' || hasSampledItem(from, to);
 
 /** Returns the traceparent for spans that belong to several attempts of a job. The parameter `traceparent` is the one of the job. */
 export const createJobTraceparent = (
   traceparent: string | undefined,
   job: string,
   attempts: readonly Range[],
-): string | undefined => traceparent && withSpanId(traceparent, toJobSpanId(job), attempts.some(isTraced));
+): string | undefined => traceparent && withSpanId(traceparent, toJobSpanId(job), attempts.some(isSampledPart));
 
 /** Returns the traceparent for the spans of one attempt. The parameter `traceparent` is the one of the job. */
 export const createAttemptTraceparent = (
   traceparent: string | undefined,
   attempt: AttemptRef & Range,
-): string | undefined => traceparent && withSpanId(traceparent, toAttemptSpanId(attempt), isTraced(attempt));
+): string | undefined => traceparent && withSpanId(traceparent, toAttemptSpanId(attempt), isSampledPart(attempt));

@@ -1,4 +1,4 @@
-import { type Failure, type ListedPart, spareReasons } from '@das/contracts';
+import { type Failure, type ListedPart, describePart, spareReasons } from '@das/contracts';
 import type { PlannedSpan, SpanAttributes } from './planned-span.js';
 
 export type Attempt = ListedPart['attempts'][number];
@@ -20,8 +20,8 @@ export function toAttemptSpan(part: ListedPart, attempt: Attempt): PlannedSpan {
       'das.attempt': attempt.attempt,
       'das.node': node,
       'das.term': attempt.term,
-      'das.items.from': part.from,
-      'das.items.to': part.to,
+      // Spans count items from 1, like the command line and the dashboard. Only the ID of the part counts from 0.
+      ...(part.kind === 'map' && { 'das.items.first': part.from + 1, 'das.items.last': part.to }),
       'das.attempt.state': state,
       'das.attempt.reason': reason,
     },
@@ -31,10 +31,10 @@ export function toAttemptSpan(part: ListedPart, attempt: Attempt): PlannedSpan {
   };
 }
 
-/** Returns a name such as `map 4-5 on node-2, try 2`. The range is the one in the ID of the part. */
-function formatName({ kind, from, to, tries }: ListedPart, { node }: Attempt): string {
-  const range = kind === 'map' || kind === 'reduce' ? ` ${from}-${to}` : '';
-  return `${kind}${range} on ${node}${tries > 0 ? `, try ${tries + 1}` : ''}`;
+/** Returns a name such as `map items 4-6 on node-2` or `map item 5 on node-1, try 2`. */
+function formatName({ part, kind, tries }: ListedPart, { node }: Attempt): string {
+  const work = kind === 'map' ? `map ${describePart(part)}` : describePart(part);
+  return `${work} on ${node}${tries > 0 ? `, try ${tries + 1}` : ''}`;
 }
 
 /** Returns why an attempt has no commit, or undefined if it was no longer needed. */
@@ -45,7 +45,7 @@ const toException = ({ code, message, traceback, item }: Failure): SpanAttribute
   'exception.type': code,
   'exception.message': message,
   'exception.stacktrace': traceback,
-  'das.item': item,
+  'das.item': item === undefined ? undefined : item + 1,
 });
 
 /**

@@ -1,5 +1,6 @@
 import type { JobRecord, ListedPart } from '@das/contracts';
 import { type Attempt, toAttemptSpan } from './attempt-span.js';
+import { isUnmeasured } from './part-selection.js';
 import type { AttemptName, PlannedSpan, SpanLink } from './planned-span.js';
 
 /** The span IDs that the services have used while the job ran. */
@@ -13,67 +14,41 @@ interface Run {
   readonly attempt: Attempt;
 }
 
-/** Maximum number of parts in a trace that are included even if they had no problems. These are the steps, and some of the `map` parts. */
-const selectedMax = 2_000;
-/** Maximum number of further parts in a trace. They are included because one of their attempts failed, was lost or was repeated. */
-const exceptionsMax = 500;
-
-/** Collects the parts of a job for its trace, page by page. The size of the trace is limited, however many parts the job has. */
-export class JobTracePlan {
-  readonly #selected: ListedPart[] = [];
-  readonly #exceptions: ListedPart[] = [];
-  #omitted = 0;
-
-  /** `isTracedRange` selects the `map` parts that the trace includes even if they had no problems. */
-  constructor(private readonly isTracedRange: (from: number, to: number) => boolean) {}
-
-  /** The parts must include the divided ones. */
-  add(parts: readonly ListedPart[]): void {
-    for (const part of parts.filter(hasRun)) {
-      const isSelected = part.kind !== 'map' || this.isTracedRange(part.from, part.to);
-      if (isSelected && this.#selected.length < selectedMax) this.#selected.push(part);
-      else if (isException(part) && this.#exceptions.length < exceptionsMax) this.#exceptions.push(part);
-      else this.#omitted += 1;
-    }
-  }
-
-  /** Returns the span of the job. Its children are the attempts, in the order of their start. `earlier` is the job that a retry continues. */
-  finish(job: JobRecord, ids: SpanIds, earlier?: SpanLink): PlannedSpan {
-    const { spec, state, items, createdAt, finishedAt = createdAt, failure } = job;
-    const children = toAttemptSpans([...this.#selected, ...this.#exceptions], ids);
-    return {
-      id: ids.job,
-      name: `job ${spec.name}`,
-      service: 'job-splitter',
-      node: spec.contact,
-      start: Math.min(createdAt, children[0]?.start ?? createdAt),
-      end: children.reduce((last, { end }) => Math.max(last, end), finishedAt),
-      attributes: {
-        'das.job': spec.job,
-        'das.job.name': spec.name,
-        'das.job.state': state,
-        'das.job.items': items,
-        'das.job.retry_of': spec.retry?.of,
-        'das.parts.omitted': this.#omitted,
-      },
-      error: state === 'succeeded' ? undefined : (failure?.message ?? state),
-      link: earlier,
-      children,
-    };
-  }
+/** The parts that a trace shows. */
+export interface TracedParts {
+  readonly parts: readonly ListedPart[];
+  /** Number of the parts that were read, including those that the trace omits. */
+  readonly total: number;
+  /** Set if the job has more parts than were read: the last part that was read. */
+  readonly unreadAfter?: string | undefined;
 }
 
-const isUnmeasured = ({ state, phases }: Attempt): boolean => state === 'committed' && phases === undefined;
-
-/** The finished pieces of a divided part have not run themselves. They list the attempt of that part, without its phases. */
-const hasRun = ({ attempts, failures }: ListedPart): boolean => failures !== undefined || !attempts.every(isUnmeasured);
-
-const isException = ({ state, tries, attempts, failures = [] }: ListedPart): boolean =>
-  state === 'failed' ||
-  failures.length > 0 ||
-  tries > 0 ||
-  attempts.length > 1 ||
-  attempts.some((attempt) => attempt.state !== 'committed');
+/** Returns the span of the job. Its children are the attempts, in the order of their start. `earlier` is the job that a retry continues. */
+export function planJobTrace(job: JobRecord, traced: TracedParts, ids: SpanIds, earlier?: SpanLink): PlannedSpan {
+  const { spec, state, items, createdAt, finishedAt = createdAt, failure } = job;
+  const children = toAttemptSpans(traced.parts, ids);
+  return {
+    id: ids.job,
+    name: `job ${spec.name}`,
+    service: 'job-splitter',
+    node: spec.contact,
+    start: Math.min(createdAt, children[0]?.start ?? createdAt),
+    end: children.reduce((last, { end }) => Math.max(last, end), finishedAt),
+    attributes: {
+      'das.job': spec.job,
+      'das.job.name': spec.name,
+      'das.job.state': state,
+      'das.job.items': items,
+      'das.job.retry_of': spec.retry?.of,
+      'das.parts.total': traced.total,
+      'das.parts.omitted': traced.total - traced.parts.length,
+      'das.parts.unread_after': traced.unreadAfter,
+    },
+    error: state === 'succeeded' ? undefined : (failure?.message ?? state),
+    link: earlier,
+    children,
+  };
+}
 
 function toAttemptSpans(parts: readonly ListedPart[], { toAttemptId }: SpanIds): PlannedSpan[] {
   const runs = parts.flatMap((part) => part.attempts.map((attempt): Run => ({ part, attempt })));
