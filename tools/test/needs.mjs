@@ -52,6 +52,7 @@ export const programEnv = {
   DAS_TEST_SYSTEMS: chooseFolder('systems'),
   DAS_TEST_STAND_INS: chooseFolder('stand-ins'),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
+  DAS_TEST_OPENTELEMETRY: chooseFolder('opentelemetry'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
 };
@@ -173,6 +174,13 @@ export const table = {
   'python-newest': {
     paths: [programEnv.DAS_TEST_PYTHON_NEWEST],
     conda: fromConda([`python=${newestVersion}`, 'cloudpickle', 'joblib', 'numpy', 'pytest', 'tqdm'], newest),
+  },
+  'python-opentelemetry': {
+    paths: [join(programEnv.DAS_TEST_OPENTELEMETRY, 'bin/python3')],
+    conda: fromConda(
+      ['opentelemetry-sdk', 'opentelemetry-exporter-otlp-proto-http'],
+      programEnv.DAS_TEST_OPENTELEMETRY,
+    ),
   },
   'postgres-other': {
     paths: [join(programEnv.DAS_TEST_OTHER_PG_BIN, 'initdb')],

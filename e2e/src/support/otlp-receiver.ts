@@ -1,5 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { type ServiceDefinition, loadSync } from '@grpc/proto-loader';
 
 export interface Span {
   readonly name: string;
@@ -36,7 +38,14 @@ interface Export {
 const flat = (attributes: readonly Attribute[] = []): Record<string, string> =>
   Object.fromEntries(attributes.map(({ key, value }) => [key, String(value.stringValue ?? value.intValue ?? '')]));
 
-/** A server that receives OTLP over HTTP as JSON, and stores all spans. */
+/** Decodes only the names and IDs of the spans. OTLP's JSON has hexadecimal IDs, so the result has them too. */
+function decodeProtobuf(body: Buffer): Export {
+  const service = loadSync(join(__dirname, 'otlp.proto'))['TraceService'] as ServiceDefinition;
+  const json = JSON.stringify(service['Export']!.requestDeserialize(body));
+  return JSON.parse(json, (key, value) => (key.endsWith('Id') ? Buffer.from(value).toString('hex') : value)) as Export;
+}
+
+/** A server that receives OTLP over HTTP, and stores all spans. */
 export class OtlpReceiver {
   readonly spans: Span[] = [];
   /** The received log lines, as JSON. */
@@ -50,8 +59,11 @@ export class OtlpReceiver {
       const chunks: Buffer[] = [];
       request.on('data', (chunk: Buffer) => chunks.push(chunk));
       request.on('end', () => {
-        if (request.url === '/v1/traces') receiver.#take(JSON.parse(Buffer.concat(chunks).toString()) as Export);
-        if (request.url === '/v1/logs') receiver.logs.push(Buffer.concat(chunks).toString());
+        const body = Buffer.concat(chunks);
+        const isProtobuf = request.headers['content-type'] === 'application/x-protobuf';
+        if (request.url === '/v1/traces')
+          receiver.#take(isProtobuf ? decodeProtobuf(body) : (JSON.parse(body.toString()) as Export));
+        if (request.url === '/v1/logs') receiver.logs.push(body.toString());
         response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
       });
     });

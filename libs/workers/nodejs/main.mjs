@@ -15,6 +15,7 @@ import { Sources } from './sources.mjs';
 import { Differs, split } from './splitting.mjs';
 import { State } from './state.mjs';
 import { gather, mainStep, reduceBucket, stepFailure } from './steps.mjs';
+import { ScriptTracing } from './tracing.mjs';
 
 /** Kills the worker and the background processes that the script started, because their results are no longer needed. */
 function endGroup() {
@@ -44,12 +45,14 @@ class NodeWorker {
   #script;
   #leftFiles;
   #left;
+  #tracing;
   #watchQuestions;
 
   constructor(channel, state, linking) {
     this.channel = channel;
     this.state = state;
     this.linking = linking;
+    this.#tracing = new ScriptTracing(state);
     this.#watchQuestions = serveQuestions(state);
   }
 
@@ -95,7 +98,8 @@ class NodeWorker {
     this.#script.begin(head);
     this.state.locks.begin(head.overlap !== undefined);
     this.state.output?.begin(head);
-    const done = head.kind === 'map' ? await this.#map(head) : await this.#step(head);
+    const work = () => (head.kind === 'map' ? this.#map(head) : this.#step(head));
+    const done = await this.#tracing.tracePart(head.traceparent, work);
     this.state.output?.end();
     if (this.state.output === undefined) this.#left ??= this.#leftFiles.find();
     this.state.locks.end();

@@ -31,6 +31,7 @@ from .script import Script
 from .splitting import Differs, split
 from .state import State
 from .steps import gather, main_step, reduce_bucket, step_failure
+from .tracing import ScriptTracing
 from .watcher import Watcher
 from .workspace import adopt_variables, list_ignored_signals
 
@@ -49,6 +50,7 @@ class Worker:
         self.channel = channel
         self.state = state
         self.watcher = Watcher(state)
+        self.tracing = ScriptTracing(state)
         self.script = None
         self.left_files = None
         self.left = None
@@ -112,7 +114,8 @@ class Worker:
         output = self.state.output
         if output:
             output.begin(head)
-        done = self.dispatch(script, head)
+        with self.tracing.trace_part(head.get('traceparent')):
+            done = self.dispatch(script, head)
         if isinstance(script, Command) and head['kind'] == 'map' and not done.get('isSpent'):
             script.end_map()
         if output:

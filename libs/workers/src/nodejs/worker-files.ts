@@ -33,6 +33,7 @@ const modules = [
   'questions',
   'state',
   'steps',
+  'tracing',
   'typescript',
 ] as const;
 

@@ -58,6 +58,7 @@ const modules = [
   'batches',
   'overlap',
   'overlap_items',
+  'tracing',
   'watcher',
   'main',
 ];
