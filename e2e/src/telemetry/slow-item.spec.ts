@@ -1,13 +1,22 @@
 // @tier release
-import { script } from '../support/harness.js';
+import type { JobView } from '@das/contracts';
+import { script, waitForEnd } from '../support/harness.js';
 import { type JaegerSpan, jaegerClusterForTests, readTag } from '../support/jaeger-cluster.js';
 
 const { running, readJaegerSpans } = jaegerClusterForTests();
 
+/** Thousands of parts take longer than the default timeout on a busy machine. */
+const jobMsMax = 600_000;
+
+async function runJob(submission: object): Promise<JobView> {
+  const { id } = await running.node(1).submit(submission);
+  return waitForEnd(running.node(1), id, jobMsMax);
+}
+
 /** Runs a job in which only the item with the number `slowItem` is slow. People count items from 1. */
 async function traceJob(items: number, itemsPerPart: number, slowItem: number) {
   const code = script(`import time\ndef map(n):\n    time.sleep(8 if n == ${slowItem} else 0)\n`);
-  const job = await running.runJob({ code, input: { range: [1, items + 1] }, itemsPerPart, secondAttempts: false });
+  const job = await runJob({ code, input: { range: [1, items + 1] }, itemsPerPart, secondAttempts: false });
   const spans = await readJaegerSpans(job);
   const root = spans.find(({ operationName }) => operationName === 'job job.py')!;
   const attempts = spans.filter(({ references }) => references[0]?.spanID === root.spanID);
@@ -29,17 +38,25 @@ it('Jaeger shows all parts of a job with 150 items, including the slow one', asy
   expect(omitted).toBe(0);
 });
 
-it('Jaeger shows the part with the slow item in a job with 100,000 items, which has too many parts', async () => {
-  const { attempts, slow, total, omitted } = await traceJob(100_000, 40, 61_803);
-  expect(slow).toHaveLength(1);
-  expect(total).toBeGreaterThanOrEqual(2_500);
-  expect(total - omitted).toBeLessThanOrEqual(2_000);
-  expect(attempts.length).toBeLessThanOrEqual(2_000);
-}, 400_000);
+it(
+  'Jaeger shows the part with the slow item in a job with 100,000 items, which has too many parts',
+  async () => {
+    const { attempts, slow, total, omitted } = await traceJob(100_000, 40, 61_803);
+    expect(slow).toHaveLength(1);
+    expect(total).toBeGreaterThanOrEqual(2_500);
+    expect(total - omitted).toBeLessThanOrEqual(2_000);
+    expect(attempts.length).toBeLessThanOrEqual(2_000);
+  },
+  2 * jobMsMax,
+);
 
-it('Jaeger gets every span of a trace at the limit of parts', async () => {
-  const code = script('def map(n):\n    return n\n');
-  const job = await running.runJob({ code, input: { range: [0, 2_000] }, itemsPerPart: 1 });
-  const spans = await readJaegerSpans(job);
-  expect(new Set(spans.flatMap((span) => readTag(span, 'das.part') ?? [])).size).toBe(2_000);
-}, 400_000);
+it(
+  'Jaeger gets every span of a trace at the limit of parts',
+  async () => {
+    const code = script('def map(n):\n    return n\n');
+    const job = await runJob({ code, input: { range: [0, 2_000] }, itemsPerPart: 1 });
+    const spans = await readJaegerSpans(job);
+    expect(new Set(spans.flatMap((span) => readTag(span, 'das.part') ?? [])).size).toBe(2_000);
+  },
+  2 * jobMsMax,
+);
