@@ -13,14 +13,20 @@ export function checkSlurmVariables(manifest: WorkspaceManifest, env: Env): void
 }
 
 /**
- * Gives a command a TMPDIR if only its submitter has one. The submitter's folder may be on a disk that this host lacks. The folder of the
+ * Gives a job a TMPDIR if only its submitter has one. The submitter's folder may be on a disk that this host lacks. The folder of the
  * worker replaces it then, as in a sandbox.
  */
 export function supplyTempFolder(base: JobEnvironment, { variables, folder }: WorkspaceManifest): JobEnvironment {
   const { workspace } = base.script;
+  const { interpreter } = base.binding;
   const { TMPDIR } = variables;
-  if (!TMPDIR || workspace?.variables === undefined || workspace.variables['TMPDIR']) return base;
+  const given = interpreter?.variables ?? workspace?.variables;
+  if (!TMPDIR || workspace === undefined || given?.['TMPDIR']) return base;
   const isShared = existsSync(resolve(folder, TMPDIR));
+  if (interpreter !== undefined) {
+    const supplied = { ...interpreter, variables: { ...given, TMPDIR }, lacksTempFolder: !isShared };
+    return { ...base, binding: { ...base.binding, interpreter: supplied } };
+  }
   return {
     ...base,
     locateWorkspace: (workerFolder) => ({

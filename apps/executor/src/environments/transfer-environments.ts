@@ -30,7 +30,7 @@ export class TransferEnvironments implements Environments {
     const settings = await remotePart.readSettings();
     // Bash sets HOSTNAME itself, but other shells do not.
     const variables = combineWithLogin(settings, { HOSTNAME: hostname(), ...login });
-    const lacking = settings.transfer?.requiredVariables.find((name) => !variables[name]);
+    const lacking = settings.transfer?.requiredVariables?.find((name) => !variables[name]);
     if (lacking !== undefined) throw refuseVariable(lacking);
     await Promise.all([remotePart.announce(), note(spec.job, `programs-${node}`, formatNote(node))]);
     const own = await createOwnEnvironment(this.context, spec, { ...settings, variables });

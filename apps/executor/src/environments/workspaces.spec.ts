@@ -192,6 +192,15 @@ describe('a host that shares the folder', () => {
     expect((locateWorkspace?.('/worker') ?? script.workspace)?.variables).toMatchObject({ TMPDIR: expected });
   });
 
+  it.each([
+    ['tmp', false],
+    ['/missing/folder', true],
+  ])('without a TMPDIR of its own also gives a script one, for TMPDIR=%s', async (TMPDIR, lacksTempFolder) => {
+    const { workspaces } = await createNode({ variables: { TMPDIR } }, otherHost, undefined, {});
+    const { binding } = await workspaces.open(spec, assignment);
+    expect(binding.interpreter).toMatchObject({ variables: { TMPDIR }, lacksTempFolder });
+  });
+
   it('takes no part if it lacks a program, not even in a transfer folder', async () => {
     const opening = (await createSshHost({ transfer, programs: ['sh', 'missing'] })).open(trusting, assignment);
     await expect(opening).rejects.toThrow('it shares your files, but lacks missing');

@@ -305,7 +305,10 @@ export const remoteSettingsSchema = z.object({
     .object({
       hostVariables: z.array(z.string()).describe('such a host takes them from its login'),
       movedVariables: z.array(z.string()).describe('the host variables that otherwise lead to a folder of the worker'),
-      requiredVariables: z.array(z.string()).describe('the other host variables that the command names'),
+      requiredVariables: z
+        .array(z.string())
+        .optional()
+        .describe('the other host variables that the command names; omitted by version 0.2.0'),
       movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
     })
     .optional(),

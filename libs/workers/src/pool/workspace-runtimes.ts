@@ -24,6 +24,8 @@ export interface OwnInterpreter {
   readonly flags?: readonly string[] | undefined;
   readonly folder: string;
   readonly variables: Command['env'];
+  /** If true, the folder of each worker is its TMPDIR, because this machine lacks the one of the submitter. */
+  readonly lacksTempFolder?: boolean;
 }
 
 /** With these flags, Python ignores the variables and packages of the user. */
@@ -98,7 +100,12 @@ export class WorkspaceRuntimes {
 }
 
 const createOwnCommand = (
-  { path, flags = [], folder, variables }: OwnInterpreter,
+  { path, flags = [], folder, variables, lacksTempFolder }: OwnInterpreter,
   args: readonly string[],
   place: LaunchContext,
-): Command => ({ file: path, args: [...flags, ...args], folder, env: { ...variables, ...createMarks(place) } });
+): Command => ({
+  file: path,
+  args: [...flags, ...args],
+  folder,
+  env: { ...variables, ...(lacksTempFolder && { TMPDIR: place.folder }), ...createMarks(place) },
+});

@@ -55,6 +55,12 @@ it.each([
   expect(combineAll(describeJob(variables))).toEqual({ [name]: ofScript });
 });
 
+it.each(['TMPDIR', 'TMP', 'TEMP'])('does not let the login replace %s, whose folder an item may empty', (name) => {
+  const login = { [name]: '/tmp' };
+  expect(combineWithLogin(describeJob({ [name]: '/tmp/work' }), login)).toEqual({});
+  expect(combineWithLogin(describeJob({}), login)).toEqual(login);
+});
+
 it('lets the usual folders follow a home that is in the transfer folder, except for the cache', () => {
   const settings = describeJob({ XDG_CONFIG_HOME: '/home/ann/.config', XDG_CACHE_HOME: '/home/ann/.cache' });
   expect(combineAll(settings)).toHaveProperty('XDG_CONFIG_HOME', '/home/bob/.config');

@@ -15,6 +15,8 @@ const ofLogin = [
 ];
 /** A command that names one of these uses its value. Other programs only need the account and a temporary folder of their own machine. */
 const ofAccount = /^(USER|LOGNAME|TMPDIR)$/;
+/** A login sets these to a folder that other programs of the host use too, so an item must not take it for its own. */
+const ofTempFolder = /^(TMPDIR|TMP|TEMP)$/;
 /** The folders in a home that programs use if these variables are unset (XDG Base Directory Specification). */
 const usualFolders = new Map([
   ['XDG_CACHE_HOME', '.cache'],
@@ -57,16 +59,16 @@ export function classifyVariables(
 
 const isOfLogin = (name: string): boolean => ofLogin.some((pattern) => pattern.test(name));
 
-/** Returns the variables of a job on a host, without the moved ones that its login lacks or leaves empty. */
+/** Returns the variables of a job on a host, without those that lead to a folder of the worker. */
 export function combineWithLogin({ variables, transfer }: RemoteSettings, login: Variables): Variables {
   const sent = Object.entries(variables).filter(([name]) => transfer?.hostVariables.includes(name) !== true);
-  const own = Object.entries(login).filter(
-    ([name, value]) => value !== '' || transfer?.movedVariables.includes(name) !== true,
-  );
+  const isMoved = (name: string, value: string): boolean =>
+    transfer?.movedVariables.includes(name) === true && (value === '' || ofTempFolder.test(name));
+  const own = Object.entries(login).filter(([name, value]) => !isMoved(name, value));
   return Object.fromEntries([...own, ...sent]);
 }
 
-/** Returns the values that the variables with a path of data have if the login of the host lacks them. */
+/** Returns the values that the variables with a path of data have unless the login of the host provides them. */
 export function moveVariables(settings: RemoteSettings, folders: WorkerFolders): Variables {
   const moved = Object.keys(settings.variables).filter((name) => settings.transfer?.movedVariables.includes(name));
   return Object.fromEntries(moved.map((name) => [name, moveValue(name, settings, folders)]));
