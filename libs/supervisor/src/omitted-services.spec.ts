@@ -27,7 +27,16 @@ it('predicts an address of the API that this machine can reach, with TLS if the 
 });
 
 it('saves the settings so that Node.js reads them unchanged, without the health port and other variables', () => {
-  const settings = { DAS_HOME: "/home/o'brien/#1", DAS_DATABASE_URL: 'postgres://das:a"b\\n@host/das' };
+  const settings = {
+    DAS_HOME: "/home/o'brien/#1",
+    DAS_DATABASE_URL: 'postgres://das:a"b\\n@host/das',
+    OTEL_TRACES_EXPORTER: 'zipkin',
+  };
   const text = formatSettingsFile({ ...settings, DAS_HEALTH_PORT: '9000', DAS_TOKEN: undefined, API_KEY: 'secret' });
   expect({ ...parseEnv(text) }).toEqual(settings);
 });
+
+it('refuses a setting that Node.js would read only in part', () =>
+  expect(() => formatSettingsFile({ DAS_DATABASE_URL: "postgres://das:'`@host/das" })).toThrow(
+    'DAS_DATABASE_URL contains both',
+  ));

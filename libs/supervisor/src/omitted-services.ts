@@ -1,7 +1,7 @@
 /* A user leaves a service out of DAS_NODE_SERVICES to run another program in its place (ADR 143). */
 import { type ServiceName, serviceNames, settingNames } from '@das/contracts';
 import { formatAddress, toLocalHost } from '@das/kernel';
-import { type Env, hasRestTls } from '@das/platform/basics';
+import { type Env, StartError, hasRestTls } from '@das/platform/basics';
 import type { ClusterOptions } from './cluster-options.js';
 
 /**
@@ -33,11 +33,28 @@ export function predictRestUrl(env: Env): string {
   return `${hasRestTls(env) ? 'https' : 'http'}://${address}`;
 }
 
-/** Formats the settings of a node for `node --env-file`. Omits DAS_HEALTH_PORT, because the node itself listens on that port. */
+/**
+ * Formats the settings of a node for `node --env-file`. Omits DAS_HEALTH_PORT, because the node itself listens on that port.
+ * @throws StartError if the format cannot express a value.
+ */
 export function formatSettingsFile(env: Env): string {
-  const names = settingNames.filter((name) => env[name] !== undefined && name !== 'DAS_HEALTH_PORT');
-  return names.map((name) => `${name}=${quoteValue(env[name]!)}\n`).join('');
+  const isSetting = (name: string): boolean => settingNames.includes(name) || name.startsWith('OTEL_');
+  const names = Object.keys(env).filter((name) => isSetting(name) && env[name] !== undefined);
+  return names
+    .filter((name) => name !== 'DAS_HEALTH_PORT')
+    .map((name) => `${name}=${quoteValue(name, env[name]!)}\n`)
+    .join('');
 }
 
-/** This format has no escape sequences, but it has several kinds of quotation marks. */
-const quoteValue = (value: string): string => (value.includes("'") ? `\`${value}\`` : `'${value}'`);
+/** This format has no escape sequences, but it has two kinds of quotation marks that keep every other character. */
+function quoteValue(name: string, value: string): string {
+  const mark = ["'", '`'].find((one) => !value.includes(one));
+  if (mark === undefined)
+    throw new StartError(
+      `${name} contains both ' and \`, so it cannot be saved for the service that you have omitted`,
+      {
+        hint: 'use only one of these characters in its value',
+      },
+    );
+  return mark + value + mark;
+}
