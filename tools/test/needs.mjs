@@ -202,7 +202,6 @@ export const table = {
   'cpython-tests': { paths: ['/usr/lib/python3.11/test/test_os.py'], apt: ['libpython3.11-testsuite'] },
   'stress-ng': { programs: ['stress-ng'], apt: ['stress-ng'] },
   // Only tools/survey.mjs installs these.
-  rsync: { programs: ['rsync'], apt: ['rsync'] },
   jq: { programs: ['jq'], apt: ['jq'] },
   vim: { programs: ['vim.tiny'], apt: ['vim-tiny'] },
   npm: { paths: ['/usr/bin/npx'], apt: ['npm'] },

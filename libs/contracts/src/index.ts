@@ -52,7 +52,13 @@ export * from './failures.js';
 export * from './timeline.js';
 export * from './away.js';
 export * from './bus/attempt-lists.js';
-export { type NodeFilter, type NodeQuery, type NodeSummary, nodeFilterSchema } from './nodes/filter.js';
+export {
+  type NodeFilter,
+  type NodeQuery,
+  type NodeSummary,
+  type ServiceSummary,
+  nodeFilterSchema,
+} from './nodes/filter.js';
 export { takePage } from './values/pages.js';
 export * from './values/job-mode.js';
 export * from './values/node-statistics.js';
@@ -61,7 +67,7 @@ export * from './values/remote/stored-fit.js';
 export * from './nodes/running-attempts.js';
 export { type NodePermit, limitOffer, listExcess, nodePermitSchema } from './values/node-permit.js';
 export { type ServiceName, serviceNames } from './values/service-names.js';
-export { type ServiceSummary, formatInstances, summarizeServices } from './nodes/instances.js';
+export { formatInstances, instanceReportEveryMs, summarizeServices } from './nodes/instances.js';
 export { selectNodes } from './nodes/selection.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';

@@ -4,7 +4,6 @@ import { count } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import { nodeRoleSchema } from '../values/node-credential.js';
 import { afterField } from '../values/pages.js';
-import { serviceSummarySchema } from './instances.js';
 
 /** Selects nodes or members. The options of `das nodes` come from this schema. */
 export const nodeFilterSchema = z.strictObject({
@@ -42,6 +41,19 @@ const groups = (what: string) =>
   z
     .array(z.object({ value: z.string(), nodes: count('number of nodes') }))
     .describe(`nodes by ${what}, the largest group first; the value … stands for all further groups`);
+
+const instancesSchema = z.object({
+  count: count('number of instances'),
+  nodes: z.array(z.string()).describe('nodes of the first few instances, by name'),
+});
+
+const serviceSummarySchema = z.object({
+  service: z.string(),
+  running: instancesSchema,
+  lost: instancesSchema.describe('instances on dead nodes; a node that has left is in neither group'),
+});
+/** The instances of one service in a cluster. */
+export type ServiceSummary = z.infer<typeof serviceSummarySchema>;
 
 export const nodeSummarySchema = z
   .object({

@@ -1,24 +1,14 @@
-import { z } from 'zod';
 import type { MemberState } from '../membership.js';
-import { count } from '../values/ids.js';
 import { serviceNames } from '../values/service-names.js';
+import type { ServiceSummary } from './filter.js';
 
 /** Maximum number of names in a group of instances, so that a summary does not grow with the cluster. */
 const namesMax = 5;
 
-const instancesSchema = z.object({
-  count: count('number of instances'),
-  nodes: z.array(z.string()).describe(`nodes of the first ${namesMax} instances, by name`),
-});
-type Instances = z.infer<typeof instancesSchema>;
+/** Interval at which a service reports itself if its node has no membership service (ms). Nothing else shows that it is alive. */
+export const instanceReportEveryMs = 2_000;
 
-export const serviceSummarySchema = z.object({
-  service: z.string(),
-  running: instancesSchema,
-  lost: instancesSchema.describe('instances on dead nodes; a node that has left is in neither group'),
-});
-/** The instances of one service in a cluster. */
-export type ServiceSummary = z.infer<typeof serviceSummarySchema>;
+type Instances = ServiceSummary['running'];
 
 interface NodeServices {
   readonly name: string;

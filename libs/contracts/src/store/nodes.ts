@@ -30,8 +30,6 @@ export const findNode = defineOperation(
 
 /** Interval at which a node repeats its report (ms). */
 export const reportEveryMs = 60_000;
-/** Interval at which a service reports itself if its node has no membership service (ms). Nothing else shows that it is alive. */
-export const instanceReportEveryMs = 2_000;
 
 const nodeReportSchema = nodePermitSchema
   .omit({ isReserved: true })
