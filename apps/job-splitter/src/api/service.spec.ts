@@ -82,11 +82,13 @@ describe('the API', () => {
   });
 
   it('lists the nodes with their load, and the leader', async () => {
+    const services = ['executor', 'membership'];
     expect((await get('/v1/nodes')).body.nodes).toEqual([
       {
         name: 'node-1',
         state: 'alive',
         leader: true,
+        services,
         labels: {},
         restUrl: 'http://127.0.0.1:1',
         slots: 3,
@@ -95,7 +97,17 @@ describe('the API', () => {
         committing: 0,
         version: '0.1.0',
       },
-      { name: 'node-2', state: 'alive', leader: false, labels: {}, slots: 0, running: 0, queued: 0, version: '0.1.0' },
+      {
+        name: 'node-2',
+        state: 'alive',
+        leader: false,
+        services,
+        labels: {},
+        slots: 0,
+        running: 0,
+        queued: 0,
+        version: '0.1.0',
+      },
     ]);
     expect((await get('/v1/leader')).body).toEqual({ leader: 'node-1', term: 3 });
   });
@@ -133,7 +145,7 @@ describe('the API', () => {
 
   it('does not start if its port is in use, and reports the port', async () => {
     const port = new URL(api.url).port;
-    await expect(startTestApi(nats(), { DAS_REST_PORT: port })).rejects.toMatchObject({
+    await expect(startTestApi(nats(), { DAS_NODE: 'node-9', DAS_REST_PORT: port })).rejects.toMatchObject({
       message: expect.stringContaining(port) as string,
       hint: expect.stringContaining('DAS_REST_PORT') as string,
     });

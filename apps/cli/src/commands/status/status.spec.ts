@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { identify, identifyMachine } from '@das/cluster-home';
+import { summarizeServices } from '@das/contracts';
 import { closeTestServers } from '@das/testing/http';
 import { StubCluster } from '../../testing/stub-cluster.js';
 
@@ -9,11 +10,12 @@ describe('das status', () => {
   const reply = (route: string, body: object): void => {
     stub.routes[`GET ${route}`] = (_, response) => response.end(JSON.stringify(body));
   };
+  const replyWithNode = (node: object, summary = {}): void => reply('/v1/nodes', { nodes: [node], summary });
   const waitingRow = (id: string) => ({ id, state: 'waiting', waiting: { code: 'placement', text: 'It waits.' } });
   beforeEach(() => {
     reply('/v1/session', { user: 'ada', scopes: ['admin'] });
     reply('/v1/leader', { leader: 'node-1', term: 1 });
-    reply('/v1/nodes', { nodes: [{ name: 'node-1', state: 'alive', slots: 4, jobSlots: { 'j-1': 1, 'j-9': 3 } }] });
+    replyWithNode({ name: 'node-1', state: 'alive', slots: 4, jobSlots: { 'j-1': 1, 'j-9': 3 } });
   });
 
   it('counts the jobs on all pages, and names each reason to wait once', async () => {
@@ -48,8 +50,16 @@ describe('das status', () => {
     });
   });
 
+  it('shows the instances of each service', async () => {
+    const node = { name: 'node-1', state: 'alive', slots: 0, services: ['election'] } as const;
+    replyWithNode(node, { services: summarizeServices([node]) });
+    const { out } = await stub.das(['status']);
+    expect(out).toMatch(/^election +1 +0 +node-1$/m);
+    expect(out).toMatch(/^executor +0 +0 +none$/m);
+  });
+
   it('names the next step for a dead node', async () => {
-    reply('/v1/nodes', { nodes: [{ name: 'far', state: 'dead', slots: 4 }] });
+    replyWithNode({ name: 'far', state: 'dead', slots: 4 });
     expect((await stub.das(['status'])).out).toContain('far: run `das status` on that machine');
   });
 
