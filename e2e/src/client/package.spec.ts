@@ -75,6 +75,7 @@ describe('the package @das-node/client, installed in an empty folder', () => {
         expect(await (await request(`${id}/progress`)).text()).toContain('data: {"done":10,"failed":0,"total":10}');
         expect(await (await request(id)).json()).toEqual({ primes: 78_498 });
       }
+      for (const id of ['j-missing', 'last']) expect((await request(id)).status).toBe(404);
     } finally {
       service.child.kill();
       await service.ended;

@@ -41,6 +41,16 @@ describe('the demo', () => {
 params = {"url": "http://das-server:40009", "query": "(Similarity $a $b)", "cpu_ms": 0}
 print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(params))))`;
 
+  const waitForScores = () =>
+    until(
+      'answers are scored',
+      async () => {
+        const { jobs } = await readJson<{ jobs: JobView[] }>('jobs --all');
+        return jobs.find(({ name, finishedAt, items }) => name === 'das-quality' && !finishedAt && items.committed > 0);
+      },
+      waitMs,
+    );
+
   beforeAll(async () => {
     const nodes = ['node-1', 'node-2', 'node-3', 'worker'].map((name) => [name, { volumes: ['./.das:/wheels:ro'] }]);
     await writeFiles(project, { 'wheels.json': JSON.stringify({ services: Object.fromEntries(nodes) as object }) });
@@ -56,6 +66,14 @@ print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(para
     expect(await post('query=(A $b)&url=http://db:5432')).toMatch(/the only field is query.* 400$/);
     expect(await post('code=1')).toMatch(/query must be.* 400$/);
     expect(await post('query=(Similarity')).toMatch(/parenthesis is missing.*"trace":.* 502$/);
+    expect(await engine.run(`${ask} -s -H 'Origin: https://example.com'`)).toContain('web pages may not');
+  });
+
+  it('cancels the job of a caller that disconnects', async () => {
+    const curl = await engine.run(`${ask} > /dev/null 2>&1 & echo $!`);
+    const { id } = await waitForScores();
+    await engine.run(`kill ${curl}`);
+    await until('the job is cancelled', async () => (await readJson<JobView>(`job ${id}`)).state === 'cancelled');
   });
 
   it('prints an address that signs a browser on the host in', async () => {
@@ -94,14 +112,7 @@ print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(para
 
   it('ranks like a serial loop while the leader is killed, and links to the trace', async () => {
     const asked = engine.run(ask);
-    const running = await until(
-      'answers are scored',
-      async () => {
-        const { jobs } = await readJson<{ jobs: JobView[] }>('jobs --all');
-        return jobs.find(({ name, finishedAt, items }) => name === 'das-quality' && !finishedAt && items.committed > 0);
-      },
-      waitMs,
-    );
+    const running = await waitForScores();
     const leader = (await listNodes()).nodes.find((node) => node.leader)!.name;
     await engine.run(`${compose} kill ${leader}`);
     expect((await readJson<JobView>(`job ${running.id}`)).finishedAt).toBeUndefined();

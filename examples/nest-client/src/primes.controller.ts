@@ -1,10 +1,11 @@
-import { Das, type JobView } from '@das-node/client';
+import { Das, type Job, type JobView, ProblemError } from '@das-node/client';
 import {
   BadRequestException,
   Controller,
   Get,
   Inject,
   type MessageEvent,
+  NotFoundException,
   Param,
   ParseIntPipe,
   Post,
@@ -50,16 +51,14 @@ export class PrimesController {
 
   /** Streams the progress as server-sent events. If the caller leaves, the job continues. */
   @Sse(':id/progress')
-  followProgress(@Param('id') id: string): Observable<MessageEvent> {
+  async followProgress(@Param('id') id: string): Promise<Observable<MessageEvent>> {
+    const job = await this.findJob(id);
     return new Observable((subscriber) => {
       const left = new AbortController();
-      this.das
-        .job(id)
-        .wait({ signal: left.signal, onProgress: (data) => subscriber.next({ data }) })
-        .then(
-          () => subscriber.complete(),
-          (error: unknown) => subscriber.error(error),
-        );
+      job.wait({ signal: left.signal, onProgress: (data) => subscriber.next({ data }) }).then(
+        () => subscriber.complete(),
+        (error: unknown) => subscriber.error(error),
+      );
       return () => left.abort();
     });
   }
@@ -67,9 +66,21 @@ export class PrimesController {
   /** Waits for the job, and adds up its results. */
   @Get(':id')
   async getCount(@Param('id') id: string): Promise<{ primes: number }> {
+    const job = await this.findJob(id);
     let primes = 0;
-    for await (const count of this.das.job<number>(id).results()) primes += count;
+    for await (const count of job.results()) primes += count;
     return { primes };
+  }
+
+  /** The ID comes from the caller, so it can be unknown, or belong to a job with other results. */
+  private async findJob(id: string): Promise<Job<number>> {
+    const job = this.das.job<number>(id);
+    const view = await job.status().catch((error: unknown) => {
+      if (!(error instanceof ProblemError) || error.status >= 500) throw error;
+    });
+    if (view?.id !== id || view.name !== 'primes')
+      throw new NotFoundException(`no job with the ID ${id} counts primes`);
+    return job;
   }
 }
 

@@ -1,4 +1,5 @@
-import { BadRequestException, Body, Controller, HttpCode, HttpStatus, Post } from '@nestjs/common';
+import type { ServerResponse } from 'node:http';
+import { BadRequestException, Body, Controller, HttpCode, HttpStatus, Post, Res } from '@nestjs/common';
 import { type Ranking, RankingService } from './ranking.service.js';
 
 /** Maximum length of a query (characters). A pattern with a dozen clauses has a few hundred. */
@@ -12,7 +13,10 @@ export class RankingController {
   /** Accepts JSON or a form with the field `query`, and responds when the job has ended. */
   @Post()
   @HttpCode(HttpStatus.OK)
-  rank(@Body() body: Record<string, unknown> = {}): Promise<Ranking> {
+  rank(
+    @Res({ passthrough: true }) response: ServerResponse,
+    @Body() body: Record<string, unknown> = {},
+  ): Promise<Ranking> {
     const { query, ...others } = body;
     if (typeof query !== 'string' || query.trim() === '' || query.length > queryLengthMax)
       throw new BadRequestException(
@@ -20,6 +24,8 @@ export class RankingController {
       );
     const [other] = Object.keys(others);
     if (other !== undefined) throw new BadRequestException(`the only field is query, so remove ${other}`);
-    return this.rankings.rank(query);
+    const left = new AbortController();
+    response.once('close', () => left.abort());
+    return this.rankings.rank(query, left.signal);
   }
 }

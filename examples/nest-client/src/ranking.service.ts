@@ -36,18 +36,19 @@ export class RankingService {
   constructor(private readonly das: Das) {}
 
   /**
-   * Sends `query` to the DAS server, scores all its answers on the cluster, and returns the best 100.
+   * Sends `query` to the DAS server, scores all its answers on the cluster, and returns the best 100. The signal cancels the job.
    * @throws BadGatewayException if the job fails, for example because the server refuses the query.
    */
-  async rank(query: string): Promise<Ranking> {
+  async rank(query: string, signal: AbortSignal): Promise<Ranking> {
     const params = { url: ATOMSPACE_URL, query, cpu_ms: Number(SCORE_CPU_MS) };
     // The script gets no items, because its function `split` creates them. For that, it needs the network.
-    const options = { name: 'das-quality', params, network: true };
+    const options = { name: 'das-quality', params, network: true, signal };
     const job = await this.das.submit<never, Score>(await readScript(), undefined, options);
     const ranking: Score[] = [];
     try {
-      for await (const score of job.results()) ranking.push(score);
+      for await (const score of job.results({ signal })) ranking.push(score);
     } catch (error) {
+      if (signal.aborted) await job.cancel();
       if (!(error instanceof JobError)) throw error;
       throw new BadGatewayException({ message: error.message, ...(await findLinks(job)) });
     }
