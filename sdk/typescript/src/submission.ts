@@ -1,4 +1,5 @@
-import { strToU8, zipSync } from 'fflate';
+// This entry point works in Node.js too. The default one would bring a module of Node.js into the bundle for browsers.
+import { strToU8, zipSync } from 'fflate/browser';
 import { toSubmittedCode } from './code.js';
 import type { Code, Script } from './types.js';
 
