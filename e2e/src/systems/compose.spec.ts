@@ -41,15 +41,17 @@ describe('the demo', () => {
 params = {"url": "http://das-server:40009", "query": "(Similarity $a $b)", "cpu_ms": 0}
 print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(params))))`;
 
-  const waitForScores = () =>
+  const waitForRunningJob = (scoresMin: number) =>
     until(
-      'answers are scored',
+      `a running job has ${scoresMin} scores`,
       async () => {
         const { jobs } = await readJson<{ jobs: JobView[] }>('jobs --all');
-        return jobs.find(({ name, finishedAt, items }) => name === 'das-quality' && !finishedAt && items.committed > 0);
+        const running = jobs.filter(({ name, finishedAt }) => name === 'das-quality' && !finishedAt);
+        return running.find(({ items }) => items.committed >= scoresMin);
       },
       waitMs,
     );
+  const restartApplication = (changes = {}) => engine.run(`${compose} up --wait --no-deps app`, { ...env, ...changes });
 
   beforeAll(async () => {
     const nodes = ['node-1', 'node-2', 'node-3', 'worker'].map((name) => [name, { volumes: ['./.das:/wheels:ro'] }]);
@@ -70,10 +72,13 @@ print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(para
   });
 
   it('cancels the job of a caller that disconnects', async () => {
+    // This job would take hours, so it cannot end before the test has seen it.
+    await restartApplication({ SCORE_CPU_MS: '20000' });
     const curl = await engine.run(`${ask} > /dev/null 2>&1 & echo $!`);
-    const { id } = await waitForScores();
+    const { id } = await waitForRunningJob(0);
     await engine.run(`kill ${curl}`);
     await until('the job is cancelled', async () => (await readJson<JobView>(`job ${id}`)).state === 'cancelled');
+    await restartApplication();
   });
 
   it('prints an address that signs a browser on the host in', async () => {
@@ -112,7 +117,7 @@ print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(para
 
   it('ranks like a serial loop while the leader is killed, and links to the trace', async () => {
     const asked = engine.run(ask);
-    const running = await waitForScores();
+    const running = await waitForRunningJob(1);
     const leader = (await listNodes()).nodes.find((node) => node.leader)!.name;
     await engine.run(`${compose} kill ${leader}`);
     expect((await readJson<JobView>(`job ${running.id}`)).finishedAt).toBeUndefined();
@@ -127,10 +132,11 @@ print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(para
     expect(ranking).toHaveLength(100);
     expect(dashboard).toBe(`https://127.0.0.1:8081/#/jobs/${running.id}`);
     await until(
-      'the trace shows the work of several nodes',
+      'the trace has all parts, and shows the work of several nodes',
       async () => {
         const { stdout } = await engine.shell(`curl -s ${trace.replace('/trace/', '/api/traces/')}`);
-        return new Set(stdout.match(/(?<="operationName":"map [^"]* on )[\w-]+/g)).size > 1;
+        const nodes = new Set(stdout.match(/(?<="operationName":"map [^"]* on )[\w-]+/g));
+        return nodes.size > 1 && /"das.parts.omitted","type":"\w+","value":"?0\b/.test(stdout);
       },
       waitMs,
     );
