@@ -10,7 +10,7 @@ import { listKind } from './objects.js';
 import { Pods, podHosts, podStartMsMax } from './pods.js';
 
 needsCluster();
-needs('mount', 'tun', 'iproute', 'kubernetes', 'helm', 'wget');
+needs('mount', 'tun', 'iproute', 'nftables', 'kubernetes', 'helm', 'wget');
 
 const chart = `das ${join(repository, 'infra/helm/das-node')} --set image=das-node`;
 const longMs = 2 * podStartMsMax;
