@@ -36,7 +36,9 @@ export function checkDatabases(log: readonly FileChange[], run: DryRun): void {
     if (!measure(path)) continue;
     for (const { database, journal } of listPairs(path)) {
       const bytes = measure(database);
-      const isPair = bytes !== undefined && bytes % pageBytesMin === 0 && Boolean(measure(journal));
+      // The user can have moved the database during the part. Without a database, only the ending `-wal` is rare enough to mark a journal.
+      const isDatabase = bytes === undefined ? journal.endsWith('-wal') : bytes % pageBytesMin === 0;
+      const isPair = isDatabase && Boolean(measure(journal));
       if (isPair && !(isCreated(database) && isCreated(journal)))
         throw new RefusalError({ kind: 'shared', path: database, detail: 'journal' });
     }

@@ -81,6 +81,7 @@ describe('a database and its journal', () => {
     ['a new write-ahead log', [change('create', 'closed.db-wal')]],
     ['a new rollback journal', [change('create', 'closed.db-journal')]],
     ['a new log of DuckDB', [change('append', 'closed.db.wal', { newMode: 0o644 })]],
+    ['a new log of a database that the user has moved away', [change('create', 'moved.db-wal')]],
     ['a longer log', [change('append', 'open.db-wal')]],
     ['a new log of a changed database', [change('write', 'closed.db', pages), change('create', 'closed.db-wal')]],
     ['a new log of a renamed database', [rename('closed.db', 'n'), change('create', 'n-wal')]],
