@@ -1,6 +1,6 @@
 import { type Dirent, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
-import { parsePlaces, softwarePlaces } from '../core/remote/home-places.js';
+import { parsePlaces, searchPathVariables, softwarePlaces } from '../core/remote/home-places.js';
 import { findSystemFolder } from '../core/remote/zones.js';
 import { contains, listAncestors } from '../core/path-names.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
@@ -8,11 +8,6 @@ import { locateInHome } from './find-credentials.js';
 import { askPythons } from './find-software.js';
 import { tryRead } from './try-read.js';
 
-/** Compilers, interpreters and the C library search the folders of these variables, as a shell searches PATH. */
-const searchPaths =
-  parsePlaces(`PATH LD_LIBRARY_PATH CPATH C_INCLUDE_PATH CPLUS_INCLUDE_PATH LIBRARY_PATH PKG_CONFIG_PATH
-  CLASSPATH JAVA_HOME NODE_PATH PERL5LIB PYTHONPATH VIRTUAL_ENV CONDA_PREFIX RUBYLIB GEM_HOME GEM_PATH R_LIBS R_LIBS_USER R_LIBS_SITE
-  GOPATH GOROOT RUSTUP_HOME TEXINPUTS BIBINPUTS TEXMFHOME OCTAVE_PATH LOCPATH TESSDATA_PREFIX PHPRC`);
 /** An installer has made the whole folder that has one of these. */
 const markers = parsePlaces(
   'conda-meta pyvenv.cfg lib/jrt-fs.jar pkg/tool tlpkg Cellar nvvm libexec/{pyenv,rbenv} update-hashes',
@@ -54,7 +49,7 @@ export async function findEnvironments(manifest: WorkspaceManifest, { words, roo
     [...new Set(follow(paths.filter(isAbsolute)))].filter(isNarrow);
   const split = (name: string): string[] => variables[name]?.split(':') ?? [];
   const { pythons, imported } = await askPythons(manifest, words);
-  const libraries = select([...searchPaths.flatMap(split), ...imported, ...locateInHome(['texmf'], variables)]);
+  const libraries = select([...searchPathVariables.flatMap(split), ...imported, ...locateInHome(['texmf'], variables)]);
   // Python searches the folder of a script, which can be ~/Downloads.
   const modules = select([...modulePath, manifest.code.language === 'python' ? codeFolder : '']);
   const searched = [...new Set([...libraries, ...modules])];

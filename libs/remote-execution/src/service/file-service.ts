@@ -187,7 +187,7 @@ export class FileService {
     if (manifest.transfer === undefined || options.openRenderer === undefined)
       throw new RefusalError({ kind: 'unsupported', detail: 'may not use the programs of a host' });
     const { InputLister } = await import('./inputs/input-lister.js');
-    this.#inputs ??= new InputLister(this.#reading, manifest, this.#settings.variables);
+    this.#inputs ??= new InputLister(this.#reading, manifest, this.#settings, options.tokens);
     return this.#inputs.list(request, node, await options.openRenderer(request.areFiles));
   }
 

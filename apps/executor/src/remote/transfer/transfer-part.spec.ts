@@ -80,6 +80,7 @@ it.each<[string, string, string?]>([
     '; cd',
     '<<E\nopen("/tmp/x")\nE\n',
     '$HOME/x',
+    `; bash -eu -c ': $HOME/x'`,
     '--out=/tmp/x',
     '/tmp/$$',
     '/var/tmp/*',
@@ -92,6 +93,12 @@ it.each<[string, string, string?]>([
   const before = list();
   await expect(host.run('a.txt')).rejects.toThrow(reason);
   expect(list()).toBe(before);
+});
+
+it.each(['JAVA_HOME', 'XDG_RUNTIME_DIR'])('falls back if only an item names the withheld variable %s', async (name) => {
+  const host = await createTransferHost('eval {}', { variables: { [name]: '/usr/lib', USER: 'ann' } });
+  await expect(host.run(`echo rm -rf $${name}/*`)).rejects.toThrow(`uses $${name}`);
+  expect(await host.run('echo $USER')).toBe('ann\n');
 });
 
 it('fetches a shared file once, and lets no item change the cached one', async () => {

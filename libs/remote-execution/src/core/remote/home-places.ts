@@ -17,6 +17,12 @@ export const softwarePlaces =
   .conan2/p .nuget/packages .cabal/{bin,store} .ghcup .sdkman/candidates .TinyTeX .local/share/{uv/tools,pipx/venvs} .duckdb/extensions
   .pyenv/version{,s} .asdf/installs node_modules R/{x86_64-pc-linux-gnu-library,x86_64-redhat-linux-gnu-library,aarch64-unknown-linux-gnu-library}`);
 
+/** Compilers, interpreters and the C library search the folders of these variables, as a shell searches PATH. */
+export const searchPathVariables =
+  parsePlaces(`PATH LD_LIBRARY_PATH CPATH C_INCLUDE_PATH CPLUS_INCLUDE_PATH LIBRARY_PATH PKG_CONFIG_PATH
+  CLASSPATH JAVA_HOME NODE_PATH PERL5LIB PYTHONPATH VIRTUAL_ENV CONDA_PREFIX RUBYLIB GEM_HOME GEM_PATH R_LIBS R_LIBS_USER R_LIBS_SITE
+  GOPATH GOROOT RUSTUP_HOME TEXINPUTS BIBINPUTS TEXMFHOME OCTAVE_PATH LOCPATH TESSDATA_PREFIX PHPRC`);
+
 /** The settings of tools that items run. Their files are searched for secrets. */
 export const settingPlaces =
   parsePlaces(`.git{config,ignore,ignore_global,attributes} .curlrc .wgetrc .popt .jq .inputrc .terminfo

@@ -47,6 +47,9 @@ it.each([
   ['TMP', '/tmp/work', '/root/tmp/work'],
   ['XDG_CACHE_HOME', '/tmp/cache', '/root/tmp/cache'],
   ['XDG_CACHE_HOME', '/home/ann/.cache/', '/home/bob/.cache'],
+  ['TMP', '/tmp', '/temp'],
+  ['TEMP', '/tmp/', '/temp'],
+  ['VENV', '/home/ann/venv', '/root/home/ann/venv'],
   ['TMPDIR', 'work', '/temp'],
   ['TMPDIR', '/dev/shm', '/temp'],
 ])('sends %s=%s if the command names it, and gives a script %s', (name, value, ofScript) => {
@@ -68,6 +71,12 @@ it('lets the usual folders follow a home that is in the transfer folder, except 
     XDG_CONFIG_HOME: '/root/home/ann/.config',
     XDG_CACHE_HOME: '/home/bob/.cache',
   });
+});
+
+it('withholds a path of software only if a tool has set its variable', () => {
+  const prefix = '/home/ann/venv';
+  const ofTools = { CONDA_PREFIX: prefix, CONDA_PREFIX_1: `${prefix}1`, PROJ_DATA: `${prefix}/proj`, GEM_HOME: prefix };
+  expect(combineAll(describeJob({ ...ofTools, ENV_DIR: prefix }))).toEqual({ ENV_DIR: `/root${prefix}` });
 });
 
 it('requires the withheld variables that the command mentions', () => {

@@ -4,7 +4,8 @@
  */
 import type { RemoteSettings, Variables } from '@das/contracts';
 import { shellVariables, toFunctionName } from '../named-variables.js';
-import { findSystemFolder } from '../remote/zones.js';
+import { searchPathVariables } from '../remote/home-places.js';
+import { findSystemFolder, temporaryFolders } from '../remote/zones.js';
 import { type OwnDisk, isKnown, isOfHost } from './host-places.js';
 
 /** These variables describe a login or its software, whatever their value is. People use names such as `TMP` or `LD_WINDOW` for data. */
@@ -17,6 +18,8 @@ const ofLogin = [
 const ofAccount = /^(USER|LOGNAME|TMPDIR)$/;
 /** A login sets these to a folder that other programs of the host use too, so an item must not take it for its own. */
 const ofTempFolder = /^(TMPDIR|TMP|TEMP)$/;
+/** Every login sets these. */
+const ofEveryLogin = /^(PATH|HOME|SHELL|HOSTNAME|USER|LOGNAME)$/;
 /** The folders in a home that programs use if these variables are unset (XDG Base Directory Specification). */
 const usualFolders = new Map([
   ['XDG_CACHE_HOME', '.cache'],
@@ -47,10 +50,13 @@ export function classifyVariables(
   const names = Object.keys(variables).filter((name) => !granted.includes(name) && toFunctionName(name) === undefined);
   const listPaths = (name: string): string[] =>
     variables[name]!.split(':').filter((text) => /^\/[^/]/.test(text) && !isOfHost(text) && isKnown(text, disk));
-  const isInEnvironment = (path: string): boolean => !findSystemFolder(path) && disk.findZone(path) === 'software';
+  const isSoftware = (name: string, path: string): boolean =>
+    isSetByTool(name, path, variables) && !findSystemFolder(path) && disk.findZone(path) === 'software';
   const unnamed = names.filter((name) => !isOfLogin(name) && !named.has(name));
   const replaced = unnamed.filter((name) => ofAccount.test(name) || listPaths(name).length > 0);
-  const movedVariables = replaced.filter((name) => name === 'TMPDIR' || !listPaths(name).every(isInEnvironment));
+  const movedVariables = replaced.filter(
+    (name) => name === 'TMPDIR' || listPaths(name).some((path) => !isSoftware(name, path)),
+  );
   const hostVariables = [...names.filter(isOfLogin), ...replaced];
   const withheld = hostVariables.filter((name) => !movedVariables.includes(name) && !shellVariables.has(name));
   const requiredVariables = withheld.filter((name) => variables[name] !== '' && mentioned.includes(name));
@@ -58,6 +64,23 @@ export function classifyVariables(
 }
 
 const isOfLogin = (name: string): boolean => ofLogin.some((pattern) => pattern.test(name));
+
+/**
+ * The programs of a host would fail if these variables led to a missing folder. Conda's packages set further ones, such as `PROJ_DATA`.
+ * The path alone does not suffice, because a Makefile can empty `VENV=$PWD/venv` or `BIN=~/.local/bin`.
+ */
+const isSetByTool = (name: string, path: string, { CONDA_PREFIX }: Variables): boolean =>
+  searchPathVariables.includes(name) ||
+  /^(CONDA|MAMBA)_/.test(name) ||
+  (Boolean(CONDA_PREFIX) && path.startsWith(`${CONDA_PREFIX}/`));
+
+/** Returns the variables that a command may name, because each host that has accepted the job has a value for them. */
+export function selectCertainVariables({ variables, transfer }: RemoteSettings): Variables {
+  const { hostVariables = [], movedVariables = [], requiredVariables = [] } = transfer ?? {};
+  const withheld = new Set(hostVariables.filter((name) => !ofEveryLogin.test(name) && variables[name] !== ''));
+  for (const name of [...movedVariables, ...requiredVariables, ...shellVariables]) withheld.delete(name);
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => !withheld.has(name)));
+}
 
 /** Returns the variables of a job on a host, without those that lead to a folder of the worker. */
 export function combineWithLogin({ variables, transfer }: RemoteSettings, login: Variables): Variables {
@@ -75,9 +98,12 @@ export function moveVariables(settings: RemoteSettings, folders: WorkerFolders):
 }
 
 function moveValue(name: string, settings: RemoteSettings, { root, temp, loginHome }: WorkerFolders): string {
-  // This folder must exist. Otherwise `mktemp` would fail, and leave the variable of a script empty.
-  if (name === 'TMPDIR') return temp;
   const value = settings.variables[name]!;
+  const isTemporary = [...temporaryFolders, settings.variables['TMPDIR']].some(
+    (one) => value === one || value === `${one}/`,
+  );
+  // This folder must exist. Otherwise `mktemp` would fail, and leave the variable of a script empty.
+  if (ofTempFolder.test(name) && isTemporary) return temp;
   const usual = usualFolders.get(name);
   const isUsual = usual !== undefined && value.replace(/\/$/, '') === `${settings.home}/${usual}`;
   // Such a value only repeats the default, so it follows HOME. A cache stays the host's, because its changes could not return.

@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import {
   type FileReply,
   type FileRequest,
+  type RemoteSettings,
   type TransferInput,
   type Variables,
   filePathCharsMax,
@@ -12,6 +13,8 @@ import {
 import { LRUCache } from 'lru-cache';
 import type { WorkspaceManifest } from '../../core/manifest.js';
 import { isOwnPath, namesLoopback } from '../../core/transfer/host-places.js';
+import { selectCertainVariables } from '../../core/transfer/host-variables.js';
+import { explainWithheld } from '../../core/variables.js';
 import { RefusalError } from '../refusal.js';
 import { withWalker } from '../walker.js';
 import { type InputContext, InputSet } from './input-set.js';
@@ -27,13 +30,16 @@ const openListsMax = 16;
 export class InputLister {
   readonly #lists = new LRUCache<string, readonly TransferInput[]>({ max: openListsMax });
   readonly #words: ItemWords;
+  readonly #certain: Variables;
 
   constructor(
     private readonly context: InputContext,
     private readonly manifest: WorkspaceManifest,
-    variables: Variables,
+    settings: RemoteSettings,
+    private readonly tokens: readonly string[],
   ) {
-    this.#words = new ItemWords(manifest, variables);
+    this.#words = new ItemWords(manifest, settings.variables);
+    this.#certain = selectCertainVariables(settings);
   }
 
   /** Returns the page after the path `after`, so a new service can continue a list. @throws RefusalError. */
@@ -56,10 +62,17 @@ export class InputLister {
       for (const word of this.#words.fixed) this.#add(set, word);
       for (const [at, json] of items.entries()) {
         for (const word of this.#listWords(renderer, json, from + at + 1)) this.#add(set, word);
+        this.#checkVariables(renderer.formatCommand(json, from + at + 1));
         for (const value of renderer.listValues(json).filter(isRelativePath)) set.addSiblings(value);
       }
       return set.list();
     });
+  }
+
+  /** An item can be a whole command line, whose variables the job does not name. */
+  #checkVariables(shellText: string): void {
+    const detail = explainWithheld({ ...this.manifest, shellText }, this.#certain, this.tokens);
+    if (detail !== undefined) throw new RefusalError({ kind: 'unsupported', detail });
   }
 
   #listWords(renderer: CommandRenderer, json: string, number: number): InputWord[] {

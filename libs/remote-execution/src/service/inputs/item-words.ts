@@ -65,10 +65,19 @@ export class ItemWords {
       return text === '' ? [] : [toPathWord(text), ...matches].map((word) => ({ ...word, isOption: true, mayChange }));
     };
     return [
+      ...this.#listVariablePaths(command),
       ...words.map((word) => ({ ...word, mayChange: !this.#typed.has(word.text) })),
       ...piped.map((value) => ({ ...toPathWord(value), mayChange: true })),
       ...inputs.flatMap((template) => fillOption(template, false)),
       ...outputs.flatMap((template) => fillOption(template, true)),
     ];
+  }
+
+  /** A variable that the command names arrives unchanged, also if only a second shell expands it: `bash -e -c 'rm $OUT/x'`. */
+  #listVariablePaths(shellText: string): PathWord[] {
+    const { variables, manifest } = this;
+    const names = [...listNamedVariables({ shellText, code: manifest.code, variables })];
+    const values = names.filter((name) => Object.hasOwn(variables, name)).map((name) => variables[name]!);
+    return values.filter((value) => value.startsWith('/')).map((value) => toPathWord(value));
   }
 }
