@@ -12,7 +12,7 @@ const folders = { root: '/root', temp: '/temp', loginHome: '/home/bob' };
 
 function describeJob(variables: Variables, uses: Partial<VariableUses> = {}): RemoteSettings {
   const transfer = classifyVariables(variables, { granted: [], named: new Set(), mentioned: [], ...uses }, disk);
-  return { variables, transfer, home: '/home/ann' } as unknown as RemoteSettings;
+  return { variables, transfer, home: '/home/ann', folder: '/home/ann/project' } as unknown as RemoteSettings;
 }
 
 /** Returns what an item gets on a host whose login has no variables. */
@@ -62,6 +62,11 @@ it.each(['TMPDIR', 'TMP', 'TEMP'])('does not let the login replace %s, whose fol
   const login = { [name]: '/tmp' };
   expect(combineWithLogin(describeJob({ [name]: '/tmp/work' }), login)).toEqual({});
   expect(combineWithLogin(describeJob({}), login)).toEqual(login);
+});
+
+it('does not let the login replace a folder of the project, but another one', () => {
+  const settings = describeJob({ WORK: '/home/ann/project/work', GENOMES: '/home/ann/genomes' });
+  expect(combineWithLogin(settings, { WORK: '/all-my-work', GENOMES: '/genomes' })).toEqual({ GENOMES: '/genomes' });
 });
 
 it('lets the usual folders follow a home that is in the transfer folder, except for the cache', () => {

@@ -4,6 +4,7 @@
  */
 import type { RemoteSettings, Variables } from '@das/contracts';
 import { shellVariables, toFunctionName } from '../named-variables.js';
+import { contains } from '../path-names.js';
 import { searchPathVariables } from '../remote/home-places.js';
 import { findSystemFolder, temporaryFolders } from '../remote/zones.js';
 import { type OwnDisk, isKnown, isOfHost } from './host-places.js';
@@ -83,10 +84,13 @@ export function selectCertainVariables({ variables, transfer }: RemoteSettings):
 }
 
 /** Returns the variables of a job on a host, without those that lead to a folder of the worker. */
-export function combineWithLogin({ variables, transfer }: RemoteSettings, login: Variables): Variables {
+export function combineWithLogin({ variables, transfer, folder }: RemoteSettings, login: Variables): Variables {
   const sent = Object.entries(variables).filter(([name]) => transfer?.hostVariables.includes(name) !== true);
+  // The login of a computing centre sets names such as `WORK`. A script that empties `WORK=$PWD/work` must not empty that folder.
+  const isInProject = (name: string): boolean =>
+    !searchPathVariables.includes(name) && contains(folder, variables[name] ?? '');
   const isMoved = (name: string, value: string): boolean =>
-    transfer?.movedVariables.includes(name) === true && (value === '' || ofTempFolder.test(name));
+    transfer?.movedVariables.includes(name) === true && (value === '' || ofTempFolder.test(name) || isInProject(name));
   const own = Object.entries(login).filter(([name, value]) => !isMoved(name, value));
   return Object.fromEntries([...own, ...sent]);
 }
