@@ -26,7 +26,9 @@ export function toSubmittedCode(code: Code<never, unknown, never>): {
       throw new TypeError(
         "the code must be a function or a script, such as { language: 'python', text: 'def map(n): …' }",
       );
-    return { language: code.language, filename: scriptFiles[code.language], text: code.text };
+    // The cluster recognizes TypeScript by the name of the file.
+    const language = code.language === 'typescript' ? 'javascript' : code.language;
+    return { language, filename: scriptFiles[code.language], text: code.text };
   }
   const source = Function.prototype.toString.call(code);
   if (/\{\s*\[native code\]\s*\}$/.test(source))

@@ -12,6 +12,12 @@ async function readForm(script: Script, lines?: string[]) {
   };
 }
 
+it('submits TypeScript in the language that the cluster knows', () => {
+  expect(createSubmission({}, { language: 'typescript', text: 'text' })).toEqual({
+    code: { language: 'javascript', filename: 'job.ts', text: 'text' },
+  });
+});
+
 describe('a script with files', () => {
   const files = { 'lib/näme.py': 'ü = 1', 'data.bin': Uint8Array.of(65) };
 
