@@ -29,9 +29,11 @@ const files = [
   'libs/binary-installer/lock.json',
   'libs/ssh/scripts/*',
   'tools/unpack-servers.sh',
+  'node_modules/{acorn,cjs-module-lexer}/**',
+  'node_modules/@typescript/old/{package.json,*.txt,lib/typescript.js}',
 ];
 /** Libraries that cannot be bundled, because they are read as files. The package contains them, so its installation needs no registry. */
-const libraries = ['acorn', '@swc/wasm-typescript'];
+const libraries = ['acorn', 'cjs-module-lexer', '@typescript/old'];
 
 /** Returns the package.json of the package. It has no scripts. */
 function createManifest() {
@@ -54,8 +56,6 @@ function createManifest() {
 
 function copyFiles(folder) {
   for (const file of globSync(files, { cwd: root })) cpSync(join(root, file), join(folder, file));
-  for (const name of libraries)
-    cpSync(join(root, 'node_modules', name), join(folder, 'node_modules', name), { recursive: true });
 }
 
 /** The documents also link to decision records, examples and sources, which only the clone has. */

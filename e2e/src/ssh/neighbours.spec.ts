@@ -33,7 +33,7 @@ describe('two hosts with one home', () => {
     const [old] = await listBuilds();
     const upgrade = `das down; mkdir -p new/libs new/node_modules/@swc; cd /home/.clone
       cp -r --parents package.json libs/binary-installer/lock.json $(sed s,^,dist/, dist/files) dist/files libs/*/python libs/workers/nodejs libs/ssh/scripts ~/new
-      cp -r --parents node_modules/acorn node_modules/@swc/wasm-typescript ~/new
+      cp -r --parents node_modules/acorn node_modules/cjs-module-lexer node_modules/@typescript/old/package.json node_modules/@typescript/old/lib/typescript.js ~/new
       echo '# newer' >>~/new/libs/remote-execution/python/mount.py`;
     await laptop.run(`${upgrade}; cd ~/work; node ~/new/dist/das.js node add 1/m2 1/m3`);
     expect(await listBuilds()).toEqual(expect.arrayContaining([old, expect.not.stringContaining(old!)]));

@@ -3,7 +3,7 @@
 // worker's own frames.
 'use strict';
 const { readSync } = require('node:fs');
-const { Module, builtinModules } = require('node:module');
+const { builtinModules } = require('node:module');
 const { SourceTextModule, SyntheticModule, constants } = require('node:vm');
 
 const load = require;
@@ -62,7 +62,8 @@ async function main() {
   await first.evaluate();
   tidyGlobals();
   process.argv.length = 1;
-  await first.namespace.start(head, { builtin, synthetic, foreign: (url) => import(url), isBuiltin: Module.isBuiltin });
+  const sources = new Map(head.modules);
+  await first.namespace.start(head, { builtin, readSource: (name) => sources.get(name) });
 }
 
 main().catch((fault) => {

@@ -2,13 +2,15 @@
  * Exchanges frames with the executor over file descriptor 3: [u32 length, little endian][one byte: type][payload]. The size of a frame is
  * limited in both directions.
  */
-import { writevSync } from 'node:fs';
+import { readSync, writevSync } from 'node:fs';
 import { Socket } from 'node:net';
 
 const fd = 3;
 /** Maximum size of a frame (bytes). A frame can contain a result of 16 MiB and a header. */
 const frameBytesMax = 17 * 1024 * 1024;
 const headBytes = 5;
+/** Size of one synchronous read (bytes). A socket usually buffers less. */
+const readBytes = 256 * 1024;
 const never = new Int32Array(new SharedArrayBuffer(4));
 /** Pause before another try to write while the socket is full (ms). */
 const restMs = 1;
@@ -67,8 +69,27 @@ function tryWrite(to, chunks) {
   }
 }
 
+/** Returns the next bytes from the executor. Blocks this thread until there are some. @throws Closed. */
+function readBlocking() {
+  const chunk = Buffer.allocUnsafe(readBytes);
+  for (;;) {
+    try {
+      const size = readSync(fd, chunk);
+      if (size > 0) return chunk.subarray(0, size);
+    } catch (fault) {
+      if (fault.code === 'EAGAIN' || fault.code === 'EINTR') {
+        rest();
+        continue;
+      }
+    }
+    throw new Closed();
+  }
+}
+
 /** Returns whether an item may still start with this permit. */
 export const isValid = ({ untilMs }) => Date.now() <= untilMs;
+
+const readKind = (frame) => String.fromCharCode(frame[4]);
 
 export const u32 = (number) => {
   const bytes = Buffer.allocUnsafe(4);
@@ -131,15 +152,28 @@ export class Channel {
   }
 
   /**
-   * Requests a helper library from the executor and returns its text. Only some scripts need such a library, so it is not among the modules
-   * of the worker.
+   * Requests a helper library from the executor and returns its text. It blocks, because `require` cannot wait for the event loop.
+   * @throws Closed.
    */
-  async fetch(tool) {
+  fetchSync(tool) {
     this.sendJson(messages.helperRequest, { tool });
+    const others = [];
     for (;;) {
-      const { kind, payload } = await this.read();
-      if (kind === messages.helper) return payload.toString();
+      const frame = this.#takeFrame();
+      if (frame === undefined) this.#add(this.#socket.read() ?? readBlocking());
+      else if (readKind(frame) !== messages.helper) others.push(frame);
+      else {
+        this.#putBack(others);
+        return frame.toString('utf8', headBytes);
+      }
     }
+  }
+
+  /** Returns frames to the start of the input, and wakes a caller that waits for input. */
+  #putBack(frames) {
+    this.#chunks = [...frames, ...this.#chunks];
+    for (const frame of frames) this.#bytes += frame.length;
+    this.#socket.emit('readable');
   }
 
   /** Reads one more frame. A reply is passed to the caller that waits for it. Any other frame is kept for `read`. */
@@ -157,33 +191,36 @@ export class Channel {
 
   async #next() {
     for (;;) {
-      const length = this.#bytes < headBytes ? undefined : this.#peek(headBytes).readUInt32LE(0);
-      if (length > frameBytesMax) throw new Closed();
-      if (length !== undefined && this.#bytes >= headBytes + length) {
-        const whole = this.#take(headBytes + length);
-        return { kind: String.fromCharCode(whole[4]), payload: whole.subarray(headBytes) };
-      }
-      await this.#more();
+      const frame = this.#takeFrame();
+      if (frame !== undefined) return { kind: readKind(frame), payload: frame.subarray(headBytes) };
+      const chunk = this.#socket.read();
+      if (chunk !== null) this.#add(chunk);
+      else if (this.#ended) throw new Closed();
+      else await this.#waitForInput();
     }
   }
 
-  async #more() {
-    for (;;) {
-      const chunk = this.#socket.read();
-      if (chunk !== null) {
-        this.#chunks.push(chunk);
-        this.#bytes += chunk.length;
-        return;
-      }
-      if (this.#ended) throw new Closed();
-      await new Promise((resolve) => {
-        const done = () => {
-          for (const event of ['readable', 'end', 'close']) this.#socket.off(event, done);
-          resolve(undefined);
-        };
-        for (const event of ['readable', 'end', 'close']) this.#socket.on(event, done);
-      });
-    }
+  /** Returns the next frame with its head, or undefined if it has not arrived completely. */
+  #takeFrame() {
+    if (this.#bytes < headBytes) return undefined;
+    const length = this.#peek(headBytes).readUInt32LE(0);
+    if (length > frameBytesMax) throw new Closed();
+    return this.#bytes < headBytes + length ? undefined : this.#take(headBytes + length);
+  }
+
+  #add(chunk) {
+    this.#chunks.push(chunk);
+    this.#bytes += chunk.length;
+  }
+
+  #waitForInput() {
+    return new Promise((resolve) => {
+      const done = () => {
+        for (const event of ['readable', 'end', 'close']) this.#socket.off(event, done);
+        resolve(undefined);
+      };
+      for (const event of ['readable', 'end', 'close']) this.#socket.on(event, done);
+    });
   }
 
   #peek(length) {

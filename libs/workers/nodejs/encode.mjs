@@ -8,8 +8,11 @@ export const resultBytesMax = 16 * 1024 * 1024;
 /** The result cannot be represented in JSON. Users see the message. */
 export class NotJson extends Error {}
 
-/** For values of these types, JSON.stringify returns {} and drops the content. */
-const opaque = new Set(['Map', 'Set', 'WeakMap', 'WeakSet', 'Promise', 'RegExp', 'ArrayBuffer', 'Error', 'Generator']);
+/** The kinds of objects whose content `JSON.stringify` drops or garbles without an error. The TypeScript client has the same list. */
+const lossyKind =
+  /^(?:(?:Weak)?(?:Map|Set)|Promise|RegExp|Error|Blob|File|DataView|\w*ArrayBuffer|\w+Array|\w*Generator|.* Iterator)$/;
+/** JSON.stringify writes one of these texts for a value that it cannot represent. The last two are a typed array and a Buffer. */
+const suspectText = /null|\{(?:\}|"0":|"type":"Buffer")/;
 
 /** Returns the JSON text of a value, and `null` for undefined. @throws NotJson, and any error of a getter or `toJSON` of the script. */
 export function encode(value) {
@@ -18,9 +21,7 @@ export function encode(value) {
     if (value === undefined) return 'null';
     throw notJson(typeof value);
   }
-  // JSON.stringify replaces some values that it cannot represent by `null` or `{}`. If the text contains neither of them, no check is
-  // needed.
-  if (text.includes('null') || text.includes('{}')) checked(value);
+  if (suspectText.test(text)) checked(value);
   return text;
 }
 
@@ -57,6 +58,11 @@ const notJson = (kind) =>
     `a result of type ${kind} is not JSON; return an object, array, string, number, boolean or null${kind === 'Promise' ? ' (is an await missing?)' : ''}`,
   );
 
+const notJsonBytes = (kind) =>
+  new NotJson(
+    `a result of type ${kind} is not JSON; convert it to an array or a string, or store it with das.put and return the SHA-256`,
+  );
+
 /**
  * Checks a value and all values in it. There are no circular references, because JSON.stringify has already rejected them.
  * @throws NotJson for a value that JSON.stringify has replaced or dropped.
@@ -65,10 +71,13 @@ function check(value) {
   if (typeof value === 'number' && !Number.isFinite(value))
     throw new NotJson('the result contains NaN or Infinity, which JSON does not support');
   if (typeof value === 'function' || typeof value === 'symbol') throw notJson(typeof value);
-  if (typeof value !== 'object' || value === null || typeof value.toJSON === 'function') return;
+  if (typeof value !== 'object' || value === null) return;
+  // A Buffer has `toJSON`, but would arrive as an object without its methods and its length.
+  if (ArrayBuffer.isView(value)) throw notJsonBytes(value.constructor.name);
+  if (typeof value.toJSON === 'function') return;
   if (Array.isArray(value)) return value.forEach(check);
   const kind = Object.prototype.toString.call(value).slice(8, -1);
-  if (opaque.has(kind)) throw notJson(kind);
+  if (lossyKind.test(kind)) throw notJson(kind);
   for (const name of Object.keys(value)) if (typeof value[name] !== 'function') check(value[name]);
 }
 

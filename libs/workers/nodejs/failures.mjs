@@ -55,7 +55,7 @@ function framesOf(thrown) {
 }
 
 function tracebackOf(thrown, sources, depth = 0) {
-  const frames = framesOf(thrown)?.map((line) => sources.original(line)) ?? [];
+  const frames = framesOf(thrown)?.map((line) => sources.shorten(line)) ?? [];
   // A cause is listed even without frames of the script. For example, only the cause of "fetch failed" names the reason.
   if (frames.length === 0 && depth === 0 && thrown?.cause === undefined) return undefined;
   const shown = depth === 0 ? sources.excerpt(frames) : undefined;

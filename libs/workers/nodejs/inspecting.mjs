@@ -1,24 +1,26 @@
 /** Parses a script without running it. Returns which functions of a job (`map`, `reduce` …) it exports, or its first syntax error. */
+import { compileAlone } from './compiler.mjs';
+import { isTypeScript } from './hooks.mjs';
+import { loadLibrary } from './libraries.mjs';
 import { definedAmong } from './script.mjs';
-import { evaluated, isTypeScript, needTypeScript, withoutTypes } from './typescript.mjs';
 
 const textChars = 300;
 /** Maximum length of a message (characters). A message can contain a long name from the script. */
 const messageChars = 1_000;
-let acorn;
 
-export async function inspectScript(channel, { filename, text }) {
-  acorn ??= evaluated('acorn', await channel.fetch('acorn'));
-  if (isTypeScript(filename)) await needTypeScript(channel);
+export function inspectScript(channel, { filename, text }) {
+  const acorn = loadLibrary(channel, 'acorn');
+  const ts = isTypeScript(filename) ? loadLibrary(channel, 'typescript') : undefined;
+  let script = { code: text, locate: (position) => position };
   try {
-    const code = isTypeScript(filename) ? withoutTypes(filename, text).code : text;
+    if (ts !== undefined) script = compileAlone(ts, text);
     const names = new Set();
-    const { body } = parse(filename, code);
+    const { body } = parse(acorn, filename, script.code);
     collect(body, names);
-    const params = findParams(body);
+    const params = findParams(body, script.locate);
     return { functions: definedAmong(names), ...(params && { params }) };
   } catch (thrown) {
-    return { fault: faultOf(thrown, text) };
+    return { fault: faultOf(thrown, text, script.locate) };
   }
 }
 
@@ -26,7 +28,7 @@ export async function inspectScript(channel, { filename, text }) {
  * Parses the code as an ES module. If that fails and the file name permits it, also tries CommonJS. If both fail, throws the syntax error
  * of the format that the code more likely has.
  */
-function parse(filename, code) {
+function parse(acorn, filename, code) {
   const options = { ecmaVersion: 'latest', locations: true, allowHashBang: true };
   const asModule = () => acorn.parse(code, { ...options, sourceType: 'module' });
   const asScript = () =>
@@ -37,7 +39,7 @@ function parse(filename, code) {
       allowNewTargetOutsideFunction: true,
     });
   if (/\.m[jt]s$/.test(filename)) return asModule();
-  if (/\.c[jt]s$/.test(filename)) return asScript();
+  if (filename.endsWith('.cjs')) return asScript();
   try {
     return asModule();
   } catch (fault) {
@@ -49,8 +51,9 @@ function parse(filename, code) {
   }
 }
 
-function faultOf(thrown, text) {
-  const place = thrown.place ?? (thrown.loc && { line: thrown.loc.line, column: thrown.loc.column + 1 });
+function faultOf(thrown, text, locate) {
+  const position = thrown.loc && locate(thrown.loc);
+  const place = thrown.place ?? (position && { line: position.line, column: position.column + 1 });
   const { line, column } = place ?? { line: 1, column: 1 };
   const message =
     thrown instanceof RangeError ? 'nested too deeply' : String(thrown.message).replace(/ \(\d+:\d+\)$/, '');
@@ -60,10 +63,10 @@ function faultOf(thrown, text) {
 }
 
 /** Returns the value of the exported constant PARAMS, which describes the parameters of the script. */
-function findParams(body) {
+function findParams(body, locate) {
   for (const { declaration } of body)
     for (const { id, init } of declaration?.declarations ?? [])
-      if (id.name === 'PARAMS' && init) return { line: init.loc.start.line, value: readLiteral(init) };
+      if (id.name === 'PARAMS' && init) return { line: locate(init.loc.start).line, value: readLiteral(init) };
   return undefined;
 }
 
@@ -74,9 +77,8 @@ function readLiteral(node) {
   if (node.type === 'ArrayExpression') return node.elements.map((element) => readLiteral(element));
   if (node.type === 'ObjectExpression' && node.properties.every(({ key, computed }) => key && !computed))
     return Object.fromEntries(node.properties.map(({ key, value }) => [key.name ?? key.value, readLiteral(value)]));
-  const { line, column } = node.loc.start;
   const message = 'PARAMS can only contain literal values, because it is read without running the script';
-  throw Object.assign(new Error(message), { place: { line, column: column + 1 } });
+  throw Object.assign(new Error(message), { loc: node.loc.start });
 }
 
 /**

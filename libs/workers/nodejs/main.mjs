@@ -2,6 +2,7 @@
 import { accessSync } from 'node:fs';
 import { setPackageFolder } from './addons.mjs';
 import { Channel, Closed, messages } from './channel.mjs';
+import { cleanUp } from './clean-up.mjs';
 import { describe } from './failures.mjs';
 import { inspectScript } from './inspecting.mjs';
 import { LeftFiles, OutputFolder, linkFiles, listBundle } from './output-folder.mjs';
@@ -25,8 +26,8 @@ function endGroup() {
 }
 
 /** The executor closes the connection of an idle worker that it no longer needs. */
-function runExitHandlers(thrown) {
-  if (thrown instanceof Closed) process.emit('exit', 0);
+async function runExitHandlers(thrown) {
+  if (thrown instanceof Closed) await cleanUp();
   throw thrown;
 }
 
@@ -60,7 +61,7 @@ class NodeWorker {
     for (;;) {
       const { kind, payload } = await this.channel.read().catch(runExitHandlers);
       if (kind === messages.inspect)
-        this.channel.sendJson(messages.inspected, await inspectScript(this.channel, JSON.parse(payload)));
+        this.channel.sendJson(messages.inspected, inspectScript(this.channel, JSON.parse(payload)));
       else if (kind === messages.load)
         this.channel.sendJson(messages.loaded, { failure: await this.#load(JSON.parse(payload)) });
       else if (kind === messages.begin) this.channel.sendJson(messages.ended, await this.#run(JSON.parse(payload)));
@@ -82,8 +83,7 @@ class NodeWorker {
       setPackageFolder(head.folder);
       this.#script = new Script(head, this.state, this.#sources);
       if (head.workspace !== undefined) process.chdir(head.workspace.folder);
-      const folder = head.workspace?.codeFolder ?? head.folder;
-      await this.#script.load({ ...head, folder }, { channel: this.channel, linking: this.linking });
+      await this.#script.load(head, { channel: this.channel, linking: this.linking });
       this.#left = this.#leftFiles.find();
       return null;
     } catch (thrown) {

@@ -6,12 +6,17 @@ declare global {
       /** Exits immediately. The worker replaces `process.exit`, and must not run the exit handlers of the script. */
       reallyExit(code: number): never;
     }
+    interface Module {
+      _compile(code: string, path: string, format: 'module' | 'commonjs'): void;
+    }
   }
 }
 
 declare module 'module' {
   let _load: (request: string, ...more: unknown[]) => unknown;
-  const _extensions: Record<string, (module: { _compile(code: string, path: string): void }, path: string) => void>;
+  let _resolveFilename: (request: string, parent?: { filename?: string | null }, ...more: unknown[]) => string;
+  const _extensions: Record<string, (module: Module, path: string) => void>;
+  function registerHooks(hooks: object): unknown;
   function _nodeModulePaths(folder: string): string[];
 }
 

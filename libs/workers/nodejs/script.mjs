@@ -1,7 +1,9 @@
 /** The user's script. A worker loads it once, and calls its functions with the arguments that they expect. */
-import { loadModules } from './modules.mjs';
+import { realpathSync } from 'node:fs';
+import { resolve as resolvePath } from 'node:path';
 import { ExitRequest, describe } from './failures.mjs';
 import { Files } from './files.mjs';
+import { Loader } from './loader.mjs';
 import { makeObjects } from './objects.mjs';
 import { findOutputDir } from './output-folder.mjs';
 import { LockError, LockLost, LockTimeout } from './locks.mjs';
@@ -15,8 +17,6 @@ export const definedAmong = (names) => Object.fromEntries(functionNames.map((nam
 
 /** The script lacks a function that the part needs. The part would fail on every node, so it is not tried again. */
 export class Missing extends Error {}
-
-const changing = ['part', 'attempt', 'traceparent'];
 
 /** The module `das`, which describes the current job to the script: `import das from 'das'`. */
 function makeDas({ params, node, job }, state) {
@@ -48,6 +48,7 @@ function makeDas({ params, node, job }, state) {
 
 export class Script {
   #reject;
+  #loader;
   #functions = new Map();
 
   constructor(head, state, sources) {
@@ -55,7 +56,9 @@ export class Script {
     /** Undefined if the items of the job are not files. */
     this.files = head.files === undefined ? undefined : new Files(head.files);
     this.sources = sources;
-    this.das = makeDas(head, state);
+    this.das = { ...makeDas(head, state), importModule: (file) => this.#loader.importModule(file) };
+    // Without `esModuleInterop`, TypeScript compiles a default import to this property.
+    Object.defineProperty(this.das, 'default', { value: this.das });
     process.exit = (code) => {
       throw new ExitRequest(code);
     };
@@ -64,13 +67,15 @@ export class Script {
   }
 
   async load(head, tools) {
-    this.modules = await loadModules(head, {
-      ...tools,
-      das: this.das,
-      sources: this.sources,
-      wait: (promise) => this.wait(promise),
-    });
-    for (const name of functionNames) this.#functions.set(name, found(this.modules.exported, name));
+    const codeFolder = head.workspace?.codeFolder ?? head.folder;
+    // Node.js identifies a module by its real path.
+    const folder = codeFolder === undefined ? process.cwd() : realpathSync(codeFolder);
+    const root = head.workspace === undefined ? folder : undefined;
+    const entry = { path: resolvePath(folder, head.filename), text: head.text, root };
+    this.sources.open(folder, entry);
+    this.#loader = new Loader(entry, this.das, tools);
+    const exported = await this.wait(this.#loader.loadEntry(codeFolder === undefined));
+    for (const name of functionNames) this.#functions.set(name, found(exported, name));
   }
 
   has(name) {
@@ -80,7 +85,7 @@ export class Script {
   /** Sets the properties of the module `das` that describe the current part. */
   begin({ part, attempt, traceparent = null }) {
     Object.assign(this.das, { part, attempt, traceparent });
-    for (const name of changing) this.modules?.tell(name, this.das[name]);
+    this.#loader?.updateDasExports();
     if (traceparent === null) delete process.env.TRACEPARENT;
     else process.env.TRACEPARENT = traceparent;
   }

@@ -1,44 +1,53 @@
-/**
- * Keeps the source text of each file of the script, by the name of the file in stack traces. Translates positions in compiled code to
- * positions in the original TypeScript.
- */
-import { SourceMap } from 'node:module';
+/** Shortens the paths in the stack frames of a script, and finds the source line that a frame names. */
+import { readFileSync, statSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 
 const excerptChars = 200;
-const place = /(?:\(|at )((?:[^():]|:(?=\/\/))+):(\d+):(\d+)\)?$/;
+/** A larger file is probably generated, and is not read for an excerpt. */
+const fileBytesMax = 4 * 1024 * 1024;
+const place = /(?:\(|at (?:async )?)([^():]+):(\d+):(\d+)\)?$/;
 
 export class Sources {
-  #texts = new Map();
-  #maps = new Map();
+  #folder;
+  #entry;
 
-  add(name, text, map) {
-    this.#texts.set(name, text);
-    if (map !== undefined) this.#maps.set(name, new SourceMap(JSON.parse(map)));
+  /** `entry`: the `path` and the submitted `text` of the entry file. */
+  open(folder, entry) {
+    this.#folder = join(folder, '/');
+    this.#entry = entry;
   }
 
-  /** Translates the position in a stack frame to the position in the original source. */
-  original(frame) {
-    const [, name, line, column] = place.exec(frame) ?? [];
-    const entry = this.#maps.get(name)?.findEntry(Number(line) - 1, Number(column) - 1);
-    if (entry?.originalLine === undefined) return frame;
-    return frame.replace(`${name}:${line}:${column}`, `${name}:${entry.originalLine + 1}:${entry.originalColumn + 1}`);
+  /** Makes the path in a stack frame relative to the folder of the script, if the file is in that folder. */
+  shorten(frame) {
+    if (this.#folder === undefined) return frame;
+    const { href } = pathToFileURL(this.#folder);
+    const at = frame.indexOf(href);
+    if (at >= 0) return frame.slice(0, at) + decodeURIComponent(frame.slice(at + href.length));
+    return frame.replace(`(${this.#folder}`, '(').replace(` ${this.#folder}`, ' ');
   }
 
-  /** Returns the number and the text of the original line at a position. Lines and columns count from 1. */
-  locate(name, compiledLine, column) {
-    const line = (this.#maps.get(name)?.findEntry(compiledLine - 1, column - 1).originalLine ?? compiledLine - 1) + 1;
-    return { line, text: this.#texts.get(name)?.split('\n')[line - 1]?.trim().slice(0, excerptChars) };
-  }
-
-  /** Returns the source line of the first frame that belongs to the script, and a mark below the column. */
+  /** Returns the source line of the first shortened frame that belongs to the script, and a mark below the column. */
   excerpt(frames) {
     for (const frame of frames) {
       const [, name, line, column] = place.exec(frame) ?? [];
-      const text = this.#texts.get(name)?.split('\n')[Number(line) - 1];
+      const text = this.#read(name)?.split('\n')[Number(line) - 1];
       if (text === undefined) continue;
       const mark = Number(column) <= excerptChars ? `\n${' '.repeat(Number(column) - 1)}^` : '';
       return `${name}:${line}\n${text.slice(0, excerptChars)}${mark}`;
     }
     return undefined;
+  }
+
+  #read(name) {
+    if (name === undefined || isAbsolute(name) || name.includes('node_modules/')) return undefined;
+    try {
+      const path = join(this.#folder, name);
+      if (path === this.#entry.path) return this.#entry.text;
+      const stats = statSync(path);
+      return stats.isFile() && stats.size <= fileBytesMax ? readFileSync(path, 'utf8') : undefined;
+    } catch {
+      return undefined;
+    }
   }
 }

@@ -32,8 +32,10 @@ const foldersOfWorker = [
   'libs/workers/nodejs',
   'libs/ssh/scripts',
   'node_modules/acorn',
-  'node_modules/@swc/wasm-typescript',
+  'node_modules/cjs-module-lexer',
 ];
+/** The rest of this package is larger than the compiler, and no worker reads it. */
+const compilerFiles = ['package.json', 'lib/typescript.js'].map((name) => `node_modules/@typescript/old/${name}`);
 const unneeded = /(^|\/)(__pycache__|tests|\.ruff_cache)\/|\.spec\./;
 
 /** The folder `dist` of a clone also has the files of older builds, so each build lists its own. */
@@ -58,7 +60,13 @@ export class Uploads {
       const hash = createHash('sha256');
       const others = await Promise.all(foldersOfWorker.map((path) => listFiles(folder, path)));
       const bundle = this.#bundleList.split('\n').flatMap((name) => (name ? `dist/${name}` : []));
-      const paths = ['package.json', 'libs/binary-installer/lock.json', ...bundle, ...others.flat()].sort();
+      const paths = [
+        'package.json',
+        'libs/binary-installer/lock.json',
+        ...compilerFiles,
+        ...bundle,
+        ...others.flat(),
+      ].sort();
       for (const path of paths) hash.update(`${path}\0`).update(await readFile(join(folder, path)));
       return { id: `das-${hash.digest('hex').slice(0, 16)}`, folder, paths };
     });

@@ -92,7 +92,10 @@ export const map = async (n: number) => [add(n), old.typed(n), job(), packed, da
     );
   });
 
-  it.each(['./lib/none.js', 'nowhere'])('gets the name of the missing module %s', async (specifier) => {
+  it.each([
+    ['./lib/none.js', "module '.*/lib/none.js'"],
+    ['nowhere', "package 'nowhere'"],
+  ])('gets the name of the missing module %s', async (specifier, missing) => {
     const text = `import x from '${specifier}';\nexport const map = x;\n`;
     const { worker } = await fresh();
     const job = {
@@ -105,7 +108,22 @@ export const map = async (n: number) => [add(n), old.typed(n), job(), packed, da
       params: {},
     } as const;
     const failure = await worker.load(job);
-    expect(failure?.message).toMatch(new RegExp(`^the script cannot be imported: .*Cannot find module '${specifier}'`));
+    expect(failure?.message).toMatch(new RegExp(`^the script cannot be imported: .*Cannot find ${missing}`));
+  });
+});
+
+describe('a result that JSON would lose', () => {
+  const { load } = useWorkers(start);
+
+  it('fails its item, unlike an object that only looks like it', async () => {
+    const text = `const lookalikes = [{ type: 'Buffer', data: [1] }, { 0: 1 }, new Date(0)];
+const results = [Buffer.from('a'), { deep: [new Float32Array(1)] }, new Blob(['a']), [[1].values()], lookalikes];
+exports.map = (n) => results[n];`;
+    const { worker } = await load({ language: 'javascript', filename: 'job.js', text });
+    const { lines, failures } = await runPart(worker, mapRange(0, 5));
+    const kinds = failures.map(({ message }) => /^a result of type (.+) is not JSON/.exec(message)?.[1]);
+    expect(kinds).toEqual(['Buffer', 'Float32Array', 'Blob', 'Array Iterator']);
+    expect(lines).toEqual(['[{"type":"Buffer","data":[1]},{"0":1},"1970-01-01T00:00:00.000Z"]']);
   });
 });
 

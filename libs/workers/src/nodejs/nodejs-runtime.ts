@@ -11,8 +11,8 @@ import {
   probeInterpreter,
 } from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
-import { FramedWorker } from '../protocol/framed-worker.js';
-import { readNodeBootstrap, readNodeStart, readHelperFile } from './worker-files.js';
+import { NodeWorker } from './nodejs-worker.js';
+import { readNodeBootstrap, readNodeStart } from './worker-files.js';
 
 const mib = 1024 * 1024;
 
@@ -68,7 +68,7 @@ export class NodeRuntime implements Runtime {
   }
 
   attach(process: LaunchedProcess, _place: LaunchContext, stateFile: WorkerStateFile): RuntimeWorker {
-    return new FramedWorker(process, stateFile, this.#start, readHelperFile);
+    return new NodeWorker(process, stateFile, this.#start);
   }
 }
 

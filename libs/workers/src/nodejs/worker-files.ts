@@ -11,22 +11,29 @@ const modules = [
   'main',
   'addons',
   'channel',
+  'clean-up',
+  'compiler',
   'encode',
   'failures',
   'files',
+  'formats',
+  'hooks',
   'inspecting',
   'keys',
+  'libraries',
+  'loader',
   'locks',
   'mapping',
-  'modules',
   'objects',
   'output-folder',
   'overlap',
   'overlap-items',
   'pairs',
   'prints',
+  'programs',
   'retrying',
   'script',
+  'single-file',
   'sources',
   'splitting',
   'spill',
@@ -34,7 +41,7 @@ const modules = [
   'state',
   'steps',
   'tracing',
-  'typescript',
+  'tsconfig-files',
 ] as const;
 
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
@@ -53,7 +60,9 @@ export const readNodeBootstrap = (): string => read('bootstrap.cjs');
 /** Libraries that only some scripts need. A worker requests a library when it needs it for the first time. */
 const libraries: ReadonlyMap<string, string> = new Map([
   ['acorn', 'acorn'],
-  ['typescript', '@swc/wasm-typescript'],
+  ['cjs-module-lexer', 'cjs-module-lexer'],
+  // TypeScript 6 is the last version that is written in JavaScript.
+  ['typescript', '@typescript/old'],
 ]);
 const texts = new Map<string, Buffer>();
 

@@ -54,6 +54,8 @@ export class PooledWorker {
   /** Time when a job took the worker. Undefined for a fresh worker. */
   takenAtMs: number | undefined;
   loaded = false;
+  /** The worker runs its exit handlers, and is killed if they take too long. */
+  isRetiring = false;
   /** The path of the job's bundle in the sandbox. Undefined if the job has no bundle. */
   codeFolder: string | undefined;
   /** The items of the current or last part. */
@@ -129,9 +131,17 @@ export class PooledWorker {
   /** Ends a worker that is no longer needed. */
   retire(): void {
     if (this.use?.sparesChildren === true) this.group.spare();
-    if (this.use?.runsExitHandlers !== true) return this.kill();
+    const graceMs = this.runtime.exitMs ?? (this.use?.runsExitHandlers === true ? exitGraceMs : undefined);
+    if (graceMs === undefined || this.use === undefined) return this.kill();
+    this.isRetiring = true;
     this.process.channel.end();
-    void this.process.exited.then(this.clock.callAfter(exitGraceMs, () => this.kill()));
+    void this.process.exited.then(this.clock.callAfter(graceMs, () => this.#killLateWorker(graceMs)));
+  }
+
+  #killLateWorker(graceMs: number): void {
+    const event = `the exit handlers of the script did not finish within ${graceMs / 1000} s`;
+    this.onPrint?.('stderr', `${event}, so the worker was killed; finish long work in the functions of the script\n`);
+    this.kill();
   }
 
   /** Kills the worker, and stores the reason. Further calls do not change the reason. */

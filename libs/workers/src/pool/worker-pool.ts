@@ -163,7 +163,7 @@ export class WorkerPool {
     this.#endPause?.();
     for (const worker of this.#idle) worker.retire();
     // Workers that are still being started are killed as soon as they run.
-    for (const worker of this.#running.all) worker.kill();
+    for (const worker of this.#running.all) if (!worker.isRetiring) worker.kill();
     await Promise.all(this.#kinds.map((kind) => kind.waitUntilIdle()));
     await Promise.all([...this.#running.all].map(({ gone }) => gone));
   }

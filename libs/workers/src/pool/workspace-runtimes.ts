@@ -6,9 +6,9 @@ import {
   createWorkerMarks,
   formatProcessTitle,
 } from '@das/sandbox';
-import { readHelperFile, readNodeBootstrap, readNodeStart } from '../nodejs/worker-files.js';
+import { NodeWorker } from '../nodejs/nodejs-worker.js';
+import { readNodeBootstrap, readNodeStart } from '../nodejs/worker-files.js';
 import type { Runtime } from '../ports/runtime.js';
-import { FramedWorker } from '../protocol/framed-worker.js';
 import { PythonWorker } from '../python/python-worker.js';
 import {
   getUncheckedBootstrap,
@@ -94,7 +94,7 @@ export class WorkspaceRuntimes {
           ['--experimental-vm-modules', '--no-warnings', '-e', bootstrap, formatProcessTitle('JavaScript worker')],
           place,
         ),
-      attach: (process, _place, stateFile) => new FramedWorker(process, stateFile, start, readHelperFile),
+      attach: (process, _place, stateFile) => new NodeWorker(process, stateFile, start),
     };
   }
 }

@@ -42,6 +42,8 @@ export interface RuntimeWorker {
   readonly ready: Promise<void>;
   /** The version of its interpreter, such as `3.11.2`. Set when a Python worker is ready. */
   readonly python?: string | undefined;
+  /** Set if the exit handlers of a script run in every kind of job: the time that they get after the channel is closed (ms). */
+  readonly exitMs?: number | undefined;
   /**
    * Parses a script without running it. `folder`: the folder of the script's bundle, whose other files are also checked.
    * Rejects with WorkerExitedError if the worker has exited, or if it was killed because its reply was invalid.

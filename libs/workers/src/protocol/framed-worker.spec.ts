@@ -133,7 +133,7 @@ describe('an invalid reply', () => {
     expect(process.signals).toEqual(['SIGKILL']);
   });
 
-  it('is also a repeated or unexpected request for a helper file', async () => {
+  it('is also a repeated request for a helper file', async () => {
     const asking = createJsonFrame('T', { tool: 'acorn' });
     const once = worker();
     once.answer(...createJsonFrame('R', {}));
@@ -149,14 +149,6 @@ describe('an invalid reply', () => {
     await expect(loading).rejects.toThrow(WorkerExitedError);
     expect(once.given()).toBe(1);
     expect(once.process.signals).toEqual(['SIGKILL']);
-
-    const idle = worker();
-    idle.answer(...createJsonFrame('R', {}));
-    await idle.worker.ready;
-    idle.answer(...asking);
-    await idle.process.exited;
-    expect(idle.given()).toBe(0);
-    expect(idle.process.signals).toEqual(['SIGKILL']);
   });
 
   it('also causes a kill of the worker during an inspection', async () => {

@@ -23,7 +23,7 @@ export class FramedWorker implements RuntimeWorker {
   readonly ready: Promise<void>;
   python: string | undefined;
   readonly #reader = new FrameReader(bytesMaxByLetter);
-  #expect: { resolve(frame: Frame): void; reject(error: Error): void; mayFetch: boolean } | undefined;
+  #expect: { resolve(frame: Frame): void; reject(error: Error): void } | undefined;
   /** The helper files (libraries) that the worker has received. Each file is sent only once, because the worker keeps it. */
   readonly #sentHelpers = new Set<string>();
   #receiver: RunReceiver | undefined;
@@ -42,7 +42,7 @@ export class FramedWorker implements RuntimeWorker {
     // The process possibly exits during a write. Its exit is reported separately, so this error is ignored.
     process.channel.on('error', () => undefined);
     void process.exited.then((exit) => this.#onExit(exit));
-    const first = this.#receiveFrame(false);
+    const first = this.#receiveFrame();
     this.ready = first.then(({ payload }) => {
       this.python = workerMessages.ready.decode(payload).python;
     });
@@ -160,10 +160,10 @@ export class FramedWorker implements RuntimeWorker {
     return isWritable;
   }
 
-  #receiveFrame(mayFetch: boolean): Promise<Frame> {
+  #receiveFrame(): Promise<Frame> {
     return new Promise((resolve, reject) => {
       if (this.#exit !== undefined) reject(new WorkerExitedError(this.#exit));
-      else this.#expect = { resolve, reject, mayFetch };
+      else this.#expect = { resolve, reject };
     });
   }
 
@@ -173,7 +173,7 @@ export class FramedWorker implements RuntimeWorker {
    */
   async #receiveReply<T extends WorkerMessageType>(type: T): Promise<Body<T>> {
     const { letter, decode } = workerMessages[type];
-    const reply = await this.#receiveFrame(true);
+    const reply = await this.#receiveFrame();
     try {
       if (reply.letter === letter) return decode(reply.payload) as Body<T>;
     } catch {
@@ -217,16 +217,15 @@ export class FramedWorker implements RuntimeWorker {
   }
 
   #dispatch(next: Frame): void {
+    if (next.letter === workerMessages.helperRequest.letter) return this.#sendHelper(next.payload);
     if (this.#receiver !== undefined) return this.#receiver.hear(next);
     const expect = this.#expect;
-    if (next.letter === workerMessages.helperRequest.letter) return this.#sendHelper(next.payload);
     this.#expect = undefined;
     expect?.resolve(next);
   }
 
-  /** @throws if the worker has no reason for a request, if the name is unknown, or if the worker has already received the file. */
+  /** A script can import its first TypeScript file at any time. @throws if the name is unknown, or if the worker has already received the file. */
   #sendHelper(request: Buffer): void {
-    if (this.#expect?.mayFetch !== true) throw new TypeError('an unexpected request for a helper file');
     const { tool } = workerMessages.helperRequest.decode(request);
     const bytes = this.readHelper(tool);
     if (bytes === undefined || this.#sentHelpers.has(tool))

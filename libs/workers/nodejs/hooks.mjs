@@ -1,0 +1,104 @@
+/**
+ * The hooks that extend `import` of Node.js: by the module `das`, the submitted text of the entry file, and TypeScript. Node.js can run them
+ * in another thread, so this module imports no other module of the worker.
+ */
+import { statSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, resolve as resolvePath } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+
+export const dasUrl = 'das:module';
+export const isTypeScript = (path) => /\.(?:[cm]?ts|tsx)$/.test(path);
+
+/** After these errors, the rules of `require` may still find the module. For example, they add the extension to `lodash/get`. */
+const unresolved = /^(?:ERR_)?(?:MODULE_NOT_FOUND|UNSUPPORTED_DIR_IMPORT|PACKAGE_PATH_NOT_EXPORTED)$/;
+
+function isFile(path) {
+  try {
+    return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the TypeScript file from which `tsc` would build the file that a relative or absolute specifier names. */
+export function findSource(specifier, parent) {
+  if (parent === undefined || !/^\.{0,2}\//.test(specifier)) return undefined;
+  const path = resolvePath(dirname(parent), specifier);
+  const stem = specifier.endsWith('/') ? `${path}/index` : path;
+  const hasExtension = /\.[cm]?js$/.test(stem);
+  const names = hasExtension ? [stem.replace(/js$/, 'ts'), stem.replace(/js$/, 'tsx')] : [`${stem}.ts`, `${stem}.tsx`];
+  return names.find(isFile);
+}
+
+/** Returns the URL of a module that `import` has not found. @throws the error of `import` if there is no such module. */
+function findLeniently(specifier, parent, thrown) {
+  if (parent === undefined || !unresolved.test(thrown?.code)) throw thrown;
+  const request = specifier.startsWith('file:') ? fileURLToPath(specifier) : specifier;
+  try {
+    return pathToFileURL(createRequire(parent).resolve(findSource(request, parent) ?? request)).href;
+  } catch {
+    throw thrown;
+  }
+}
+
+/** Like `try` and `catch`, for a function that can be synchronous or asynchronous. */
+function recover(run, handle) {
+  try {
+    const result = run();
+    return result instanceof Promise ? result.catch(handle) : result;
+  } catch (thrown) {
+    return handle(thrown);
+  }
+}
+
+const isRequire = ({ conditions = [] }) => [...conditions].includes('require');
+
+/** `entryUrl` may name no existing file. `provide` returns the result of the hook `load` for a URL that Node.js cannot load itself. */
+export function createHooks(entryUrl, provide) {
+  const resolveTo = (url) => ({ url, shortCircuit: true });
+  return {
+    resolve(specifier, context, next) {
+      if (isRequire(context)) return next(specifier, context);
+      if (specifier === 'das') return resolveTo(dasUrl);
+      if (specifier === entryUrl) return resolveTo(entryUrl);
+      const parent = context.parentURL?.startsWith('file:') ? fileURLToPath(context.parentURL) : undefined;
+      // A JavaScript file next to a TypeScript file is the result of an earlier build.
+      const source = parent !== undefined && isTypeScript(parent) ? findSource(specifier, parent) : undefined;
+      return recover(
+        () => next(source === undefined ? specifier : pathToFileURL(source).href, context),
+        (thrown) => resolveTo(findLeniently(specifier, parent, thrown)),
+      );
+    },
+    load(url, context, next) {
+      const path = url.startsWith('file:') ? fileURLToPath(url) : '';
+      const needsRequire = /\.(?:json|node)$/.test(path) && context.importAttributes?.type === undefined;
+      const isOurs = url === dasUrl || url === entryUrl || isTypeScript(path) || needsRequire;
+      return isOurs && !isRequire(context) ? provide(url) : next(url, context);
+    },
+  };
+}
+
+/** The hooks, if Node.js has loaded this module in its thread for hooks. It calls the three functions below. */
+let hooks;
+
+/** The main thread provides the sources, so that `import` and `require` share one compiler. */
+export function initialize({ entryUrl, port }) {
+  const waiting = new Map();
+  let requests = 0;
+  port.on('message', ({ id, loaded, thrown }) => {
+    if (loaded === undefined) waiting.get(id).reject(thrown);
+    else waiting.get(id).resolve(loaded);
+    waiting.delete(id);
+  });
+  const askMainThread = (url) =>
+    new Promise((resolve, reject) => {
+      requests += 1;
+      waiting.set(requests, { resolve, reject });
+      port.postMessage({ id: requests, url });
+    });
+  hooks = createHooks(entryUrl, askMainThread);
+}
+
+export const resolve = (specifier, context, next) => hooks.resolve(specifier, context, next);
+export const load = (url, context, next) => hooks.load(url, context, next);
