@@ -29,7 +29,7 @@ export const projects = {
   // The package @das-node/client. Its entry point for browsers must not reach `home`.
   'sdk/typescript': {
     das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home'],
-    npm: ['@nestjs/common', 'fflate'],
+    npm: ['@nestjs/common', '@nestjs/core', 'fflate'],
     node: false,
   },
   'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'yauzl', 'ignore', 'iconv-lite'], node: true },
@@ -360,12 +360,13 @@ export const folders = {
     health: ['database', 'policies'],
     objects: ['database', 'policies'],
     jobs: ['database', 'events', 'objects', 'terms'],
+    'ended-jobs': ['database', 'jobs'],
     outputs: ['database', 'jobs'],
     parts: ['database', 'events', 'jobs', 'outputs', 'terms'],
     inputs: ['database', 'jobs', 'objects', 'outputs', 'parts', 'terms'],
     locks: ['database', 'jobs', 'parts'],
     requests: ['database', 'jobs', 'nodes', 'parts'],
-    retention: ['database', 'events', 'jobs', 'locks', 'objects', 'policies'],
+    retention: ['database', 'ended-jobs', 'events', 'jobs', 'locks', 'objects', 'policies'],
   },
   'apps/telemetry': { core: [], alerts: ['core'], traces: ['core'] },
   'apps/cli': {

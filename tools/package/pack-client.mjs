@@ -1,5 +1,5 @@
 // `npm run package:client [-- FOLDER]` writes das-node-client-VERSION.tgz into FOLDER or into the clone, and prints its path.
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { prepareBuild } from '../prepare.mjs';
 import { packFolder } from './pack-folder.mjs';
@@ -9,6 +9,7 @@ await prepareBuild();
 const { build } = await import('vite');
 const { formatAs } = await import('../format.mjs');
 const contracts = await import('@das/contracts');
+const { copyDeclarations } = await import('./copy-declarations.mjs');
 const { declareType } = await import('./declare-type.mjs');
 const { provideRoutes } = await import('./vite.config.mjs');
 
@@ -42,8 +43,8 @@ function createManifest() {
       './nest': { types: './types/nest.d.ts', default: './node/nest.js' },
       './package.json': './package.json',
     },
-    peerDependencies: { '@nestjs/common': '>=11' },
-    peerDependenciesMeta: { '@nestjs/common': { optional: true } },
+    peerDependencies: { '@nestjs/common': '>=11', '@nestjs/core': '>=11' },
+    peerDependenciesMeta: { '@nestjs/common': { optional: true }, '@nestjs/core': { optional: true } },
   };
 }
 
@@ -63,32 +64,19 @@ const bundle = (outDir, entries) =>
       license: { fileName: 'LICENSES.md' },
       rolldownOptions: {
         input: entries.map((name) => join(compiled, `${name}.js`)),
-        external: ['@nestjs/common'],
+        external: [/^@nestjs\//],
         treeshake: { moduleSideEffects: false },
         output: { chunkFileNames: '[name].js' },
       },
     },
   });
 
-/** Copies a file of declarations and all that it imports. Imports of private packages become imports of files. */
-function copyTypes(folder, name) {
-  const target = join(folder, `${name}.d.ts`);
-  if (existsSync(target)) return;
-  const source =
-    name === 'api-client' ? join(root, 'libs/api-client/dist/errors.d.ts') : join(compiled, `${name}.d.ts`);
-  const text = readFileSync(source, 'utf8')
-    .replace(/^\/\/# sourceMappingURL.*/m, '')
-    .replaceAll(/'@das\/([\w-]+)'/g, "'./$1.js'");
-  writeFileSync(target, text);
-  for (const [, imported] of text.matchAll(/'\.\/([\w-]+)\.js'/g)) copyTypes(folder, imported);
-}
-
 async function writeTypes(folder) {
   mkdirSync(folder);
   const declarations = Object.entries(schemas).map(([name, schema]) => declareType(name, schema));
   const file = join(folder, 'contracts.d.ts');
   writeFileSync(file, await formatAs(file, declarations.join('\n')));
-  for (const entry of ['index', 'nest']) copyTypes(folder, entry);
+  for (const entry of ['index', 'nest']) copyDeclarations(folder, entry);
 }
 
 await packFolder(process.argv[2], async (folder) => {

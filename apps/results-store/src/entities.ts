@@ -1,5 +1,6 @@
 import { SessionEntity } from './access/session.entity.js';
 import { TokenEntity } from './access/token.entity.js';
+import { EndedJobEntity, EndedJobStreamEntity } from './ended-jobs/ended-job.entity.js';
 import { EventEntity } from './events/event.entity.js';
 import { BlockEntity } from './inputs/block.entity.js';
 import { IdempotencyKeyEntity } from './jobs/idempotency-key.entity.js';
@@ -39,6 +40,8 @@ export const entities = [
   TermEntity,
   RenewalEntity,
   EventEntity,
+  EndedJobEntity,
+  EndedJobStreamEntity,
   ObjectEntity,
   GoneObjectEntity,
   UserLockEntity,

@@ -4,6 +4,7 @@ import { AccessModule } from './access/access.module.js';
 import { AdmissionModule } from './admission/admission.module.js';
 import { storeConfig } from './config.js';
 import { DatabaseModule } from './database/database.module.js';
+import { EndedJobsModule } from './ended-jobs/ended-jobs.module.js';
 import { EventsModule } from './events/events.module.js';
 import { HealthModule } from './health/health.module.js';
 import { InputsModule } from './inputs/inputs.module.js';
@@ -24,6 +25,7 @@ import { TermsModule } from './terms/terms.module.js';
     DatabaseModule,
     RequestsModule,
     AccessModule,
+    EndedJobsModule,
     EventsModule,
     HealthModule,
     InputsModule,

@@ -91,3 +91,21 @@ for (const item of ['a', 'b', 'c']) {
 await app.close();
 await results.next().catch((error) => console.log(error.message));
 `;
+
+/** A Nest application that keeps its cursor in a file. It is killed in the handler of a job with the name in its argument. */
+export const listening = `
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { DasModule, OnJobEnded } from '@das-node/client/nest';
+import { NestFactory } from '@nestjs/core';
+const store = { load: () => (existsSync('cursor') ? readFileSync('cursor', 'utf8') : 'now'), save: (cursor) => writeFileSync('cursor', cursor) };
+class Printer {
+  print({ view, state }) {
+    writeFileSync(1, view.name + ' ' + state + '\\n');
+    if (view.name === process.argv[2]) process.kill(process.pid, 'SIGKILL');
+    if (view.name === 'last') void app.close();
+  }
+}
+OnJobEnded({ cursorStore: 'store' })(Printer.prototype, 'print', Object.getOwnPropertyDescriptor(Printer.prototype, 'print'));
+const module = { module: class {}, imports: [DasModule.forRoot()], providers: [Printer, { provide: 'store', useValue: store }] };
+const app = await NestFactory.createApplicationContext(module, { logger: ['error', 'warn'] });
+`;

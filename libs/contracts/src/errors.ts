@@ -63,6 +63,7 @@ export const errorCodes = {
   JOB_IN_USE: { status: 409, retryable: false, title: 'A retry uses the items or results of the job' },
   JOB_UNREADABLE: { status: 409, retryable: false, title: 'This version cannot read the stored job' },
   JOB_RESTARTED: { status: 409, retryable: false, title: 'The job restarted with different items' },
+  CURSOR_EXPIRED: { status: 410, retryable: false, title: 'The stream of ended jobs cannot continue at the cursor' },
   RETRY_NOTHING: { status: 409, retryable: false, title: 'No item is left to run again' },
   RETRY_NO_INPUT: { status: 409, retryable: false, title: 'The items of the job are not complete' },
   DELETION_UNCONFIRMED: { status: 409, retryable: false, title: 'The change would delete jobs' },

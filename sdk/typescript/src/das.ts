@@ -1,4 +1,5 @@
 import type { Connection } from './connection.js';
+import { EndedJobs, type EndedJobsOptions } from './ended-jobs.js';
 import { checkParams, readLines } from './items.js';
 import { Job } from './job.js';
 import { mapItems } from './map.js';
@@ -89,6 +90,14 @@ export class Das {
   /** Returns the job with this ID, without a request. */
   job<Result = unknown>(id: string): Job<Result> {
     return new Job(this.#connection, id);
+  }
+
+  /**
+   * Returns the jobs of the token's user as they end, whichever process has submitted them. The jobs of `map` and of pools are left out.
+   * @example for await (const job of das.endedJobs({ cursor: saved })) console.log(job.id, job.state, job.cursor);
+   */
+  endedJobs(options: EndedJobsOptions = {}): EndedJobs {
+    return new EndedJobs(this.#connection, options);
   }
 
   /** Stops all calls, and cancels the jobs of `map` and `run`. An idle client holds nothing, so a program can also just end. */

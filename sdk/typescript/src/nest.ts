@@ -8,6 +8,9 @@ import {
   type OnApplicationShutdown,
 } from '@nestjs/common';
 import { type ConnectOptions, Das, connect } from './index.js';
+import { JobEndedHandlers } from './nest/job-ended-handlers.js';
+
+export { type CursorStore, OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
 
 /** Options that depend on other providers, such as a `ConfigService`. */
 export interface DasModuleAsyncOptions
@@ -16,7 +19,7 @@ export interface DasModuleAsyncOptions
 const OPTIONS = Symbol('options of DasModule');
 
 /** Provides {@link Das} to all modules of an application. It connects at the start, and closes the client at the shutdown. */
-@Module({})
+@Module({ providers: [JobEndedHandlers] })
 export class DasModule implements OnApplicationShutdown {
   constructor(@Inject(Das) private readonly das: Das) {}
 

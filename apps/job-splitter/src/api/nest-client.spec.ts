@@ -1,4 +1,5 @@
-import type { JobView, Problem } from '@das/contracts';
+import { type JobView, type Problem, readEndedJobs } from '@das/contracts';
+import { parseJobId } from '@das/kernel';
 import { natsServer } from '@das/testing';
 import { type ClientProxy, ClientProxyFactory, Transport } from '@nestjs/microservices';
 import { firstValueFrom, retry, timeout } from 'rxjs';
@@ -61,6 +62,31 @@ describe('an unmodified NestJS ClientProxy over NATS', () => {
       cursor = page.next;
     }
     expect(result).toBe('"é0"\n"é1"\n"é2"\n"é3"\n');
+  });
+
+  it('receives a result as JSON values, with the cursor of the next page', async () => {
+    const { id } = await send<JobView>('submit', submission);
+    const job = api.store.job(id);
+    await expect(send('values', { job: id })).rejects.toMatchObject({ code: 'JOB_UNFINISHED' });
+    for (let item = 0; item < 4; item++) api.store.commit(job, 'map', item, [`{"é":${item}}`]);
+    api.store.end(job, 'succeeded');
+    const first = await send<{ next: string }>('values', { job: id });
+    expect(first).toEqual({ values: [{ é: 0 }, { é: 1 }, { é: 2 }], next: expect.any(String) });
+    expect(await send('values', { job: id, cursor: first.next })).toEqual({ values: [{ é: 3 }] });
+  });
+
+  it('waits for an ended job from the cursor of its first read, also if the announcement of the end is lost', async () => {
+    const start = '0123456789abcdef.4';
+    const next = '0123456789abcdef.5';
+    const ended = { id: parseJobId('j-1'), state: 'failed', cursor: next } as const;
+    const cursors: string[] = [];
+    await api.bus.handle(readEndedJobs, async ({ after }) =>
+      cursors.push(after) < 3 ? { jobs: [], cursor: start } : { jobs: [{ ...ended, finishedAt: 0 }], cursor: next },
+    );
+    const page = firstValueFrom(client.send('das.v1.jobs.ended.me', { after: 'now', waitMs: 60_000 }));
+    const jobs = [{ ...ended, finishedAt: '1970-01-01T00:00:00.000Z' }];
+    expect(await api.passTimeFor(page)).toEqual({ jobs, cursor: next });
+    expect(cursors).toEqual(['now', start, start]);
   });
 
   it('receives JSON replies unchanged', async () => {

@@ -1,8 +1,9 @@
 import { type Failure, type JobState, isJobEnded } from '@das/contracts';
 import type { PartTally } from '@das/store-core';
+import { insertEndedJobs } from '@das/store-core/database';
 import { encodeEndedState, encodePartKind } from '../database/codes.js';
 import type { Query, WriteAtCommit } from '../database/database.service.js';
-import { inline, nowMs, sql } from '../database/sql.js';
+import { inline, nowMs, raw, sql } from '../database/sql.js';
 import { createEventInsert } from '../events/event-rows.js';
 import { type FactsRow, createStateEvent, failedItems } from './job-rows.js';
 
@@ -32,12 +33,17 @@ export async function hasDoneItem(query: Query, { no, generation }: FactsRow): P
   return rows.length > 0;
 }
 
-/** Changes the state of a job. The caller must have locked the job's row. If the job ends, its open parts are cancelled. */
+/**
+ * Changes the state of a job. The caller must have locked the job's row. If the job ends, its open parts are cancelled, and it is added to
+ * its owner's stream of ended jobs.
+ */
 export function moveJob(writeAtCommit: WriteAtCommit, job: FactsRow, to: JobState, failure?: Failure): void {
   if (isJobEnded(to)) endOpenParts(writeAtCommit, job);
   writeAtCommit(
-    sql`update jobs set state = ${to}, failure = ${failure ? JSON.stringify(failure) : null},
-     finished_at = ${isJobEnded(to) ? nowMs : null} where no = ${job.no}`,
+    sql`with ended as (update jobs set state = ${to}, failure = ${failure ? JSON.stringify(failure) : null},
+       finished_at = ${isJobEnded(to) ? nowMs : null} where no = ${job.no}
+       returning finished_at, owner, id, state, is_kept, open_input)
+     ${raw(insertEndedJobs)}`,
   );
   writeAtCommit(createEventInsert(job.id, [createStateEvent(job.id, job.now, to, job.generation, failure)]));
 }

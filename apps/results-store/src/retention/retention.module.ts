@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { EndedJobsModule } from '../ended-jobs/ended-jobs.module.js';
 import { EventsModule } from '../events/events.module.js';
 import { LocksModule } from '../locks/locks.module.js';
 import { ObjectStorageModule } from '../objects/object-storage.module.js';
@@ -10,7 +11,7 @@ import { RetentionService } from './retention.service.js';
 
 /** Deletion, on request and after the retention period. */
 @Module({
-  imports: [EventsModule, LocksModule, ObjectStorageModule, PoliciesModule],
+  imports: [EndedJobsModule, EventsModule, LocksModule, ObjectStorageModule, PoliciesModule],
   controllers: [RetentionController],
   providers: [RetentionRepository, RetentionService, RetentionTimerService],
 })

@@ -1,5 +1,6 @@
 import type { JobId } from '@das/kernel';
 import { Injectable } from '@nestjs/common';
+import { EndedJobsRepository } from '../ended-jobs/ended-jobs.repository.js';
 import { EventsRepository } from '../events/events.repository.js';
 import { LocksRepository } from '../locks/locks.repository.js';
 import { RetentionRepository } from './retention.repository.js';
@@ -11,6 +12,7 @@ export class RetentionService {
     private readonly retention: RetentionRepository,
     private readonly locks: LocksRepository,
     private readonly events: EventsRepository,
+    private readonly endedJobs: EndedJobsRepository,
   ) {}
 
   /**
@@ -22,6 +24,7 @@ export class RetentionService {
     const deleted = await this.retention.deleteExpired(keptMs, stop);
     await this.retention.deleteUnusedObjects(stop);
     await this.events.deleteOldEvents(stop);
+    await this.endedJobs.deleteOldEnds(keptMs, stop);
     return deleted;
   }
 }

@@ -100,6 +100,13 @@ export class JobSignalsService {
     return this.#listen(job, true);
   }
 
+  /** Returns a signal that reports the end of any job. Close the signal when it is no longer needed. */
+  expectAny(): JobEndSignal {
+    const unsubscribe = listen(this.bus, jobEnded, () => signal.notify());
+    const signal = new JobEndSignal(this.clock, false, unsubscribe);
+    return signal;
+  }
+
   #listen(job: JobId, includesOutput: boolean): JobEndSignal {
     const signals = this.#waiting.get(job) ?? new Set();
     this.#waiting.set(job, signals);

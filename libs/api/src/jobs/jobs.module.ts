@@ -13,6 +13,7 @@ import { PartialResultsService } from './results/partial-results.service.js';
 import { ResultsService } from './results/results.service.js';
 import { UnorderedResultsService } from './results/unordered-results.service.js';
 import { CommandOutputService } from './streams/command-output.service.js';
+import { EndedJobsController } from './streams/ended-jobs.controller.js';
 import { EventsController } from './streams/events.controller.js';
 import { JobStreamService } from './streams/job-stream.service.js';
 import { OutputController } from './streams/output.controller.js';
@@ -43,6 +44,7 @@ const services = [
     RowsController,
     FilesController,
     EventsController,
+    EndedJobsController,
     OutputController,
     RunningController,
   ],

@@ -27,6 +27,18 @@ export const getResults = defineApiOperation('jobs.results', {
   download: { 'text/plain': text.describe('strings without quotes; for a command, the bytes of its standard output') },
 });
 
+export const getValues = defineApiOperation('jobs.values', {
+  summary:
+    'Get one page of the result of a job as JSON values, in input order. Numbers have the precision of JavaScript, and a ' +
+    'value must fit into a message; `jobs.results` has neither limit.',
+  scope: 'read',
+  request: ofJob.extend({
+    waitMs: waitMs('the end of the job'),
+    cursor: text.max(100).optional().describe('`next` of the previous page'),
+  }),
+  reply: z.object({ values: z.array(z.unknown()), next: text.optional().describe('omitted on the last page') }),
+});
+
 const after = text.max(100).optional();
 
 export const followResults = defineRoute({

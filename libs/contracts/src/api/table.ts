@@ -1,6 +1,7 @@
 /* The table of the public API. Each export is one operation, and its name is the `operationId` in the OpenAPI document. */
 export * from './submissions.js';
 export * from './jobs.js';
+export * from './ended-jobs.js';
 export * from './open-jobs.js';
 export * from './file-service.js';
 export * from './running.js';

@@ -13,6 +13,7 @@ export {
 } from './attempt.js';
 export * from './command-output.js';
 export * from './sessions.js';
+export * from './ended-jobs.js';
 export * from './events.js';
 export * from './input.js';
 export * from './job-changes.js';

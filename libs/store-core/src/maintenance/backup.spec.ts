@@ -122,9 +122,18 @@ it('renews the identity, and ends only the open workspace jobs', async () => {
     { state: 'succeeded', code: null },
     { state: 'failed', code: 'JOB_OUTDATED' },
   ]);
+  expect(await queryOnce(url, 'select job, state from ended_jobs')).toEqual([{ job: 'c', state: 'failed' }]);
   const identities = [...(await readIdentity(from)), ...(await readIdentity(url))];
   expect(identities).toHaveLength(2);
   expect(identities[0]).not.toEqual(identities[1]);
+});
+
+it('ends an open workspace job in a backup that has no streams of ended jobs', async () => {
+  const from = await copySource();
+  const { url } = await postgres.freshDatabase();
+  await queryOnce(from, `drop table ended_jobs; update jobs set spec = '{"workspace":{}}'`);
+  await restore(url, await backUp(from));
+  expect(await queryOnce(url, `select state from jobs where id = 'a'`)).toEqual([{ state: 'failed' }]);
 });
 
 it('gives a database with jobs of 0.1.0 an identity only if it is restored', async () => {

@@ -2,7 +2,7 @@
 import { type JobSpec, createOutdatedFailure } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type pg from 'pg';
-import { createIdentityTable, now } from '../database/migrations.js';
+import { createIdentityTable, insertEndedJobs, now } from '../database/migrations.js';
 
 /** More than the number of fences that a cluster gives between two backups. */
 const fenceStep = 1_000_000;
@@ -32,8 +32,10 @@ async function raiseFences(db: pg.Client): Promise<void> {
 
 /** A node deletes its journal after each commit. So nothing shows which items have changed their files after the backup. */
 async function endOutdatedJob(db: pg.Client, job: string): Promise<void> {
+  const streams = await db.query(`select where to_regclass('ended_jobs') is not null`);
   await db.query(
     `with ended as (update jobs set state = 'failed', failure = $2::text, finished_at = ${now} where id = $1 returning *),
+       ${streams.rows.length > 0 ? `listed as (${insertEndedJobs}),` : ''}
        gone as (delete from open_parts where job_no = (select no from ended) returning *),
        dropped as (delete from staged_outputs where job_no = (select no from ended)),
        cancelled as (

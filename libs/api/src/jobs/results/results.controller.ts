@@ -14,6 +14,7 @@ import { ItemOutputsService } from './item-outputs.service.js';
 import { PartialResultsService, checkItemResults } from './partial-results.service.js';
 import { ResultsService, withResult } from './results.service.js';
 import { UnorderedResultsService } from './unordered-results.service.js';
+import { readValuePage } from './value-pages.js';
 
 /** The results of jobs. */
 @Controller()
@@ -63,18 +64,26 @@ export class ResultsController {
 
   @Serves(api.getResults)
   async get({ job, partial, waitMs }: RequestOf<typeof api.getResults>) {
-    const record =
-      partial || waitMs === 0 ? (await this.store.readJob(job)).record : await this.waitForEnd(job, waitMs);
+    const record = await this.waitForEnd(job, partial ? 0 : waitMs);
     if (partial) return new Pages((cursor) => this.partial.readPage(record, cursor));
-    const read = async (cursor: string | undefined) => {
-      const page = await this.results.readPage(record, cursor);
-      this.metrics.count('das_results_bytes_total', page.bytes.length);
-      return page;
-    };
+    const read = (cursor: string | undefined) => this.readPage(record, cursor);
     return new Pages(read, { toText: (pages) => this.output.chooseText(withResult(record))(pages) });
   }
 
+  @Serves(api.getValues)
+  async getValues({ job, waitMs, cursor }: RequestOf<typeof api.getValues>) {
+    const record = await this.waitForEnd(job, waitMs);
+    return readValuePage((page) => this.readPage(record, page), cursor);
+  }
+
+  private async readPage(record: JobRecord, cursor: string | undefined) {
+    const page = await this.results.readPage(record, cursor);
+    this.metrics.count('das_results_bytes_total', page.bytes.length);
+    return page;
+  }
+
   private async waitForEnd(id: string, waitMs: number): Promise<JobRecord> {
+    if (waitMs === 0) return (await this.store.readJob(id)).record;
     const job = await this.store.resolve(id);
     const signal = this.signals.expect(job);
     try {

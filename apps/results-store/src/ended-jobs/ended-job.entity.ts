@@ -1,0 +1,22 @@
+import type { JobId } from '@das/kernel';
+import { Column, Entity, PrimaryColumn } from 'typeorm';
+
+/** The end of a job. The row outlives a deletion of the job. */
+@Entity('ended_jobs')
+export class EndedJobEntity {
+  @PrimaryColumn({ type: 'bigint', generated: 'identity', generatedIdentity: 'ALWAYS' }) seq!: number;
+  /** The place in the owner's stream, from 1. Null until a reader or the retention has seen the row. */
+  @Column('bigint', { nullable: true }) no!: number | null;
+  @Column('bigint') finished_at!: number;
+  @Column('text') owner!: string;
+  @Column('text') job!: JobId;
+  @Column('text') state!: 'succeeded' | 'failed' | 'cancelled';
+}
+
+/** The stream of a user. It has the ended jobs with the numbers above `deleted_no`, up to `last_no`. */
+@Entity('ended_job_streams')
+export class EndedJobStreamEntity {
+  @PrimaryColumn('text') owner!: string;
+  @Column('bigint') deleted_no!: number;
+  @Column('bigint') last_no!: number;
+}
