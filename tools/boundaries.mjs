@@ -263,6 +263,7 @@ export const folders = {
     service: ['credentials', 'http', 'telemetry'],
     telemetry: [],
   },
+  'sdk/typescript': { nest: [] },
   'libs/input': { core: [] },
   'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/objects': {

@@ -5,7 +5,7 @@ import ts from 'typescript';
 
 const root = resolve(import.meta.dirname, '../..');
 
-/** The files that stand for private packages. The caller writes that of `@das/contracts`. */
+/** The files that stand for private packages. The caller writes the file for `@das/contracts`. */
 const standIns = { '@das/api-client': 'api-client', '@das/contracts': 'contracts' };
 
 /** Returns the name of the file that `importer` means, or undefined for a public package. */
@@ -16,7 +16,7 @@ function findImported(importer, specifier) {
 }
 
 /**
- * Copies a file of declarations and all that it imports. `name` is its path below sdk/typescript/src, without the extension. Imports of
+ * Copies a file of declarations and the files that it imports. `name` is its path below sdk/typescript/src, without the extension. Imports of
  * private packages become imports of files.
  */
 export function copyDeclarations(folder, name) {

@@ -20,7 +20,7 @@ export interface EndedJob {
 export interface EndedJobsOptions {
   /** The `cursor` of the last job that you have handled, or `now` for only later jobs. Default: `oldest`, for all that the cluster knows. */
   readonly cursor?: string | undefined;
-  /** Ends the loop, which then fails with the reason of the signal. */
+  /** Stops the loop, which then fails with the reason of the signal. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -43,8 +43,8 @@ export class EndedJobsRepository {
   }
 
   /**
-   * Deletes the rows that are older than `keptMs`. Also numbers the rows of streams that nobody reads, so that their first reader need not
-   * number those of many days. If `stop` is aborted, returns after the current transaction.
+   * Deletes the rows that are older than `keptMs`. Also numbers the rows of streams without a reader, so that their first reader need not
+   * number the rows of many days. If `stop` is aborted, returns after the current transaction.
    */
   async deleteOldEnds(keptMs: number, stop?: AbortSignal): Promise<void> {
     const isOld = sql`no is not null and finished_at < (select ${nowMs} - ${Math.max(Math.round(keptMs), keptMsMin)})`;

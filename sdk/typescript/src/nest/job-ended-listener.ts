@@ -33,7 +33,7 @@ export class JobEndedListener {
     const cursor = await jobs.open().catch((cause: unknown) => {
       throw new Error(`${name} cannot read the ended jobs: ${explainError(cause)}`, { cause });
     });
-    // Otherwise a restart before the first job would skip the jobs that end meanwhile.
+    // Otherwise a restart before the first job would skip the jobs that end in the meantime.
     if (saved === 'now') await store?.save(cursor);
     return jobs;
   }
