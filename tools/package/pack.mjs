@@ -25,7 +25,7 @@ const files = [
   '!docs/node_modules',
   'apps/job-splitter/proto/*.proto',
   'libs/{sandbox,workers,remote-execution}/python/**/*.py',
-  'libs/workers/nodejs/*.{mjs,cjs}',
+  'libs/workers/nodejs/*.{mjs,cjs,d.ts}',
   'libs/binary-installer/lock.json',
   'libs/ssh/scripts/*',
   'tools/unpack-servers.sh',

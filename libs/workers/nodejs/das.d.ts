@@ -5,7 +5,7 @@ declare module 'das' {
     readonly ttl?: number;
     /** Maximum time to wait for the lock (s). @default 60 */
     readonly wait?: number;
-    /** Ends the wait. */
+    /** Stops the wait. */
     readonly signal?: AbortSignal;
   }
 
@@ -67,6 +67,6 @@ declare module 'das' {
     file: string | { readonly href: string },
   ): Promise<Exports>;
 
-  import * as das from 'das';
+  const das: Omit<typeof import('das'), 'default'>;
   export default das;
 }

@@ -1,4 +1,4 @@
-/** Tells ES modules from CommonJS, and writes the small ES modules through which `import` reaches other values. */
+/** Distinguishes ES modules from CommonJS, and writes the small ES modules through which `import` reaches other values. */
 import { compileFunction } from 'node:vm';
 
 /** The parameters of the function in which Node.js runs a CommonJS module. */
@@ -7,7 +7,7 @@ export const commonJsNames = ['exports', 'require', 'module', '__filename', '__d
 /** The property of `process` through which the generated modules reach the loader. */
 export const bridgeKey = 'das.loader';
 const bridge = `process[Symbol.for('${bridgeKey}')]`;
-/** The name marks the stack frames of a generated module as those of the worker. */
+/** The name marks the stack frames of a generated module as frames of the worker. */
 const head = "//# sourceURL=das:wrapper\nimport process from 'node:process';";
 
 const moduleSyntax =

@@ -2,6 +2,8 @@
  * Creates what TypeScript calls a program: a file with all files that it imports. The emitted code depends on them. For example, an imported
  * name disappears if it is an interface, and the metadata of a decorator names the type of an enum.
  */
+import { existsSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { dirname, relative } from 'node:path';
 
 /** The worker emits one file at a time, in memory, and checks no types. */
@@ -31,6 +33,9 @@ const fixedOptions = {
   mapRoot: undefined,
 };
 
+/** Replaces the standard library, which is large. The metadata of decorators needs only arrays; it finds other globals at run time. */
+const globals = { path: '/das-globals.d.ts', text: 'interface Array<T> {} interface ReadonlyArray<T> {}' };
+
 /** Returns a program, and a transformer for its imports. `readSource` returns a parsed file, or undefined if it does not exist. */
 export function createProgram(ts, path, projectOptions, readSource) {
   const { ES2015, ES2022 } = ts.ScriptTarget;
@@ -41,7 +46,8 @@ export function createProgram(ts, path, projectOptions, readSource) {
   const resolve = createResolver(ts, projectOptions);
   const host = {
     ...ts.createCompilerHost(options),
-    getSourceFile: readSource,
+    getSourceFile: (file, how) =>
+      file === globals.path ? ts.createSourceFile(file, globals.text, how) : readSource(file, how),
     resolveModuleNameLiterals: (literals, _file, _reference, _options, source) => {
       const readsPackages = needsPackageTypes(ts, source, options);
       return literals
@@ -49,7 +55,10 @@ export function createProgram(ts, path, projectOptions, readSource) {
         .map((found) => ({ resolvedModule: readsPackages || !found?.isExternalLibraryImport ? found : undefined }));
     },
   };
-  return { program: ts.createProgram([path], options, host), transformer: createAliasTransformer(ts, resolve) };
+  return {
+    program: ts.createProgram([globals.path, path], options, host),
+    transformer: createAliasTransformer(ts, resolve),
+  };
 }
 
 /** The rules for bundlers accept every import that the other rules of TypeScript accept. */
@@ -81,7 +90,7 @@ function createAliasTransformer(ts, resolve) {
   return (context) => (source) => {
     const visit = (node, parent) => {
       if (!ts.isStringLiteral(node)) return ts.visitEachChild(node, (child) => visit(child, node), context);
-      const isAlias = hasSpecifier(parent) && !/^(?:[./]|node:|das$)/.test(node.text);
+      const isAlias = hasSpecifier(parent) && !/^(?:[./]|das$)/.test(node.text) && !isBuiltin(node.text);
       const path = isAlias ? toProjectPath(resolve(node.text, source.fileName), source.fileName) : undefined;
       return path === undefined ? node : ts.factory.createStringLiteral(path);
     };
@@ -91,5 +100,7 @@ function createAliasTransformer(ts, resolve) {
 
 function toProjectPath(found, importer) {
   if (found === undefined || found.isExternalLibraryImport) return undefined;
-  return `./${relative(dirname(importer), found.resolvedFileName.replace(/\.d\.([cm]?)ts$/, '.$1js'))}`;
+  const path = found.resolvedFileName.replace(/\.d\.([cm]?)ts$/, '.$1js');
+  // Declarations without code describe a package.
+  return path === found.resolvedFileName || existsSync(path) ? `./${relative(dirname(importer), path)}` : undefined;
 }

@@ -1,5 +1,5 @@
 /**
- * Before Node.js 26, hooks for `import` need a thread, whose start takes about as long as that of the worker. A job of one JavaScript file
+ * Before Node.js 26, hooks for `import` need a thread, which would delay the start of the worker. A job of one JavaScript file
  * usually imports only `das` and built-in modules. It runs without hooks until it loads another module.
  */
 import { isBuiltin } from 'node:module';

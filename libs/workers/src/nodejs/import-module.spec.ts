@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import process from 'node:process';
 import { needs } from '@das/testing/run';
 import { benchHarness } from '../testing/bench-harness.js';

@@ -6,7 +6,7 @@ import { readHelperFile } from './worker-files.js';
 
 /** The executor's end of the channel to a JavaScript worker. */
 export class NodeWorker extends FramedWorker {
-  /** The worker gives the handlers of `beforeExit` 5 s (clean-up.mjs). Those of `exit` follow. */
+  /** The worker gives the handlers of `beforeExit` 5 s (clean-up.mjs). The handlers of `exit` follow. */
   readonly exitMs = 7_000;
 
   constructor(process: LaunchedProcess, stateFile: WorkerStateFile, start: WorkerStart) {

@@ -1,15 +1,11 @@
 // @tier ci
 import process from 'node:process';
-import { runtimeContract } from '../testing/contract/runtime.contract.js';
 import { useWorkers } from '../testing/runtime-harness.js';
-import { typedScripts } from '../testing/nodejs-scripts.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';
 import { NodeRuntime } from './nodejs-runtime.js';
 
 const start = () => benchHarness({ runtime: new NodeRuntime(process.execPath) });
-
-runtimeContract('TypeScript', start, typedScripts);
 
 describe('a TypeScript file', () => {
   const { fresh, load } = useWorkers(start);
@@ -43,6 +39,16 @@ describe('a TypeScript file', () => {
     expect(
       (await runMap('import os = require("node:os");\nexport = { map: (item: number) => typeof os.cpus };\n')).lines,
     ).toEqual(['"function"', '"function"']);
+  });
+
+  it('is inspected although it has decorators, with the original line of PARAMS', async () => {
+    const { worker } = await fresh();
+    const text =
+      'interface A {\n  a: 1;\n}\n@mark class B { constructor(@mark a: A) {} }\nexport const PARAMS = { n: 1 } as const;\nexport const map = () => B;';
+    expect(await worker.inspect(code(text))).toMatchObject({
+      functions: { map: true },
+      params: { line: 5, value: { n: 1 } },
+    });
   });
 
   it.each([

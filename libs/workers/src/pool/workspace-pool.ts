@@ -46,7 +46,7 @@ export class WorkspacePool extends WorkerPool {
       runtime,
       ...(launcher ? { launcher, isWaiting, hasOwnAccount: true } : { launcher: new DirectLauncher() }),
     };
-    // A remote worker returns no change after its last part, and its temporary files end with it.
+    // A remote worker returns no change after its last part, and its temporary files end with it. JavaScript has `exitMs` instead.
     const runsExitHandlers = interpreter !== undefined && launcher === undefined;
     return super.acquire({ ...binding, own, runsExitHandlers }).catch((error: unknown) => {
       if (interpreter === undefined || !isPermanentStartFailure(error)) throw error;
