@@ -27,7 +27,8 @@ const importChunks = `for (const name of require('node:fs').readdirSync(process.
 const files = {
   'import-chunks.cjs': importChunks,
   'square.py': 'def map(n):\n    return n * n\n',
-  'double.ts': 'export const map = (n: number): number => n * 2;\n',
+  'factor.cts': 'export const factor: number = 2;\n',
+  'double.ts': "import { factor } from './factor.cjs';\nexport const map = (n: number): number => n * factor;\n",
   'peek.py': 'import os, sys\ndef map(n):\n    return [os.path.exists(os.environ["FILE"]), sys.hexversion]\n',
   'old-node.cjs': "Object.defineProperty(process.versions, 'node', { value: '18.20.4' });",
 };
