@@ -24,6 +24,16 @@ const schemas = {
   Problem: contracts.problemSchema,
 };
 
+/**
+ * Returns the conditions of an entry point. Node.js (`module-sync`) and bundlers (`module`) load the ES module also for `require`, so that
+ * a program never has two copies of a class. Only a loader that cannot do this, such as Jest, gets CommonJS (ADR 87).
+ */
+function listConditions(name) {
+  const module = `./node/${name}.js`;
+  const types = { require: `./types/${name}.d.ts`, default: `./types/${name}.d.mts` };
+  return { types, 'module-sync': module, module, require: `./node/${name}.cjs`, default: module };
+}
+
 /** Returns the package.json of the package. It has the version of the cluster, and no dependencies. */
 function createManifest() {
   const { version, license, repository, type, engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -37,10 +47,16 @@ function createManifest() {
     type,
     engines,
     sideEffects: false,
+    // These three fields are for tools that ignore `exports`, such as TypeScript with `moduleResolution: node10`.
+    main: './node/index.cjs',
     types: './types/index.d.ts',
+    typesVersions: { '*': { nest: ['./types/nest.d.ts'] } },
     exports: {
-      '.': { types: './types/index.d.ts', node: './node/index.js', default: './browser/browser.js' },
-      './nest': { types: './types/nest.d.ts', default: './node/nest.js' },
+      '.': {
+        node: listConditions('index'),
+        default: { types: './types/index.d.mts', default: './browser/browser.js' },
+      },
+      './nest': listConditions('nest'),
       './package.json': './package.json',
     },
     peerDependencies: { '@nestjs/common': '>=11', '@nestjs/core': '>=11' },
@@ -48,8 +64,17 @@ function createManifest() {
   };
 }
 
-/** `require` loads these ES modules too, so that a program never has two copies of a class. */
-const bundle = (outDir, entries) =>
+const esModules = { format: 'es', entryFileNames: '[name].js', chunkFileNames: '[name].js' };
+/** Jest has no `import()` in CommonJS. The bundler replaces `import.meta.url` by the URL of the file. */
+const commonJs = {
+  format: 'cjs',
+  entryFileNames: '[name].cjs',
+  chunkFileNames: '[name].cjs',
+  dynamicImportInCjs: false,
+};
+
+/** Writes the entries in each format of `output`, all into one folder. */
+const bundle = (outDir, entries, output) =>
   build({
     root,
     configFile: false,
@@ -64,24 +89,31 @@ const bundle = (outDir, entries) =>
       license: { fileName: 'LICENSES.md' },
       rolldownOptions: {
         input: entries.map((name) => join(compiled, `${name}.js`)),
+        // Otherwise an entry would also export the internals that it shares with the other one.
+        preserveEntrySignatures: 'strict',
         external: [/^@nestjs\//],
         treeshake: { moduleSideEffects: false },
-        output: { chunkFileNames: '[name].js' },
+        output,
       },
     },
   });
 
+/** The declarations are CommonJS, which both formats can import. A second copy would make the classes incompatible with each other. */
 async function writeTypes(folder) {
   mkdirSync(folder);
   const declarations = Object.entries(schemas).map(([name, schema]) => declareType(name, schema));
   const file = join(folder, 'contracts.d.ts');
   writeFileSync(file, await formatAs(file, declarations.join('\n')));
-  for (const entry of ['index', 'nest']) copyDeclarations(folder, entry);
+  writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }\n');
+  for (const entry of ['index', 'nest']) {
+    copyDeclarations(folder, entry);
+    writeFileSync(join(folder, `${entry}.d.mts`), `export * from './${entry}.js';\n`);
+  }
 }
 
 await packFolder(process.argv[2], async (folder) => {
-  await bundle(join(folder, 'node'), ['index', 'nest']);
-  await bundle(join(folder, 'browser'), ['browser']);
+  await bundle(join(folder, 'node'), ['index', 'nest'], [esModules, commonJs]);
+  await bundle(join(folder, 'browser'), ['browser'], [esModules]);
   await writeTypes(join(folder, 'types'));
   cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'));
   cpSync(join(root, 'sdk/typescript/README.md'), join(folder, 'README.md'));

@@ -6,11 +6,14 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { browserForTests, openPage } from '../support/browser.js';
 import { clusterForTests, repository, script, until, writeFiles } from '../support/harness.js';
-import { endless, interrupted, listening, required, types } from './programs.js';
+import { endless, interrupted, jestProject, listening, mixed, required, types } from './programs.js';
 import { Project, readProgram } from './project.js';
+
+const findProgram = (name: string): string => join(repository, 'node_modules/.bin', name);
 
 describe('the package @das-node/client, installed in an empty folder', () => {
   let project: Project;
+  let tarball: string;
   const pages = createServer(({ url = '' }, response) => {
     const isScript = url.endsWith('.js');
     response.setHeader('content-type', isScript ? 'text/javascript' : 'text/html');
@@ -27,11 +30,12 @@ describe('the package @das-node/client, installed in an empty folder', () => {
 
   beforeAll(async () => {
     project = new Project(join(running.home, 'project'));
-    await project.install();
+    tarball = await project.install();
     await writeFiles(project.folder, {
       'types.ts': types,
       'required.cts': required,
       'endless.js': endless,
+      ...mixed,
     });
     // No other package is installed, not even the types of Node.js, and the compiler also checks the declarations.
     await project.compile('--strict', '--module', 'nodenext', 'types.ts', 'required.cts');
@@ -52,6 +56,22 @@ describe('the package @das-node/client, installed in an empty folder', () => {
       'enough',
     ]);
     expect(await listStates('aborted')).toEqual(['cancelled']);
+  });
+
+  it('passes publint and arethetypeswrong', async () => {
+    await project.run([findProgram('publint'), 'run', '--strict', tarball]);
+    await project.run([findProgram('attw'), '--no-definitely-typed', tarball]);
+  });
+
+  it('gives a program with both import and require one copy of each class and type', async () => {
+    await project.compile('--strict', '--module', 'nodenext', '--types', 'node', '--skipLibCheck', 'mixed.ts');
+    expect(await project.run(['node', 'mixed.js'])).toBe('true true true\n');
+  });
+
+  it('works in Jest with ts-jest, CommonJS and the module resolution node10', async () => {
+    await writeFiles(join(project.folder, 'tested'), jestProject);
+    project.link('ts-jest', '@swc/jest', '@types/jest');
+    await project.run([findProgram('jest'), '--rootDir', 'tested', '--config', 'tested/package.json'], getAccess());
   });
 
   it('runs its README, and the NestJS example over REST and over NATS', async () => {

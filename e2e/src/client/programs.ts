@@ -109,3 +109,70 @@ OnJobEnded({ cursorStore: 'store' })(Printer.prototype, 'print', Object.getOwnPr
 const module = { module: class {}, imports: [DasModule.forRoot()], providers: [Printer, { provide: 'store', useValue: store }] };
 const app = await NestFactory.createApplicationContext(module, { logger: ['error', 'warn'] });
 `;
+
+/** An ES module and a CommonJS module of one program. */
+export const mixed = {
+  'mixed.ts': `
+import { Das, ProblemError } from '@das-node/client';
+import { DasModule } from '@das-node/client/nest';
+import other from './other.cjs';
+const convert = (das: Das): InstanceType<typeof other.client.Das> => das;
+console.log(other.client.Das === Das, other.client.ProblemError === ProblemError, other.nest.DasModule === DasModule);
+`,
+  'other.cts': `
+import client = require('@das-node/client');
+import nest = require('@das-node/client/nest');
+export = { client, nest };
+`,
+};
+
+/** A project in the layout of NestJS 11. Jest must transform NestJS 12, which has only ES modules, but not the client. */
+export const jestProject = {
+  'package.json': JSON.stringify({
+    jest: {
+      cacheDirectory: '<rootDir>/cache',
+      transform: { '\\.ts$': ['ts-jest', { tsconfig: '<rootDir>/tsconfig.json' }], '/@nestjs/.*\\.js$': '@swc/jest' },
+      transformIgnorePatterns: ['/node_modules/(?!@nestjs/)'],
+    },
+  }),
+  'tsconfig.json': JSON.stringify({
+    compilerOptions: {
+      module: 'commonjs',
+      moduleResolution: 'node10',
+      ignoreDeprecations: '6.0',
+      target: 'es2022',
+      strict: true,
+      experimentalDecorators: true,
+      emitDecoratorMetadata: true,
+      types: ['jest', 'node'],
+    },
+  }),
+  'squares.spec.ts': `
+import { Das, type EndedJob, ProblemError } from '@das-node/client';
+import { DasModule, OnJobEnded } from '@das-node/client/nest';
+import { Injectable } from '@nestjs/common';
+import { Test } from '@nestjs/testing';
+
+@Injectable()
+class Squares {
+  onEnded = (id: string): void => undefined;
+  constructor(readonly das: Das) {}
+  @OnJobEnded()
+  handle(job: EndedJob): void { this.onEnded(job.id); }
+}
+
+it('runs a job', async () => {
+  const app = await (await Test.createTestingModule({ imports: [DasModule.forRoot()], providers: [Squares] }).compile()).init();
+  try {
+    const squares = app.get(Squares);
+    const ended = new Promise((resolve) => (squares.onEnded = resolve));
+    const results: number[] = await squares.das.run((n) => n * n, [2, 3]);
+    expect(results).toEqual([4, 9]);
+    expect(await ended).toMatch(/^j-/);
+    await expect(squares.das.job('j-missing').status()).rejects.toBeInstanceOf(ProblemError);
+  } finally {
+    await app.close();
+  }
+}, 120_000);
+`,
+};

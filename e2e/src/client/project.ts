@@ -11,8 +11,8 @@ export const readProgram = (page: string): string =>
 export class Project {
   constructor(readonly folder: string) {}
 
-  /** Packs the client, and installs the tarball without a registry. */
-  async install(): Promise<void> {
+  /** Packs the client, and installs the tarball without a registry. Returns the path of the tarball. */
+  async install(): Promise<string> {
     await writeFiles(this.folder, { 'package.json': '{ "type": "module" }' });
     const tarball = await this.run([
       'npm',
@@ -25,6 +25,7 @@ export class Project {
       this.folder,
     ]);
     await this.run(['npm', 'install', '--offline', '--no-audit', '--no-fund', tarball.trim()]);
+    return tarball.trim();
   }
 
   /** Adds packages from the clone, in place of an installation from the registry. */
