@@ -27,6 +27,23 @@ export class Condition {
 /** A lease is renewed this many times within its duration, so that one late request does not cancel the job. */
 const renewalsPerLease = 3;
 const encoder = new TextEncoder();
+/** The digests are part of the URL, and proxies accept about 8 KiB for it. */
+const batchObjectsMax = 100;
+
+/** An item as one line of JSON. The cluster keeps its `objects`, at most {@link batchObjectsMax}, as long as the job. */
+interface FedItem {
+  readonly line: string;
+  readonly objects?: readonly string[] | undefined;
+}
+
+/** @throws RangeError if the item is too large. */
+function countBytes(line: string): number {
+  // Encoding takes longer than all other work for a small item.
+  const bytes = /[^ -~]/.test(line) ? encoder.encode(line).length : line.length;
+  if (bytes > limits.itemBytesMax)
+    throw new RangeError(`an item has ${bytes} bytes as JSON, but at most ${limits.itemBytesMax} are allowed`);
+  return bytes;
+}
 
 /**
  * Adds items to an open job, and renews its lease until {@link close}. An item leaves at once if no request is under way. Otherwise it
@@ -38,6 +55,7 @@ export class JobFeeder {
   #cancelRenewal: Cancel;
   #batch: string[] = [];
   #batchBytes = 0;
+  #batchObjects: string[] = [];
   #added = 0;
   #stored = 0;
 
@@ -65,18 +83,23 @@ export class JobFeeder {
    * Adds an item, which is one line of JSON without the line end. Waits only while a full batch is unsent. Await each call before the next.
    * @throws RangeError if the item is too large; the ProblemError or NoClusterError of an earlier batch.
    */
-  async add(line: string): Promise<void> {
-    // Encoding takes longer than all other work for a small item.
-    const bytes = /[^ -~]/.test(line) ? encoder.encode(line).length : line.length;
-    if (bytes > limits.itemBytesMax)
-      throw new RangeError(`an item has ${bytes} bytes as JSON, but at most ${limits.itemBytesMax} are allowed`);
-    await this.#changes.waitUntil(
-      () => this.#batchBytes + bytes < limits.pageBytesMax && this.#batch.length < limits.blockItemsMax,
-    );
-    this.#batch.push(line);
-    this.#batchBytes += bytes + 1;
-    this.#added += 1;
-    this.#changes.notify();
+  add(line: string): Promise<void> {
+    return this.addAll([{ line }]);
+  }
+
+  /** Like {@link add}, for items that leave together as far as they fit into a batch. */
+  async addAll(items: readonly FedItem[]): Promise<void> {
+    this.signal.throwIfAborted();
+    for (const { line, objects = [] } of items) {
+      const bytes = countBytes(line);
+      if (!this.#hasRoom(bytes, objects.length))
+        await this.#changes.waitUntil(() => this.#hasRoom(bytes, objects.length));
+      this.#batch.push(line);
+      this.#batchBytes += bytes + 1;
+      this.#batchObjects.push(...objects);
+      this.#added += 1;
+      this.#changes.notify();
+    }
   }
 
   /** Waits until all items are stored, and declares the input complete. @throws ProblemError, NoClusterError. */
@@ -91,16 +114,25 @@ export class JobFeeder {
     this.#stop.abort(reason);
   }
 
+  #hasRoom(bytes: number, objects: number): boolean {
+    return (
+      this.#batchBytes + bytes < limits.pageBytesMax &&
+      this.#batch.length < limits.blockItemsMax &&
+      this.#batchObjects.length + objects <= batchObjectsMax
+    );
+  }
+
   async #sendBatches(): Promise<never> {
     const { client, job, signal, headers } = this;
     for (;;) {
       await this.#changes.waitUntil(() => this.#batch.length > 0);
       const lines = this.#batch;
+      const objects = this.#batchObjects.splice(0).join(',') || undefined;
       this.#batch = [];
       this.#batchBytes = 0;
       this.#changes.notify();
       const upload = `${lines.join('\n')}\n`;
-      await finish(client.open(api.addItems, { job, from: this.#stored }, { upload, signal, headers }));
+      await finish(client.open(api.addItems, { job, from: this.#stored, objects }, { upload, signal, headers }));
       this.#stored += lines.length;
       this.#changes.notify();
     }

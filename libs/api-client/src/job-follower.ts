@@ -14,7 +14,7 @@ export const stallsMax = 10;
 /**
  * Calls `onEvent` once for each event of a job, until the job has ended. If a node becomes unavailable, continues on another node. Resolves
  * with the ended job. With `stderrUntil`, the events include standard error, until that signal aborts. With `output`, they include
- * the live output of a command.
+ * the live output of a command, and with `logs` all that the code prints.
  * @throws ProblemError, NoClusterError.
  */
 export async function followJob(
@@ -22,19 +22,16 @@ export async function followJob(
   id: string,
   onEvent: (event: JobEvent) => void,
   signal?: AbortSignal,
-  { stderrUntil, output }: { readonly stderrUntil?: AbortSignal | undefined; readonly output?: true } = {},
+  {
+    stderrUntil,
+    ...kinds
+  }: { readonly stderrUntil?: AbortSignal | undefined; readonly output?: true; readonly logs?: boolean } = {},
 ): Promise<JobView> {
   let last: string | undefined;
   for (;;) {
     const until = stderrUntil?.aborted === false ? stderrUntil : undefined;
     const stop = AbortSignal.any([signal, until].filter((given) => given !== undefined));
-    last = await readEvents(
-      client,
-      { job: id, ...(until && { stderr: true }), ...(output && { output }) },
-      last,
-      onEvent,
-      stop,
-    );
+    last = await readEvents(client, { job: id, ...(until && { stderr: true }), ...kinds }, last, onEvent, stop);
     signal?.throwIfAborted();
     // The other events are still needed, even if the job has ended.
     if (until?.aborted === true) continue;
@@ -47,7 +44,7 @@ export async function followJob(
 /** Reads the events after the ID `after` until the stream ends or is interrupted. Resolves with the ID of the last event. */
 async function readEvents(
   client: ClusterClient,
-  request: { readonly job: string; readonly stderr?: boolean; readonly output?: boolean },
+  request: { readonly job: string; readonly stderr?: boolean; readonly output?: boolean; readonly logs?: boolean },
   after: string | undefined,
   onEvent: (event: JobEvent) => void,
   signal?: AbortSignal,

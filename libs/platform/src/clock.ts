@@ -16,8 +16,11 @@ export function findNextDue(now: number, every: number): number {
   return Math.max(Math.floor((now + every) / grid) * grid, now + every - grid / 10);
 }
 
-/** The clock of this machine. `now` follows the system clock, so it can jump. `monotonic` never jumps. Timers keep the process alive. */
+/** The clock of this machine. `now` follows the system clock, so it can jump. `monotonic` never jumps. */
 export class SystemClock implements Clock {
+  /** `keepsAlive`: whether a waiting timer keeps the process alive. */
+  constructor(private readonly keepsAlive = true) {}
+
   now(): EpochMs {
     return toEpochMs(Date.now());
   }
@@ -33,11 +36,15 @@ export class SystemClock implements Clock {
       const left = due - performance.now();
       // setTimeout rounds the time down. So it can fire a fraction of a millisecond too early, and the timer is then set again.
       if (left <= 0) fire();
-      else timer = setTimeout(wait, Math.min(Math.ceil(left), timerMaxMs));
+      else start(Math.ceil(left));
+    };
+    const start = (ms: number): void => {
+      timer = setTimeout(wait, Math.min(ms, timerMaxMs));
+      if (!this.keepsAlive) timer.unref();
     };
     // One more millisecond saves that second wake-up, and is too little to matter for a long timer.
     const slackMs = after >= longTimerMs ? 1 : 0;
-    timer = setTimeout(wait, Math.min(Math.max(0, Math.ceil(after)) + slackMs, timerMaxMs));
+    start(Math.max(0, Math.ceil(after)) + slackMs);
     return () => clearTimeout(timer);
   }
 

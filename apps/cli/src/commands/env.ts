@@ -63,10 +63,7 @@ async function provideCaFile({ env, cwd }: Context['io'], ca: string): Promise<s
 }
 
 /** Returns what the Python and TypeScript clients need to know. */
-async function describeCredentials(
-  context: Context<EnvOptions>,
-  client: CliClient,
-): Promise<Credentials & { readonly hosts?: Hosts }> {
+async function describeCredentials(context: Context<EnvOptions>, client: CliClient): Promise<Credentials> {
   const { options, io } = context;
   const { endpoint } = client;
   const { urls, token, ca, home } = endpoint;

@@ -22,6 +22,7 @@ import { CliClient } from '../client/cli-client.js';
 import type { Context } from '../context.js';
 import { findJob } from '../modes/series/abandoned-jobs.js';
 import { LateChangeError, checkLateChanges } from '../modes/series/late-changes.js';
+import { startBackgroundService } from '../modes/serving/background.js';
 import { tidyJobs } from '../modes/tidy.js';
 import { ClusterClients } from './up/cluster-clients.js';
 
@@ -108,8 +109,10 @@ class ManifestWriter {
     if (request.action === 'create') return this.#create(request);
     const kept = this.#kept.get(request.key);
     if (kept === undefined) return;
-    if (request.action === 'grant') return kept.paths.addWords(request.texts);
-    return request.action === 'bind' ? this.#bind(kept, request.job) : this.#release(kept, request.action);
+    if (request.action === 'bind') return this.#bind(kept, request.job);
+    if (request.action !== 'grant') return this.#release(kept, request.action);
+    kept.paths.addWords(request.texts);
+    kept.paths.addItems(request.items);
   }
 
   async #create({
@@ -123,9 +126,17 @@ class ManifestWriter {
     await checkLateChanges(this.context, folder, this.#checkedAt.get(folder) ?? startedAt).finally(() =>
       this.#checkedAt.set(folder, this.context.clock.now()),
     );
-    // This process is a child of the program, which sends its current limits itself.
-    const { attributes } = readProcessSettings({ ...this.context.io.callerAttributes, openFiles: undefined });
-    const manifest = { ...fields, attributes, key: createWorkspaceKey(), place: await readPlace(fields.folder) };
+    // This process is a child of the program, which can send its current limits itself.
+    const inherited = readProcessSettings({ ...this.context.io.callerAttributes, openFiles: undefined });
+    const { umask = inherited.umask, limits = inherited.limits } = fields;
+    const manifest = {
+      ...fields,
+      ...inherited,
+      umask,
+      limits,
+      key: createWorkspaceKey(),
+      place: await readPlace(fields.folder),
+    };
     const release = await this.#manifests.create(manifest, this.context.clock);
     const paths = new ItemPaths(manifest, this.#manifests.getGrants(toWorkspaceId(manifest.key)));
     this.#kept.set(manifest.key, { manifest, isSession, paths, release, stop: new AbortController() });
@@ -158,11 +169,17 @@ class ManifestWriter {
   }
 
   /** The service first completes the changes that it has begun, because they need the manifest. */
-  async #release({ manifest, stop, work, release }: Kept, action: 'end' | 'remove' | 'keep'): Promise<void> {
+  async #release(
+    { manifest, stop, work, release, job }: Kept,
+    action: 'end' | 'remove' | 'keep' | 'detach',
+  ): Promise<void> {
     const id = toWorkspaceId(manifest.key);
     stop.abort();
     await work;
-    if (action !== 'keep') await (action === 'end' ? endManifest(this.#manifests, id) : this.#manifests.remove(id));
+    if (action === 'end') await endManifest(this.#manifests, id);
+    if (action === 'remove') await this.#manifests.remove(id);
+    if (action === 'detach' && job !== undefined)
+      await startBackgroundService(this.context, { job, manifest, note: this.context.note });
     release();
     this.#kept.delete(manifest.key);
   }

@@ -14,6 +14,8 @@ export interface Credentials {
   readonly home?: string;
   /** With `home`: the process ID of each running node, by its address. */
   readonly processes?: Readonly<Record<string, number>>;
+  /** With `--sshlogin`: the option `hosts` for the jobs that shall use these machines. */
+  readonly hosts?: Record<string, number | null> | undefined;
 }
 
 /** The first start in a clone installs packages and builds the project. */

@@ -34,6 +34,8 @@ interface HttpOptions extends Trust {
   readonly body?: string | Uint8Array | FormData | Blob | undefined;
   /** Aborts the request and the reading of the response body. */
   readonly signal?: AbortSignal | undefined;
+  /** Whether the request and its response keep the process alive. @default true */
+  readonly keepsAlive?: boolean;
 }
 
 /** The members have the same meaning as in the `Response` of `fetch`. */
@@ -126,6 +128,7 @@ function send(url: string, options: EncodedOptions): Promise<IncomingMessage> {
       { method, headers: { ...length, ...headers }, signal, timeout: silenceMsMax },
       options,
     );
+    if (options.keepsAlive === false) request.on('socket', (socket) => socket.unref());
     request.on('response', (arrived) =>
       resolve((response = arrived).on('timeout', () => endIfSilent(request, arrived))),
     );

@@ -87,17 +87,28 @@ export const manifestSchema = jobNoteSchema.extend({
     .optional(),
 }) satisfies z.ZodType<WorkspaceManifest>;
 
-/** The requests of a program to `das keep-manifests`. `end` keeps the note of a manifest, and `remove` keeps nothing. */
+/**
+ * The requests of a program to `das keep-manifests`. `end` keeps the note of a manifest, and `remove` keeps nothing. After `detach`, a
+ * background process is the client of the job.
+ */
 export const manifestRequestSchema = z.discriminatedUnion('action', [
   z.object({
     action: z.literal('create'),
-    fields: manifestSchema.omit({ key: true, place: true, attributes: true }),
+    /** By default, a job gets the mask and the limits that `das keep-manifests` has inherited. */
+    fields: manifestSchema.omit({ key: true, place: true, attributes: true }).partial({ umask: true, limits: true }),
     isSession: z.boolean(),
     /** The time at which the program has loaded its client (ms since 1970). */
     startedAt: z.number().optional(),
   }),
-  z.object({ action: z.literal('grant'), key: z.string(), texts: z.array(z.string()) }),
+  z.object({
+    action: z.literal('grant'),
+    key: z.string(),
+    /** Arguments of calls. */
+    texts: z.array(z.string()).default([]),
+    /** Items, each as JSON. */
+    items: z.array(z.string()).default([]),
+  }),
   z.object({ action: z.literal('bind'), key: z.string(), job: z.string() }),
-  z.object({ action: z.enum(['end', 'remove']), key: z.string() }),
+  z.object({ action: z.enum(['end', 'remove', 'detach']), key: z.string() }),
 ]);
 export type ManifestRequest = z.infer<typeof manifestRequestSchema>;

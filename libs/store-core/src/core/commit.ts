@@ -198,7 +198,9 @@ function settle(
     settled,
     children: createChildren(job, part, request, now),
     failed,
-    errorLines: hasResults ? request.failures.filter((one) => !isRetried(job, part, one)).map(toErrorLine) : [],
+    errorLines: hasResults
+      ? request.failures.filter((one) => !isRetried(job, part, one)).map((one) => toErrorLine(job, one))
+      : [],
     sealed: request.sealed?.items,
     hasResults,
   };
@@ -297,6 +299,8 @@ function createRest({ kind, tries, pin }: StoredPart, { from, to }: Range): Stor
   return { ...createPart(kind, from, to, tries), ...(pin && { pin: item >= from && item < to ? pin : {} }) };
 }
 
-function toErrorLine({ item, code, message, output }: ItemFailure): ErrorLine {
-  return { item, text: `${JSON.stringify({ $error: { code, message, item, output } })}\n` };
+/** The client of an open job throws the error in its program, so it also gets the traceback. */
+function toErrorLine({ openInput }: JobFacts, { item, code, message, output, traceback }: ItemFailure): ErrorLine {
+  const error = { code, message, item, output, ...(openInput && { traceback }) };
+  return { item, text: `${JSON.stringify({ $error: error })}\n` };
 }
