@@ -36,7 +36,7 @@ export default {
     '\\.m?js$': [`${root}/tools/test/transform.cjs`, swc({ syntax: 'ecmascript' })],
   },
   transformIgnorePatterns: [
-    'node_modules/(?!(@nestjs|@peculiar|asn1js|hyparquet[a-z-]*|hysnappy|p-limit|p-map|sql-template-tag|unbash|yocto-queue|zstddec)/)',
+    'node_modules/(?!(@nestjs|@peculiar|asn1js|devalue|hyparquet[a-z-]*|hysnappy|p-limit|p-map|sql-template-tag|strip-json-comments|unbash|yocto-queue|zstddec)/)',
   ],
   coverageProvider: 'babel',
   coverageDirectory: `${root}/coverage`,

@@ -28,9 +28,9 @@ export const projects = {
   'libs/api-client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
   // The package @das-node/client. Its entry point for browsers must not reach `home`.
   'sdk/typescript': {
-    das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home'],
-    npm: ['@nestjs/common', '@nestjs/core', 'fflate'],
-    node: false,
+    das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home', 'bundles', 'remote-execution', 'sent-files'],
+    npm: ['@nestjs/common', '@nestjs/core', 'devalue', 'fflate'],
+    node: true,
   },
   'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'yauzl', 'ignore', 'iconv-lite'], node: true },
   'libs/input': {
@@ -58,6 +58,11 @@ export const projects = {
   'libs/remote-execution': {
     das: ['kernel', 'contracts', 'platform', 'atomic-fs', 'bundles', 'sandbox'],
     npm: ['zod', 'lru-cache', 'minimatch', 'unbash'],
+    node: true,
+  },
+  'libs/sent-files': {
+    das: ['kernel', 'contracts', 'platform', 'bundles', 'remote-execution'],
+    npm: ['strip-json-comments', 'tinyglobby'],
     node: true,
   },
   'libs/workers': {
@@ -153,6 +158,7 @@ export const projects = {
     das: [
       'executor-core',
       'workers',
+      'sent-files',
       'objects',
       'kernel',
       'contracts',
@@ -263,7 +269,7 @@ export const folders = {
     service: ['credentials', 'http', 'telemetry'],
     telemetry: [],
   },
-  'sdk/typescript': { nest: [] },
+  'sdk/typescript': { pool: [], node: ['pool'], nest: ['pool', 'node'] },
   'libs/input': { core: [] },
   'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/objects': {

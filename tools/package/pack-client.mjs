@@ -10,6 +10,7 @@ const { build } = await import('vite');
 const { formatAs } = await import('../format.mjs');
 const contracts = await import('@das/contracts');
 const { copyDeclarations } = await import('./copy-declarations.mjs');
+const { bundlePoolWorker } = await import('./bundle-pool-worker.mjs');
 const { declareType } = await import('./declare-type.mjs');
 const { provideRoutes } = await import('./vite.config.mjs');
 
@@ -64,6 +65,8 @@ function createManifest() {
   };
 }
 
+const define = { DAS_POOL_WORKER: JSON.stringify(await bundlePoolWorker(root)) };
+
 const esModules = { format: 'es', entryFileNames: '[name].js', chunkFileNames: '[name].js' };
 /** Jest has no `import()` in CommonJS. The bundler replaces `import.meta.url` by the URL of the file. */
 const commonJs = {
@@ -80,6 +83,7 @@ const bundle = (outDir, entries, output) =>
     configFile: false,
     logLevel: 'warn',
     plugins: [provideRoutes],
+    define,
     ssr: { noExternal: true },
     build: {
       ssr: true,

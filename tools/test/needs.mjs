@@ -54,6 +54,7 @@ export const programEnv = {
   DAS_TEST_BARE_DEBIAN: chooseFolder('bare-debian'),
   DAS_TEST_SYSTEMS: chooseFolder('systems'),
   DAS_TEST_STAND_INS: chooseFolder('stand-ins'),
+  DAS_TEST_NEST_PROJECT: chooseFolder('nest-project'),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
   DAS_TEST_OPENTELEMETRY: chooseFolder('opentelemetry'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
@@ -229,6 +230,10 @@ export const table = {
   patroni: {
     paths: [join(programEnv.DAS_SERVER_BIN, 'patroni')],
     command: ['sh', join(root, 'tools/unpack-servers.sh'), chooseFolder('servers')],
+  },
+  'nest-project': {
+    paths: [programEnv.DAS_TEST_NEST_PROJECT],
+    command: ['sh', join(root, 'tools/test/nest-project.sh'), programEnv.DAS_TEST_NEST_PROJECT],
   },
   mirror: { isMet: isMirrorFilled },
   'bare-debian': {

@@ -23,7 +23,12 @@ describe('the package @das-node/client, installed in an empty folder', () => {
   beforeAll(() => once(pages.listen(0, '127.0.0.1'), 'listening'));
   afterAll(() => void pages.close());
 
-  const running = clusterForTests(() => ({ nodes: 2, detectors: 'real', env: { DAS_CORS_ORIGINS: getOrigin() } }));
+  const running = clusterForTests(() => ({
+    nodes: 2,
+    sandbox: true,
+    detectors: 'real',
+    env: { DAS_CORS_ORIGINS: getOrigin() },
+  }));
   const getAccess = () => ({ DAS_URL: running.cluster.getNode('node-1').rest, DAS_TOKEN: running.cluster.token });
   const listStates = async (wanted: string) =>
     (await running.node(2).call('GET /v1/jobs', {})).jobs.flatMap(({ name, state }) => (name === wanted ? state : []));
@@ -39,7 +44,7 @@ describe('the package @das-node/client, installed in an empty folder', () => {
     });
     // No other package is installed, not even the types of Node.js, and the compiler also checks the declarations.
     await project.compile('--strict', '--module', 'nodenext', 'types.ts', 'required.cts');
-    project.link('@nestjs', '@nats-io', '@types/node', 'reflect-metadata', 'rxjs');
+    project.link('@nestjs', '@nats-io', '@types/node', 'reflect-metadata', 'rxjs', 'sharp');
   });
 
   it('works with require, explains a closure, reports failed items, and cancels an aborted job', async () => {

@@ -31,6 +31,13 @@ das.run((day) => day.getTime(), [new Date()]);
 das.run((n, { day }) => n + day.getTime(), [0], { params: { day: new Date() } });
 // @ts-expect-error
 das.run(function (this: { by: number }, n) { return n * this.by; }, [0]);
+const pool = das.pool<{ pad(text: string, width: number): Promise<Date>; limit: number }>('/a.js');
+const day: Date = await pool.run('pad', 'a', 1);
+// @ts-expect-error
+pool.run('pad', 'a');
+// @ts-expect-error
+pool.run('limit');
+const sum: bigint = await das.pool((a: bigint, b: bigint) => a + b).run(1n, 2n);
 // @ts-expect-error
 const wrongState: JobView['state'] = 'sleeping';
 `;
@@ -147,27 +154,41 @@ export const jestProject = {
       types: ['jest', 'node'],
     },
   }),
+  'cubes.module.ts': `
+import { Injectable, Module } from '@nestjs/common';
+@Injectable() class Exponent { value = 3; }
+@Injectable()
+export class Cubes {
+  constructor(private readonly exponent: Exponent) {}
+  calculate(n: number): number { return n ** this.exponent.value; }
+}
+@Module({ providers: [Exponent, Cubes] })
+export class CubesModule {}
+`,
   'squares.spec.ts': `
 import { Das, type EndedJob, ProblemError } from '@das-node/client';
-import { DasModule, OnJobEnded } from '@das-node/client/nest';
+import { DasModule, InjectRemote, OnJobEnded, type Remote } from '@das-node/client/nest';
 import { Injectable } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
+import { Cubes, CubesModule } from './cubes.module';
 
 @Injectable()
 class Squares {
   onEnded = (id: string): void => undefined;
-  constructor(readonly das: Das) {}
+  constructor(readonly das: Das, @InjectRemote(Cubes) readonly cubes: Remote<Cubes>) {}
   @OnJobEnded()
   handle(job: EndedJob): void { this.onEnded(job.id); }
 }
 
 it('runs a job', async () => {
-  const app = await (await Test.createTestingModule({ imports: [DasModule.forRoot()], providers: [Squares] }).compile()).init();
+  const pool = DasModule.registerPool({ file: require.resolve('./cubes.module'), module: CubesModule, providers: [Cubes], env: [] });
+  const app = await (await Test.createTestingModule({ imports: [DasModule.forRoot(), pool], providers: [Squares] }).compile()).init();
   try {
     const squares = app.get(Squares);
     const ended = new Promise((resolve) => (squares.onEnded = resolve));
     const results: number[] = await squares.das.run((n) => n * n, [2, 3]);
     expect(results).toEqual([4, 9]);
+    expect(await squares.cubes.calculate(2)).toBe(8);
     expect(await ended).toMatch(/^j-/);
     await expect(squares.das.job('j-missing').status()).rejects.toBeInstanceOf(ProblemError);
   } finally {

@@ -11,9 +11,14 @@ export const readProgram = (page: string): string =>
 export class Project {
   constructor(readonly folder: string) {}
 
-  /** Packs the client, and installs the tarball without a registry. Returns the path of the tarball. */
+  /** Creates an empty project with the client. Returns the path of the tarball. */
   async install(): Promise<string> {
     await writeFiles(this.folder, { 'package.json': '{ "type": "module" }' });
+    return this.addClient();
+  }
+
+  /** Packs the client, and installs the tarball without a registry. Returns its path. */
+  async addClient(): Promise<string> {
     const tarball = await this.run([
       'npm',
       '--prefix',

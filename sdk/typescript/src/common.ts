@@ -3,6 +3,7 @@ export { NoClusterError, ProblemError } from '@das/api-client';
 export type { JobOptions, JobView, Problem } from '@das/contracts';
 export { Das } from './das.js';
 export type { EndedJob, EndedJobs, EndedJobsOptions } from './ended-jobs.js';
-export { ItemError, JobError } from './errors.js';
+export { CallError, ItemError, JobError, QueueFullError, WorkspaceError } from './errors.js';
 export { Job } from './job.js';
+export { FunctionPool, Pool } from './pool/pool.js';
 export type * from './types.js';

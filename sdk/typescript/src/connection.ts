@@ -1,8 +1,12 @@
-import { ClusterClient, Condition, ProblemError, abandonJob } from '@das/api-client';
+import { ClusterClient, Condition, abandonJob } from '@das/api-client';
 import { type JobView, api } from '@das/contracts';
-import type { Clock } from '@das/kernel';
+import type { Cancel, Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
-import type { ConnectOptions } from './types.js';
+import { hasCode } from './errors.js';
+import { type Launch, type StartedJob, describeCode, toSandboxSubmission, toStartedJob } from './launcher.js';
+import type { Caller } from './pool/pool.js';
+import type { PoolSource } from './pool/worker-script.js';
+import type { ConnectOptions, PoolOptions } from './types.js';
 
 /** The list of nodes is read again after this time (ms), so that a client that runs for months knows the nodes that have joined. */
 const discoverMs = 30_000;
@@ -10,6 +14,8 @@ const discoverMs = 30_000;
 const keyTriesMax = 30;
 /** Maximum time to wait for the cancellation of a job that the caller has given up (ms). */
 const abandonMs = 5_000;
+
+export type HoldPurpose = 'call' | 'clean-up';
 
 /** The client that all calls of one `Das` share. */
 export class Connection extends ClusterClient {
@@ -20,7 +26,7 @@ export class Connection extends ClusterClient {
 
   constructor(
     urls: readonly string[],
-    private readonly options: ConnectOptions & { readonly ca?: string | undefined },
+    protected readonly options: ConnectOptions & { readonly ca?: string | undefined },
     clock: Clock = new SystemClock(),
   ) {
     super({ urls, token: options.token, ca: options.ca }, clock, options.onNote);
@@ -28,9 +34,29 @@ export class Connection extends ClusterClient {
 
   /** Checks the addresses and the token, and learns the other nodes. @throws ProblemError, NoClusterError. */
   async start(): Promise<this> {
-    await this.call(api.listNodes, {});
-    await this.discover();
+    await this.run(undefined, async () => {
+      await this.call(api.listNodes, {});
+      await this.discover();
+    });
     return this;
+  }
+
+  /** Keeps the program alive until the returned function is called. Only Node.js needs this. A clean-up never starts a stopped cluster. */
+  hold(_purpose: HoldPurpose = 'call'): Cancel {
+    return () => undefined;
+  }
+
+  /**
+   * Creates a job. This class knows only sandbox jobs without local files, which is all that a browser can have.
+   * @throws TypeError if the code cannot be sent; the errors of {@link submit}.
+   */
+  async launch(launch: Launch, signal: AbortSignal): Promise<StartedJob> {
+    return toStartedJob(await this.submit(toSandboxSubmission(launch), signal), describeCode(launch.code, false));
+  }
+
+  /** @throws TypeError, because pools need Node.js. */
+  openPool(_source: PoolSource | URL | string, _options: PoolOptions): Caller {
+    throw new TypeError('a pool needs Node.js; in a browser, use `map` or `run`');
   }
 
   /** Learns the addresses of new nodes, unless it has done so recently. Never fails. */
@@ -53,7 +79,9 @@ export class Connection extends ClusterClient {
     const abort = (): void => stop.abort(signal?.reason);
     signal?.addEventListener('abort', abort);
     this.#calls.add(stop);
+    const endHold = this.hold();
     const release = (): void => {
+      endHold();
       signal?.removeEventListener('abort', abort);
       this.#calls.delete(stop);
       this.#releases.notify();
@@ -85,9 +113,9 @@ export class Connection extends ClusterClient {
   }
 
   /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError. */
-  async submit(upload: object, signal: AbortSignal): Promise<JobView> {
+  async submit(upload: object, signal: AbortSignal, headers: Readonly<Record<string, string>> = {}): Promise<JobView> {
     void this.discover();
-    const options = { upload: upload as FormData, headers: { 'idempotency-key': createKey() } };
+    const options = { upload: upload as FormData, headers: { ...headers, 'idempotency-key': createKey() } };
     // The request outlives the signal for a moment. Otherwise the caller could not cancel a job that is already created.
     const late = new AbortController();
     let cancel = (): void => undefined;
@@ -122,10 +150,6 @@ export class Connection extends ClusterClient {
     await this.#releases.waitUntil(() => this.#calls.size === 0);
   }
 }
-
-/** Returns true if the cluster has rejected a request with this code. */
-const hasCode = (thrown: unknown, code: string): boolean =>
-  thrown instanceof ProblemError && thrown.problem.code === code;
 
 /** Creates a random key of 128 bits. `crypto.randomUUID` is missing in pages without HTTPS. */
 // oxlint-disable-next-line no-restricted-globals -- `createId` needs Node.js.

@@ -3,8 +3,18 @@ import { EndedJobs, type EndedJobsOptions } from './ended-jobs.js';
 import { checkParams, readLines } from './items.js';
 import { Job } from './job.js';
 import { mapItems } from './map.js';
-import { createSubmission } from './submission.js';
-import type { JsonCode, MapOptions, Params, Received, SettledItem, SubmitOptions, WaitOptions } from './types.js';
+import type { Launch, StartedJob } from './launcher.js';
+import { type AnyFunction, FunctionPool, Pool } from './pool/pool.js';
+import type {
+  JsonCode,
+  MapOptions,
+  Params,
+  PoolOptions,
+  Received,
+  SettledItem,
+  SubmitOptions,
+  WaitOptions,
+} from './types.js';
 
 /** A client of a cluster, which `connect` returns. If a node fails, all calls continue on another one. */
 export class Das {
@@ -13,6 +23,24 @@ export class Das {
   /** @internal */
   constructor(connection: Connection) {
     this.#connection = connection;
+  }
+
+  /** For the Nest module. @internal */
+  static getConnection(das: Das): Connection {
+    return das.#connection;
+  }
+
+  /**
+   * Returns a pool of workers that call the functions of a module, or one function. Use it for many calls, such as one for each request of
+   * a server. The workers start with the first call. They have the packages, the files and the environment variables of this program.
+   * @example const images = das.pool<typeof import('./images.js')>(new URL('./images.js', import.meta.url));
+   * @throws TypeError if the module does not exist, or the function has no source.
+   */
+  pool<Module = Record<string, AnyFunction>>(module: URL | string, options?: PoolOptions): Pool<Module>;
+  pool<F extends AnyFunction>(code: F, options?: PoolOptions): FunctionPool<F>;
+  pool(code: URL | string | AnyFunction, options: PoolOptions = {}): Pool | FunctionPool<AnyFunction> {
+    if (typeof code !== 'function') return new Pool(this.#connection.openPool(code, options));
+    return new FunctionPool(new Pool(this.#connection.openPool({ function: code }, options)));
   }
 
   /**
@@ -51,10 +79,12 @@ export class Das {
   run<Item, Result = unknown, P extends object = Params>(
     code: JsonCode<Item, Result, P>,
     items?: Iterable<Item> | AsyncIterable<Item>,
-    { onProgress, onLog, ...options }: SubmitOptions<P> & WaitOptions = {},
+    { onProgress, onLog, signal: given, ...options }: SubmitOptions<P> & WaitOptions = {},
   ): Promise<Received<Result>[]> {
-    return this.#connection.run(options.signal, async ({ signal }) => {
-      const job = await this.submit<Item, Result, P>(code, items, { ...options, signal });
+    return this.#connection.run(given, async ({ signal }) => {
+      const launch = { code, options, lifetime: 'attached', isQuiet: onLog !== undefined } as const;
+      const started = await this.#start(launch, items, signal);
+      const job = new Job<Received<Result>>(this.#connection, started.id, started.facts);
       const results: Received<Result>[] = [];
       try {
         for await (const result of job.results({ onProgress, onLog, signal })) results.push(result);
@@ -62,6 +92,8 @@ export class Das {
       } catch (thrown) {
         await this.#connection.abandon(job.id);
         throw thrown;
+      } finally {
+        await started.finish();
       }
     });
   }
@@ -76,14 +108,10 @@ export class Das {
     items?: Iterable<Item> | AsyncIterable<Item>,
     { signal, ...options }: SubmitOptions<P> = {},
   ): Promise<Job<Received<Result>>> {
-    const connection = this.#connection;
-    return connection.run(signal, async (stop) => {
-      checkParams(options.params);
-      const lines = items === undefined ? undefined : await readLines(items, stop.signal);
-      const { id } = await connection.submit(createSubmission(options, code, lines), stop.signal);
-      if (stop.signal.aborted) await connection.abandon(id);
-      stop.signal.throwIfAborted();
-      return new Job<Received<Result>>(connection, id, typeof code === 'function');
+    return this.#connection.run(signal, async (stop) => {
+      const started = await this.#start({ code, options, lifetime: 'detached' }, items, stop.signal);
+      await started.finish();
+      return new Job<Received<Result>>(this.#connection, started.id, started.facts);
     });
   }
 
@@ -100,8 +128,22 @@ export class Das {
     return new EndedJobs(this.#connection, options);
   }
 
-  /** Stops all calls, and cancels the jobs of `map` and `run`. An idle client holds nothing, so a program can also just end. */
+  /** Stops all calls, closes the pools, and cancels the jobs of `map` and `run`. An idle client holds nothing, so a program can also just end. */
   close(): Promise<void> {
     return this.#connection.close();
+  }
+
+  async #start(
+    launch: Launch,
+    items: Iterable<unknown> | AsyncIterable<unknown> | undefined,
+    signal: AbortSignal,
+  ): Promise<StartedJob> {
+    checkParams(launch.options.params);
+    const lines = items === undefined ? undefined : await readLines(items, signal);
+    const started = await this.#connection.launch({ ...launch, lines }, signal);
+    if (!signal.aborted) return started;
+    await this.#connection.abandon(started.id);
+    await started.finish();
+    throw signal.reason;
   }
 }

@@ -1,4 +1,6 @@
+import { ProblemError } from '@das/api-client';
 import type { Failure } from '@das/contracts';
+import { createError, isError } from './pool/error-values.js';
 
 /** Code failed on a node. The message ends with the hint, because that is all that an uncaught error shows. */
 abstract class RemoteError extends Error {
@@ -9,23 +11,65 @@ abstract class RemoteError extends Error {
   /** What to do next. */
   readonly hint: string | undefined;
 
-  constructor(subject: string, { code, message, traceback, hint }: Failure) {
-    super(`${subject}: ${message}${hint === undefined ? '' : `\nhint: ${hint}`}`);
+  constructor(subject: string, { code, message, traceback, hint }: Failure, options?: ErrorOptions) {
+    super(`${subject}: ${message}${hint === undefined ? '' : `\nhint: ${hint}`}`, options);
     this.code = code;
     this.traceback = traceback;
     this.hint = hint;
   }
 }
 
-/** An item failed after its last retry, or could not be sent. `index` is its position in the input, from 0. */
+/**
+ * An item failed after its last retry, or could not be sent. `index` is its position in the input, from 0. If the code has thrown an error,
+ * `cause` is that error, with the stack of the worker.
+ */
 export class ItemError extends RemoteError {
   override readonly name = 'ItemError';
 
   constructor(
     readonly index: number,
     failure: Failure,
+    options = toErrorOptions(failure),
   ) {
-    super(`item ${index + 1} failed`, failure);
+    super(`item ${index + 1} failed`, failure, options);
+  }
+
+  /** Creates the error for an item of a pool. @internal */
+  static fromThrown(index: number, cause: unknown): ItemError {
+    const { name, message, stack } = isError(cause)
+      ? cause
+      : { name: 'thrown', message: describeValue(cause), stack: undefined };
+    const code = cause instanceof RemoteError ? cause.code : 'ITEM_RAISED';
+    return new ItemError(index, { code, message: `${name}: ${message}`, traceback: stack }, { cause });
+  }
+}
+
+/** Converting an object to a string would call its methods, which a result can have replaced. */
+const describeValue = (value: unknown): string =>
+  typeof value === 'string' || typeof value === 'number' ? String(value) : 'a value that is no error';
+
+/** A job keeps only the text of an error, such as `TypeError: x is not a function`, and its stack. */
+function toErrorOptions({ code, message, traceback }: Failure): ErrorOptions {
+  const [, name, text = ''] = (code.endsWith('_RAISED') && /^([\w$.]+)(?:: (.*))?$/s.exec(message)) || [];
+  if (name === undefined) return {};
+  return { cause: Object.assign(createError(name), { name, message: text, stack: traceback ?? message }) };
+}
+
+/** A call of a pool has no outcome, because its worker has crashed or has exceeded a limit, also when the call was repeated. */
+export class CallError extends RemoteError {
+  override readonly name = 'CallError';
+
+  constructor(call: string, failure: Failure) {
+    super(`the call of ${call} failed`, failure);
+  }
+}
+
+/** A pool has refused a call, because too many others are unsettled. The call has not run. */
+export class QueueFullError extends Error {
+  override readonly name = 'QueueFullError';
+
+  constructor(content: string) {
+    super(`the pool already has ${content}; wait for some of them, or use \`map\`, which reads its input slowly`);
   }
 }
 
@@ -39,5 +83,21 @@ export class JobError extends RemoteError {
     failure: Failure = { code: 'JOB_CANCELLED', message: 'cancelled by its owner' },
   ) {
     super(`job ${job} ${state === 'failed' ? 'failed' : 'was cancelled'}`, failure);
+  }
+}
+
+/** Returns true if the cluster has rejected a request with this code. @internal */
+export const hasCode = (thrown: unknown, code: string): thrown is ProblemError =>
+  thrown instanceof ProblemError && thrown.problem.code === code;
+
+/** The code cannot run with the files and the rights of this program. Nothing has run. */
+export class WorkspaceError extends Error {
+  override readonly name = 'WorkspaceError';
+
+  constructor(
+    reason: string,
+    readonly hint = 'pass the option sandbox: true, which sends the code with its imports to a sandbox on the nodes',
+  ) {
+    super(`the code cannot run with the files of this program: ${reason}\nhint: ${hint}`);
   }
 }

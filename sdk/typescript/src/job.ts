@@ -1,21 +1,21 @@
 import { type CompletedItem, followCompleted, followJob, readWithFailover, splitLines } from '@das/api-client';
 import { type Failure, type JobEvent, type JobView, api } from '@das/contracts';
-import { explainClosure } from './code.js';
 import type { Connection } from './connection.js';
 import { ItemError, JobError } from './errors.js';
+import { type CodeFacts, explainFailure } from './hints.js';
 import type { Settled, WaitOptions } from './types.js';
 
 /** A job in the cluster. It runs without this process, and any client can get it by its ID. */
 export class Job<Result = unknown> {
   readonly id: string;
   readonly #connection: Connection;
-  readonly #isFunction: boolean;
+  readonly #facts: CodeFacts;
 
   /** @internal */
-  constructor(connection: Connection, id: string, isFunction = false) {
+  constructor(connection: Connection, id: string, facts: CodeFacts = {}) {
     this.id = id;
     this.#connection = connection;
-    this.#isFunction = isFunction;
+    this.#facts = facts;
   }
 
   /** Returns the current state of the job. @throws ProblemError, NoClusterError. */
@@ -93,25 +93,25 @@ export class Job<Result = unknown> {
     for await (const line of splitLines(body)) {
       const value: unknown = JSON.parse(line);
       const failure = items.failed > 0 ? (value as { $error?: Failure } | null)?.$error : undefined;
-      if (failure?.item !== undefined) throw new ItemError(failure.item, explainClosure(failure, this.#isFunction));
+      if (failure?.item !== undefined) throw new ItemError(failure.item, explainFailure(failure, this.#facts));
       yield value as Result;
     }
   }
 
   async *#readSettled(signal: AbortSignal): AsyncGenerator<Settled<Result>, void> {
     for await (const line of followCompleted(this.#connection, this.id, signal)) {
-      if (!('end' in line)) yield toSettled(line, line.item, this.#isFunction);
+      if (!('end' in line)) yield toSettled(line, line.item, this.#facts);
       else if (line.end.state !== 'succeeded') throw this.#createError(line.end.state, line.end.error);
     }
   }
 
   #createError(state: JobError['state'], failure: Failure | undefined): JobError {
-    return new JobError(this.id, state, failure && explainClosure(failure, this.#isFunction));
+    return new JobError(this.id, state, failure && explainFailure(failure, this.#facts));
   }
 }
 
 /** Converts a line of the results. `index` is the position of the item in the caller's input. @internal */
-export const toSettled = <Result>(line: CompletedItem, index: number, isFunction: boolean): Settled<Result> =>
+export const toSettled = <Result>(line: CompletedItem, index: number, facts: CodeFacts): Settled<Result> =>
   'error' in line
-    ? { status: 'rejected', index, reason: new ItemError(index, explainClosure(line.error, isFunction)) }
+    ? { status: 'rejected', index, reason: new ItemError(index, explainFailure(line.error, facts)) }
     : { status: 'fulfilled', index, value: line.value as Result };

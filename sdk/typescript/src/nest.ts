@@ -7,16 +7,24 @@ import {
   type ModuleMetadata,
   type OnApplicationShutdown,
 } from '@nestjs/common';
-import { type ConnectOptions, Das, connect } from './index.js';
+import { Das } from './index.js';
 import { JobEndedHandlers } from './nest/job-ended-handlers.js';
+import { DAS_OPTIONS, type DasModuleOptions, createClient } from './nest/options.js';
+import {
+  type AsyncPoolOptions,
+  type PoolModule,
+  type ProviderPoolOptions,
+  createPoolModule,
+} from './nest/provider-pool.js';
 
 export { type CursorStore, OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
+export { DAS_OPTIONS, type DasModuleOptions } from './nest/options.js';
+export type { AsyncPoolOptions, PoolModule, ProviderPoolOptions } from './nest/provider-pool.js';
+export { InjectRemote, type ProviderClass, type Remote, getRemoteToken, withSignal } from './nest/remote.js';
 
 /** Options that depend on other providers, such as a `ConfigService`. */
 export interface DasModuleAsyncOptions
-  extends Pick<ModuleMetadata, 'imports'>, Pick<FactoryProvider<ConnectOptions>, 'inject' | 'useFactory'> {}
-
-const OPTIONS = Symbol('options of DasModule');
+  extends Pick<ModuleMetadata, 'imports'>, Pick<FactoryProvider<DasModuleOptions>, 'inject' | 'useFactory'> {}
 
 /** Provides {@link Das} to all modules of an application. It connects at the start, and closes the client at the shutdown. */
 @Module({ providers: [JobEndedHandlers] })
@@ -24,17 +32,31 @@ export class DasModule implements OnApplicationShutdown {
   constructor(@Inject(Das) private readonly das: Das) {}
 
   /** Without options, the module finds the cluster as `connect` does. */
-  static forRoot(options: ConnectOptions = {}): DynamicModule {
+  static forRoot(options: DasModuleOptions = {}): DynamicModule {
     return DasModule.forRootAsync({ useFactory: () => options });
   }
 
   /** Like {@link forRoot}, with options from a factory. */
   static forRootAsync({ imports = [], inject = [], useFactory }: DasModuleAsyncOptions): DynamicModule {
     const providers = [
-      { provide: OPTIONS, useFactory, inject },
-      { provide: Das, useFactory: connect, inject: [OPTIONS] },
+      { provide: DAS_OPTIONS, useFactory, inject },
+      { provide: Das, useFactory: createClient, inject: [DAS_OPTIONS] },
     ];
-    return { module: DasModule, global: true, imports, providers, exports: [Das] };
+    return { module: DasModule, global: true, imports, providers, exports: [Das, DAS_OPTIONS] };
+  }
+
+  /**
+   * Runs providers on the cluster. Each worker starts `module`, so they get their dependencies and lifecycle hooks as usual. The module that
+   * imports the result can inject them with `@InjectRemote`.
+   * @example DasModule.registerPool({ file: require.resolve('./images.module'), module: ImagesModule, providers: [Thumbnails] })
+   */
+  static registerPool({ file, module, providers, ...options }: PoolModule & ProviderPoolOptions): DynamicModule {
+    return createPoolModule({ file, module, providers, useFactory: () => options });
+  }
+
+  /** Like {@link registerPool}, with the options of the pool from a factory. */
+  static registerPoolAsync(options: AsyncPoolOptions): DynamicModule {
+    return createPoolModule(options);
   }
 
   onApplicationShutdown(): Promise<void> {

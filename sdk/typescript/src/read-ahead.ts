@@ -1,10 +1,23 @@
 import { Condition } from '@das/api-client';
 import type { ItemError } from './errors.js';
 import { toLine } from './items.js';
-import type { Settled, SettledItem } from './types.js';
+import type { PoolMapOptions, Settled, SettledItem } from './types.js';
 
 /** No further item is read while the JSON of the unconsumed items has this length (characters). */
 const charsMax = 64 * 1024 * 1024;
+
+const defaultReadAhead = 10_000;
+
+interface ReadAheadOptions {
+  readonly ordered: boolean;
+  readonly readAhead: number;
+}
+
+/** Adds the defaults. @throws RangeError. */
+export function toReadAheadOptions({ ordered = true, readAhead = defaultReadAhead }: PoolMapOptions): ReadAheadOptions {
+  if (!(readAhead >= 1)) throw new RangeError(`readAhead must be at least 1, but it is ${readAhead}`);
+  return { ordered, readAhead };
+}
 
 /** An item that was read, and whose result is not consumed yet. */
 export interface Entry<Item> {
@@ -25,7 +38,7 @@ export class ReadAhead<Item, Result> {
   #inputFailure: { readonly thrown: unknown } | undefined;
 
   constructor(
-    private readonly options: { readonly ordered: boolean; readonly readAhead: number },
+    private readonly options: ReadAheadOptions,
     signal: AbortSignal,
   ) {
     this.changes = new Condition(signal);
@@ -33,13 +46,11 @@ export class ReadAhead<Item, Result> {
 
   /** Reads the input until it ends or the signal aborts. Never fails: {@link take} throws the error after the earlier results. */
   async read(items: Iterable<Item> | AsyncIterable<Item>): Promise<void> {
-    const counts = this.#counts;
-    const hasRoom = (): boolean => counts.read - counts.consumed < this.options.readAhead && counts.chars < charsMax;
     try {
       for await (const item of items) {
-        this.#add(counts.read++, item);
+        this.add(this.#counts.read++, item);
         this.changes.notify();
-        await this.changes.waitUntil(hasRoom);
+        await this.changes.waitUntil(() => this.hasRoom());
       }
     } catch (thrown) {
       this.#inputFailure = { thrown };
@@ -72,8 +83,13 @@ export class ReadAhead<Item, Result> {
     return { ...outcome, item: entry.item };
   }
 
+  protected hasRoom(): boolean {
+    const { read, consumed, chars } = this.#counts;
+    return read - consumed < this.options.readAhead && chars < charsMax;
+  }
+
   /** An item that cannot be sent fails alone. */
-  #add(index: number, item: Item): void {
+  protected add(index: number, item: Item): void {
     try {
       const line = toLine(item, index);
       this.#counts.chars += line.length;

@@ -1,7 +1,7 @@
 // This entry point works in Node.js too. The default one would bring a module of Node.js into the bundle for browsers.
 import { strToU8, zipSync } from 'fflate/browser';
 import { toSubmittedCode } from './code.js';
-import type { Code, Script } from './types.js';
+import type { Script } from './types.js';
 
 /**
  * Returns the body of a submission: JSON, or a form if it has items or files. `lines` are the items, each as JSON. They are a part of the
@@ -10,10 +10,24 @@ import type { Code, Script } from './types.js';
  */
 export function createSubmission(
   options: object,
-  code: Code<never, unknown, never>,
+  code: Script | ((...args: never) => unknown),
   lines?: readonly string[],
 ): object {
-  const { fields, archive } = packCode(code);
+  return assembleSubmission(options, packCode(code), lines);
+}
+
+/** The field `code` of a submission, and the archive or bundle to which it refers. */
+export interface PackedCode {
+  readonly fields: object;
+  readonly archive?: Blob;
+}
+
+/** Like {@link createSubmission}, for code that is packed already. */
+export function assembleSubmission(
+  options: object,
+  { fields, archive }: PackedCode,
+  lines?: readonly string[],
+): object {
   const spec = { ...options, code: fields, ...(lines && { input: { format: 'ndjson' } }) };
   if (lines === undefined && archive === undefined) return spec;
   const form = new FormData();
@@ -24,7 +38,7 @@ export function createSubmission(
 }
 
 /** Returns the field `code` of a submission, and the archive of a script that has further files. */
-function packCode(code: Code<never, unknown, never>): { fields: object; archive?: Blob } {
+function packCode(code: Script | ((...args: never) => unknown)): PackedCode {
   const fields = toSubmittedCode(code);
   const files = typeof code === 'function' ? {} : (code.files ?? {});
   if (Object.keys(files).length === 0) return { fields };

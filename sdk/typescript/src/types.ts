@@ -6,11 +6,14 @@ export type Params = Record<string, unknown>;
 
 /**
  * A function that the nodes call for each item. It travels as its source text, so it cannot use variables or imports from outside its
- * body: pass values in `params`, and load modules of Node.js with `await import()`. Items, `params` and results travel as JSON.
+ * body: pass values in `params`, and load packages with `await import()`. Items, `params` and results travel as JSON.
  */
 export type MapFunction<Item, Result, P = Params> = (this: void, item: Item, params: P) => Result | Promise<Result>;
 
-/** The source text of a script that defines `map`, or a shell command with `{}` in place of the item, whose result is `{ stdout, stderr, exitCode }`. */
+/**
+ * The source text of a script that defines `map`, or a shell command with `{}` in place of the item, whose result is
+ * `{ stdout, stderr, exitCode }`. It runs in a sandbox unless the call has `sandbox: false`, because a text can come from a stranger.
+ */
 export interface Script {
   readonly language: 'python' | 'javascript' | 'typescript' | 'command';
   readonly text: string;
@@ -18,8 +21,8 @@ export interface Script {
   readonly files?: Readonly<Record<string, string | Uint8Array>>;
 }
 
-/** What the nodes run. */
-export type Code<Item, Result, P = Params> = MapFunction<Item, Result, P> | Script;
+/** What the nodes run: a function, a text, or the `file:` URL of a module that exports `map`. */
+export type Code<Item, Result, P = Params> = MapFunction<Item, Result, P> | Script | URL;
 
 /** `T` with `never` in place of each part that JSON changes or drops. A `Date` or a `Map` does not fit, because it has methods. */
 export type Json<T> = unknown extends T
@@ -58,10 +61,77 @@ export interface ConnectOptions {
   readonly discover?: boolean;
   /** Receives a sentence when the client switches to another node or waits for one. */
   readonly onNote?: (message: string) => void;
+  /** Receives what the cluster has to say about a job, such as the reason why a machine does not help. Default: `process.emitWarning`. */
+  readonly onWarning?: (message: string) => void;
+  /** Further machines that you can reach with `ssh`, in the form of `das run -S`, such as `lab1` or `4/ada@lab2`. They need no installation. */
+  readonly hosts?: readonly string[] | undefined;
+  /** The default of the option `sandbox` for functions and modules. */
+  readonly sandbox?: boolean | undefined;
+}
+
+/** Where code runs, and what it gets from this program. */
+export interface PlaceOptions {
+  /**
+   * With false, the code runs with the rights, files and environment variables of this program, which needs Linux and the command `das`.
+   * With true, it runs in a sandbox on the nodes, and gets only its imports. Default: the policy of the cluster, and true for a text.
+   */
+  readonly sandbox?: boolean | undefined;
+  /** Files and folders that other machines may read although they are private, such as `.env`. A sandbox gets a copy of them. */
+  readonly include?: readonly string[] | undefined;
+  /** The environment variables that a sandbox gets, and those of a private `.env` that workers get: their names, or an object with values. */
+  readonly env?: readonly string[] | Readonly<Record<string, string>> | undefined;
+}
+
+/** The options of a pool. Those of a job apply to each of its jobs. */
+export interface PoolOptions
+  extends
+    PlaceOptions,
+    Pick<
+      JobOptions,
+      | 'name'
+      | 'network'
+      | 'read'
+      | 'write'
+      | 'limits'
+      | 'timeoutMs'
+      | 'retryDelayMs'
+      | 'cpus'
+      | 'gpus'
+      | 'placement'
+      | 'priority'
+      | 'rate'
+      | 'itemsPerSlot'
+    > {
+  /** Number of times that a call is repeated after it has thrown an error (default: 0). A call whose worker dies is always repeated once. */
+  readonly retries?: number;
+  /** Maximum number of workers (default: one for each slot of the cluster). */
+  readonly concurrency?: number;
+  /** Maximum number of unsettled calls (default: 100,000). Further calls fail with a `QueueFullError`. */
+  readonly maxQueue?: number;
+}
+
+/** The options of the calls of a pool. */
+export interface CallOptions {
+  /** Lets the call fail at once with the reason of the signal. If the call has been sent to the cluster, it may still run to its end. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The options of `Pool.map`. */
+export interface PoolMapOptions extends CallOptions {
+  /** With false, each result arrives as soon as it exists (default: true, the order of the items). */
+  readonly ordered?: boolean | undefined;
+  /** Maximum number of items that are read before their results are consumed (default: 10,000). */
+  readonly readAhead?: number | undefined;
+}
+
+/** The options of closing a pool. */
+export interface CloseOptions {
+  /** Maximum time to wait for unsettled calls (ms, default: 30,000). Then they fail, and their workers are stopped. */
+  readonly graceMs?: number;
 }
 
 /** The options of a job, and the values for its code. */
-export interface SubmitOptions<P = Params> extends JobOptions {
+export interface SubmitOptions<P = Params> extends Omit<JobOptions, 'env'>, PlaceOptions {
   /** The second argument of the function. */
   readonly params?: P;
   /** Stops the call, which then fails with the reason of the signal. `map` and `run` also cancel their job. */

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, detectLanguage, getMode, isJobEnded } from '@das/contracts';
 import { ManifestFolder } from '@das/remote-execution';
+import { followImports, needsFiles } from '@das/sent-files';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient, withoutFlags } from '../context.js';
 import { UsageError, findGiven } from '../core/parse.js';
 import { hasCode } from '../errors.js';
 import { isArchive, isFolder } from '../input/code.js';
-import { importsPackages } from '../input/npm-packages.js';
 import {
   createOrigin,
   describeChanges,
@@ -148,7 +148,7 @@ function recallCommand(
 
 /**
  * A corrected script gets the `--include` of the old script. For a corrected command, the cluster keeps the included files, unless the
- * packages of a program replace them.
+ * imports of a program replace them.
  */
 async function recallIncludes(
   cwd: string,
@@ -159,9 +159,9 @@ async function recallIncludes(
   const paths = listIncludes(old).map(({ path }) => path);
   const full = resolve(cwd, script);
   if (paths.length === 0 || isArchive(script) || (await isFolder(full))) return {};
-  const hasPackages = async (): Promise<boolean> =>
-    detectLanguage(script) === 'javascript' && existsSync(full) && importsPackages({ path: basename(full), full });
-  return old.command === undefined || (await hasPackages()) ? { include: paths } : {};
+  const hasImports = (): boolean =>
+    detectLanguage(script) === 'javascript' && existsSync(full) && needsFiles(followImports(full));
+  return old.command === undefined || hasImports() ? { include: paths } : {};
 }
 
 async function resolveNewCode(

@@ -1,11 +1,12 @@
 import { access, constants, stat } from 'node:fs/promises';
-import { basename, dirname, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import {
   type FoundFile,
   type LocalBundle,
   InvalidBundleError,
   chooseEntry,
   findCaseConflicts,
+  isOutside,
   listFolder,
   encodeBundle,
   readArchive,
@@ -14,15 +15,20 @@ import {
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import { type Language, api, bundleLanguages, detectLanguage, languageExtensions, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
-import { getUserFolder } from '@das/platform/basics';
+import {
+  type CodeFiles,
+  type ImportGraph,
+  addPackageFiles,
+  createProjectTest,
+  findIncludedFiles,
+  followImports,
+  placeModules,
+} from '@das/sent-files';
 import type { CodeUpload } from '../client/multipart.js';
 import { sendObjects } from '../client/upload-object.js';
 import { formatCount } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
-import { findIncludedFiles } from './include.js';
-import { findPackageFiles } from './npm-packages.js';
-import { checkSentFiles, followLinks } from './private-files.js';
 import { createUnreadableFileError, readFileBytes } from './read-files.js';
 
 export interface CodeOptions {
@@ -46,10 +52,15 @@ export interface Code {
   readonly remarks?: readonly string[];
 }
 
+/** The path of the script in its bundle. Undefined if a folder has none. */
+interface Entry {
+  readonly entry: string | undefined;
+}
+
 /** Returns whether the name of a file is the name of an archive. */
 export const isArchive = (path: string): boolean => /\.(zip|tar|tgz|tar\.gz)$/i.test(path);
 
-/** Creates the bundle for the argument of `das run`: a folder, an archive, or a script with `--include`. @throws UsageError. */
+/** Creates the bundle for the argument of `das run`: a folder, an archive, or a script with its imports and `--include`. @throws UsageError. */
 export async function openBundle(
   given: string,
   options: CodeOptions,
@@ -59,15 +70,18 @@ export async function openBundle(
   const path = resolve(cwd, given);
   const whole = await isFolder(path);
   const include = options.include ?? [];
-  const entry = whole || isArchive(path) ? options.entry : basename(path);
+  let { entry } = options;
   const remarks: string[] = [];
   const note = (text: string): void => void remarks.push(text);
   const bundle = await withUsageError(given, async () => {
     if (!whole && isArchive(path)) return { ...(await readArchive(await readArchiveBytes(path, given))), objects: [] };
-    const files = whole ? await listFolder(path) : await withScript(path, given, include, note);
-    const script = findScript(files, entry, language);
+    const code = whole
+      ? await listFolderCode(path, entry, language)
+      : listScriptCode(path, await withScript(path, given, include, note), { cwd, env }, language);
+    if (!whole) entry = code.entry;
+    const field = code.entry === undefined ? '--include' : 'SCRIPT';
     const named = [cwd, path, ...include.map((name) => resolve(dirname(path), name))];
-    return readBundle(await listSentFiles(files, script, { env, named }, language), script?.path);
+    return readBundle(await addPackageFiles(code, { env, named, field }), code.entry);
   });
   for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
@@ -94,23 +108,40 @@ function findScript(
   }
 }
 
-/** Adds the npm packages that a script in JavaScript imports. @throws UsageError if one of all files may not be sent. */
-async function listSentFiles(
-  files: readonly FoundFile[],
-  script: FoundFile | undefined,
-  { env, named }: Pick<ProcessIo, 'env'> & { readonly named: readonly string[] },
+/** Follows the imports of a script in JavaScript. A script in another language needs only itself. */
+function followScript(
+  script: string | undefined,
   language?: Language,
-): Promise<readonly FoundFile[]> {
-  const hasPackages = script !== undefined && (language ?? detectLanguage(script.path)) === 'javascript';
-  const packages = hasPackages ? await findPackageFiles(script, files, followLinks(getUserFolder(env))) : [];
-  const sent = [...packages, ...files];
-  await checkSentFiles(
-    sent.map(({ full }) => full),
-    env,
-    script === undefined ? '--include' : 'SCRIPT',
-    { named, packages: new Set(packages.map(({ full }) => full)) },
-  );
-  return sent;
+  isWanted?: (path: string) => boolean,
+): ImportGraph {
+  if (script !== undefined && (language ?? detectLanguage(script)) === 'javascript')
+    return followImports(script, isWanted && { isWanted });
+  return { modules: script === undefined ? [] : [script], configuration: [], packages: [] };
+}
+
+/** A folder is sent with the files that its rules select, and with the packages that its script imports through them. */
+async function listFolderCode(
+  root: string,
+  entry: string | undefined,
+  language?: Language,
+): Promise<CodeFiles & Entry> {
+  const files = await listFolder(root);
+  const script = findScript(files, entry, language);
+  const paths = new Set(files.map(({ full }) => full));
+  const { packages } = followScript(script?.full, language, (path) => paths.has(path));
+  return { root, files, packages, entry: script?.path };
+}
+
+/** A script is sent with its imports, which can be in the folders above it. */
+function listScriptCode(
+  path: string,
+  files: readonly FoundFile[],
+  place: Pick<ProcessIo, 'cwd' | 'env'>,
+  language?: Language,
+): CodeFiles & Entry {
+  const included = files.filter(({ full }) => full !== path);
+  const code = placeModules(followScript(path, language, createProjectTest(path, place)), dirname(path), included);
+  return { ...code, entry: relative(code.root, path) };
 }
 
 /**
@@ -128,7 +159,12 @@ export async function withIncludedFiles(
   const find = async (): Promise<readonly FoundFile[]> => {
     const files = await findIncludedFiles(folder, include ?? [], (text) => remarks.push(text));
     const named = [folder, program?.full ?? [], include ?? []].flat().map((name) => resolve(folder, name));
-    return listSentFiles(files, program, { env, named });
+    // The program itself is the text of the job, and runs from the top of the bundle.
+    const isInProject = program && createProjectTest(program.full, { cwd: folder, env });
+    const isWanted = (path: string): boolean => !isOutside(relative(folder, path)) && isInProject?.(path) === true;
+    const graph = followScript(program?.full, undefined, isWanted);
+    const code = placeModules({ ...graph, modules: graph.modules.slice(1) }, folder, files);
+    return addPackageFiles(code, { env, named, field: program === undefined ? '--include' : 'SCRIPT' });
   };
   return { ...(await withFiles(code, await withUsageError('--include', find, '--include'), '--include')), remarks };
 }

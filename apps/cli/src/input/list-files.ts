@@ -1,10 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { dirname, posix, relative, resolve } from 'node:path';
 import { toTypedPath } from '@das/remote-execution';
+import { checkSentFiles } from '@das/sent-files';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { type FileOption, type FoundFiles, type TypedFile, findFiles } from './find-files.js';
-import { checkSentFiles } from './private-files.js';
 import { nameFile, withExactBytes } from './read-files.js';
 
 /** Maximum number of files in an input, because their list is kept in memory. */

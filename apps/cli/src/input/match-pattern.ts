@@ -1,5 +1,6 @@
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { escapeParentheses } from '@das/sent-files';
 import { glob } from 'tinyglobby';
 
 /** Matches files in hidden folders. The search skips these files, and the user gets only the names of the folders. */
@@ -15,10 +16,6 @@ export async function splitPattern(pattern: string, cwd: string): Promise<{ fixe
   }
   return { fixed: pattern.slice(0, length), rest: pattern.slice(length) };
 }
-
-/** Makes parentheses ordinary characters, as in `photo (1).jpg`. Groups such as `(a|b)` and `!(a)` keep their meaning. */
-export const escapeParentheses = (pattern: string): string =>
-  pattern.replaceAll(/(?<![!@+\\])\(([^()|]*)\)/g, String.raw`\($1\)`);
 
 /** Returns the files below `base` that match a pattern. Hidden files must be named explicitly. */
 export async function matchPattern(given: string, base: string): Promise<Matches> {

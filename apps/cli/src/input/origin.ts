@@ -4,6 +4,7 @@ import { dirname, relative, resolve } from 'node:path';
 import { isOutside } from '@das/bundles';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, limits, originSchema } from '@das/contracts';
+import { findIncludedFiles } from '@das/sent-files';
 import type { Context } from '../context.js';
 import type { GnuSettings } from '../core/gnu-options/gnu-option.js';
 import { UsageError } from '../core/parse.js';
@@ -12,7 +13,6 @@ import type { Downloads, OutputPlan } from '../plan/output.js';
 import type { ProgramPlan } from '../plan/program.js';
 import { findCodeFiles } from './code.js';
 import { findFiles } from './find-files.js';
-import { findIncludedFiles } from './include.js';
 
 /* A job stores which local files it came from and where its result goes, so that `das retry` can continue with them. */
 

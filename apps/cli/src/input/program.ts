@@ -2,12 +2,11 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, extname, resolve } from 'node:path';
 import type { FoundFile } from '@das/bundles';
 import { detectLanguage, limits } from '@das/contracts';
+import { checkSentFiles, followImports, needsFiles } from '@das/sent-files';
 import { UsageError, resolveLanguage } from '../core/parse.js';
 import type { ProgramPlan } from '../plan/program.js';
 import type { ProcessIo } from '../process-io.js';
 import { type Code, checkCodeOptions, isArchive, isFolder, openBundle, withIncludedFiles } from './code.js';
-import { importsPackages } from './npm-packages.js';
-import { checkSentFiles } from './private-files.js';
 import { readFileBytes } from './read-files.js';
 
 /** The code of a job, in the form that the API expects. */
@@ -62,7 +61,7 @@ export async function resolveProgram(words: readonly string[], plan: ProgramPlan
   if (isWhole) checkScriptArguments(script, more, plan);
   const single = isWhole ? undefined : await resolveFile(script, more, plan, io);
   const file = { path: basename(path), full: path };
-  if (single !== undefined && plan.include === undefined && !(await needsPackages(single, file))) return single;
+  if (single !== undefined && plan.include === undefined && !hasImports(single, file)) return single;
   const asCommand = async (program: Program): Promise<Program> => ({
     spec: program.spec,
     code: await withIncludedFiles(program.code, { cwd: dirname(path), env: io.env }, plan, file),
@@ -73,9 +72,12 @@ export async function resolveProgram(words: readonly string[], plan: ProgramPlan
   return { ...single, code, spec: {}, fallback: single?.fallback && (await asCommand(single.fallback)) };
 }
 
-async function needsPackages({ spec }: Program, file: FoundFile): Promise<boolean> {
+function hasImports({ spec }: Program, file: FoundFile): boolean {
   const { language } = spec['code'] as { readonly language: string };
-  return (language === 'command' ? detectLanguage(file.path) : language) === 'javascript' && importsPackages(file);
+  return (
+    (language === 'command' ? detectLanguage(file.path) : language) === 'javascript' &&
+    needsFiles(followImports(file.full))
+  );
 }
 
 /** Returns whether the job runs a command or a program instead of a script with functions. */

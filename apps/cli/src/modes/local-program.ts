@@ -3,9 +3,9 @@ import { access, open, readdir, realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { chooseEntry, isOutside } from '@das/bundles';
 import { bundleLanguages, languageExtensions } from '@das/contracts';
+import { checkSentFiles } from '@das/sent-files';
 import { UsageError } from '../core/parse.js';
 import { checkCodeOptions, isFolder, withUsageError } from '../input/code.js';
-import { checkSentFiles } from '../input/private-files.js';
 import {
   type Program,
   checkScriptArguments,

@@ -19,10 +19,14 @@ export interface LocalBundle extends Bundle {
 
 /**
  * Creates a bundle from files on disk. Large files are only hashed, and are not kept in memory. If a path occurs several times, the last
- * file counts.
+ * file counts. `generated` are further files that do not exist on disk.
  * @throws InvalidBundleError if the files exceed the limits; file system errors.
  */
-export async function readBundle(found: readonly FoundFile[], entry?: string): Promise<LocalBundle> {
+export async function readBundle(
+  found: readonly FoundFile[],
+  entry?: string,
+  generated: readonly InputFile[] = [],
+): Promise<LocalBundle> {
   const distinct = new Map(found.map(({ path, full }) => [path, full]));
   checkCount(distinct.size);
   const files = await Promise.all(
@@ -32,7 +36,7 @@ export async function readBundle(found: readonly FoundFile[], entry?: string): P
     }),
   );
   const chosen = chooseObjects(files, (path) => path === entry || detectLanguage(path) !== undefined);
-  const inputs: Array<InputFile | BundleFile> = [];
+  const inputs: Array<InputFile | BundleFile> = [...generated];
   const objects: Array<LocalBundle['objects'][number]> = [];
   for (const { path, full, executable } of files) {
     if (chosen.has(path)) {

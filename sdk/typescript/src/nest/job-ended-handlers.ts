@@ -5,6 +5,7 @@ import { MetadataScanner, ModuleRef, ModulesContainer } from '@nestjs/core';
 import { Das } from '../das.js';
 import { type JobEndedHandler, JobEndedListener } from './job-ended-listener.js';
 import { type CursorStore, ON_JOB_ENDED, type OnJobEndedOptions } from './on-job-ended.js';
+import { DAS_OPTIONS, type DasModuleOptions } from './options.js';
 
 /** Maximum time for which the shutdown waits for running handlers (ms). */
 const shutdownMs = 10_000;
@@ -22,10 +23,12 @@ export class JobEndedHandlers implements OnApplicationBootstrap, OnModuleDestroy
     @Inject(Das) private readonly das: Das,
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
     @Inject(ModuleRef) private readonly providers: ModuleRef,
+    @Inject(DAS_OPTIONS) private readonly options: DasModuleOptions,
   ) {}
 
   /** No listener starts unless all can, so that an application whose start has failed can exit. */
   async onApplicationBootstrap(): Promise<void> {
+    if (this.options.local === true) return;
     const opened = await Promise.all(
       checkStores(this.#findHandlers()).map(async (handler) => {
         const stop = new AbortController();

@@ -1,11 +1,11 @@
 /* Turns a command line into a plan. No other file of `das run` sees the flags: each gets the part of the plan that it needs. */
 import { resolve } from 'node:path';
+import { checkSentFiles } from '@das/sent-files';
 import type { Context, GlobalOptions } from '../../context.js';
 import type { Translated } from '../../core/gnu-options/gnu-options.js';
 import { parseJobOptions } from '../../core/options.js';
 import { parseParams, parseParamsFile } from '../../core/parse.js';
 import { resolveFolders, resolveVenv } from '../../input/node-paths.js';
-import { checkSentFiles } from '../../input/private-files.js';
 import { readFileText } from '../../input/read-files.js';
 import { readRunLine } from '../../input/run-line/run-line.js';
 import { type VariableOptions, readVariables } from '../../input/variables.js';

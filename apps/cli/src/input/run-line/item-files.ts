@@ -5,6 +5,7 @@ import { type FoundFile, encodeExactly, findPathProblem } from '@das/bundles';
 import { peek } from '@das/input';
 import { formatBytes, formatShellWords, tryOr } from '@das/kernel';
 import { credentialPlaces, listAncestors } from '@das/remote-execution';
+import { createSendingTest } from '@das/sent-files';
 import { keptBytesMax } from '../../client/multipart.js';
 import { formatCount } from '../../core/format.js';
 import type { ModePlan } from '../../plan/mode.js';
@@ -12,7 +13,6 @@ import type { ProcessIo } from '../../process-io.js';
 import { withFiles } from '../code.js';
 import type { Upload } from '../input.js';
 import { resolveFolders } from '../node-paths.js';
-import { createSendingTest } from '../private-files.js';
 import { isCommand } from '../program.js';
 import type { Work } from './open-values.js';
 

@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { standardInputName } from '@das/input';
+import { checkSentFiles } from '@das/sent-files';
 import { type TypedList, formatScriptItems, itemsMax } from '../../core/syntax/lists.js';
 import { formatNumber } from '../../core/format.js';
 import type { ItemOptions } from '../../core/gnu-options/item-options.js';
@@ -14,7 +15,6 @@ import { type Source, collectLists } from '../../core/items/values.js';
 import { UsageError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 import type { Upload } from '../input.js';
-import { checkSentFiles } from '../private-files.js';
 
 type Io = Pick<ProcessIo, 'cwd' | 'env' | 'stdin'>;
 type Bytes = AsyncIterable<Uint8Array>;

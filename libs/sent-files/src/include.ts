@@ -1,10 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { posix, relative, resolve, sep } from 'node:path';
 import { type FoundFile, isOutside, listFolder } from '@das/bundles';
-import { formatShellWords } from '@das/kernel';
+import { UsageError, formatShellWords } from '@das/kernel';
 import { glob, isDynamicPattern } from 'tinyglobby';
-import { UsageError } from '../core/parse.js';
-import { escapeParentheses } from './match-pattern.js';
 
 /**
  * Returns the files of `--include`, which must be below `root`. The ignore rules of that folder apply to patterns and within
@@ -56,6 +54,10 @@ function resolveBelow(root: string, given: string): string {
     hint: `copy it into that folder; or, if the nodes have it, use --read ${formatShellWords([resolve(root, given)])} and open it by this path; for a script, you can also run a folder that contains both: das run FOLDER --entry SCRIPT`,
   });
 }
+
+/** Makes parentheses ordinary characters, as in `photo (1).jpg`. Groups such as `(a|b)` and `!(a)` keep their meaning. */
+export const escapeParentheses = (pattern: string): string =>
+  pattern.replaceAll(/(?<![!@+\\])\(([^()|]*)\)/g, String.raw`\($1\)`);
 
 async function createPatternMatcher(root: string, pattern: string): Promise<(path: string) => boolean> {
   const found = new Set(await glob(escapeParentheses(pattern), { cwd: root, dot: true, expandDirectories: false }));

@@ -1,11 +1,17 @@
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
-import { isBuiltin } from 'node:module';
 import { dirname, join, posix, relative } from 'node:path';
 import { type FoundFile, InvalidBundleError, defaultRules, isOutside } from '@das/bundles';
-import { detectLanguage, limits } from '@das/contracts';
+import { limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
+import { isCredentialFile } from '@das/remote-execution';
 import { glob } from 'tinyglobby';
+
+/** A package, and the file that imports it. */
+export interface PackageImport {
+  readonly name: string;
+  readonly by: FoundFile;
+}
 
 /** The packages of a bundle: the real folder on disk for each path in the bundle. */
 type Layout = Map<string, string>;
@@ -16,20 +22,16 @@ const ignore = [
   ...defaultRules.filter((name) => name.startsWith('.')).map((name) => `**/${name}/**`),
 ];
 
-/** Returns whether a script imports a package that is installed on this machine. @throws file system errors. */
-export const importsPackages = async (script: FoundFile): Promise<boolean> => (await placeImports(script, [])).size > 0;
+/** Returns whether a package is installed on this machine, where a file in `folder` finds it. */
+export const isInstalled = (name: string, folder: string): boolean => listCandidates(folder, name).some(isPackage);
 
 /**
- * Returns the files of the packages that a script imports, with their dependencies. `files` are the other files of its bundle. A package
- * that is not installed is omitted, because it can be optional. Otherwise the worker reports it. `home` is the real path of the user's folder.
+ * Returns the files of imported packages, with their dependencies. A package that is not installed is omitted, because it can be optional.
+ * Otherwise the worker reports it. `home` is the real path of the user's folder.
  * @throws InvalidBundleError; file system errors.
  */
-export async function findPackageFiles(
-  script: FoundFile,
-  files: readonly FoundFile[],
-  home: string,
-): Promise<FoundFile[]> {
-  const layout = await placeImports(script, files);
+export async function findPackageFiles(imports: readonly PackageImport[], home: string): Promise<FoundFile[]> {
+  const layout = await placeImports(imports);
   const found: FoundFile[] = [];
   // The loop also visits the packages that it adds.
   for (const [path, real] of layout) {
@@ -39,16 +41,18 @@ export async function findPackageFiles(
         'a package with a folder of its own',
       );
     for (const name of await listDependencies(real)) await placeDependency(layout, name, path, real);
+    // A linked package is a project of the user, so it can have a file such as `.env.production`.
+    const isPrivate = (file: string): boolean => !real.includes('/node_modules/') && isCredentialFile(join(real, file));
     for (const file of await glob('**', { cwd: real, dot: true, followSymbolicLinks: false, ignore }))
-      found.push({ path: `${path}/${file}`, full: join(real, file) });
+      if (!isPrivate(file)) found.push({ path: `${path}/${file}`, full: join(real, file) });
   }
   return found;
 }
 
 /** A package in a folder of the bundle keeps its path. A package from a folder above the bundle is placed at its top level. */
-async function placeImports(script: FoundFile, files: readonly FoundFile[]): Promise<Layout> {
+async function placeImports(imports: readonly PackageImport[]): Promise<Layout> {
   const layout: Layout = new Map();
-  for (const { name, by } of await findImports(script, files)) {
+  for (const { name, by } of imports) {
     const onDisk = listCandidates(dirname(by.full), name);
     const level = onDisk.findIndex(isPackage);
     const folder = onDisk[level];
@@ -96,45 +100,4 @@ async function listDependencies(folder: string): Promise<string[]> {
       'intact packages; run npm install',
     );
   }
-}
-
-/*
- * A pattern finds the imports, because a parser would need to know every syntax of TypeScript. A wrong match is harmless: at most, it sends
- * an installed package that the script does not need.
- */
-const importPattern = /\b(?:from|import|(?:import|require|resolve)\s*\()\s*['"`]([^'"`\s]+)['"`]/g;
-/** Lines of comments, and imports that disappear with the types. */
-const skippedPattern = /^[ \t]*(?:\/\/|\* ).*|\b(?:import|export)\s+type\s[\w\s{},*$]+['"][^'"]+['"]/gm;
-const packagePattern = /^(?:@[\w~-][\w.~-]*\/)?[\w~-][\w.~-]*(?=\/|$)/;
-/** The worker tries these endings for the path of a relative import. */
-const endings = ['', '.ts', '.mts', '.cts', '.js', '.mjs', '.cjs', '/index.ts', '/index.js'];
-
-/** A package, and the file that imports it. */
-export interface PackageImport {
-  readonly name: string;
-  readonly by: FoundFile;
-}
-
-/** Returns the packages that a script imports, directly or through its modules among `files`. @throws file system errors. */
-async function findImports(script: FoundFile, files: readonly FoundFile[]): Promise<PackageImport[]> {
-  const modules = new Map(
-    files.filter(({ path }) => detectLanguage(path) === 'javascript').map((file) => [file.path, file]),
-  );
-  const imports: PackageImport[] = [];
-  const reached = new Set([script]);
-  for (const by of reached) {
-    const text = (await readFile(by.full, 'utf8')).replace(skippedPattern, '');
-    for (const [, specifier = ''] of text.matchAll(importPattern)) {
-      const name = packagePattern.exec(specifier)?.[0];
-      const module = specifier.startsWith('.') ? findModule(modules, posix.join(by.path, '..', specifier)) : undefined;
-      if (module !== undefined) reached.add(module);
-      if (name !== undefined && name !== 'das' && !isBuiltin(specifier)) imports.push({ name, by });
-    }
-  }
-  return imports;
-}
-
-function findModule(modules: ReadonlyMap<string, FoundFile>, path: string): FoundFile | undefined {
-  const candidates = [...endings.map((ending) => posix.normalize(path + ending)), path.replace(/js$/, 'ts')];
-  return candidates.map((candidate) => modules.get(candidate)).find((file) => file !== undefined);
 }

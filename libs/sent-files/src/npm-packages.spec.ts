@@ -1,8 +1,9 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { followImports } from './imports.js';
 import { findIncludedFiles } from './include.js';
-import { findPackageFiles } from './npm-packages.js';
+import { addPackageFiles, placeModules } from './module-files.js';
 
 let root: string;
 beforeEach(() => {
@@ -23,8 +24,8 @@ const install = (folder: string, needs: readonly string[] = []): void =>
 /** Returns the folder on disk for each package of the bundle. The first of the sources in `app` is the script. */
 async function findLayout(sources: Record<string, string>): Promise<Record<string, string>> {
   for (const [path, text] of Object.entries(sources)) write(`app/${path}`, text);
-  const files = Object.keys(sources).map((path) => ({ path, full: join(root, 'app', path) }));
-  const found = await findPackageFiles(files[0]!, files, root);
+  const code = placeModules(followImports(join(root, 'app', Object.keys(sources)[0]!)), join(root, 'app'), []);
+  const found = await addPackageFiles({ ...code, files: [] }, { env: { HOME: root }, named: [], field: '' });
   return Object.fromEntries(
     found.map(({ path, full }) => [dirname(path), JSON.parse(readFileSync(full, 'utf8')).folder]),
   );
@@ -65,6 +66,7 @@ describe('the npm packages of a script', () => {
     install('store/a/node_modules/a', ['b']);
     install('store/b');
     for (const name of ['.env', '.das/token', '.git/config']) write(`store/b/${name}`, 'secret');
+    write('store/b/.env.production', 'DB_PASSWORD=hunter2-hunter2');
     mkdirSync(join(root, 'node_modules'));
     symlinkSync(join(root, 'store/a/node_modules/a'), join(root, 'node_modules/a'));
     symlinkSync(join(root, 'store/b'), join(root, 'store/a/node_modules/b'));

@@ -4,13 +4,13 @@ import { type Credentials, addTrust, askDas, findGivenUrl, parseUrls, resolveTok
 import { getErrorMessage } from '@das/kernel';
 import { splitPin } from '@das/platform/basics';
 
-type Env = Readonly<Record<string, string | undefined>>;
+export type Env = Readonly<Record<string, string | undefined>>;
 
 /**
  * Returns the cluster of `DAS_URL`, or else the one that `das` uses, which starts if necessary.
  * @throws NoClusterError, UsageError.
  */
-export async function findCluster(env: Env, note?: (message: string) => void): Promise<Omit<Credentials, 'ownNodes'>> {
+export async function findCluster(env: Env, note?: (message: string) => void): Promise<Credentials> {
   const ask = () =>
     askDas([], env, note).catch((thrown: unknown) => {
       throw new NoClusterError(`no cluster found: ${getErrorMessage(thrown)}`);
@@ -23,7 +23,7 @@ export async function findCluster(env: Env, note?: (message: string) => void): P
   const known = token === undefined || needsCa ? await ask() : undefined;
   if (known !== undefined) return known;
   const trusted = await addTrust({ urls, token }, env);
-  return { urls, token: trusted.token, ca: trusted.ca };
+  return { urls, token: trusted.token, ca: trusted.ca, ownNodes: [] };
 }
 
 function failWithoutDas(): never {

@@ -1,9 +1,8 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
-import { getUserFolder } from '@das/platform/basics';
+import { UsageError } from '@das/kernel';
+import { type Env, getUserFolder } from '@das/platform/basics';
 import { findCredentials, findLinkedFiles, isCredentialFile, listAncestors, toInodeKey } from '@das/remote-execution';
-import { UsageError } from '../core/parse.js';
-import type { ProcessIo } from '../process-io.js';
 
 /** Matches the home of a cluster, and the variables of a process, such as DAS_TOKEN. */
 const privatePattern = /\/\.das\/|^\/proc\/.+\/environ$/;
@@ -23,7 +22,7 @@ interface Search {
  */
 export async function checkSentFiles(
   paths: ReadonlyArray<string | Buffer>,
-  env: ProcessIo['env'],
+  env: Env,
   field: string,
   search?: Search,
 ): Promise<void> {
@@ -40,7 +39,7 @@ export async function checkSentFiles(
 
 /** Returns the rule of {@link checkSentFiles} as a function. It returns why a file may not be sent, or else undefined. */
 export async function createSendingTest(
-  env: ProcessIo['env'],
+  env: Env,
   search?: Search,
 ): Promise<(path: string | Buffer) => string | undefined> {
   const places = new Set(Object.values(await findCredentials(env)).flat());

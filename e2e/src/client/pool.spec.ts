@@ -1,0 +1,112 @@
+// @tier ci
+import { createTestFolder } from '@das/testing/folder';
+import { addDasToPath } from '../support/das-on-path.js';
+import { clusterForTests, shared, userHome, writeFiles } from '../support/harness.js';
+import { poolProject } from './pool-programs.js';
+import { Project, readProgram } from './project.js';
+
+const running = clusterForTests(shared.twoNodes);
+const project = new Project(createTestFolder());
+const getEnv = () => ({ ...userHome, DAS_HOME: running.home, PATH: addDasToPath(project.folder), MARK: ' set' });
+
+/** Returns what a program prints, and the value of its line of JSON. */
+async function run(program: string, env: NodeJS.ProcessEnv = getEnv()): Promise<{ stdout: string; value: unknown }> {
+  const stdout = await project.run(['node', program], env);
+  return { stdout, value: JSON.parse(stdout.split('\n').find((line) => /^[[{\d]/.test(line))!) };
+}
+
+beforeAll(async () => {
+  await project.install();
+  await writeFiles(project.folder, poolProject);
+  project.link('@opentelemetry', '@types/node', 'fast-check', 'piscina');
+});
+
+describe('the installed TypeScript client', () => {
+  it('runs its guide on the local cluster, which it finds by itself', async () => {
+    const guide = readProgram('docs/guides/integrate/typescript.md');
+    const [module = '', program = ''] = guide.split('// main.ts');
+    await writeFiles(project.folder, { 'words.ts': module, 'main.ts': program });
+    await project.compile('--strict', '--module', 'nodenext', '--types', 'node', 'main.ts');
+    expect(await project.run(['node', 'main.js'], getEnv())).toBe(
+      "Map(2) { 'to' => 2, 'be' => 2 }\n1\n2\n10\n20\n30\n1 1\n{ ITEM_RAISED\n3\n6\nsucceeded\n",
+    );
+  });
+
+  it('runs the calls of a pool with the packages, files and variables of the program, which then just ends', async () => {
+    const { stdout, value } = await run('calls.js');
+    expect(value).toEqual({
+      greeting: 'ADA! set',
+      files: ['kept', 'x', 'xxx'],
+      error: [true, 'too far', '5', 'inner', true],
+      isInverted: true,
+      others: [
+        300,
+        expect.objectContaining({ name: 'CallError' }),
+        expect.objectContaining({ name: 'TimeoutError' }),
+        4,
+      ],
+      workers: expect.any(Number),
+      unsendable: [
+        { name: 'TypeError', message: expect.stringMatching(/^result\.list\[0\] cannot be sent/) },
+        { name: 'TypeError', message: expect.stringMatching(/no function "missing"; it has .*greet/) },
+      ],
+      sum: '3',
+    });
+    expect((value as { workers: number }).workers).toBeLessThan(10);
+    expect(stdout).toContain('greeting ada\n');
+  });
+
+  it('returns the same values as Piscina', async () => {
+    expect((await run('piscina.js')).value).toBeGreaterThan(400);
+  });
+
+  it('runs functions and modules as workspace jobs, and a text only if its call says so', async () => {
+    const { value } = await run('jobs.js');
+    expect(value).toMatchObject({
+      functions: [[' SET1!'], [' SET2!']],
+      modules: [['1!'], ['2!']],
+      texts: [[null], [null], [' set']],
+      command: 'seta\n',
+      cause: ['ItemError', true, 'no 1', true],
+    });
+    const { detached } = value as { detached: string };
+    await writeFiles(project.folder, { gate: '' });
+    expect(await running.waitForEnd(detached)).toMatchObject({ state: 'succeeded' });
+  });
+
+  it('sends a module to a sandbox without `das`, and names the options for what is missing there', async () => {
+    const env = { DAS_URL: running.node(1).url, DAS_TOKEN: running.cluster.token, MARK: ' set' };
+    expect((await run('sandbox.js', env)).value).toEqual({
+      results: [
+        { name: 'WorkspaceError', message: expect.stringMatching(/`das` is not on the PATH\nhint: .*sandbox: true/) },
+        'A! unset',
+        { name: 'Error', message: expect.stringMatching(/ENOENT.*sandbox.*include/s) },
+        'B! set',
+        poolProject['.env'],
+      ],
+      warnings: [
+        expect.stringContaining("include: ['.env']"),
+        expect.stringMatching(/"lost.txt" is not returned.*sandbox: false/),
+      ],
+    });
+  });
+
+  it('keeps a job with the variables of a private .env on its own nodes, unless an option grants them', async () => {
+    const all = ['hunter2-hunter2', '5'];
+    expect((await run('secrets.js')).value).toEqual([all, [null, '5'], all]);
+    const { jobs } = await running.node(1).call('GET /v1/jobs', {});
+    const ids = jobs.filter(({ name }) => name === 'secrets').map(({ id }) => id);
+    const submissions = await Promise.all(
+      ids.map((job) => running.node(1).call('GET /v1/jobs/{id}/submission', { job })),
+    );
+    expect(submissions.map(({ placement }) => placement)).toEqual([
+      undefined,
+      undefined,
+      { name: ['node-1', 'node-2'] },
+    ]);
+  });
+
+  it('runs each call in the trace of its own caller', async () => {
+    expect((await run('traces.js')).value).toEqual([true, true, true]);
+  });
+});

@@ -1,0 +1,77 @@
+/* What `Connection.launch` takes and returns. Each call of `Das` that creates a job goes through it. */
+import type { JobOptions } from '@das/contracts';
+import type { CodeFacts } from './hints.js';
+import { createSubmission } from './submission.js';
+import type { Code, PlaceOptions, Script } from './types.js';
+
+/** A script in CommonJS that this package writes. */
+export interface GeneratedScript {
+  /** The user's module that the script loads, and further packages that it loads from the folder of that module. */
+  readonly module?: { readonly file: string; readonly packages: readonly string[] };
+  /** The source of the user's function, if the script contains one. A sandbox gets what it imports. */
+  readonly source?: string;
+  /** `path` leads from the folder of the script to the module. */
+  createText(path: string): string;
+}
+
+export interface Launch {
+  readonly code: Code<never, unknown, never> | GeneratedScript;
+  /** The options of the caller, and further fields of the submission. */
+  readonly options: PlaceOptions & Omit<JobOptions, 'env'> & { readonly params?: unknown; readonly input?: object };
+  /** The items, each as JSON. */
+  readonly lines?: readonly string[] | undefined;
+  /** A detached job continues without this program, and the others end with it. Nothing remains of a session, so it has no `das retry`. */
+  readonly lifetime: 'session' | 'attached' | 'detached';
+  /** True if the caller shows the output of the job itself. */
+  readonly isQuiet?: boolean;
+}
+
+/** The arguments of calls, or items as JSON. Both can name paths. */
+export type Grant = { readonly texts: readonly string[] } | { readonly items: readonly string[] };
+
+/** A job that the cluster has accepted. */
+export interface StartedJob {
+  readonly id: string;
+  readonly facts: CodeFacts;
+  /** The headers of the requests that add items. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** Permits other machines to use the paths that items name. Call it before the items are sent. Never fails. */
+  grant(grant: Grant): Promise<void>;
+  /** Call it when the job has ended or is cancelled, and at once for a detached job. Never fails. */
+  finish(): Promise<void>;
+}
+
+/** For a job that needs nothing from this machine. */
+export const toStartedJob = ({ id }: { readonly id: string }, facts: CodeFacts): StartedJob => ({
+  id,
+  facts,
+  headers: {},
+  grant: () => Promise.resolve(),
+  finish: () => Promise.resolve(),
+});
+
+export const isUrl = (code: unknown): code is URL => Object.prototype.toString.call(code) === '[object URL]';
+
+/** Data from outside has no methods, so it cannot pass for a generated script. */
+export const isGenerated = (code: unknown): code is GeneratedScript =>
+  typeof (code as Partial<GeneratedScript> | undefined)?.createText === 'function';
+
+/** Returns true for code that is given as text, and for all that is no code. */
+export const isText = (code: Launch['code']): code is Script =>
+  typeof code !== 'function' && !isUrl(code) && !isGenerated(code);
+
+/** Returns what the hints for errors need to know. */
+export function describeCode(code: Launch['code'], isSandboxed: boolean): CodeFacts {
+  if (isText(code)) return {};
+  if (typeof code === 'function') return { functionGets: 'params', isSandboxed };
+  return { functionGets: isGenerated(code) && code.source !== undefined ? 'arguments' : undefined, isSandboxed };
+}
+
+/** Returns the body of a submission that needs no file of this machine. @throws TypeError if the code or an option needs Node.js. */
+export function toSandboxSubmission({ code, options: { sandbox, include, ...options }, lines }: Launch): object {
+  if (isUrl(code) || isGenerated(code))
+    throw new TypeError('only Node.js can send a module; pass a function or a text');
+  if (sandbox === false || include !== undefined || Array.isArray(options.env))
+    throw new TypeError('`sandbox: false`, `include` and a list of names in `env` need Node.js');
+  return createSubmission(options, code, lines);
+}

@@ -1,0 +1,40 @@
+import * as common from '@nestjs/common';
+import * as core from '@nestjs/core';
+import { unlessAborted } from '@das/platform/basics';
+import type { Caller } from '../pool/pool.js';
+import { decodeValue, encodeThrown, encodeValue } from '../pool/values.js';
+import { ProviderHost } from './provider-host.js';
+
+/**
+ * Runs the calls of a pool in this process, for tests. As in a worker, the module has its own application context, and all values are
+ * encoded and decoded. So a test notices a value that cannot travel, and a dependency that only the application provides.
+ */
+export class LocalCaller implements Caller {
+  readonly callsMax = 1;
+
+  private constructor(private readonly host: ProviderHost) {}
+
+  /** @throws the errors of the module. */
+  static async create(module: common.Type): Promise<LocalCaller> {
+    const context = await core.NestFactory.createApplicationContext(module, { abortOnError: false });
+    return new LocalCaller(new ProviderHost({ core, common }, context));
+  }
+
+  watchWorkers(): () => void {
+    return () => undefined;
+  }
+
+  async call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
+    signal?.throwIfAborted();
+    const copies = decodeValue(encodeValue(args, 'arguments')) as unknown[];
+    const outcome = this.host.call(name, copies).then(
+      (result) => decodeValue(encodeValue(result, 'result')),
+      (thrown: unknown) => Promise.reject(decodeValue(encodeThrown(thrown)) as Error),
+    );
+    return unlessAborted(signal, outcome, () => signal?.reason as Error);
+  }
+
+  close(): Promise<void> {
+    return this.host.close();
+  }
+}

@@ -1,0 +1,45 @@
+/* The part of a pool's script that starts a Nest module in a worker. It imports only the types of Nest. */
+import { createRequire } from 'node:module';
+import type { Type } from '@nestjs/common';
+import type { Exports, Target } from '../pool/targets.js';
+import { type NestPackages, ProviderHost } from './provider-host.js';
+
+/** In a worker, this global property has the name of the module that it runs. */
+export const workerModuleKey = Symbol.for('das-node.pool.nest-module');
+
+/**
+ * Creates the one application context of this worker, and closes it when the worker stops.
+ * @throws TypeError if the file does not export the module; the errors of the module.
+ */
+export async function loadProviders(
+  das: { importModule(path: string): Promise<Exports> },
+  file: string,
+  moduleName: string,
+): Promise<Target> {
+  Reflect.set(globalThis, workerModuleKey, moduleName);
+  const importPackage = (name: string): Promise<unknown> => das.importModule(createRequire(file).resolve(name));
+  // Nest loads the library that decorators need, so it comes before the user's module.
+  const nest = {
+    common: await importPackage('@nestjs/common'),
+    core: await importPackage('@nestjs/core'),
+  } as NestPackages;
+  const module = findModule(await das.importModule(file), moduleName, file);
+  // Each worker would otherwise repeat the messages about its start in the log of the application.
+  const context = await nest.core.NestFactory.createApplicationContext(module, {
+    abortOnError: false,
+    logger: ['fatal', 'warn'],
+  });
+  context.useLogger(['fatal', 'error', 'warn', 'log', 'debug', 'verbose']);
+  const host = new ProviderHost(nest, context);
+  // oxlint-disable-next-line no-misused-promises -- The worker waits for the promise.
+  process.once('beforeExit', () => host.close());
+  return host;
+}
+
+function findModule(exports: Exports, name: string, file: string): Type {
+  const values = [...Object.values(exports), ...Object.values(Object(exports['default']) as Exports)];
+  const module = values.find((value) => typeof value === 'function' && value.name === name);
+  if (module === undefined)
+    throw new TypeError(`${file} does not export the module ${name}; check the option \`file\``);
+  return module as Type;
+}

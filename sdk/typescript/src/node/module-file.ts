@@ -1,0 +1,22 @@
+import { realpathSync, statSync } from 'node:fs';
+import { isAbsolute } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { isUrl } from '../launcher.js';
+
+const advice =
+  "Pass require.resolve('./name') or new URL('./name.js', import.meta.url). If a bundler such as webpack builds this program, " +
+  "the module is no longer a file: make it a second entry, and pass the path of that bundle, such as join(__dirname, 'name.js')";
+
+/**
+ * Returns the real path of a module, which is given as a `file:` URL or an absolute path. As in an import, `name.js` can stand for `name.ts`,
+ * because Vitest and tsx run a program without building it.
+ * @throws TypeError if there is no such file.
+ */
+export function findModuleFile(given: unknown): string {
+  const text = isUrl(given) ? given.href : String(given);
+  const path = text.startsWith('file:') ? fileURLToPath(text) : text;
+  if (!isAbsolute(path)) throw new TypeError(`the module ${text.slice(0, 200)} is not an absolute path. ${advice}`);
+  const file = [path, path.replace(/js$/, 'ts')].find((one) => statSync(one, { throwIfNoEntry: false })?.isFile());
+  if (file === undefined) throw new TypeError(`the module ${path} does not exist. ${advice}`);
+  return realpathSync(file);
+}

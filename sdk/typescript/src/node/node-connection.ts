@@ -1,0 +1,93 @@
+import type { HttpInit, Reply } from '@das/api-client';
+import { type Credentials, LocalNodes, askDas } from '@das/cluster-home';
+import type { Cancel } from '@das/kernel';
+import { SystemClock, readEnvironment, requestHttp } from '@das/platform/basics';
+import { Connection, type HoldPurpose } from '../connection.js';
+import type { Launch, StartedJob } from '../launcher.js';
+import type { Caller } from '../pool/pool.js';
+import type { PoolSource } from '../pool/worker-script.js';
+import type { ConnectOptions, PoolOptions } from '../types.js';
+import { type Env, findCluster } from './discovery.js';
+import { KeepAlive } from './keep-alive.js';
+import { NodeLauncher } from './node-launcher.js';
+import { OpenPools } from './open-pools.js';
+import { readSurroundings } from './surroundings.js';
+
+/** Finds a cluster, and connects to it. @throws NoClusterError, ProblemError; TypeError for an invalid option. */
+export async function openConnection(options: ConnectOptions): Promise<Connection> {
+  const url = options.url === undefined ? undefined : [options.url].flat().join(',');
+  if (url === '') throw new TypeError('the option `url` is empty');
+  const env = {
+    ...readEnvironment(),
+    ...(options.token && { DAS_TOKEN: options.token }),
+    ...(url && { DAS_URL: url }),
+  };
+  const connection = new NodeConnection(await findCluster(env, options.onNote), env, options);
+  try {
+    return await connection.start();
+  } catch (thrown) {
+    await connection.close();
+    throw thrown;
+  }
+}
+
+/** Adds what only Node.js can do: it trusts the CA of the cluster, starts workspace jobs, and has pools. */
+class NodeConnection extends Connection {
+  readonly #holds = { call: new KeepAlive(), 'clean-up': new KeepAlive() };
+  readonly #localNodes: LocalNodes | undefined;
+  readonly #launcher: NodeLauncher;
+  readonly #pools: OpenPools;
+
+  /** `env` has the environment variables with which `das` finds this cluster. */
+  constructor(
+    private readonly credentials: Credentials,
+    private readonly env: Env,
+    options: ConnectOptions,
+  ) {
+    const { urls, token, ca, home, processes = {} } = credentials;
+    super(urls, { ...options, token, ca }, new SystemClock(false));
+    this.#localNodes = home === undefined ? undefined : new LocalNodes(processes, () => this.#listProcesses());
+    this.#launcher = new NodeLauncher(this, { ...credentials, env }, options);
+    this.#pools = new OpenPools(this, this.#launcher);
+  }
+
+  override async start(): Promise<this> {
+    await this.#launcher.connectHosts();
+    return super.start();
+  }
+
+  /** `fetch` cannot be given a CA. */
+  override request(address: string, init: HttpInit): Promise<Reply> {
+    const trust = { ca: this.credentials.ca, plainAgent: this.#localNodes?.agent };
+    return requestHttp(address, { ...init, ...trust, keepsAlive: false });
+  }
+
+  override hold(purpose: HoldPurpose = 'call'): Cancel {
+    return this.#holds[purpose].hold();
+  }
+
+  override launch(launch: Launch, signal: AbortSignal): Promise<StartedJob> {
+    return this.#launcher.launch(launch, readSurroundings(), signal);
+  }
+
+  override openPool(source: PoolSource | URL | string, options: PoolOptions): Caller {
+    return this.#pools.open(source, options);
+  }
+
+  override async close(): Promise<void> {
+    const release = this.hold('clean-up');
+    await Promise.all([this.#pools.close(), super.close()]);
+    await this.#launcher.close();
+    this.#localNodes?.close();
+    release();
+  }
+
+  /** A caller may start the cluster again. The requests of an idle pool must not undo `das down`. */
+  async #listProcesses(): Promise<NonNullable<Credentials['processes']>> {
+    const flags = [`--home=${this.credentials.home}`, ...(this.#holds.call.isHeld ? [] : ['--if-running'])];
+    const { urls = [], processes = {} } = (await askDas(flags, this.env, this.options.onNote)) ?? {};
+    // After a restart, the nodes can have other ports.
+    if (urls.some((url) => !this.urls.includes(url))) this.replaceUrls([...this.urls], urls);
+    return processes;
+  }
+}

@@ -1,0 +1,88 @@
+import { askDas } from '@das/cluster-home';
+import { type Hosts, api } from '@das/contracts';
+import type { Connection } from '../connection.js';
+import { type Launch, type StartedJob, describeCode, isText, toStartedJob } from '../launcher.js';
+import { readTraceHeaders } from '../pool/tracing.js';
+import type { ConnectOptions } from '../types.js';
+import { watchJob } from './job-watcher.js';
+import { createSandboxSubmission } from './sandbox-submission.js';
+import { type Surroundings, selectVariables } from './surroundings.js';
+import { Warnings } from './warnings.js';
+import { type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
+
+/** The hosts are checked again after this time (ms), because a restart of the cluster ends their connections. It takes about 0.2 s. */
+const hostsValidMs = 30_000;
+
+const sandboxWarning =
+  'the code runs in a sandbox, so it has neither the environment variables nor the files of this program, and no network. ' +
+  "Grant what it needs with the options env: ['NAME'], include: ['.env'] and network: true. If it needs no variable, pass env: []";
+
+/** Decides where the code of a job runs, and starts the job. */
+export class NodeLauncher {
+  readonly #warnings: Warnings;
+  readonly #workspaceJobs: WorkspaceJobs;
+  #hosts: { readonly slots: Hosts | undefined; readonly atMs: number } | undefined;
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly cluster: KnownCluster,
+    private readonly options: ConnectOptions,
+  ) {
+    this.#warnings = new Warnings(options.onWarning);
+    this.#workspaceJobs = new WorkspaceJobs(connection, cluster, this.#warnings.warn);
+  }
+
+  /** Waits until each host is ready or has failed. Returns the option `hosts` of a job. @throws TypeError; the error of `das`. */
+  async connectHosts(): Promise<Hosts | undefined> {
+    const { hosts = [] } = this.options;
+    const { home, env } = this.cluster;
+    const { clock } = this.connection;
+    if (hosts.length === 0) return undefined;
+    if (home === undefined)
+      throw new TypeError(
+        'only the cluster of this machine can reach hosts over SSH; omit `hosts`, or `url` and DAS_URL',
+      );
+    if (this.#hosts === undefined || clock.monotonic() - this.#hosts.atMs >= hostsValidMs) {
+      const flags = [`--home=${home}`, ...hosts.map((host) => `--sshlogin=${host}`)];
+      const known = await askDas(flags, env, this.#warnings.warn);
+      this.#hosts = { slots: known?.hosts, atMs: clock.monotonic() };
+    }
+    return this.#hosts.slots;
+  }
+
+  /** @throws TypeError if the code cannot be sent; WorkspaceError, ProblemError, NoClusterError. */
+  async launch(given: Launch, surroundings: Surroundings, signal: AbortSignal): Promise<StartedJob> {
+    const hosts = await this.connectHosts();
+    const launch = { ...given, options: { ...(hosts && { hosts }), ...given.options } };
+    const submit: Submit = async (body, headers) => {
+      const job = await this.connection.submit(body, signal, { ...readTraceHeaders(), ...headers });
+      job.notes?.forEach(this.#warnings.warn);
+      return job;
+    };
+    for (const name of selectVariables(launch.options.env, surroundings).missing)
+      this.#warnings.warn(`the option env names ${name}, but this program has no such environment variable`);
+    const packing = { connection: this.connection, surroundings, warn: this.#warnings.warn, signal };
+    const job = (await this.#needsSandbox(launch, signal))
+      ? toStartedJob(await submit(await createSandboxSubmission(launch, packing)), describeCode(launch.code, true))
+      : await this.#workspaceJobs.start(launch, surroundings, submit, signal);
+    if (launch.lifetime === 'detached') return job;
+    // A text can come from a stranger, whose output does not belong into the log of this program.
+    const showsOutput = launch.isQuiet !== true && !isText(launch.code);
+    return watchJob(this.connection, job, { showsOutput, warn: this.#warnings.warn });
+  }
+
+  close(): Promise<void> {
+    return this.#workspaceJobs.close();
+  }
+
+  /** Only the call itself can take a text out of the sandbox. */
+  async #needsSandbox({ code, options }: Launch, signal: AbortSignal): Promise<boolean> {
+    if (isText(code)) return options.sandbox !== false;
+    const asked = options.sandbox ?? this.options.sandbox;
+    const isSandbox = asked ?? (await this.connection.call(api.getJobDefaults, {}, { signal })).sandbox;
+    const isExpected =
+      options.env !== undefined || options.include !== undefined || (asked && typeof code === 'function');
+    if (isSandbox && !isExpected) this.#warnings.warn(sandboxWarning);
+    return isSandbox;
+  }
+}

@@ -1,0 +1,23 @@
+import { nameOptions } from '../hints.js';
+
+/** Number of warnings that are remembered. The texts can contain the ID of a job, so a server would collect them without end. */
+const shownMax = 1_000;
+
+/** A node chooses the text of a note, and a terminal would interpret its control characters. */
+const escapeControls = (text: string): string =>
+  text.replaceAll(/[^\P{Cc}\t\n]/gu, (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** Shows each warning of a client once. */
+export class Warnings {
+  readonly #shown = new Set<string>();
+
+  constructor(private readonly show = (message: string): void => process.emitWarning(message, 'DasWarning')) {}
+
+  readonly warn = (note: string): void => {
+    // This note answers the client's own request to stop a job.
+    if (this.#shown.has(note) || note.startsWith('stop confirmed:')) return;
+    if (this.#shown.size === shownMax) this.#shown.clear();
+    this.#shown.add(note);
+    this.show(escapeControls(nameOptions(note)));
+  };
+}

@@ -1,0 +1,56 @@
+/* Describes the code of a workspace job twice: for the cluster, and for the manifest, with which a node checks what the cluster sends it. */
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+import { withUnixLines } from '@das/contracts';
+import { findShellProgram } from '@das/platform/basics';
+import type { WorkspaceManifest } from '@das/remote-execution';
+import { functionFile, toSubmittedCode } from '../code.js';
+import { WorkspaceError } from '../errors.js';
+import { type Launch, isGenerated, isUrl } from '../launcher.js';
+import { findModuleFile } from './module-file.js';
+import type { Surroundings } from './surroundings.js';
+
+interface WorkspaceCode {
+  /** The field `code` of the submission. */
+  readonly submitted: { readonly language: string; readonly filename: string; readonly text: string };
+  readonly manifest: Pick<WorkspaceManifest, 'code' | 'codeFolder' | 'interpreter' | 'shellText'>;
+}
+
+/** A function and a text have no file, so they find their packages from the current folder. @throws TypeError, WorkspaceError. */
+export async function describeWorkspaceCode(code: Launch['code'], surroundings: Surroundings): Promise<WorkspaceCode> {
+  if (isUrl(code)) {
+    const file = findModuleFile(code);
+    const text = await readFile(file, 'utf8');
+    return describeScript({ language: 'javascript', filename: basename(file), text }, dirname(file), surroundings);
+  }
+  if (typeof code === 'object' && !isGenerated(code) && code.files !== undefined)
+    throw new TypeError('`files` needs a sandbox; without one, the script reads the files of the current folder');
+  const submitted = isGenerated(code)
+    ? { language: 'javascript', filename: functionFile, text: code.createText(code.module?.file ?? '') }
+    : toSubmittedCode(code);
+  return submitted.language === 'command'
+    ? describeCommand(submitted)
+    : describeScript(submitted, surroundings.folder, surroundings);
+}
+
+const hashText = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+function describeScript(
+  submitted: WorkspaceCode['submitted'],
+  codeFolder: string,
+  { folder, variables }: Surroundings,
+): WorkspaceCode {
+  const language = submitted.language === 'python' ? 'python' : 'javascript';
+  const interpreter = language === 'python' ? findShellProgram('python3', folder, variables['PATH']) : process.execPath;
+  if (interpreter === undefined) throw new WorkspaceError('the script needs python3, which is not on the PATH');
+  const code = { language, filename: submitted.filename, digest: hashText(submitted.text) } as const;
+  return { submitted, manifest: { code, codeFolder, interpreter } };
+}
+
+function describeCommand(submitted: WorkspaceCode['submitted']): WorkspaceCode {
+  const { filename, text } = submitted;
+  const command = { run: 'shell' as const, words: [] };
+  const code = { language: 'command', filename, digest: hashText(withUnixLines(text)), command } as const;
+  return { submitted, manifest: { code, shellText: text } };
+}

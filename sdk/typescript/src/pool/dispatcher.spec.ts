@@ -1,0 +1,241 @@
+import { setImmediate as yieldTurn } from 'node:timers/promises';
+import type { HttpInit } from '@das/api-client';
+import { toDurationMs } from '@das/kernel';
+import { FakeClock } from '@das/testing';
+import { Connection } from '../connection.js';
+import { toStartedJob } from '../launcher.js';
+import type { PoolOptions } from '../types.js';
+import { Dispatcher } from './dispatcher.js';
+import { Pool } from './pool.js';
+import { toTarget } from './targets.js';
+import type { CallItem } from './wire.js';
+import { createMap } from './worker.js';
+
+const functions = {
+  negate: (n: number) => -n,
+  fail: (n: number) => Promise.reject(Object.assign(new RangeError('odd'), { n })),
+};
+const workerApi = { attempt: 1, params: { retries: 0 }, Fail: RangeError, put: jest.fn(), object: jest.fn() };
+const runItem = createMap(workerApi, async () => toTarget(functions));
+
+/** An open job, whose items run only when the test says so. */
+class FakeJob {
+  readonly items: CallItem[] = [];
+  readonly results = new TransformStream<Uint8Array, Uint8Array>();
+  readonly #writer = this.results.writable.getWriter();
+  state = 'running';
+
+  async run(...numbers: number[]): Promise<void> {
+    for (const item of numbers) this.send({ item, value: await runItem(this.items.at(item)!) });
+  }
+
+  send(line: object): void {
+    this.#writer.write(Buffer.from(`${JSON.stringify(line)}\n{"cursor":"next"}\n`)).catch(() => undefined);
+  }
+
+  end(state: string, code?: string): void {
+    this.state = state;
+    this.send({ end: { state, error: code && { code, message: code } } });
+  }
+}
+
+/** A cluster with one slot. */
+class FakeCluster extends Connection {
+  readonly jobs: FakeJob[] = [];
+
+  constructor(override readonly clock = new FakeClock()) {
+    super(['http://node'], { discover: false }, clock);
+  }
+
+  override async request(url: string, { body, signal }: HttpInit): Promise<Response> {
+    const [, , collection, id, action] = new URL(url).pathname.split('/');
+    if (collection !== 'jobs') return Response.json({ nodes: [{ state: 'alive', slots: 1 }] });
+    const job = this.jobs.at(Number(id))!;
+    if (action === 'results')
+      return new Response(job.results.readable.pipeThrough(new TransformStream(), signal && { signal }));
+    const problem = { type: '', title: '', status: 409, code: 'JOB_CLOSED', detail: '' };
+    if (job.state !== 'running') return Response.json(problem, { status: 409 });
+    if (action === 'items')
+      job.items.push(
+        ...(body as string)
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line) as CallItem),
+      );
+    if (action === 'seal' || action === 'cancel') job.end(action === 'seal' ? 'succeeded' : 'cancelled');
+    return Response.json({});
+  }
+
+  /** Resolves with a job as soon as it has this number of items. */
+  async waitForItems(job: number, count: number): Promise<FakeJob> {
+    await until(() => this.jobs[job]?.items.length === count);
+    return this.jobs.at(job)!;
+  }
+}
+
+async function until(isMet: () => boolean): Promise<void> {
+  for (let turns = 0; !isMet(); turns++) {
+    if (turns === 10_000) throw new Error('the condition was not met');
+    await yieldTurn();
+  }
+}
+
+function setUp(options: PoolOptions = {}) {
+  const cluster = new FakeCluster();
+  const startJob = jest.fn(async () => toStartedJob({ id: String(cluster.jobs.push(new FakeJob()) - 1) }, {}));
+  return { cluster, startJob, pool: new Pool<typeof functions>(new Dispatcher(cluster, startJob, options)) };
+}
+
+const settle = (call: Promise<unknown>): Promise<unknown> => call.catch((error: unknown) => error);
+
+describe('a pool', () => {
+  it('gives each call its own outcome, in one job', async () => {
+    const { cluster, pool } = setUp();
+    const calls = [pool.run('negate', 1), pool.run('fail', 2)].map(settle);
+    await (await cluster.waitForItems(0, 2)).run(1, 0);
+    expect(await Promise.all(calls)).toMatchObject([-1, { name: 'RangeError', n: 2 }]);
+    const others = [pool.run('negate', 3), pool.run('negate', 4)].map(settle);
+    const job = await cluster.waitForItems(0, 4);
+    job.send({ item: 2, error: { code: 'WORKER_CRASHED', message: 'killed' } });
+    job.send({ item: 3, value: { text: '[["Function"]]' } });
+    expect(await Promise.all(others)).toMatchObject([{ name: 'CallError' }, { message: 'Unknown type Function' }]);
+    await pool.close();
+    expect(cluster.jobs.map(({ state }) => state)).toEqual(['succeeded']);
+    await expect(pool.run('negate', 1)).rejects.toThrow('the pool is closed');
+  });
+
+  it.each([
+    ['succeeded', undefined],
+    ['cancelled', 'JOB_LEASE_EXPIRED'],
+  ])('sends the calls without a result to a new job if its job has %s (%s)', async (state, code) => {
+    const { cluster, pool } = setUp();
+    const calls = [pool.run('negate', 1), pool.run('negate', 2)];
+    const first = await cluster.waitForItems(0, 2);
+    await first.run(1);
+    first.end(state, code);
+    await (await cluster.waitForItems(1, 1)).run(0);
+    expect(await Promise.all(calls)).toEqual([-1, -2]);
+  });
+
+  it('does not repeat the calls of a job that a person has cancelled, but those that it has refused', async () => {
+    const { cluster, pool } = setUp();
+    const stored = settle(pool.run('negate', 1));
+    const job = await cluster.waitForItems(0, 1);
+    job.state = 'cancelled';
+    const refused = pool.run('negate', 2);
+    for (let turns = 0; turns < 20; turns++) await yieldTurn();
+    job.end('cancelled');
+    await (await cluster.waitForItems(1, 1)).run(0);
+    expect(await stored).toMatchObject({ name: 'JobError' });
+    expect(await refused).toBe(-2);
+  });
+
+  it('tries again with the next call if no job could be started', async () => {
+    const { cluster, startJob, pool } = setUp();
+    startJob.mockRejectedValueOnce(new Error('refused'));
+    await expect(pool.run('negate', 1)).rejects.toThrow('refused');
+    const call = pool.run('negate', 2);
+    await (await cluster.waitForItems(0, 1)).run(0);
+    expect(await call).toBe(-2);
+  });
+
+  it('never sends a call that is aborted while it waits, and refuses calls beyond its limit', async () => {
+    const { cluster, pool } = setUp({ maxQueue: 4 });
+    const stop = new AbortController();
+    const calls = [1, 2, 3, 4, 5].map((n) =>
+      settle(pool.with({ signal: n === 3 ? stop.signal : undefined }).run('negate', n)),
+    );
+    const job = await cluster.waitForItems(0, 2);
+    stop.abort('enough');
+    await job.run(0, 1);
+    await (await cluster.waitForItems(0, 3)).run(2);
+    expect(await Promise.all(calls)).toMatchObject([-1, -2, 'enough', -4, { name: 'QueueFullError' }]);
+  });
+
+  it('stops an aborted call that hangs, as soon as the other calls of its job have ended', async () => {
+    const { cluster, pool } = setUp();
+    const stop = new AbortController();
+    const calls = [pool.with(stop).run('negate', 1), pool.run('negate', 2)].map(settle);
+    const job = await cluster.waitForItems(0, 2);
+    stop.abort('late');
+    cluster.clock.advance(5_000);
+    expect(job.state).toBe('running');
+    await job.run(1);
+    await until(() => job.state === 'cancelled');
+    expect(await Promise.all(calls)).toEqual(['late', -2]);
+  });
+
+  it('replaces an old session, which first finishes its calls', async () => {
+    const { cluster, pool } = setUp();
+    const first = pool.run('negate', 1);
+    const old = await cluster.waitForItems(0, 1);
+    jest.spyOn(cluster.clock, 'monotonic').mockReturnValue(toDurationMs(cluster.clock.monotonic() + 900_000));
+    const second = pool.run('negate', 2);
+    await (await cluster.waitForItems(1, 1)).run(0);
+    expect(await second).toBe(-2);
+    expect(old.state).toBe('running');
+    await old.run(0);
+    await until(() => old.state === 'succeeded');
+    expect(await first).toBe(-1);
+  });
+
+  it('waits only a limited time for its calls when it is closed', async () => {
+    const { cluster, pool } = setUp();
+    const calls = [pool.run('negate', 1), pool.run('negate', 2)].map(settle);
+    const job = await cluster.waitForItems(0, 2);
+    const closed = pool.close({ graceMs: 100 });
+    await job.run(0);
+    await calls[0];
+    cluster.clock.advance(100);
+    await closed;
+    expect([...(await Promise.all(calls)), job.state]).toMatchObject([-1, { name: 'AbortError' }, 'cancelled']);
+  });
+
+  it('maps an endless input in order, and lets other callers in between', async () => {
+    const { cluster, pool } = setUp();
+    function* count(): Generator<number> {
+      for (let n = 1; ; n++) yield n;
+    }
+    const results = pool.map('negate', count());
+    const first = results.next();
+    const job = await cluster.waitForItems(0, 2);
+    const other = pool.run('negate', 100);
+    await job.run(1, 0);
+    await until(() => job.items.length > 2);
+    await job.run(2);
+    expect(await Promise.all([first, results.next()])).toMatchObject([{ value: -1 }, { value: -2 }]);
+    expect(await other).toBe(-100);
+    await results.return();
+  });
+
+  it('maps as many items at once as its workers can run, before any result', async () => {
+    const { cluster, pool } = setUp({ concurrency: 2, itemsPerSlot: 5 });
+    void pool.map('negate', Array<number>(100).fill(1)).next();
+    expect((await cluster.waitForItems(0, 20)).state).toBe('running');
+  });
+
+  it('keeps its concurrency while a session is replaced, and uses the places that are free', async () => {
+    const { cluster, pool } = setUp({ concurrency: 2 });
+    void pool.run('negate', 1);
+    const old = await cluster.waitForItems(0, 1);
+    jest.spyOn(cluster.clock, 'monotonic').mockReturnValue(toDurationMs(cluster.clock.monotonic() + 900_000));
+    for (const n of [2, 3, 4]) void pool.run('negate', n);
+    const next = await cluster.waitForItems(1, 1);
+    for (let turns = 0; turns < 20; turns++) await yieldTurn();
+    expect(next.items).toHaveLength(1);
+    await old.run(0);
+    await cluster.waitForItems(1, 3);
+  });
+
+  it('throws the failure of an item with its error as the cause', async () => {
+    const { cluster, pool } = setUp();
+    const first = settle(pool.map('fail', [7]).next());
+    await (await cluster.waitForItems(0, 1)).run(0);
+    expect(await first).toMatchObject({
+      name: 'ItemError',
+      index: 0,
+      message: 'item 1 failed: RangeError: odd',
+      cause: { n: 7 },
+    });
+  });
+});

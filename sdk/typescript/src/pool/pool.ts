@@ -1,0 +1,111 @@
+import type { CallOptions, CloseOptions, PoolMapOptions } from '../types.js';
+import { mapCalls } from './map-calls.js';
+
+/** Runs the calls of a pool. @internal */
+export interface Caller {
+  /** Number of calls that keep all workers busy. */
+  readonly callsMax: number;
+  /** Calls `listener` when a new count of the workers has changed {@link callsMax}. Returns a function that ends this. */
+  watchWorkers(listener: () => void): () => void;
+  call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown>;
+  /** Waits at most `graceMs` for the unsettled calls, lets the others fail, and stops the workers. */
+  close(graceMs: number): Promise<void>;
+}
+
+// oxlint-disable-next-line no-explicit-any -- Only `any` accepts all functions, and still lets a caller pass arguments.
+export type AnyFunction = (...args: any[]) => unknown;
+/** The names of the functions among the exports of a module. */
+export type FunctionName<Module> = {
+  [Name in keyof Module]: Module[Name] extends AnyFunction ? Name : never;
+}[keyof Module] &
+  string;
+export type ArgumentsOf<F> = F extends (...args: infer Args) => unknown ? Args : never;
+export type ResultOf<F> = F extends (...args: never) => infer Result ? Awaited<Result> : never;
+
+const defaultGraceMs = 30_000;
+
+/**
+ * Calls the functions that a module exports, in workers on all machines. The workers stay between calls, so they load the module once. An
+ * idle pool uses no slot, and lets the program exit.
+ */
+export class Pool<Module = Record<string, AnyFunction>> {
+  readonly #caller: Caller;
+  readonly #signal: AbortSignal | undefined;
+
+  /** @internal */
+  constructor(caller: Caller, signal?: AbortSignal) {
+    this.#caller = caller;
+    this.#signal = signal;
+  }
+
+  /**
+   * Calls one function. The arguments and the result are copied as by `structuredClone`.
+   * @example const info = await images.run('thumbnail', 'a.jpg');
+   * @throws the error of the function; TypeError if a value cannot be sent; CallError if the worker crashes or exceeds a limit;
+   * QueueFullError; JobError, ProblemError, NoClusterError. Other calls are not affected.
+   */
+  run<Name extends FunctionName<Module>>(
+    name: Name,
+    ...args: ArgumentsOf<Module[Name]>
+  ): Promise<ResultOf<Module[Name]>> {
+    return this.#caller.call(name, args, this.#signal) as Promise<ResultOf<Module[Name]>>;
+  }
+
+  /**
+   * Calls one function for each item, and yields the results while the input is still being read. Leaving the loop aborts its calls.
+   * @throws ItemError at the first failed item, whose `cause` is the error of {@link run}; the error of `items`.
+   */
+  map<Name extends FunctionName<Module>>(
+    name: Name,
+    items: Iterable<ArgumentsOf<Module[Name]>[0]> | AsyncIterable<ArgumentsOf<Module[Name]>[0]>,
+    options: PoolMapOptions = {},
+  ): AsyncGenerator<ResultOf<Module[Name]>, void> {
+    return mapCalls(this.#caller, name, items, { signal: this.#signal, ...options });
+  }
+
+  /**
+   * Returns the same pool with options for its calls.
+   * @example await images.with({ signal: AbortSignal.timeout(5_000) }).run('thumbnail', 'a.jpg');
+   */
+  with({ signal }: CallOptions): Pool<Module> {
+    return new Pool(this.#caller, signal);
+  }
+
+  /** Waits for the unsettled calls, and stops the workers. Later calls fail. A program can also just end. */
+  close({ graceMs = defaultGraceMs }: CloseOptions = {}): Promise<void> {
+    return this.#caller.close(graceMs);
+  }
+}
+
+/** A {@link Pool} for one function, so its calls need no name. */
+export class FunctionPool<F extends AnyFunction> {
+  readonly #pool: Pool<{ default: AnyFunction }>;
+
+  /** @internal */
+  constructor(pool: Pool<{ default: AnyFunction }>) {
+    this.#pool = pool;
+  }
+
+  /** See {@link Pool.run}. */
+  run(...args: ArgumentsOf<F>): Promise<ResultOf<F>> {
+    return this.#pool.run('default', ...args) as Promise<ResultOf<F>>;
+  }
+
+  /** See {@link Pool.map}. */
+  map(
+    items: Iterable<ArgumentsOf<F>[0]> | AsyncIterable<ArgumentsOf<F>[0]>,
+    options?: PoolMapOptions,
+  ): AsyncGenerator<ResultOf<F>, void> {
+    return this.#pool.map('default', items, options) as AsyncGenerator<ResultOf<F>, void>;
+  }
+
+  /** See {@link Pool.with}. */
+  with(options: CallOptions): FunctionPool<F> {
+    return new FunctionPool(this.#pool.with(options));
+  }
+
+  /** See {@link Pool.close}. */
+  close(options?: CloseOptions): Promise<void> {
+    return this.#pool.close(options);
+  }
+}

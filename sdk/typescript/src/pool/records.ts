@@ -1,0 +1,28 @@
+/* Helpers for values that travel as a plain object, which is called their record here. */
+
+export type ValueRecord = Record<string, unknown>;
+
+/** Returns the kind of an object, such as `Map`. Unlike `instanceof`, it also works for the objects of another context, as in Jest. */
+export const getTag = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
+
+/**
+ * Returns a reviver for devalue that creates one value for each record. If a value refers to itself, devalue calls the reviver twice: first
+ * with an incomplete record, and then with the complete one.
+ */
+export function createRecordReviver<T extends object>(
+  create: (record: ValueRecord) => T,
+  fill: (value: T, record: ValueRecord) => unknown,
+): (record: unknown) => T {
+  const created = new Map<unknown, T>();
+  const completed = new Set<unknown>();
+  return (record) => {
+    if (getTag(record) !== 'Object') throw new TypeError('expected the record of a value');
+    // Further calls come only from a hostile text, which could keep the program busy with them.
+    if (completed.has(record)) throw new TypeError('several values have the same record');
+    if (created.has(record)) completed.add(record);
+    const value = created.get(record) ?? create(record as ValueRecord);
+    created.set(record, value);
+    fill(value, record as ValueRecord);
+    return value;
+  };
+}

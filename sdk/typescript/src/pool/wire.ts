@@ -1,0 +1,54 @@
+/* The items and results of the jobs of a pool. The client and the worker come from one package, so this format has no versions. */
+import type { TraceHeaders } from './tracing.js';
+import type { EncodedValue } from './values.js';
+
+/** A longer text and larger binary data become objects. As JSON, both together must fit into an item. */
+const inlineBytesMax = 128 * 1024;
+
+/** A value in an item or a result. The text and the bytes are each either in it, or in the object with the given digest. */
+export interface StoredValue {
+  readonly text?: string;
+  readonly textObject?: string;
+  readonly base64?: string;
+  readonly bytesObject?: string;
+}
+
+/** The item for a call. Its value is the list of arguments. */
+export interface CallItem extends StoredValue {
+  /** The name of the exported function. */
+  readonly name: string;
+  readonly trace?: TraceHeaders | undefined;
+}
+
+/** The result of an item. For the cluster, an exception is an ordinary result. */
+export interface Outcome extends StoredValue {
+  readonly isThrown?: boolean;
+}
+
+/** Returns a value as it fits into an item, or undefined if it needs objects. */
+export function inlineValue({ text, bytes }: EncodedValue): StoredValue | undefined {
+  if (text.length > inlineBytesMax || bytes.length > inlineBytesMax) return undefined;
+  return bytes.length === 0 ? { text } : { text, base64: bytes.toString('base64') };
+}
+
+/** Stores the large parts of a value. `store` returns the digest of an object. @throws the errors of `store`. */
+export async function storeValue(
+  { text, bytes }: EncodedValue,
+  store: (bytes: Uint8Array) => Promise<string>,
+): Promise<StoredValue> {
+  // UTF-8 cannot express half of a surrogate pair, but JSON can escape it.
+  const ofText =
+    text.length > inlineBytesMax ? { textObject: await store(Buffer.from(JSON.stringify(text))) } : { text };
+  if (bytes.length > inlineBytesMax) return { ...ofText, bytesObject: await store(bytes) };
+  return bytes.length === 0 ? ofText : { ...ofText, base64: bytes.toString('base64') };
+}
+
+/** Reverses {@link storeValue}. @throws the errors of `load`; TypeError if the value is invalid. */
+export async function loadValue(
+  { text, textObject, base64 = '', bytesObject }: StoredValue,
+  load: (digest: string) => Promise<Buffer>,
+): Promise<EncodedValue> {
+  const whole: unknown = textObject === undefined ? text : JSON.parse((await load(textObject)).toString());
+  if (typeof whole !== 'string' || typeof base64 !== 'string') throw new TypeError('the text of a value is missing');
+  return { text: whole, bytes: bytesObject === undefined ? Buffer.from(base64, 'base64') : await load(bytesObject) };
+}

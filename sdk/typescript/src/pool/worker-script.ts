@@ -1,0 +1,40 @@
+/* Composes the script that the workers of a pool run. */
+import { prelude, toExpression } from '../code.js';
+import type { GeneratedScript } from '../launcher.js';
+
+/** The bundle of ../worker.ts, as a CommonJS module. tools/package/pack-client.mjs defines it. */
+declare const DAS_POOL_WORKER: string;
+
+/** What a pool calls: a function, the exports of a module, or the providers of the Nest module with the name `nestModule`. */
+export type PoolSource =
+  | { readonly function: (...args: never) => unknown }
+  | { readonly file: string; readonly nestModule?: string };
+
+/** @throws TypeError if a function has no source. */
+export function createWorkerScript(source: PoolSource): GeneratedScript {
+  if ('function' in source) {
+    const expression = toExpression(source.function);
+    return {
+      source: expression,
+      createText: () => compose(`async (__worker) => __worker.toTarget({ default: ${expression} })`),
+    };
+  }
+  const { file, nestModule } = source;
+  const createText = (path: string): string => {
+    const resolved = `require('node:path').resolve(__dirname, ${JSON.stringify(path)})`;
+    return nestModule === undefined
+      ? compose(`(worker) => require('das').importModule(${resolved}).then(worker.toTarget)`)
+      : compose(`(worker) => worker.loadProviders(require('das'), ${resolved}, ${JSON.stringify(nestModule)})`);
+  };
+  return { module: { file, packages: nestModule === undefined ? [] : ['@nestjs/core', '@nestjs/common'] }, createText };
+}
+
+/** The user's function begins in the first line, so that a stack counts its lines. It sees no name of the bundle. */
+const compose = (load: string): string =>
+  `${prelude} const __load = ${load};
+const __worker = ((exports) => {
+${DAS_POOL_WORKER}
+return exports;
+})({});
+exports.map = __worker.createMap(require('das'), () => __load(__worker));
+`;
