@@ -257,6 +257,7 @@ services:
       DASHBOARD_URL: https://127.0.0.1:8081
       # The real score takes microseconds, so one node would finish the job before the others have started.
       SCORE_CPU_MS: ${SCORE_CPU_MS:-5}
+      THUMBNAIL_WIDTH: 64
     ports: ['127.0.0.1:3001:3000']
     volumes: ['demo:/setup/demo:ro,nocopy']
     depends_on:

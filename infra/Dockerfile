@@ -7,7 +7,9 @@ RUN npm ci --no-audit --no-fund && npm run package -- /package && npm install --
 
 # The examples for the demo: the stand-in for a DAS server, and the NestJS application with the packed client.
 FROM build AS build-examples
-RUN npx tsc -p examples/nest-client && npm run package:client -- /package && npm prune --omit=dev --no-audit --no-fund \
+# The clone has the packages of the thumbnails only for its tests, so they are moved to the packages that remain.
+RUN npx tsc -p examples/nest-client && npm run package:client -- /package \
+  && npm install --save-prod --omit=dev --no-audit --no-fund @nestjs/config sharp && npm prune --omit=dev --no-audit --no-fund \
   && mkdir -p node_modules/@das-node/client \
   && tar -xzf /package/das-node-client-*.tgz -C node_modules/@das-node/client --strip-components 1
 

@@ -1,9 +1,11 @@
 // @tier systems
 // Builds the images, and follows the README and the guide to containers. Each `describe` has one cluster, and its tests run in order.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { JobView, NodeView } from '@das/contracts';
 import { createWheel } from '@das/testing';
 import { needs } from '@das/testing/run';
+import { createPhoto, makeThumbnail } from '../client/nest-project.js';
 import { listBlocks, readPage } from '../pages/page.js';
 import { lines, until, writeFiles } from '../support/harness.js';
 import { DockerEngine } from './docker-engine.js';
@@ -104,6 +106,18 @@ print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(para
       }
     await engine.run('docker rm --force on-host');
   });
+
+  it(
+    'runs a provider of that application in the sandboxes of the nodes',
+    async () => {
+      const photo = await createPhoto();
+      await writeFiles(project, { 'photo.png': photo });
+      const post = 'curl -sSf localhost:3001/thumbnails -H content-type:image/png --data-binary @.das/photo.png';
+      await engine.run(`${post} -o .das/thumbnail.png`);
+      expect(readFileSync(join(project, 'thumbnail.png')).equals(await makeThumbnail(photo, 64))).toBe(true);
+    },
+    waitMs,
+  );
 
   it('leads from a missing module to its package', async () => {
     const [command = ''] = listCommands(guide, 'Add packages');

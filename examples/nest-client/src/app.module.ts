@@ -5,11 +5,13 @@ import { natsOptions } from './nats-access.js';
 import { NATS, PrimesController } from './primes.controller.js';
 import { RankingController } from './ranking.controller.js';
 import { RankingService } from './ranking.service.js';
+import { ThumbnailsModule } from './thumbnails/thumbnails.module.js';
 
 @Module({
   imports: [
     // Without options, the module uses DAS_URL and DAS_TOKEN, or the cluster on this machine.
     DasModule.forRoot(),
+    ThumbnailsModule,
     ClientsModule.register([{ name: NATS, transport: Transport.NATS, options: natsOptions }]),
   ],
   controllers: [PrimesController, RankingController],
