@@ -4,7 +4,7 @@ import type { Cancel, Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
 import { hasCode } from './errors.js';
 import { type Launch, type StartedJob, describeCode, toSandboxSubmission, toStartedJob } from './launcher.js';
-import type { Caller } from './pool/pool.js';
+import type { Caller } from './pool/caller.js';
 import type { PoolSource } from './pool/worker-script.js';
 import type { ConnectOptions, PoolOptions } from './types.js';
 

@@ -1,7 +1,7 @@
 /* Explains the errors that code has only because it does not run in the caller's process. A hint changes no outcome. */
 import type { Failure } from '@das/contracts';
 
-/** What the client knows about the code of a job. */
+/** The facts about the code of a job on which the hints depend. */
 export interface CodeFacts {
   /** Set if only the source of a function was sent. It says how that function gets further values. */
   readonly functionGets?: 'params' | 'arguments' | undefined;

@@ -1,4 +1,4 @@
-/* What `Connection.launch` takes and returns. Each call of `Das` that creates a job goes through it. */
+/* The argument and the result of `Connection.launch`. Each call of `Das` that creates a job goes through it. */
 import type { JobOptions } from '@das/contracts';
 import type { CodeFacts } from './hints.js';
 import { createSubmission } from './submission.js';

@@ -21,7 +21,7 @@ export interface Script {
   readonly files?: Readonly<Record<string, string | Uint8Array>>;
 }
 
-/** What the nodes run: a function, a text, or the `file:` URL of a module that exports `map`. */
+/** The code that the nodes run: a function, a text, or the `file:` URL of a module that exports `map`. */
 export type Code<Item, Result, P = Params> = MapFunction<Item, Result, P> | Script | URL;
 
 /** `T` with `never` in place of each part that JSON changes or drops. A `Date` or a `Map` does not fit, because it has methods. */
@@ -69,7 +69,7 @@ export interface ConnectOptions {
   readonly sandbox?: boolean | undefined;
 }
 
-/** Where code runs, and what it gets from this program. */
+/** The options that decide where code runs, and which files and variables of this program it gets. */
 export interface PlaceOptions {
   /**
    * With false, the code runs with the rights, files and environment variables of this program, which needs Linux and the command `das`.
@@ -82,7 +82,7 @@ export interface PlaceOptions {
   readonly env?: readonly string[] | Readonly<Record<string, string>> | undefined;
 }
 
-/** The options of a pool. Those of a job apply to each of its jobs. */
+/** The options of a pool. The options of a job among them apply to each job of the pool. */
 export interface PoolOptions
   extends
     PlaceOptions,

@@ -1,7 +1,7 @@
 import * as common from '@nestjs/common';
 import * as core from '@nestjs/core';
 import { unlessAborted } from '@das/platform/basics';
-import type { Caller } from '../pool/pool.js';
+import type { Caller } from '../pool/caller.js';
 import { decodeValue, encodeThrown, encodeValue } from '../pool/values.js';
 import { ProviderHost } from './provider-host.js';
 

@@ -2,14 +2,14 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { DynamicModule, FactoryProvider, ModuleMetadata, OnApplicationShutdown, Type } from '@nestjs/common';
 import { Das } from '../das.js';
 import { findModuleFile } from '../node/module-file.js';
-import type { Caller } from '../pool/pool.js';
+import type { Caller } from '../pool/caller.js';
 import type { PoolOptions } from '../types.js';
 import { LocalCaller } from './local-caller.js';
 import { DAS_OPTIONS, type DasModuleOptions } from './options.js';
 import { type ProviderClass, createRemote, getRemoteToken } from './remote.js';
 import { workerModuleKey } from './worker.js';
 
-/** What the workers of a pool run. */
+/** The Nest module that the workers of a pool run. */
 export interface PoolModule {
   /** The file that exports `module`: `require.resolve('./images.module')`, or `new URL('./images.module.js', import.meta.url)`. */
   readonly file: string | URL;

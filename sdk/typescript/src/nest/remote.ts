@@ -1,6 +1,6 @@
 /* The object that an application injects in place of a provider that runs on the cluster. */
 import * as common from '@nestjs/common';
-import type { Caller } from '../pool/pool.js';
+import type { Caller } from '../pool/caller.js';
 import { httpClassesKey, joinCallName } from './provider-host.js';
 
 /** The class of a provider. It can be abstract, if the module provides it with `useClass`. */

@@ -1,4 +1,4 @@
-/* Shows what a job prints, and what the cluster says about it. */
+/* Shows the output of a job, and the notes of the cluster about it. */
 import { followJob } from '@das/api-client';
 import type { JobEvent } from '@das/contracts';
 import { type Cancel, type Clock, succeeds } from '@das/kernel';

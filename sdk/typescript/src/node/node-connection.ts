@@ -4,7 +4,7 @@ import type { Cancel } from '@das/kernel';
 import { SystemClock, readEnvironment, requestHttp } from '@das/platform/basics';
 import { Connection, type HoldPurpose } from '../connection.js';
 import type { Launch, StartedJob } from '../launcher.js';
-import type { Caller } from '../pool/pool.js';
+import type { Caller } from '../pool/caller.js';
 import type { PoolSource } from '../pool/worker-script.js';
 import type { ConnectOptions, PoolOptions } from '../types.js';
 import { type Env, findCluster } from './discovery.js';

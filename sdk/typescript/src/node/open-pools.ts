@@ -3,7 +3,7 @@ import type { Connection } from '../connection.js';
 import { type Launch, isUrl } from '../launcher.js';
 import { openInput } from '../map.js';
 import { Dispatcher } from '../pool/dispatcher.js';
-import type { Caller } from '../pool/pool.js';
+import type { Caller } from '../pool/caller.js';
 import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
 import { findModuleFile } from './module-file.js';

@@ -21,7 +21,7 @@ import type { Script } from '../types.js';
 import { findModuleFile } from './module-file.js';
 import { type Surroundings, resolveIncludes, selectVariables } from './surroundings.js';
 
-/** What the packing of one job needs. */
+/** The context in which the code of one job is packed. */
 export interface Packing {
   readonly connection: Connection;
   readonly surroundings: Surroundings;

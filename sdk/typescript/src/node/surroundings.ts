@@ -3,7 +3,7 @@ import { readEnvironment } from '@das/platform/basics';
 import type { PlaceOptions } from '../types.js';
 import type { Env } from './discovery.js';
 
-/** What a job inherits from this program. A pool keeps the state of its creation, so that all its sessions are alike. */
+/** The state that a job inherits from this program. A pool keeps the state of its creation, so that all its sessions are alike. */
 export interface Surroundings {
   readonly folder: string;
   readonly variables: Env;

@@ -7,7 +7,7 @@ import { QueueFullError } from '../errors.js';
 import type { StartedJob } from '../launcher.js';
 import type { PoolOptions } from '../types.js';
 import { Call } from './call.js';
-import type { Caller } from './pool.js';
+import type { Caller } from './caller.js';
 import { SendLimit } from './send-limit.js';
 import type { Session } from './session.js';
 import { Sessions } from './sessions.js';
@@ -76,7 +76,7 @@ export class Dispatcher implements Caller {
     }
   }
 
-  /** Ends the jobs of an idle pool, and waits for their last output. The next call starts a new session. */
+  /** Completes the jobs of an idle pool, and waits for their last output. The next call starts a new session. */
   async endSessions(): Promise<void> {
     const release = this.connection.hold('clean-up');
     this.#sessions.retire();

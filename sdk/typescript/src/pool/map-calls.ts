@@ -1,7 +1,7 @@
 import { ItemError } from '../errors.js';
 import { ReadAhead, toReadAheadOptions } from '../read-ahead.js';
 import type { PoolMapOptions } from '../types.js';
-import type { Caller } from './pool.js';
+import type { Caller } from './caller.js';
 
 /** Yields the result of a call for each item. @throws ItemError; the error of `items`; the reason of the signal. */
 export async function* mapCalls<Result>(

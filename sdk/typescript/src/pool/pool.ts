@@ -1,16 +1,6 @@
 import type { CallOptions, CloseOptions, PoolMapOptions } from '../types.js';
+import type { Caller } from './caller.js';
 import { mapCalls } from './map-calls.js';
-
-/** Runs the calls of a pool. @internal */
-export interface Caller {
-  /** Number of calls that keep all workers busy. */
-  readonly callsMax: number;
-  /** Calls `listener` when a new count of the workers has changed {@link callsMax}. Returns a function that ends this. */
-  watchWorkers(listener: () => void): () => void;
-  call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown>;
-  /** Waits at most `graceMs` for the unsettled calls, lets the others fail, and stops the workers. */
-  close(graceMs: number): Promise<void>;
-}
 
 // oxlint-disable-next-line no-explicit-any -- Only `any` accepts all functions, and still lets a caller pass arguments.
 export type AnyFunction = (...args: any[]) => unknown;

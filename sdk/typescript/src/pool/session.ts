@@ -63,7 +63,7 @@ export class Session {
     this.#add(small);
   }
 
-  /** Ends the job, for which no caller may wait. If it still runs calls that were aborted, it is cancelled, which stops their workers. */
+  /** Completes the job, for which no caller may wait. If it still runs calls that were aborted, it is cancelled, which stops their workers. */
   end(): void {
     const cancel = this.connection.clock.callAfter(endMsMax, () => this.#stop.abort(jobEnded));
     void this.ended.then(cancel);

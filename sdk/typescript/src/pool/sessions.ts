@@ -53,7 +53,7 @@ export class Sessions {
     this.endFinished();
   }
 
-  /** Ends the retired sessions that nobody waits for. This also stops the calls that their callers have given up. */
+  /** Closes the retired sessions for which no caller waits. This also stops the calls that their callers have given up. */
   endFinished(): void {
     for (const session of this.#retired) {
       if (hasCaller(session)) continue;

@@ -1,4 +1,4 @@
-/** What the calls of a pool reach in a worker: the exports of a module, or the providers of a Nest module. */
+/** The receiver of a pool's calls in a worker: the exports of a module, or the providers of a Nest module. */
 export interface Target {
   call(name: string, args: readonly unknown[]): unknown;
 }

@@ -5,7 +5,7 @@ import type { GeneratedScript } from '../launcher.js';
 /** The bundle of ../worker.ts, as a CommonJS module. tools/package/pack-client.mjs defines it. */
 declare const DAS_POOL_WORKER: string;
 
-/** What a pool calls: a function, the exports of a module, or the providers of the Nest module with the name `nestModule`. */
+/** The code that a pool calls: a function, the exports of a module, or the providers of the Nest module with the name `nestModule`. */
 export type PoolSource =
   | { readonly function: (...args: never) => unknown }
   | { readonly file: string; readonly nestModule?: string };

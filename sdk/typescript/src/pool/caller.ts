@@ -1,0 +1,10 @@
+/** Runs the calls of a pool. It sends them to the cluster, or runs them in this process for a test. */
+export interface Caller {
+  /** Number of calls that keep all workers busy. */
+  readonly callsMax: number;
+  /** Calls `listener` when a new count of the workers has changed {@link callsMax}. Returns a function that ends this. */
+  watchWorkers(listener: () => void): () => void;
+  call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown>;
+  /** Waits at most `graceMs` for the unsettled calls, lets the others fail, and stops the workers. */
+  close(graceMs: number): Promise<void>;
+}
