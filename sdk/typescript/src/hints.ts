@@ -27,6 +27,10 @@ const sandboxHints: ReadonlyArray<readonly [RegExp, string]> = [
 /** The flags of `das run` that notes recommend, with the options of this client for them. */
 const replacements: ReadonlyArray<readonly [RegExp, string]> = [
   [/run it with --output-dir DIR/g, 'return their contents, or use sandbox: false'],
+  [
+    /let their program read a copy without it/g,
+    'do not read the file there (in Nest: ignoreEnvFile: true), and name its variables in the option env',
+  ],
   [/ this before your command:\n +(?=--include )/g, ' '],
   [/--(include|env|read|write) '?([^\s,;)']*[^\s,;)'.])'?/g, "$1: ['$2']"],
   [/--set progress-timeout\b/g, 'the option timeoutMs'],

@@ -59,7 +59,7 @@ export interface ConnectOptions {
   readonly token?: string | undefined;
   /** Whether the client also uses the other nodes of the cluster if one fails (default: true). Set it to false behind a proxy. */
   readonly discover?: boolean;
-  /** Receives a sentence when the client switches to another node or waits for one. */
+  /** Receives a sentence when the client switches to another node, waits for one, or prepares a host. */
   readonly onNote?: (message: string) => void;
   /** Receives what the cluster has to say about a job, such as the reason why a machine does not help. Default: `process.emitWarning`. */
   readonly onWarning?: (message: string) => void;

@@ -5,8 +5,9 @@ import { type Launch, type StartedJob, describeCode, isText, toStartedJob } from
 import { readTraceHeaders } from '../pool/tracing.js';
 import type { ConnectOptions } from '../types.js';
 import { watchJob } from './job-watcher.js';
+import { listPrivateVariables } from './private-variables.js';
 import { createSandboxSubmission } from './sandbox-submission.js';
-import { type Surroundings, selectVariables } from './surroundings.js';
+import { type Surroundings, resolveIncludes, selectVariables } from './surroundings.js';
 import { Warnings } from './warnings.js';
 import { type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
 
@@ -44,7 +45,9 @@ export class NodeLauncher {
       );
     if (this.#hosts === undefined || clock.monotonic() - this.#hosts.atMs >= hostsValidMs) {
       const flags = [`--home=${home}`, ...hosts.map((host) => `--sshlogin=${host}`)];
-      const known = await askDas(flags, env, this.#warnings.warn);
+      const show = (note: string): void =>
+        /^\S+: uploading /.test(note) ? this.connection.note(note) : this.#warnings.warn(note);
+      const known = await askDas(flags, env, show);
       this.#hosts = { slots: known?.hosts, atMs: clock.monotonic() };
     }
     return this.#hosts.slots;
@@ -59,8 +62,7 @@ export class NodeLauncher {
       job.notes?.forEach(this.#warnings.warn);
       return job;
     };
-    for (const name of selectVariables(launch.options.env, surroundings).missing)
-      this.#warnings.warn(`the option env names ${name}, but this program has no such environment variable`);
+    this.#checkVariables(launch, surroundings);
     const packing = { connection: this.connection, surroundings, warn: this.#warnings.warn, signal };
     const job = (await this.#needsSandbox(launch, signal))
       ? toStartedJob(await submit(await createSandboxSubmission(launch, packing)), describeCode(launch.code, true))
@@ -73,6 +75,21 @@ export class NodeLauncher {
 
   close(): Promise<void> {
     return this.#workspaceJobs.close();
+  }
+
+  /** A variable that the code lacks can silently give way to a default, so each of them is named once. */
+  #checkVariables({ options }: Launch, surroundings: Surroundings): void {
+    if (options.env === undefined) return;
+    const { values, missing } = selectVariables(options.env, surroundings);
+    for (const name of missing)
+      this.#warnings.warn(`the option env names ${name}, but this program has no such environment variable`);
+    const withheld = listPrivateVariables(surroundings, resolveIncludes(options, surroundings)).filter(
+      (name) => !Object.hasOwn(values, name),
+    );
+    if (withheld.length > 0)
+      this.#warnings.warn(
+        `the workers do not get these variables of .env: ${withheld.join(', ')}. If the code reads one, add it to the option env`,
+      );
   }
 
   /** Only the call itself can take a text out of the sandbox. */
