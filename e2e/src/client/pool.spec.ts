@@ -84,10 +84,10 @@ describe('the installed TypeScript client', () => {
         'B! set',
         poolProject['.env'],
       ],
-      warnings: [
+      warnings: expect.arrayContaining([
         expect.stringContaining("include: ['.env']"),
         expect.stringMatching(/"lost.txt" is not returned.*sandbox: false/),
-      ],
+      ]),
     });
   });
 

@@ -10,7 +10,7 @@ const lastEventsMs = 2_000;
 /** Time for which a job may wait without a warning (ms). */
 const silentWaitMs = 3_000;
 /** The reasons to wait that follow from the job itself, or that are usual in a busy cluster. */
-const usualWaits = new Set(['concurrency', 'rate', 'retry', 'input', 'steps', 'slots']);
+const usualWaits = new Set(['concurrency', 'rate', 'retry', 'input', 'steps', 'slots', 'files', 'fetch']);
 
 interface WatchOptions {
   readonly showsOutput: boolean;

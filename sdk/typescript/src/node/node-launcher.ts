@@ -1,7 +1,7 @@
 import { askDas } from '@das/cluster-home';
 import { type Hosts, api } from '@das/contracts';
 import type { Connection } from '../connection.js';
-import { type Launch, type StartedJob, describeCode, isText, toStartedJob } from '../launcher.js';
+import { type Launch, type StartedJob, describeCode, isGenerated, isText, toStartedJob } from '../launcher.js';
 import { readTraceHeaders } from '../pool/tracing.js';
 import type { ConnectOptions } from '../types.js';
 import { watchJob } from './job-watcher.js';
@@ -57,8 +57,10 @@ export class NodeLauncher {
   async launch(given: Launch, surroundings: Surroundings, signal: AbortSignal): Promise<StartedJob> {
     const hosts = await this.connectHosts();
     const launch = { ...given, options: { ...(hosts && { hosts }), ...given.options } };
+    // The job of a pool serves many callers, so it belongs to the trace of none of them.
+    const trace = isGenerated(launch.code) ? undefined : readTraceHeaders();
     const submit: Submit = async (body, headers) => {
-      const job = await this.connection.submit(body, signal, { ...readTraceHeaders(), ...headers });
+      const job = await this.connection.submit(body, signal, { ...trace, ...headers });
       job.notes?.forEach(this.#warnings.warn);
       return job;
     };
