@@ -32,7 +32,10 @@ it('unordered results are complete and unique, and continue from a cursor on ano
   expect(toItems(all).sort((a, b) => a.item! - b.item!)).toEqual(
     items.map((value, item) =>
       value === 'bad'
-        ? { item, error: { code: 'ITEM_RAISED', message: 'ValueError: bad' } }
+        ? {
+            item,
+            error: { code: 'ITEM_RAISED', message: 'ValueError: bad', traceback: expect.stringContaining('line 2') },
+          }
         : { item, value: value + value },
     ),
   );
