@@ -115,7 +115,8 @@ test('a release commits and tags the version in all files that contain it, and t
 
 test('the Nest packages have one version', () => {
   const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
-  const nest = Object.keys(packages).filter((path) => /node_modules\/@nestjs\/[^/]+$/.test(path));
+  // The package config, which an example uses, has its own releases.
+  const nest = Object.keys(packages).filter((path) => /node_modules\/@nestjs\/(?!config$)[^/]+$/.test(path));
   assert.equal(new Set(nest.map((path) => packages[path].version)).size, 1);
 });
 
