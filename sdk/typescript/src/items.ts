@@ -1,6 +1,7 @@
 import { limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { ItemError } from './errors.js';
+import { getTag } from './pool/records.js';
 
 /** The kinds of objects whose content `JSON.stringify` drops or garbles without an error. */
 const lossyKind =
@@ -14,7 +15,7 @@ export async function readLines(
   const input = Object(items) as object;
   if (Symbol.iterator in input) return Array.from(items as Iterable<unknown>, toLine);
   if (!(Symbol.asyncIterator in input))
-    throw new TypeError(`the items must be an array or another iterable, but their type is ${getKind(items)}`);
+    throw new TypeError(`the items must be an array or another iterable, but their type is ${getTag(items)}`);
   const lines: string[] = [];
   for await (const item of items) {
     signal.throwIfAborted();
@@ -51,8 +52,6 @@ export function checkParams(params: unknown): void {
   }
 }
 
-const getKind = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
-
 /** Checks a value without circular references. @throws TypeError if its JSON has lost a part of it. */
 function checkContent(value: unknown): void {
   if (typeof value === 'number' && !Number.isFinite(value)) throw new TypeError(`${value} cannot be sent as JSON`);
@@ -60,9 +59,9 @@ function checkContent(value: unknown): void {
   if (Array.isArray(value)) return value.forEach(checkContent);
   // A Buffer has `toJSON`, but would arrive as an object without its methods and its length.
   if ('toJSON' in value && !ArrayBuffer.isView(value)) return;
-  if (lossyKind.test(getKind(value)))
+  if (lossyKind.test(getTag(value)))
     throw new TypeError(
-      `a value of the type ${getKind(value)} cannot be sent as JSON; convert it to an array, a plain object or a string`,
+      `a value of the type ${getTag(value)} cannot be sent as JSON; convert it to an array, a plain object or a string`,
     );
   Object.values(value).forEach(checkContent);
 }

@@ -1,6 +1,7 @@
 /* The argument and the result of `Connection.launch`. Each call of `Das` that creates a job goes through it. */
 import type { JobOptions } from '@das/contracts';
 import type { CodeFacts } from './hints.js';
+import { getTag } from './pool/records.js';
 import { createSubmission } from './submission.js';
 import type { Code, PlaceOptions, Script } from './types.js';
 
@@ -50,7 +51,7 @@ export const toStartedJob = ({ id }: { readonly id: string }, facts: CodeFacts):
   finish: () => Promise.resolve(),
 });
 
-export const isUrl = (code: unknown): code is URL => Object.prototype.toString.call(code) === '[object URL]';
+export const isUrl = (code: unknown): code is URL => getTag(code) === 'URL';
 
 /** Data from outside has no methods, so it cannot pass for a generated script. */
 export const isGenerated = (code: unknown): code is GeneratedScript =>

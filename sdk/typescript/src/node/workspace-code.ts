@@ -1,7 +1,7 @@
 /* Describes the code of a workspace job twice: for the cluster, and for the manifest, with which a node checks what the cluster sends it. */
-import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
+import { sha256 } from '@das/bundles';
 import { withUnixLines } from '@das/contracts';
 import { findShellProgram } from '@das/platform/basics';
 import type { WorkspaceManifest } from '@das/remote-execution';
@@ -34,8 +34,6 @@ export async function describeWorkspaceCode(code: Launch['code'], surroundings: 
     : describeScript(submitted, surroundings.folder, surroundings);
 }
 
-const hashText = (text: string): string => createHash('sha256').update(text).digest('hex');
-
 function describeScript(
   submitted: WorkspaceCode['submitted'],
   codeFolder: string,
@@ -44,13 +42,13 @@ function describeScript(
   const language = submitted.language === 'python' ? 'python' : 'javascript';
   const interpreter = language === 'python' ? findShellProgram('python3', folder, variables['PATH']) : process.execPath;
   if (interpreter === undefined) throw new WorkspaceError('the script needs python3, which is not on the PATH');
-  const code = { language, filename: submitted.filename, digest: hashText(submitted.text) } as const;
+  const code = { language, filename: submitted.filename, digest: sha256(submitted.text) } as const;
   return { submitted, manifest: { code, codeFolder, interpreter } };
 }
 
 function describeCommand(submitted: WorkspaceCode['submitted']): WorkspaceCode {
   const { filename, text } = submitted;
   const command = { run: 'shell' as const, words: [] };
-  const code = { language: 'command', filename, digest: hashText(withUnixLines(text)), command } as const;
+  const code = { language: 'command', filename, digest: sha256(withUnixLines(text)), command } as const;
   return { submitted, manifest: { code, shellText: text } };
 }
