@@ -35,7 +35,7 @@ describe('a new project from the Nest CLI, on one machine', () => {
   const running = clusterForTests({ nodes: 1 });
   const getEnv = () => ({ ...userHome, DAS_HOME: running.home, PATH: addDasToPath(project.folder) });
 
-  it('makes thumbnails after `nest build`, refuses a text with 400, and ends its job at the shutdown', async () => {
+  it('makes thumbnails after `nest build`, refuses a text with 400, and completes its job at the shutdown', async () => {
     const application = project.start(['node', 'dist/main.js'], getEnv());
     try {
       expect(await hasThumbnail(await post(application, photo), 24)).toBe(true);

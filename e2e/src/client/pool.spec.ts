@@ -60,7 +60,7 @@ describe('the installed TypeScript client', () => {
     expect((await run('piscina.js')).value).toBeGreaterThan(400);
   });
 
-  it('runs functions and modules as workspace jobs, and a text only if its call says so', async () => {
+  it('runs functions and modules as workspace jobs, and a text only if its call has `sandbox: false`', async () => {
     const { value } = await run('jobs.js');
     expect(value).toMatchObject({
       functions: [[' SET1!'], [' SET2!']],

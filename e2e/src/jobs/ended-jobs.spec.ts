@@ -13,7 +13,7 @@ async function createUser(user: string) {
   return [running.node(1, token), running.node(2, token)] as const;
 }
 
-it('all nodes tell a user of the end of their own jobs, and of no others', async () => {
+it('all nodes report the ended jobs of a user to that user, and to no other', async () => {
   const ann = await createUser('ended-ann');
   const bob = await createUser('ended-bob');
   const waiting = [...ann, bob[0]].map((rest) => rest.call(api.listEndedJobs, { waitMs }));

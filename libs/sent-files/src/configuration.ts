@@ -29,7 +29,7 @@ const isTypeScript = (path: string): boolean => /\.[cm]?ts$/.test(path);
  */
 export class Configuration {
   readonly files = new Set<string>();
-  /** For each tsconfig.json: its aliases, and those of the projects to which it refers. */
+  /** For each tsconfig.json: its own aliases, and the aliases of each project to which it refers. */
   readonly #aliases = new Map<string, readonly Aliases[]>();
 
   addModule(module: string): void {
@@ -53,7 +53,7 @@ export class Configuration {
     return this.#aliases.get(config) ?? [];
   }
 
-  /** In Nx, the options are in a referenced file beside tsconfig.json. Some defaults depend on the version of the project's compiler. */
+  /** In Nx, the options are in a referenced file next to tsconfig.json. Some defaults depend on the version of the project's compiler. */
   #addProject(config: string): Aliases[] {
     const own = this.#addConfig(config, []);
     const compiler = findNearest(dirname(config), 'node_modules/typescript/package.json');

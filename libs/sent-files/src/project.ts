@@ -10,7 +10,7 @@ const contains = (folder: string, path: string): boolean => !isOutside(relative(
 /**
  * Returns a test for the files that the imports of a script may select. The script can come from a stranger, so they must belong to its
  * project: its own folder, or a folder above it that is the current one, or has a package.json or a repository. The home is no project, so
- * a script that lies directly in it gets only the visible files beside it. The test applies to the targets of links.
+ * a script that lies directly in it gets only the visible files next to it. The test applies to the targets of links.
  */
 export function createProjectTest(
   script: string,

@@ -78,7 +78,7 @@ export interface PlaceOptions {
   readonly sandbox?: boolean | undefined;
   /** Files and folders that other machines may read although they are private, such as `.env`. A sandbox gets a copy of them. */
   readonly include?: readonly string[] | undefined;
-  /** The environment variables that a sandbox gets, and those of a private `.env` that workers get: their names, or an object with values. */
+  /** Grants environment variables to a sandbox, or variables of a private `.env` to workers. Pass their names, or an object with values. */
   readonly env?: readonly string[] | Readonly<Record<string, string>> | undefined;
 }
 

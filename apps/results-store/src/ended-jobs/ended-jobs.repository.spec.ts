@@ -121,7 +121,7 @@ it('has a retry as a job of its own, and a deleted job without its record', asyn
   ]);
 });
 
-it('refuses a cursor only if the retention has deleted a job behind it, also one that nobody has read', async () => {
+it('refuses a cursor only if the retention has deleted a job behind it, also one that no client has read', async () => {
   const start = (await read('now')).cursor;
   await endJob();
   const afterFirst = (await read('now')).cursor;

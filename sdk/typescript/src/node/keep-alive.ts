@@ -15,7 +15,7 @@ export class KeepAlive {
     return this.#holds > 0;
   }
 
-  /** The returned function ends the hold. It is safe to call it again. */
+  /** The returned function releases the hold. It is safe to call it again. */
   hold(): Cancel {
     // oxlint-disable-next-line no-restricted-globals -- The clock of the client does not keep the program alive.
     if (this.#holds++ === 0) this.#timer = setInterval(() => undefined, neverMs);

@@ -62,7 +62,7 @@ export class ManifestWriter {
     return reply;
   }
 
-  /** Ends the process, which first cancels the jobs that have not ended. */
+  /** Closes the input of the process, and waits for its exit. It first cancels the jobs that still run. */
   close(): Promise<void> {
     this.#child.stdin.end();
     return this.#exited;

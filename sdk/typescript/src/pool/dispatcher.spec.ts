@@ -18,7 +18,7 @@ const functions = {
 const workerApi = { attempt: 1, params: { retries: 0 }, Fail: RangeError, put: jest.fn(), object: jest.fn() };
 const runItem = createMap(workerApi, async () => toTarget(functions));
 
-/** An open job, whose items run only when the test says so. */
+/** An open job, whose items run only when the test calls `run`. */
 class FakeJob {
   readonly items: CallItem[] = [];
   readonly results = new TransformStream<Uint8Array, Uint8Array>();

@@ -11,7 +11,7 @@ import { loadObject, storeObject } from './objects.js';
 import { countBytes, decodeValue } from './values.js';
 import { type CallItem, type Outcome, type StoredValue, inlineValue, loadValue, storeValue } from './wire.js';
 
-/** Maximum time for which the end of a session waits for a cluster that does not respond (ms). The lease then ends the job. */
+/** Maximum time for which the end of a session waits for a cluster that does not respond (ms). The job's lease then expires. */
 const endMsMax = 10_000;
 
 /**
@@ -71,7 +71,7 @@ export class Session {
     else this.#feeder.seal().catch((thrown: unknown) => this.#feeder.close(thrown));
   }
 
-  /** If the job accepts no items, its results say why. Any other error leaves it unknown which items it has. */
+  /** If the job accepts no items, the stream of its results reports the reason. Any other error leaves it unknown which items it has. */
   #checkFeeder(): void {
     const reason: unknown = this.#feeder.signal.reason;
     if (reason !== jobEnded && !isInputClosed(reason)) this.#stop.abort(reason);

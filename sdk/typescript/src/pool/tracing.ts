@@ -24,7 +24,7 @@ const accessors = {
   keys: Object.keys,
 };
 
-/** Returns the header for the active span, or undefined if there is none. Baggage is omitted, because it can be private. */
+/** Returns the header for the active span, or undefined if no span is active. Baggage is omitted, because it can be private. */
 export function readTraceHeaders(): TraceHeaders | undefined {
   const { context, propagation } = findRegistered();
   if (context === undefined) return undefined;

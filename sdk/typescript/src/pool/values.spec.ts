@@ -16,7 +16,7 @@ describe('a value of a pool', () => {
       stringUnit: 'binary',
     } as const;
     const key = fc.string().filter((text) => text !== '__proto__');
-    // The objects of `structuredClone` belong to another context than those of a test, so their bytes are compared.
+    // `structuredClone` creates its objects outside the context of the test, so both values are serialized before the comparison.
     const normalize = (value: unknown): unknown => deserialize(serialize(value));
     fc.assert(
       fc.property(fc.anything({ ...kinds, ...more, key }), (value) => {

@@ -48,7 +48,7 @@ export function decodeValue({ text, bytes }: EncodedValue): unknown {
   });
 }
 
-/** Like {@link encodeValue}, but never fails: a field of an error that cannot be sent is replaced by a text that says so. */
+/** Like {@link encodeValue}, but never fails: a field of an error that cannot be sent is replaced by a text with the reason. */
 export function encodeThrown(thrown: unknown): EncodedValue {
   try {
     return encodeValue(thrown, 'error');

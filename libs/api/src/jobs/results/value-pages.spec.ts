@@ -31,7 +31,7 @@ it('returns each value once, wherever the pages of bytes end', () =>
     ),
   ));
 
-it('ends a page before a value that would make it larger than a message', async () => {
+it('leaves a value for the next page if it would make this page larger than a message', async () => {
   const text = `"${'a'.repeat(1.5 * mib)}"\n"${'b'.repeat(mib)}"\n1\n`;
   expect((await readAll(divide(text, 3 * mib))).map(({ length }) => length)).toEqual([1, 2]);
 });

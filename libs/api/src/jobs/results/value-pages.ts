@@ -28,7 +28,7 @@ export async function readValuePage(
   let offset = place.offset;
   for (let end = bytes.indexOf(newline, offset); end >= 0; end = bytes.indexOf(newline, offset)) {
     const value = parseLine(Buffer.concat([...begun.splice(0), bytes.subarray(offset, end)]));
-    // The text of a number can grow, as that of 1e20 does.
+    // The text of a number can grow. For example, 1e20 is written with 21 digits.
     size += Buffer.byteLength(JSON.stringify(value)) + 1;
     if (size > valueBytesMax && values.length === 0) throw createTooLargeFault();
     if (size > valueBytesMax) break;
