@@ -55,6 +55,18 @@ it.each([
   300_000,
 );
 
+it('runs no query in a transfer folder while committed rows are in the write-ahead log', async () => {
+  const query = (slots: string): string =>
+    `das run --host-programs -S ${slots} "sqlite3 {} 'select count(*) from t'" ::: app.db`;
+  // The first job leaves the file of the database in the cache of the host, and the commit does not change that file.
+  expect(await site.laptop.run(`${setUp('query')}\n${query('0/:,1/plain')}`)).toBe('0');
+
+  const ended = await site.laptop.shell(`cd query; sh commit app.db 1; ${query('0/:,1/plain')}`);
+
+  expect(ended).toMatchObject({ stdout: '', stderr: expect.stringContaining('the database app.db is in use') });
+  expect(await site.laptop.run(`cd query; sqlite3 app.db 'select count(*) from t'`)).toBe('1');
+});
+
 it('does not advise the right to write for a database outside the project', async () => {
   const run = "das run --include ~/data -S 0/:,1/mount 'sh ~/data/commit ~/data/app.db {}' ::: 1";
   const { stderr } = await site.laptop.shell(`${setUp('data')}\nmkdir ~/project; cd ~/project; ${run}`);

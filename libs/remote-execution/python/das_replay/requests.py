@@ -11,7 +11,7 @@ import os
 import signal
 import sys
 
-from . import contents
+from . import contents, databases
 from .group import Group, flush_own_names, name_error
 from .paths import Json, apply_settings, closing, locate, open_entry, suppress_unsupported
 from .steps import replay_group
@@ -67,7 +67,18 @@ def seal(request: Json) -> list[Json]:
                     group.add_file(part, staged, change['path'])
     outcomes = group.flush()
     lock(request['lock'])
+    lock_databases(group, request['parts'])
     return outcomes
+
+
+def lock_databases(group: Group, parts: list[list[Json]]) -> None:
+    """Keeps local programs out of the databases that the parts rewrite, from before their check until the replay ends."""
+    for part, changes in enumerate(parts):
+        for path in [change['origin'] for change in changes if change['kind'] == 'write']:
+            # The check reports a missing file.
+            with group.blame([part], path), contextlib.suppress(FileNotFoundError, NotADirectoryError):
+                if not group.outcomes[part] and not databases.try_lock(path):
+                    group.outcomes[part] = {'openPath': path}
 
 
 def stage_link(change: Json) -> None:
@@ -122,7 +133,7 @@ def replay(request: Json) -> list[Json]:
     """Unless this process has had the lock since the check, another one can have begun the replays."""
     is_resumed = not held
     lock(request['lock'])
-    with closing(held.pop()) if held else contextlib.nullcontext():
+    with closing(held.pop()) if held else contextlib.nullcontext(), databases.unlock_afterwards():
         # Other processes already rely on the replay, so an error cannot prevent it.
         with contextlib.suppress(OSError):
             flush_own_names(plan['record'] for plan in request['plans'])
@@ -131,11 +142,14 @@ def replay(request: Json) -> list[Json]:
 
 def is_open_elsewhere(path: str) -> bool:
     """Only the owner of a file can find out, and not on every file system."""
-    with open_entry(path, os.O_WRONLY) as handle:
+    with databases.open_for_writing(path) as handle:
         try:
             fcntl.fcntl(handle, fcntl.F_SETLEASE, fcntl.F_WRLCK)
         except OSError as fault:
             return fault.errno == errno.EAGAIN and has_leases(handle)
+        # Otherwise the replay would wait for its own lease. An open of another process can already have ended it.
+        with contextlib.suppress(OSError):
+            fcntl.fcntl(handle, fcntl.F_SETLEASE, fcntl.F_UNLCK)
     return False
 
 

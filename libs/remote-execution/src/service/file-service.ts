@@ -9,6 +9,7 @@ import { removeStagedLeftovers } from '../manifests/staging-journal.js';
 import { AccessHints } from './access-hints.js';
 import { AccessQuestions, type Submitter } from './access-questions.js';
 import { AttributeReader } from './attribute-reader.js';
+import { DatabaseGuard } from './database-guard.js';
 import { describeJob, describeTransfer } from './describe-job.js';
 import { readFolderNames } from './folder-names.js';
 import type { InputLister } from './inputs/input-lister.js';
@@ -91,7 +92,8 @@ export class FileService {
     const transfer = manifest.transfer && describeTransfer(manifest, variables, this.#inspector);
     this.#settings = { ...describeJob(manifest, salt, rules.places, variables), ...(transfer && { transfer }) };
     this.#reading = { inspector: this.#inspector, log: new ReadLog(rules), snapshots: new Snapshots() };
-    this.#reader = new Reader(this.#inspector, this.#reading.log, this.#reading.snapshots);
+    const databases = new DatabaseGuard(this.#inspector, clock);
+    this.#reader = new Reader(this.#inspector, this.#reading.log, this.#reading.snapshots, databases);
     this.#attributes = new AttributeReader(this.#inspector);
     this.#hints = new LibraryHints(this.#inspector, this.#settings.variables['LD_LIBRARY_PATH']);
     const asking = { inspector: this.#inspector, rules, submitter, home: manifests.home, note };

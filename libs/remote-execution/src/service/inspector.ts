@@ -1,10 +1,11 @@
 import { hash } from 'node:crypto';
 import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
-import type { FileEntry, PathFacts } from '@das/contracts';
+import type { FileEntry, PathFacts, Zone } from '@das/contracts';
 import { secretBackupMark } from '@das/kernel';
 import { searchedBytesMax } from '../core/remote/credentials.js';
 import { decideAccess } from '../core/remote/zones.js';
+import { listJournalPaths, pageBytesMin } from '../core/replay/databases.js';
 import { readUser } from '../machine/read-place.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
@@ -22,6 +23,17 @@ export function getKind(stats: BigIntStats): FileEntry['kind'] {
   if (stats.isDirectory()) return 'folder';
   return stats.isSymbolicLink() ? 'link' : 'other';
 }
+
+/** Returns whether a file consists of whole pages, as every database does. */
+export const mayBeDatabase = (stats: BigIntStats): boolean =>
+  stats.isFile() && stats.size > 0n && stats.size % BigInt(pageBytesMin) === 0n;
+
+/** Returns whether a journal with content lies next to a file. */
+export const hasJournal = (walker: Walker, path: string): boolean =>
+  listJournalPaths(path).some((journal) => (walker.find(journal).stats?.size ?? 0n) > 0n);
+
+/** Software does not change during a job, and programs rebuild a damaged cache. */
+export const holdsData = (zone: Zone): boolean => zone !== 'software' && zone !== 'cache';
 
 /** The rules compare texts, so a path must be the only text for its bytes. Lone surrogates could otherwise spell a hidden name. */
 function isCanonical(path: string): boolean {
@@ -104,7 +116,7 @@ export class Inspector {
       ...(!this.isOwn(stats) && { isForeign: true }),
       ...(stats.gid !== this.#gid && { hasForeignGroup: true }),
       links: Number(stats.nlink),
-      version: this.toVersion(stats),
+      version: holdsData(zone) ? this.#findDataVersion(walker, path, stats) : this.toVersion(stats),
     };
     if (entry.kind !== 'link') return { ...access, entry };
     try {
@@ -124,6 +136,18 @@ export class Inspector {
   /** Returns whether an entry belongs to the submitter. */
   isOwn({ uid }: BigIntStats): boolean {
     return uid === this.#uid;
+  }
+
+  /**
+   * A commit to a write-ahead log leaves the file of the database unchanged. So a database with a journal gets a version that no node has in
+   * its cache. The node must then ask for the content, which `DatabaseGuard` refuses.
+   */
+  #findDataVersion(walker: Walker, path: string, stats: BigIntStats): string {
+    const version = this.toVersion(stats);
+    if (!mayBeDatabase(stats)) return version;
+    // A program can have moved the journal into the database since `stats` was read.
+    const later = hasJournal(walker, path) ? undefined : walker.find(path).stats;
+    return later !== undefined && this.toVersion(later) === version ? version : hash('sha256', `${version} in use`);
   }
 
   /** Asks the kernel only for a right that depends on the groups of the submitter or on an ACL, because a denial is slow. */

@@ -14,7 +14,8 @@ import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { listAncestors } from '../core/path-names.js';
 import type { FolderRead } from '../manifests/grant-folder.js';
-import type { Inspector } from './inspector.js';
+import type { DatabaseGuard } from './database-guard.js';
+import { type Inspector, holdsData } from './inspector.js';
 import type { JobRules } from './job-rules.js';
 import { RefusalError, getCode, toRefusal } from './refusal.js';
 import type { Snapshots } from './snapshots.js';
@@ -55,6 +56,7 @@ export class Reader {
     private readonly inspector: Inspector,
     private readonly log: ReadLog,
     private readonly snapshots: Snapshots,
+    private readonly databases: DatabaseGuard,
   ) {}
 
   /** @throws file system errors. */
@@ -150,6 +152,7 @@ export class Reader {
   ): Buffer | string {
     const { zone, secret, stats } = this.inspector.look(walker, path, true);
     if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, ...secret });
+    if (stats !== undefined && holdsData(zone)) this.databases.check(walker, { path, stats, version });
     const size = stats && this.#findSize(version, stats);
     if (stats === undefined || size === undefined) {
       // Local items renew caches at any time, and a program computes a missing cache again.

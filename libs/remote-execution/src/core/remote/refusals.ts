@@ -28,6 +28,7 @@ const noRemedy = '';
 const gitHint = 'Run Git once before or after the job, and not in its items';
 const lockHint = 'Give each item its own build folder or file, for example with the number of the item in its name';
 const journalHint = 'Give each item its own database, and let every program close it before it exits';
+const busyHint = 'Close the programs that use it. If no item needs it, list it in .dasignore';
 const clashHint =
   'If several items write this file, results can be wrong: give each its own file, and run all again. An edit of your own does no harm';
 const returnHint = "Give each item its own file, and name it with --return, as in --return '{.}.out'";
@@ -124,6 +125,8 @@ function explainChange(shown: string, detail: string): Text {
 
 function explainSharing(shown: string, detail: string): Text {
   if (detail === 'open') return [`an item overwrites ${shown}, which another process has open`, clashHint];
+  if (detail === 'busy')
+    return [`the database ${shown} is in use on your machine, or has an unfinished journal`, busyHint];
   if (detail === 'journal')
     return [`an item uses the database ${shown}, whose journal is still in use or was left behind`, journalHint];
   return [`an item locks ${shown}, and other machines cannot see that lock`, lockHint];

@@ -12,9 +12,27 @@ const journalEndings = ['-wal', '-journal', '.wal'];
 /** The index of a write-ahead log does no harm, because SQLite rebuilds it when the first program opens the database. */
 const indexEnding = '-shm';
 /** A database consists of pages, whose size is a multiple of this. Unlike the header, that also holds for an encrypted database. */
-const pageBytesMin = 512;
+export const pageBytesMin = 512;
+/** The number of bytes that {@link isDatabaseHeader} needs. */
+export const databaseHeaderBytes = 16;
 
 const hasContent = (change: FileChange): change is ContentChange => ['create', 'write', 'append'].includes(change.kind);
+
+/** Returns whether the first bytes of a file, as Latin-1, mark a database of SQLite or DuckDB. */
+export const isDatabaseHeader = (header: string): boolean =>
+  header === 'SQLite format 3\0' || header.startsWith('DUCK', 8);
+
+/** Returns the paths at which a database can have a journal. */
+export const listJournalPaths = (database: string): string[] => journalEndings.map((ending) => database + ending);
+
+/**
+ * Returns the inodes on which a process holds a write lock of `fcntl`. `table` is the text of /proc/locks; see proc(5). The device is
+ * ignored, because Btrfs and overlayfs report another one there than in `stat`.
+ */
+export function listWriteLockedInodes(table: string): bigint[] {
+  const locks = table.matchAll(/^\d+: (?:POSIX|OFDLCK) +\S+ +WRITE +\S+ +\w+:\w+:(\d+) /gm);
+  return [...locks].map(([, inode]) => BigInt(inode!));
+}
 
 /** Returns the path of the database that would own a journal or its index at this path. */
 export function toDatabasePath(path: string, endings = [...journalEndings, indexEnding]): string | undefined {
@@ -47,7 +65,7 @@ export function checkDatabases(log: readonly FileChange[], run: DryRun): void {
 
 /** Returns the pairs of names in which a file can be the database or the journal. */
 function listPairs(path: string): { readonly database: string; readonly journal: string }[] {
-  const asDatabase = journalEndings.map((ending) => ({ database: path, journal: path + ending }));
+  const asDatabase = listJournalPaths(path).map((journal) => ({ database: path, journal }));
   const database = toDatabasePath(path, journalEndings);
   return database === undefined ? asDatabase : [...asDatabase, { database, journal: path }];
 }
