@@ -39,6 +39,8 @@ export interface SeriesPlace {
 export interface Environment {
   /** A salted digest for each variable, or the empty text for an empty variable. */
   readonly digests: Readonly<Record<string, string>>;
+  /** The variables such as `TEMP` that hold data, although a session can set them too. Version 0.2.0 does not record them. */
+  readonly plainData?: readonly string[] | undefined;
   readonly umask: number;
   readonly interpreter?: string | undefined;
   readonly folderInode: string;

@@ -48,6 +48,7 @@ export const jobNoteSchema = z.object({
   environment: z
     .object({
       digests: z.record(z.string(), z.string()),
+      plainData: z.array(z.string()).readonly().optional(),
       umask: z.int(),
       interpreter: path.optional(),
       folderInode: z.string(),

@@ -5,6 +5,8 @@ import { listNamedVariables } from '../named-variables.js';
 
 const parse = (text: string) => Object.fromEntries(text.match(/\S+/g)?.map((word) => word.split(/=(.*)/)) ?? []);
 
+const [host] = place.host.split(' ');
+
 function compare(before: Partial<WorkspaceManifest>, now: Partial<WorkspaceManifest>, given: string[] = []): string {
   const manifest = createManifest(now);
   const environment = describeEnvironment(manifest, btoa);
@@ -25,6 +27,17 @@ it.each([
   ['echo $A', 'A=', '', 'question: A is no longer set'],
   ['train', 'LR=1', 'LR=2', 'question: LR has changed'],
   ['train', 'DAS_EXT=1', '', 'question: DAS_EXT is no longer set'],
+  ['./s.sh', 'TEMP=300', '', 'question: TEMP is no longer set'],
+  ['./s.sh', 'TEMP=/tmp', 'TEMP=300', 'question: TEMP has changed'],
+  ['./s.sh', 'HOST=db.example.org', '', 'question: HOST is no longer set'],
+  ['./s.sh', 'SESSION=2', '', 'question: SESSION is no longer set'],
+  ['./s.sh', 'LINES=100', '', 'question: LINES is no longer set'],
+  ['./s.sh', 'WINDOW=3', '', 'question: WINDOW is no longer set'],
+  ['./s.sh', 'STY=1 WINDOW=30', 'STY=1 WINDOW=0', 'question: WINDOW has changed'],
+  ['./s.sh', 'USER=admin MAIL=a@b', '', 'question: MAIL is no longer set, question: USER is no longer set'],
+  ['./s.sh', `HOST=${host} HOSTNAME=${host}.lab TMP=/tmp/ STY=1 WINDOW=0`, '', ''],
+  ['./s.sh', 'TMPDIR=/scratch/1 TEMP=/scratch/1', 'TMPDIR=/scratch/2 TEMP=/scratch/2', ''],
+  ['./s.sh', 'CONDA_PREFIX_1=/opt/conda CONDA_SHLVL=2', 'CONDA_SHLVL=1', ''],
   ['train', '', 'constructor=1', 'question: constructor is new'],
   ['PATH=bin:$PATH train', 'PATH=a', 'PATH=b', 'note: PATH has changed'],
   ['sort', 'LC_ALL=C', '', 'note: LC_ALL is no longer set'],
@@ -60,8 +73,12 @@ describe('the sessions of one user, as recorded on Debian 12,', () => {
     'a local login': `${cron} LS_COLORS MAIL SHLVL TERM USER _`,
     tmux: `${ssh} LS_COLORS TERM TERM_PROGRAM TERM_PROGRAM_VERSION TMUX TMUX_PANE`,
   };
+  const usual: Record<string, string> = { USER: 'ann', MAIL: '/var/mail/ann' };
   const open = (names: string, value: string) => ({
-    variables: { HOME: '/home/ann', ...Object.fromEntries(names.split(' ').map((name) => [name, value])) },
+    variables: {
+      HOME: '/home/ann',
+      ...Object.fromEntries(names.split(' ').map((name) => [name, usual[name] ?? value])),
+    },
   });
 
   it.each(Object.entries(sessions))('continue a job of %s without a question', (_, before) => {

@@ -2,7 +2,7 @@
 import type { Environment, WorkspaceManifest } from '../manifest.js';
 import { combineVariables } from '../variables.js';
 import { shellVariables, toFunctionName } from '../named-variables.js';
-import { isNotedVariable, isSessionVariable } from './session-variables.js';
+import { isNotedVariable, isSessionVariable, listPlainData } from './session-variables.js';
 
 /** Describes the environment of a job without the values of its variables. `digest` must be salted. */
 export function describeEnvironment(manifest: WorkspaceManifest, digest: (text: string) => string): Environment {
@@ -10,7 +10,8 @@ export function describeEnvironment(manifest: WorkspaceManifest, digest: (text: 
   const digests = Object.entries(combineVariables({ submitted: variables, defaults: {} }))
     .filter(([name]) => !shellVariables.has(name))
     .map(([name, value]) => [name, value === '' ? '' : digest(`${name}=${value}`)] as const);
-  return { digests: Object.fromEntries(digests), umask, interpreter, folderInode: place.folder.inode };
+  const plainData = listPlainData({ variables, host: place.host.split(' ', 1)[0]! });
+  return { digests: Object.fromEntries(digests), plainData, umask, interpreter, folderInode: place.folder.inode };
 }
 
 /** A job that continues earlier ones. */
@@ -40,7 +41,8 @@ export function compareEnvironments(before: Environment, continuation: Continuat
   const changed = [...new Set([...old.keys(), ...now.keys()])].filter((name) => old.get(name) !== now.get(name));
   const variables = changed.sort().flatMap((variable) => {
     const isLost = Boolean(old.get(variable)) && !now.get(variable);
-    const severity = rateVariable(variable, isLost, continuation);
+    const isData = [before, continuation.environment].some(({ plainData }) => plainData?.includes(variable));
+    const severity = rateVariable(variable, { isLost, isData }, continuation);
     const text = `${nameVariable(variable)} ${describeChange(old.get(variable), now.get(variable))}`;
     return severity === undefined ? [] : { variable, text, severity };
   });
@@ -48,13 +50,17 @@ export function compareEnvironments(before: Environment, continuation: Continuat
 }
 
 /** Returns undefined if the change is ignored. */
-function rateVariable(name: string, isLost: boolean, continuation: Continuation): Difference['severity'] | undefined {
+function rateVariable(
+  name: string,
+  { isLost, isData }: Record<'isLost' | 'isData', boolean>,
+  continuation: Continuation,
+): Difference['severity'] | undefined {
   const { named, granted, given } = continuation;
   if (isLost && named.has(name)) return 'error';
   if (given.includes(name)) return undefined;
   if (granted.includes(name)) return isLost ? 'error' : 'question';
   if (name === 'PATH') return 'note';
-  if (named.has(name)) return 'question';
+  if (named.has(name) || isData) return 'question';
   if (isSessionVariable(name)) return undefined;
   return isNotedVariable(name) ? 'note' : 'question';
 }
