@@ -28,6 +28,7 @@ const accountNames = ['postgres', 'nobody'];
 export async function findPostgresAccount(program: string, ...folders: string[]): Promise<PostgresAccount> {
   if (process.getuid?.() !== 0) return { owner: undefined, createCommand: (file, args) => ({ file, args: [...args] }) };
   const owner = await findUnprivilegedUser();
+  await checkMapping(owner.uid);
   const plain: PostgresAccount = {
     owner,
     createCommand: (file, args) => ({ file, args: [...args], uid: owner.uid, gid: owner.gid }),
@@ -45,6 +46,21 @@ export async function findPostgresAccount(program: string, ...folders: string[])
     `Postgres cannot run as uid ${owner.uid}: it cannot reach ${program} or ${folders.join(' or ')}. ` +
       'Move the clone to a folder that other users can read (not below /root), or install util-linux (setpriv).',
   );
+}
+
+/** In a user namespace, as after `unshare -r`, root is often the only user. user_namespaces(7) has the format of the table. */
+async function checkMapping(uid: number): Promise<void> {
+  const table = await readFile('/proc/self/uid_map', 'utf8').catch(() => undefined);
+  if (table === undefined || isMapped(uid, table)) return;
+  throw new StartError('Postgres refuses to run as root, and this user namespace has no other user', {
+    hint: 'start the cluster outside of the namespace with `das up`, or keep your own user ID, as with `unshare --map-current-user`',
+  });
+}
+
+/** Returns whether a user exists in a namespace with this text of `uid_map`. */
+function isMapped(uid: number, table: string): boolean {
+  const ranges = table.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
+  return ranges.some(([first = 0, , count = 0]) => first <= uid && uid < first + count);
 }
 
 /**
