@@ -18,6 +18,12 @@ describe('an API error on the command line', () => {
     );
   });
 
+  it('offers -q for a syntax error of a command, but not for one of a script', () => {
+    const findHint = (detail: string) => toCliError({ code: 'SCRIPT_SYNTAX', detail }).hint;
+    expect(findHint("the command, line 1: syntax error near unexpected token `('")).toContain('das run -q');
+    expect(findHint('job.py, line 2: invalid syntax')).toBeUndefined();
+  });
+
   it('keeps fields that have no option', () =>
     expect(toCliError({ detail: 'key: no', field: 'key' })).toEqual({ detail: 'key: no', field: 'key' }));
 });

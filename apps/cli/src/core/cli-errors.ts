@@ -44,7 +44,7 @@ export type ErrorText = Partial<Problem> & Pick<Problem, 'detail'>;
 export function toCliError(error: ErrorText, own: readonly FieldFlag[] = []): ErrorText {
   const { field, detail, hint, ...rest } = withRange(error);
   const option = field === undefined ? undefined : (own.find(({ path }) => path === field)?.flag ?? options[field]);
-  const help = hints[error.code ?? ''] ?? (hint !== undefined && restHint.test(hint) ? undefined : hint);
+  const help = findOwnHint(error) ?? (hint !== undefined && restHint.test(hint) ? undefined : hint);
   return {
     ...rest,
     detail:
@@ -52,6 +52,12 @@ export function toCliError(error: ErrorText, own: readonly FieldFlag[] = []): Er
     ...(field === undefined ? {} : { field: option ?? field }),
     ...(help === undefined ? {} : { hint: help }),
   };
+}
+
+/** In `das run Rscript -e 'f("{}")'`, the shell of the person has removed the quotes, and bash then reads the words again. */
+function findOwnHint({ code = '', detail }: ErrorText): string | undefined {
+  if (code !== 'SCRIPT_SYNTAX' || !detail.startsWith('the command')) return hints[code];
+  return `if a word is code of another language, add -q before the command, so that no shell reads it: das run -q Rscript -e 'f("{}")' ::: a b`;
 }
 
 /** The API states the bounds of a value in milliseconds and bytes. This function states them as the user would type them. */

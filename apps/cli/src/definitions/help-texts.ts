@@ -12,6 +12,7 @@ ${examples}
   ls *.png | das run 'convert {} {.}.jpg'   each line is an item
 
 {} is the item, {.} without extension, {/} without folder, {/.} without both.
+A shell reads the words again, unless you add -q: das run -q R -e 'f("{}")' …
 `;
 
 /** The text of `das run -h`. It fits on a screen of 24 lines. */
