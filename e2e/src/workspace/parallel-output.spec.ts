@@ -20,7 +20,7 @@ RUN --joblog log 'echo {}; kill -{} $$' ::: 0 15; RUN --joblog +log echo ::: 'a 
 RUN --joblog log 'exit {}' ::: 0 1; RUN --resume --joblog log 'echo {#}; exit {}' ::: 0 1 0; ${showLog}
 RUN --joblog log echo ::: a b c d; sed -i 4d log; for n in 1 2; do RUN --resume --joblog log echo $n ::: a b c d; done; ${showLog}
 RUN --joblog log 'exit {}' ::: 0 0 1 2; sed -i 5d log; RUN --resume --joblog log echo ::: 0 0 1 2; ${showLog}
-PARALLEL_HOME=$(echo ~/work-1) parallel --will-cite -k --joblog log 'exit {}' ::: 0 1 0; RUN --resume-failed --joblog log echo {#} {} ::: 0 1 0 0; ${showLog}`;
+PARALLEL_HOME=$(echo ~/work-1) parallel --will-cite -k --joblog log 'echo {#}; test -e {}' ::: . 'a b' ..; touch 'a b'; RUN --resume-failed --joblog log 'echo {#}; test -e {}' ::: . 'a b' .. .; ${showLog}`;
 
 it.each(listLines(lines))('%s', (line) => compare(line, true));
 
@@ -33,6 +33,19 @@ it.each([
   const { stdout } = await run(`touch {1..4}.in; ${line} | { head -n 1; exec <&-; touch closed; }
 touch 5.in; ${line} > /dev/full; touch 6.in; ${line}; cat ran; wc -l < log; rm log`);
   expect(stdout).toBe(`${'1.in\n2.in\n3.in\n4.in\n5.in\n6.in\n'.repeat(2)}7\n`);
+});
+
+it.each([
+  ['a list', '', 'gzip -k ::: *.in'],
+  ['a pipe', 'ls *.in |', 'gzip -k'],
+  ['a sandbox', '', '--sandbox cat ::: *.in'],
+])('a joblog of a renamed folder skips no item whose number has moved, for %s', async (_, pipe, words) => {
+  const line = `${pipe} das run --joblog log --resume ${words}`;
+  const { stdout } = await run(`mkdir old; cd old; touch {1,2}.in; ${line}; cd ..; mv old new; cd new
+touch 3.in; ${line}; wc -l < log; cd ..; mv new last; cd last
+rm 1.in; touch 4.in; ${line} 2>&1 | grep -o 'item 1 is now'; wc -l < log
+${line.replace('--resume', '--resume --yes')}; echo $?; cd ..; rm -r last`);
+  expect(stdout).toBe('4\nitem 1 is now\n4\n0\n');
 });
 
 it('a removed line of a joblog stands for its item, whatever its number is now', async () => {

@@ -19,7 +19,7 @@ export interface Upload {
   /** The files, in order. An open job has none, because it gets its items after the submission. */
   readonly parts: readonly InputPart[];
   /** Closes standard input, which would otherwise keep this process running. Undefined if the input can be read again. */
-  readonly close?: () => void;
+  readonly close?: (() => void) | undefined;
   /** True if this process cuts the input into items, by the rules of GNU parallel. */
   readonly isCut?: boolean;
   /** For an open job: yields lines with the JSON texts of its items, if they are not in a format of `--input`. */

@@ -10,6 +10,7 @@ import type { Draft } from '../../modes/mode.js';
 import { checkOutput } from '../../output/destination/destination.js';
 import { checkOutputFolder } from '../../output/destination/output-folder.js';
 import { type ItemPlan, describeInput } from '../../plan/items.js';
+import { keepPipe, listCommands } from './list-commands.js';
 import { openGnuOutput, requireCommand, withGnuOutput } from './open-gnu-output.js';
 import { openStandardInput } from './open-input.js';
 import { type NamedInput, openNamed, openWork } from './open-work.js';
@@ -32,8 +33,9 @@ export async function run(given: Context<RunFlags>, _: string, typed: readonly s
   const found = await mode.resolveProgram(words, program);
   const code = gnuOutput ? requireCommand(found) : found;
   const machines = mode.narrowMachines?.(plan.machines, code) ?? plan.machines;
+  const request = { spec, items, script: program.script, acceptsChanges: plan.mode.yes };
   const jobRun = await JobRun.open(context, mode, { ...output, gnuOutput }, machines);
-  await jobRun.complete(submitRun(jobRun, { spec, items, script: program.script }, code, named));
+  await jobRun.complete(submitRun(jobRun, request, code, named));
 }
 
 /** Adds the fields of the submission that a retry does not have. */
@@ -50,6 +52,8 @@ interface Request {
   readonly spec: SpecFields;
   readonly items: ItemPlan;
   readonly script: string | undefined;
+  /** `--yes`. */
+  readonly acceptsChanges: boolean | undefined;
 }
 
 /**
@@ -66,9 +70,11 @@ async function submitRun(run: JobRun, request: Request, given: Program, named: N
     output: { gnuOutput },
   } = run;
   const { spec, items, script } = request;
-  const { program, upload } = await openCompleteWork(run, items, given, named);
+  const { program, upload } = await openCompleteWork(run, request, given, named);
   try {
     const sent = gnuOutput ? withGnuOutput({ ...program, shown: script }, gnuOutput, mode.isWorkspaceJob) : program;
+    // A workspace job first looks for the series of its log, which knows the items by their values.
+    if (!mode.isWorkspaceJob && request.acceptsChanges !== true) await gnuOutput?.joblog?.checkNumbers();
     return { job: await run.submit(createDraft(spec, sent, upload)), upload };
   } catch (thrown) {
     const code = thrown instanceof ProblemError ? thrown.problem.code : undefined;
@@ -85,14 +91,19 @@ async function submitRun(run: JobRun, request: Request, given: Program, named: N
 }
 
 async function openCompleteWork(
-  { context, interrupt, mode }: JobRun,
-  items: ItemPlan,
+  { context, interrupt, mode, output }: JobRun,
+  { items, script }: Request,
   given: Program,
   named: NamedInput,
 ): Promise<Work> {
   const work = await interrupt.waitFor(openWork(context, items, given, named));
   try {
-    return mode.completeWork ? await interrupt.waitFor(mode.completeWork(work)) : work;
+    const complete = mode.completeWork ? await interrupt.waitFor(mode.completeWork(work)) : work;
+    const joblog = output.gnuOutput?.joblog;
+    if (joblog?.isContinued !== true) return complete;
+    const upload = await interrupt.waitFor(keepPipe(complete.upload, items));
+    joblog.listCommands = () => listCommands({ program: { ...complete.program, shown: script }, upload }, items);
+    return { ...complete, upload };
   } catch (thrown) {
     work.upload?.close?.();
     throw thrown;

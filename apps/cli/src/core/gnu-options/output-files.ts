@@ -53,6 +53,12 @@ export function listLoggedRanges(text: string, repeatsFailed: boolean): Array<[n
   return ranges;
 }
 
+/** Returns the newest command of each item of a job log, by its number from 1. Ignores lines of another form. */
+export function readLoggedCommands(text: string): Map<number, string> {
+  const lines = text.matchAll(/(?<=^|\n)(\d+)(?:\t[^\t\n]*){7}\t([^\n]*)\n/g);
+  return new Map(Array.from(lines, ([, number, command]) => [Number(number), command!]));
+}
+
 /* The paths of the files of `--results`, as in GNU parallel. */
 
 export type ResultPaths = Readonly<Record<'stdout' | 'stderr' | 'seq', string>>;

@@ -25,7 +25,7 @@ export class GnuOutput implements GnuPrinting {
     private readonly context: Context,
     private readonly settings: OutputPlan['gnu'],
     private readonly isRetry: boolean,
-    private readonly joblog?: Joblog,
+    readonly joblog?: Joblog,
   ) {}
 
   /**

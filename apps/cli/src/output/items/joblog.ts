@@ -17,6 +17,7 @@ import type { OutputPlan } from '../../plan/output.js';
 import type { ProcessIo } from '../../process-io.js';
 import type { JobReader, OutputSource } from './command-results.js';
 import { JoblogFile, readJoblog } from './item-files.js';
+import { checkLogNumbers } from './log-numbers.js';
 import { type JoblogStart, toLogStamp } from './log-stamp.js';
 
 /** Returns the line for an item of the job that `reader` reads. */
@@ -40,6 +41,8 @@ export class Joblog {
   #skipped: CommandSpec['skip'];
   #succeeded: CommandSpec['skip'];
   #hasAllLines = false;
+  /** Yields the command of each item of the job. */
+  listCommands: (() => AsyncIterable<string>) | undefined;
   /** The earlier jobs whose lines may be missing, oldest first, with the results that only their journals have. */
   readonly #lostJobs = new Map<string, { readonly results: readonly string[]; readonly unflushed: Ranges }>();
 
@@ -67,6 +70,7 @@ export class Joblog {
     return {
       ...this.opened,
       readNumbers: () => this.#readNumbers(),
+      checkNumbers: () => this.checkNumbers(),
       addLostJob: (job, results, unflushed = []) => this.#lostJobs.set(job, { results, unflushed }),
       useIndex: (index) => this.#useIndex(index),
       describeEnd: () => ({ index: this.#runs.formatIndex(), lacksLines: !this.#hasAllLines }),
@@ -80,6 +84,16 @@ export class Joblog {
     this.#skipped = findSkipped(continued, !keepsFailed);
     this.#succeeded = listLoggedRanges(continued, true);
     return this.#skipped;
+  }
+
+  /** Whether the job skips the items of existing lines. */
+  get isContinued(): boolean {
+    return this.opened.continued !== '';
+  }
+
+  /** Checks that the numbers of the lines still mean the same items. */
+  async checkNumbers(): Promise<void> {
+    if (this.listCommands !== undefined) await checkLogNumbers(this.opened.continued, this.listCommands());
   }
 
   skipsNumber(item: number): boolean {

@@ -12,6 +12,8 @@ export interface JoblogStart {
   readonly keepsFailed: boolean;
   /** Returns the items in its lines. @throws UsageError. */
   readNumbers(): Series['logged'];
+  /** Checks that these numbers still mean the same items. @throws UsageError. */
+  checkNumbers(): Promise<void>;
   /** Receives an earlier job whose lines may be missing, with the results that only its journals have. Unflushed results do not count. */
   addLostJob(job: string, results: readonly string[], unflushed?: Ranges): void;
   /** Receives the index that an earlier job has left, and compares the file with it. */

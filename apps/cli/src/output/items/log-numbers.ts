@@ -1,0 +1,35 @@
+/* A job log that belongs to no series of this folder connects its lines with the items only by their numbers (ADR 121). */
+import { decodeExactly } from '@das/bundles';
+import { toOneLine } from '@das/kernel';
+import { readLoggedCommands } from '../../core/gnu-options/output-files.js';
+import { UsageError } from '../../core/parse.js';
+
+/** The length of a command in a message. */
+const shownCharsMax = 200;
+
+/** Versions of GNU parallel quote a value in different ways, and a log has a zero byte for each line end. */
+const removeQuoting = (command: string): string => command.replaceAll(/['"\\\s\0]/g, '');
+
+const show = (command: string): string => `\`${toOneLine(command).slice(0, shownCharsMax)}\``;
+
+/**
+ * Checks that each number of a log still means the same item. After `gzip ::: *.txt` was interrupted, the pattern finds fewer files, so their
+ * numbers have moved. `log` has one character for each byte, and `commands` yields the command of each item.
+ * @throws UsageError at the first difference.
+ */
+export async function checkLogNumbers(log: string, commands: AsyncIterable<string>): Promise<void> {
+  const logged = readLoggedCommands(decodeExactly(Buffer.from(log, 'latin1')));
+  let number = 0;
+  for await (const command of commands) {
+    number += 1;
+    const before = logged.get(number) ?? command;
+    if (removeQuoting(before) === removeQuoting(command)) continue;
+    throw new UsageError(
+      `item ${number} is now ${show(command)}, but the joblog has ${show(before)} for that number. The log comes from ` +
+        'another folder, program or mode, so only these numbers say which items are done. No item has started',
+      {
+        hint: 'if your items no longer include the finished ones, repeat the line without --resume. If only the command has changed, add --yes',
+      },
+    );
+  }
+}
