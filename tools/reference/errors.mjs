@@ -29,7 +29,7 @@ These codes appear in \`failure.code\` of a job, and in \`{"$error": …}\` at t
 | \`ITEM_RAISED\` | The script raised an exception for this item, or its result cannot be converted to JSON. The item is retried up to \`retries\` times. |
 | \`COMMAND_LOST\` | The node of a command that runs once was lost, or restarted while the command ran. Its result is unknown, and it was not started again. |
 | \`COMMAND_FAILED\` | The command exited with a code other than 0 or by a signal, or its output is not a valid result. The traceback has the last 20 lines of standard error, or of the output. |
-| \`ITEM_IN_DOUBT\` | The item was interrupted, and its input file is missing or has changed. It may have finished, so no retry runs it. Check its files. |
+| \`ITEM_IN_DOUBT\` | The item was interrupted, and its input file is missing or has changed. It may have finished, so a plain retry does not run it. Check its files; if they have only changed, \`das retry --in-doubt\` runs it. |
 | \`COMMAND_NOT_RUN\` | The command exited with 126 or 127: the shell did not find a program, or cannot run it. The job ends if its first 20 items fail so. |
 | \`OUTPUT_LOST\` | The command has run, but its output cannot be stored, usually because a disk is full. The job ends, and keeps its finished items. |
 | \`COMMAND_INVALID\` | The command cannot be started, or does not write one line for each item. The job fails at once. |

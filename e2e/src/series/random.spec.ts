@@ -83,7 +83,7 @@ async function finish(person: Person, words: string): Promise<void> {
     ended = await resume();
   }
   // A fault can come between the change of an input and the end of its item.
-  expect(ended.code).toBe(ended.stderr.includes('note: check item') ? 1 : 0);
+  expect(ended.code).toBe(/note: (check item|.* may have finished)/.test(ended.stderr) ? 1 : 0);
 }
 
 it.each(Array.from({ length: seriesCount }, (_, index) => index))(

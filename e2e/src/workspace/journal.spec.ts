@@ -94,6 +94,24 @@ held 3; mv in/3 out; kill_worker 3; open 3; wait $!`);
     expect(stderr).toContain('check item 3');
   });
 
+  it('repeats with one command the items whose old outputs have changed, but none whose input is missing', async () => {
+    const terminal = await prepare(openTerminal(), 2, [1, 2]);
+    const command = `'echo new | tee out/{}.csv; '"$(cat item)"`;
+    const stopped = await terminal.shell(`touch out/{1,2}.csv; set -m
+das run -j 2 --command ${command} :::: ~/items > /dev/null & held 1; held 2; mv in/2 out
+kill -TERM $!; wait $!; open_after_stop 1; open_after_stop 2; das retry last`);
+    const [, line = ''] = /have restored them, run: (.*)/.exec(stopped.stderr) ?? [];
+
+    const { stdout, stderr } = await terminal.shell(line);
+
+    expect(stopped.stderr).toContain(
+      '1 interrupted item may have finished, because these files have changed: out/1.csv',
+    );
+    expect(stopped.stderr).not.toContain('to run only what is missing');
+    expect({ stdout, repeated: listRepeated(terminal) }).toEqual({ stdout: 'new\n1\n', repeated: [1] });
+    expect(stderr).toContain('check item 2');
+  });
+
   it('keeps the finished items of a job that ends because its first items have failed', async () => {
     const terminal = await prepare(openTerminal(), 40, [30]);
     const failing = `if [ {} -le 20 ] && [ -e ~/gates/30 ]; then until [ -s ~/held/30 ]; do sleep 0.05; done; exit 127; fi`;

@@ -84,7 +84,9 @@ async function submitRetry(context: Context, client: ClusterClient, job: JobView
 function hasChanges({ all, program: { script, command, include }, machines, mode, spec }: RetryPlan): boolean {
   const isSet = (value: unknown): boolean =>
     typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value !== undefined;
-  return all || [machines.named, mode.transfer, script, command, include, ...Object.values(spec)].some(isSet);
+  return (
+    all || [machines.named, mode.transfer, mode.inDoubt, script, command, include, ...Object.values(spec)].some(isSet)
+  );
 }
 
 /** Continues a job that has not ended, and prints its result. As in every retry, Ctrl-C cancels the job. */

@@ -80,6 +80,7 @@ function addRetryCommand(program: Command, bound: Bind): void {
     '--script <file>': 'corrected script, folder or archive (default: the code of the old job)',
     '--command <text>': 'corrected shell command',
     '--all': 'run all items again, also those that succeeded',
+    '--in-doubt': 'also run the interrupted items whose changed files the job has named',
   };
   addJobOptions(program.command('retry <id>'), [{ common }, scriptFlags, detachFlags])
     .summary('run the failed items of a job again')

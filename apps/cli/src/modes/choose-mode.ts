@@ -108,6 +108,7 @@ const createWorkspaceMode = (
       transfer: plan.transfer,
       isDetached: plan.detach,
       acceptsChanges: plan.yes,
+      acceptsDoubts: plan.inDoubt,
       earlier,
     },
     options,

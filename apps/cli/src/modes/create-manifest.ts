@@ -35,6 +35,8 @@ export interface ManifestSource extends ClusterAccount {
   readonly isDetached?: boolean | undefined;
   /** `--yes`. */
   readonly acceptsChanges?: boolean | undefined;
+  /** `das retry --in-doubt`. */
+  readonly acceptsDoubts?: boolean | undefined;
   /** For a retry: the note of the old job. Nothing in a manifest comes from the cluster, which could otherwise choose what runs. */
   readonly earlier?: (JobNote & { readonly id: string }) | undefined;
 }

@@ -182,6 +182,7 @@ export class WorkspaceMode implements JobMode {
       const context = { client, manifests, signal, note: this.note, startedAt: io.startedAt ?? client.clock.now() };
       const consent = {
         acceptsChanges: this.source.acceptsChanges === true,
+        acceptsDoubts: this.source.acceptsDoubts === true,
         ask: (question: string) => askIfTerminal(io, question, signal),
       };
       return (

@@ -12,6 +12,8 @@ export interface ModePlan {
   readonly detach?: boolean | undefined;
   /** A continuation accepts changed variables. */
   readonly yes?: boolean | undefined;
+  /** A retry also runs the interrupted items whose files have changed. */
+  readonly inDoubt?: boolean | undefined;
   readonly include?: readonly string[] | undefined;
   readonly read?: readonly string[] | undefined;
   readonly write?: readonly string[] | undefined;
@@ -21,6 +23,6 @@ export interface ModePlan {
 export type ModeFlags = Omit<ModePlan, 'transfer'> & TransferFlags;
 
 export function planMode(flags: ModeFlags): Complete<ModePlan> {
-  const { sandbox, each, detach, yes, include, read, write } = flags;
-  return { sandbox, each, detach, yes, include, read, write, transfer: planTransfer(flags) };
+  const { sandbox, each, detach, yes, inDoubt, include, read, write } = flags;
+  return { sandbox, each, detach, yes, inDoubt, include, read, write, transfer: planTransfer(flags) };
 }

@@ -36,6 +36,7 @@ const seriesJobSchema = z.strictObject({
   inDoubt: rangesSchema
     .optional()
     .describe('interrupted items whose input file is missing or has changed; they fail instead of running'),
+  acceptedDoubts: rangesSchema.optional().describe('items in doubt that the person has checked, and that run again'),
   hasBegunOnCopy: z.boolean().optional().describe('a part has begun on a remote node, which keeps no journal'),
 });
 export type SeriesJob = z.infer<typeof seriesJobSchema>;
@@ -80,7 +81,7 @@ export const inDoubtFailure = {
   code: 'ITEM_IN_DOUBT',
   message:
     'the item was interrupted, and its input file is missing or has changed. It may have finished, so it did not run again',
-  hint: 'check its files; only a new `das run` without --resume runs it',
+  hint: 'check its files. If they have only changed, `das retry` with --in-doubt runs it',
 } as const;
 
 /** The advice if the cluster cannot know which items are done. Running all of them again could destroy files. */

@@ -1,17 +1,11 @@
 /* Names the items whose files the person must look at, with the line that runs them (ADR 131). */
 import { relative } from 'node:path';
-import { type ClusterClient, readWithFailover } from '@das/api-client';
-import { type JobView, type SeriesJob, api, inDoubtFailure, splitPages } from '@das/contracts';
+import type { JobView } from '@das/contracts';
 import { parseTime } from '@das/kernel';
-import {
-  type NamedFile,
-  NamedFiles,
-  type WorkspaceManifest,
-  type ManifestFolder,
-  readInputStamp,
-} from '@das/remote-execution';
+import { type NamedFile, NamedFiles } from '@das/remote-execution';
 import { formatCount } from '../../core/format.js';
-import { findJob, hasKeptItems } from './abandoned-jobs.js';
+import { hasKeptItems } from './abandoned-jobs.js';
+import { type Doubt, type DoubtContext, mayRepeat, readDoubts } from './doubts.js';
 import { formatRerunLine } from './rerun-line.js';
 import { type EarlierRun, readItems, readResultTimes, readRuns } from './result-times.js';
 
@@ -19,12 +13,7 @@ import { type EarlierRun, readItems, readResultTimes, readRuns } from './result-
 const compared = { itemsMax: 100_000, jobsMax: 200 };
 const namedMax = 10;
 
-export interface FileNotesContext {
-  readonly client: ClusterClient;
-  readonly manifests: ManifestFolder;
-  readonly manifest: WorkspaceManifest;
-  /** The earlier jobs of the series, newest first. */
-  readonly earlier: readonly SeriesJob[];
+export interface FileNotesContext extends DoubtContext {
   /** The folder of the person. */
   readonly cwd: string;
 }
@@ -93,40 +82,33 @@ export class FileNotes {
     ];
   }
 
-  /** Names the items of the ended job that have failed without a run. */
+  /** Names the items of the ended job that have failed without a run, with their files and the command that runs them. */
   async listInDoubt(): Promise<string[]> {
-    const { client } = this.context;
-    const job = this.job.id;
-    const { groups } = await client.call(api.listFailures, { job });
-    const group = groups.find(({ code }) => code === inDoubtFailure.code);
-    if (group === undefined) return [];
-    const gone = await this.#listGoneInputs();
-    const notes: string[] = [];
-    for await (const lines of splitPages(readWithFailover(client, api.listFailures, { job, group: group.id })))
-      for (const line of lines.slice(0, namedMax - notes.length))
-        notes.push(await this.#describeDoubt((JSON.parse(line) as { item: number }).item, gone));
-    const rest = `${formatCount(group.items - notes.length, 'more item')} may have finished; to list all: das failures ${job} --json`;
-    return group.items > notes.length ? [...notes, rest] : notes;
+    const { id } = this.job;
+    const { doubts, total } = await readDoubts(this.context, this.job);
+    const repeatable = doubts.filter(mayRepeat);
+    const others = doubts.filter((doubt) => !mayRepeat(doubt)).slice(0, namedMax);
+    const unnamed = total - repeatable.length - others.length;
+    const rest = `${formatCount(unnamed, 'more item')} may have finished; to list all: das failures ${id} --json`;
+    return [
+      ...others.map((doubt) => this.#describeDoubt(doubt)),
+      ...(unnamed > 0 ? [rest] : []),
+      ...(repeatable.length > 0 ? this.#describeRepeatable(repeatable) : []),
+    ];
   }
 
-  async #describeDoubt(number: number, gone: ReadonlySet<string>): Promise<string> {
-    const [text = ''] = await readItems(this.context.client, this.job, { from: number, to: number + 1 });
-    const item = this.#files.parse(text);
-    const missing = this.#files.listPossibleInputs(text, number).filter((path) => gone.has(path));
+  #describeDoubt({ number, item, missing }: Doubt): string {
     const required = missing.map((path) => path.replace(`${this.context.manifest.folder}/`, './'));
     return `check item ${number + 1}, ${showItem(item)}. If it has not finished, restore its input and ${this.#formatAdvice([item], required)}`;
   }
 
-  async #listGoneInputs(): Promise<Set<string>> {
-    const { manifests, earlier } = this.context;
-    const gone = new Set<string>();
-    for (const job of [this.job.id, ...earlier.map((one) => one.job)]) {
-      const workspace = (await findJob(this.context, job))?.workspace;
-      const intents = workspace === undefined ? [] : await manifests.getIntents(workspace).readAll();
-      for (const [, path] of intents.flatMap(({ inputs }) => inputs))
-        if (readInputStamp(path) === undefined) gone.add(path);
-    }
-    return gone;
+  #describeRepeatable(doubts: readonly Doubt[]): string[] {
+    const paths = new Set(doubts.flatMap(({ changed }) => changed));
+    const names = [...paths].map((path) => showItem(relative(this.context.cwd, path)));
+    return [
+      `${formatCount(doubts.length, 'interrupted item')} may have finished, because these files have changed: ${names.join(', ')}`,
+      `if these files are outputs, or you have restored them, run: das retry ${this.job.id} --in-doubt`,
+    ];
   }
 
   #formatAdvice(items: readonly unknown[], required?: readonly string[]): string {

@@ -20,6 +20,11 @@ import { type OtherSeries, addLaterJobs, joinOtherSeries } from './other-series.
 
 const uploadsAtOnce = 4;
 
+interface JoinContext extends MemberContext, CheckContext {
+  /** `das retry --in-doubt`. */
+  readonly acceptsDoubts: boolean;
+}
+
 /** The place of the job, and the fields of its submission. */
 export interface Joined {
   readonly place: SeriesPlace;
@@ -28,7 +33,7 @@ export interface Joined {
 
 /** `retried` is the workspace of the job that a retry continues. @throws UsageError, file system errors, and the errors of requests. */
 export async function joinSeries(
-  context: MemberContext & CheckContext,
+  context: JoinContext,
   manifest: WorkspaceManifest,
   given: SeriesPlace,
   draft: Draft,
@@ -44,7 +49,8 @@ export async function joinSeries(
   if (retried !== undefined) await check.checkJob(draft.retryOf!, retried);
   if (retried !== undefined && spec['items'] !== 'all') {
     const memory = await readRetryMemory(members, retried, others);
-    return { place, fields: { series: { jobs: await check.markJobs(await describeJobs(context, memory), memory) } } };
+    const jobs = await check.markJobs(await describeJobs(context, memory), memory);
+    return { place, fields: { series: { jobs: await applyInDoubtFlag(context, manifest, jobs, draft.retryOf!) } } };
   }
   const isResumed = spec['resume'] === true || joblog?.isResumed === true;
   const found = isResumed ? await members.readAll() : await members.readCurrent();
@@ -55,6 +61,20 @@ export async function joinSeries(
   if (retried === undefined) await noteUnfinished(context, found[0]);
   const jobs = selectRivals(found).map((member) => toRival(member, draft));
   return { place: { ...place, isFirst: isNewLog }, fields: jobs.length === 0 ? {} : { series: { jobs } } };
+}
+
+async function applyInDoubtFlag(
+  context: JoinContext,
+  manifest: WorkspaceManifest,
+  earlier: SeriesJob[],
+  retried: string,
+): Promise<SeriesJob[]> {
+  if (!context.acceptsDoubts) return earlier;
+  const { acceptDoubts } = await import('./doubts.js');
+  const jobs = await acceptDoubts({ ...context, manifest, earlier }, retried);
+  if (!jobs.some(({ acceptedDoubts = [] }) => acceptedDoubts.length > 0))
+    context.note(`--in-doubt has no effect, because job ${retried} has reported no item whose files have only changed`);
+  return jobs;
 }
 
 /** A crash can leave an empty log. But if the newest job has left lines, the person has removed them. */
@@ -68,7 +88,7 @@ function toRival({ job, isOpen, note }: FoundMember, { close }: Draft): SeriesJo
 }
 
 async function resume(
-  context: MemberContext,
+  context: JoinContext,
   check: EnvironmentCheck,
   place: SeriesPlace,
   found: readonly FoundMember[],
@@ -82,14 +102,16 @@ async function resume(
     const series = { jobs, keepsFailed, removedRuns: joblog && (await sendRemovedRuns(context, joblog)) };
     return { place: { ...place, continuesLog: joblog !== undefined }, fields: { resume: true, series } };
   }
-  context.note('another program has written the joblog, so its items are skipped by their numbers');
+  const logged = joblog.readNumbers();
+  if (!context.acceptsChanges) await joblog.checkNumbers();
+  context.note('the joblog comes from another folder or program, so its items are skipped by their numbers');
   const jobs = await describeJobs(
     context,
     found.filter(({ isOpen }) => isOpen),
   );
   return {
     place: { ...place, isFirst: true },
-    fields: { resume: true, series: { jobs, keepsFailed, logged: joblog.readNumbers() } },
+    fields: { resume: true, series: { jobs, keepsFailed, logged } },
   };
 }
 

@@ -166,6 +166,12 @@ describe('after an interruption', () => {
     },
   );
 
+  it('runs the items in doubt that the person has accepted', async () => {
+    const earlier = { items: 'a- b- c-', spec: { inDoubt: first(3) }, entry: { acceptedDoubts: first(2) } };
+    const { notes } = await submit({ items: 'a b c' }, [earlier], retryOf('j-0'));
+    expect(notes).toContain('in doubt: 3');
+  });
+
   it('forgets a doubt if a newer job has run the item', async () => {
     const { notes } = await submit({ items: 'b a' }, [
       { items: 'a-' },

@@ -126,6 +126,7 @@ export class SeriesSearch {
     const { entry, record } = source;
     const doubts = [...(entry.inDoubt ?? []), ...(record.spec.inDoubt ?? [])];
     const inDoubt = new Set(listRangeItems(doubts, Math.min(record.items, numberedItemsMax)));
+    for (const item of inDoubt) if (includesItem(entry.acceptedDoubts ?? [], item)) inDoubt.delete(item);
     for await (const page of this.#readResults(source)) {
       const kept: ItemResult[] = [];
       for (const found of page) {
