@@ -28,6 +28,27 @@ describe('a host without /dev/fuse', () => {
     expect(await site.laptop.run(line)).toBe('/home/bob bob 2\n1');
   });
 
+  it('gives a script the files that it finds by itself, and says once what stays', async () => {
+    await site.laptop.run(`mkdir -p sim/lib sim/results sim/data; cd sim; echo X=7 >lib/env; truncate -s 100G data/big
+      echo '. lib/env; echo $X >results/$1' >run`);
+    const first = await site.laptop.shell(`cd sim; ${onHost} sh run ::: 1`);
+    const second = await site.laptop.shell(`cd sim; ${onHost} sh run ::: 2`);
+    const failed = await site.laptop.shell(`cd sim; echo 'wc -c data/big' >run; ${onHost} sh run ::: 3`);
+
+    expect(await site.laptop.run('cat sim/results/*')).toBe('7\n7');
+    expect(first.stderr).toMatch(/hosts get 2 files .* --include data\n/);
+    expect(second.stderr).not.toContain('hosts get');
+    expect(failed.stderr).toMatch(/reports a missing file.* --include data\n/);
+  });
+
+  it('has each folder to which a variable leads', async () => {
+    const line = `mkdir -p -m 700 vars/work elsewhere; cd vars
+      echo 'for d in $OUT $FAR; do o=$(cd $d && pwd); echo rm -rf $o/*; done' >clean
+      OUT=$PWD/work FAR=~/elsewhere ${onHost} sh clean ::: 1`;
+
+    expect(await site.laptop.run(line)).toMatch(/^rm -rf \S+\/vars\/work\/\*\nrm -rf \S+\/elsewhere\/\*$/);
+  });
+
   it('prints the variables for data like a serial loop', async () => {
     const variables = 'TMP=work TEMP=300 TMPDIR=work XDG_DATA_HOME=work LD_WINDOW=5';
     const command = 'echo rm -rf $TMP/* $TEMP/* $TMPDIR/* $XDG_DATA_HOME/* $LD_WINDOW/*';

@@ -6,7 +6,7 @@ export { findCaseConflicts, findPathProblem } from './core/paths.js';
 export { readUploadedArchive } from './archive/uploaded-archive.js';
 export { escapeTarNames } from './archive/tar-names.js';
 export { archiveHeadBytes, findArchiveKind, readArchive } from './archive/read-archive.js';
-export { defaultRules, listFolder, type FoundFile } from './folder/read-folder.js';
+export { defaultRules, ignoreFile, listFolder, parseIgnoreFile, type FoundFile } from './folder/read-folder.js';
 export { type LocalBundle, readBundle } from './folder/read-bundle.js';
 export { listEncoded, unpack } from './unpack.js';
 export { BundleCache, type BundleLease, type FetchBundle } from './cache/bundle-cache.js';

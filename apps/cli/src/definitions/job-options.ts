@@ -83,7 +83,8 @@ export const scriptFlags: Flags = {
   },
   scheduling: {
     '--sshloginfile <file>': ['like -S, with one host in each line; can be repeated', collect],
-    '--host-programs': 'let SSH hosts run a command with their own programs; they get only the files that it names',
+    '--host-programs':
+      'let SSH hosts run a command with their own programs, on a copy of your project; results can differ, because versions and settings do, and large or private files stay here',
   },
   results: {
     '--with-items': withItemsHelp,

@@ -45,7 +45,7 @@ export class TransferEnvironments implements Environments {
 }
 
 const formatNote = (node: string): string =>
-  `${node} uses its own programs and their settings. Files that your command does not name look missing there, also settings in your home; add them with --include. Files that a script writes to an absolute path stay there`;
+  `${node} uses its own programs and their settings. Files that do not travel look missing there, also settings in your home; add them with --include. Files that a script writes to an absolute path stay there`;
 
 function moveWorkspace(workspace: WorkerWorkspace, settings: RemoteSettings, workerFolder: string): WorkerWorkspace {
   const root = getTransferRoot(workerFolder);

@@ -10,6 +10,7 @@ import { LibraryPrefetcher } from './prefetch/libraries.js';
 import type { Prefetcher, SoftwareSource } from './prefetch/prefetcher.js';
 import { Profile, type Profiles } from './prefetch/profiles.js';
 import { PythonPrefetcher } from './prefetch/python-packages.js';
+import { ProjectList } from './project-list.js';
 import { SoftwareIndex } from './software-index.js';
 
 export interface RemoteJobContext {
@@ -30,6 +31,7 @@ export class RemoteJob {
   readonly link: FileLink;
   readonly extents: ExtentFetcher;
   readonly batcher: FactBatcher;
+  readonly project: ProjectList;
   /** The files that a mount tries before it asks for an extent begin with these texts. */
   readonly extentPrefixes: readonly string[];
   /** The attempts whose records the file service can delete. The next part passes them on. */
@@ -53,6 +55,7 @@ export class RemoteJob {
     this.link = link;
     this.extents = new ExtentFetcher(link, cache, owner);
     this.batcher = new FactBatcher(link);
+    this.project = new ProjectList(link);
     this.extentPrefixes = this.extents.prefixes.map((prefix) => cache.locate(prefix));
   }
 

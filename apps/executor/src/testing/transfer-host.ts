@@ -41,8 +41,9 @@ export async function createTransferHost(
   { setup = '', variables = {}, ...options }: TransferJob = {},
 ) {
   const renderer = createCommandRenderer(shellText);
-  const transfer = { when: 'always', inputs: [], outputs: [], ...options } as const;
-  const machines = await createMachines({ shellText, variables, transfer }, renderer);
+  // Unless a test asks for the project, the host gets only what the job names.
+  const transfer = { when: 'withoutMount', inputs: [], outputs: [], ...options } as const;
+  const machines = await createMachines({ shellText, variables, transfer }, renderer, { showHint: () => undefined });
   const job = createJob(machines);
   const place = { folder: createTestFolder() };
   // As for a real worker: the copy of a folder that the person cannot list has the same mode.

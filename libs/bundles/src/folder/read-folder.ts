@@ -7,7 +7,7 @@ import { InvalidBundleError, checkCount, quotePath } from '../core/manifest.js';
 import { isOutside } from '../file-name.js';
 
 /** File in a folder that lists the excluded files, in the format of .gitignore. */
-const ignoreFile = '.dasignore';
+export const ignoreFile = '.dasignore';
 
 /** Files that are excluded unless {@link ignoreFile} includes them (`!name`). They are generated, or specific to one machine. */
 export const defaultRules = [
@@ -37,7 +37,7 @@ export const defaultRules = [
 const createInnerRules = (): Ignore => parseIgnoreFile('!node_modules');
 
 /** Parses the rules of a folder. `text` is the content of its {@link ignoreFile}, if it exists. */
-const parseIgnoreFile = (text: string | undefined): Ignore =>
+export const parseIgnoreFile = (text: string | undefined): Ignore =>
   ignore()
     .add([...defaultRules])
     .add(text ?? '');

@@ -228,6 +228,10 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     areFiles: z.boolean(),
     after: path.optional(),
   }),
+  /** Returns the changes of the project that a host gets besides these inputs (ADR 148). The fields come from the previous reply. */
+  z.object({ ask: z.literal('project'), feed: z.string().max(64).optional(), revision: z.int().min(0) }),
+  /** An item has reported a missing file with this line. The service tells the submitter what has not travelled. The reply is `done`. */
+  z.object({ ask: z.literal('missing'), error: z.string().max(limits.messageChars) }),
   z.object({ ask: z.literal('stat'), paths: several(path) }),
   /** Returns the names of a folder in pages, beginning at the index `from` of the names, which have their real order. */
   z.object({ ask: z.literal('list'), path, from: z.int().min(0) }),
@@ -309,6 +313,8 @@ export const remoteSettingsSchema = z.object({
         .array(z.string())
         .optional()
         .describe('the other host variables that the command names; omitted by version 0.2.0'),
+      project: path.optional().describe('omitted if the job has none'),
+      sendsProject: z.boolean().optional().describe('each part needs the reply to `project`'),
       movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
     })
     .optional(),
@@ -347,6 +353,14 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   z.object({
     answer: z.literal('inputs'),
     inputs: z.array(transferInputSchema).max(transferPageInputs),
+    hasMore: z.boolean(),
+  }),
+  /** A path without an entry no longer travels. With another `feed` than that of the request, the changes begin with an empty project. */
+  z.object({
+    answer: z.literal('project'),
+    feed: z.string().max(64),
+    revision: z.int().min(0),
+    changes: z.array(z.object({ path, entry: fileEntrySchema.optional() })).max(transferPageInputs),
     hasMore: z.boolean(),
   }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),

@@ -10,11 +10,12 @@ import type { WorkspaceManifest } from '../core/manifest.js';
 import { listMentionedVariables, listNamedVariables } from '../core/named-variables.js';
 import { contains } from '../core/path-names.js';
 import { classifyVariables } from '../core/transfer/host-variables.js';
-import { readProject } from '../machine/read-path-rules.js';
 import { tryRead } from '../machine/try-read.js';
 import { readUser } from '../machine/read-place.js';
 import { openOwnDisk } from './inputs/own-disk.js';
+import { findSentProject } from './inputs/project-sender.js';
 import type { Inspector } from './inspector.js';
+import type { JobRules } from './job-rules.js';
 
 /** Describes a job for the nodes that run it remotely. @throws file system errors. */
 export function describeJob(
@@ -50,13 +51,16 @@ export function describeTransfer(
   manifest: WorkspaceManifest,
   variables: Variables,
   inspector: Inspector,
+  rules: JobRules,
 ): RemoteSettings['transfer'] {
   const { include, variables: granted } = manifest.grants;
-  const project = readProject(manifest);
+  const project = rules.root;
   const outside = include.filter((path) => project === undefined || !contains(project, path.replace(/:rw$/, '')));
-  const uses = { granted, named: listNamedVariables(manifest), mentioned: listMentionedVariables(manifest) };
+  const uses = { granted, project, named: listNamedVariables(manifest), mentioned: listMentionedVariables(manifest) };
   return {
     ...classifyVariables(variables, uses, openOwnDisk(inspector)),
+    project,
+    sendsProject: findSentProject(manifest, rules) !== undefined,
     movesHome: outside.some((path) => contains(getUserFolder(manifest.variables), path)),
   };
 }

@@ -15,6 +15,7 @@ import { readFolderNames } from './folder-names.js';
 import type { InputLister } from './inputs/input-lister.js';
 import type { InputContext } from './inputs/input-set.js';
 import type { CommandRenderer } from './inputs/item-words.js';
+import { ProjectSender } from './inputs/project-sender.js';
 import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
 import { LibraryHints } from './library-hints.js';
@@ -74,6 +75,7 @@ export class FileService {
   readonly #writer: Writer;
   readonly #clock: Clock;
   readonly #reading: InputContext;
+  readonly #project: ProjectSender;
   #inputs: InputLister | undefined;
   #hasBegun = false;
 
@@ -89,7 +91,7 @@ export class FileService {
     if (withheld.length > 0) note(formatTokenNote(withheld));
     this.#obstacle = explainWithheld(manifest, variables, tokens);
     this.#inspector = new Inspector(rules, salt, tokens);
-    const transfer = manifest.transfer && describeTransfer(manifest, variables, this.#inspector);
+    const transfer = manifest.transfer && describeTransfer(manifest, variables, this.#inspector, rules);
     this.#settings = { ...describeJob(manifest, salt, rules.places, variables), ...(transfer && { transfer }) };
     this.#reading = { inspector: this.#inspector, log: new ReadLog(rules), snapshots: new Snapshots() };
     const databases = new DatabaseGuard(this.#inspector, clock);
@@ -102,6 +104,7 @@ export class FileService {
     this.#attempts = new LiveAttempts(findNodes);
     this.#writer = new Writer(this.#inspector, manifests, clock, returns, this.#attempts);
     this.#clock = clock;
+    this.#project = new ProjectSender({ reading: this.#reading, rules, manifest, manifests, note: submitter && note });
   }
 
   /** Completes or deletes what killed services have left, and resolves the places of the job. @throws file system errors. */
@@ -137,6 +140,11 @@ export class FileService {
         return this.#begin(node, attempt, request);
       case 'inputs':
         return this.#listInputs(request, node);
+      case 'project':
+        return this.#project.list(request, node);
+      case 'missing':
+        this.#project.adviseOnMissing(request.error, node);
+        return { answer: 'done' };
       case 'stat':
         return this.#reader.stat(request);
       case 'list':

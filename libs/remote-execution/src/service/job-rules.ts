@@ -79,6 +79,11 @@ export class JobRules {
     return this.#revision;
   }
 
+  /** The project, if the job has one. */
+  get root(): string | undefined {
+    return this.fixed.root;
+  }
+
   /** The project, or the folder of a job that has none. */
   get project(): string {
     return this.fixed.root ?? resolve(this.manifest.folder);

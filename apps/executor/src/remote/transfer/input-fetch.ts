@@ -42,14 +42,15 @@ export class InputFetch {
   async fill(items: PartItems): Promise<void> {
     for (let tries = 1; ; tries += 1) {
       try {
-        return await this.#place(await this.#list(items));
+        const [named, project] = await Promise.all([this.#list(items), this.#listProject()]);
+        return await this.#place(addProject(named, project));
       } catch (error) {
         if (!(error instanceof RefusalError) || error.refusal.kind !== 'changed' || tries === triesMax) throw error;
       }
     }
   }
 
-  async #list({ from, texts, areFiles }: PartItems): Promise<TransferInput[]> {
+  async #list({ from, texts, areFiles }: PartItems): Promise<Map<string, TransferInput>> {
     const inputs = new Map<string, TransferInput>();
     for (const { start, items } of listBatches(areFiles ? texts.map(omitContent) : texts)) {
       for (let after: string | undefined, hasMore = true; hasMore;) {
@@ -61,7 +62,11 @@ export class InputFetch {
         hasMore = reply.hasMore && after !== undefined;
       }
     }
-    return [...inputs.values()];
+    return inputs;
+  }
+
+  async #listProject(): Promise<TransferInput[]> {
+    return this.job.settings?.transfer?.sendsProject === true ? this.line.guard(this.job.project.read()) : [];
   }
 
   /** An entry below a link could lie anywhere on this machine. */
@@ -117,6 +122,17 @@ export class InputFetch {
     if (answer.error === 'ENOENT') throw new RefusalError({ kind: 'changed', path });
     throw new RefusalError({ kind: 'unsupported', path, detail: 'names a file that you cannot read' });
   }
+}
+
+/**
+ * Returns the named inputs, and the other entries of the project, each folder before its content. The two lists are from different moments,
+ * so a folder in one can be a link in the other. An entry below a link could lie anywhere on this machine.
+ */
+function addProject(inputs: Map<string, TransferInput>, project: readonly TransferInput[]): TransferInput[] {
+  for (const input of project.toSorted((one, other) => (one.path < other.path ? -1 : 1)))
+    if (!inputs.has(input.path) && inputs.get(dirname(input.path))?.entry.kind === 'folder')
+      inputs.set(input.path, input);
+  return [...inputs.values()];
 }
 
 /** A block of `--pipe` carries its content, and has no path. */

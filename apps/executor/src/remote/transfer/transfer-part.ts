@@ -18,7 +18,7 @@ const folders = new WeakMap<PooledWorker, TransferFolder>();
 const missingFile =
   /No such file or directory|No module named|Can't locate |Cannot find module|no package called|cannot load such file/;
 
-/** A remote part whose items run with the programs of this machine, on copies of the files that they name (ADR 138). */
+/** A remote part whose items run with the programs of this machine, on copies of the project and of the files that they name (ADR 138). */
 export class TransferPart extends RemotePart {
   #folder: TransferFolder | undefined;
   #clockOffsetMs = 0;
@@ -26,6 +26,8 @@ export class TransferPart extends RemotePart {
   #isDiskFull = false;
   /** A sign that this machine may have spoiled the files. Even without a local node, they then replace nothing. */
   #trouble: string | undefined;
+  /** Resolves when the file service has heard of a missing file. */
+  #reporting: Promise<unknown> | undefined;
 
   /** Nothing watches what the items do outside their folder. */
   protected override get mayHaveEffects(): boolean {
@@ -58,8 +60,14 @@ export class TransferPart extends RemotePart {
   override hearErrors(lines: string): void {
     const missing = lines.split('\n').find((line) => missingFile.test(line));
     this.#trouble ??= missing;
-    if (missing !== undefined) this.doubt({ kind: 'missing', detail: missing.slice(0, 200) });
+    if (missing !== undefined) this.#reportMissing(missing.slice(0, 200));
     this.#isDiskFull ||= /No space left on device|Disk quota exceeded/.test(lines);
+  }
+
+  /** The job can end with this part, so the submitter must get the advice on a missing file first. */
+  override async complete(...args: Parameters<RemotePart['complete']>): Promise<void> {
+    await this.#reporting;
+    return super.complete(...args);
   }
 
   protected override checkResults(commit: Commit, worker: PooledWorker): void {
@@ -85,6 +93,12 @@ export class TransferPart extends RemotePart {
   protected override interpret(refusal: RemoteRefusal): RemoteRefusal {
     const { detail, path = '' } = refusal;
     return detail === 'written' && this.#folder?.has(path) === false ? { ...refusal, detail: 'unsent' } : refusal;
+  }
+
+  #reportMissing(error: string): void {
+    this.doubt({ kind: 'missing', detail: error });
+    if (this.context.job.settings?.transfer?.sendsProject === true)
+      this.#reporting ??= this.line.ask({ ask: 'missing', error }, 'done').catch(() => undefined);
   }
 
   #fail(error: Error): never {

@@ -1,6 +1,12 @@
 import type { RemoteSettings, Variables } from '@das/contracts';
 import type { OwnDisk } from './host-places.js';
-import { type VariableUses, classifyVariables, combineWithLogin, moveVariables } from './host-variables.js';
+import {
+  type VariableUses,
+  classifyVariables,
+  combineWithLogin,
+  listVariablePaths,
+  moveVariables,
+} from './host-variables.js';
 
 const paths = ['/', '/home', '/home/ann', '/tmp', '/usr/bin'];
 const disk: OwnDisk = {
@@ -90,4 +96,16 @@ it('requires the withheld variables that the command mentions', () => {
   const mentioned = Object.keys({ ...withheld, ...others });
   const { transfer } = describeJob({ ...withheld, ...others, PYTHONHOME: '/usr' }, { mentioned });
   expect(transfer?.requiredVariables).toEqual(Object.keys(withheld));
+});
+
+it('moves a folder of the project, also if `--env` names it or the project lies in a system folder', () => {
+  const project = '/usr/bin';
+  const settings = describeJob({ OUT: '/usr/bin/work', PATH: '/usr/bin' }, { granted: ['OUT', 'PATH'], project });
+  const ofProject = { ...settings, transfer: { ...settings.transfer!, project } };
+  expect(combineAll(ofProject)).toEqual({ OUT: '/root/usr/bin/work', PATH: '/usr/bin' });
+});
+
+it('lists the paths in the transfer folder to which variables can lead', () => {
+  const variables = { OUT: '/home/ann/out', LIBS: '/usr/bin:/tmp', WORK: 'work', DB: '/data/db/nt', PATH: 'bin' };
+  expect(listVariablePaths(describeJob(variables))).toEqual(['/home/ann/out', '/tmp', 'work']);
 });

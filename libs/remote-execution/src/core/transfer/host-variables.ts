@@ -33,6 +33,8 @@ const usualFolders = new Map([
 export interface VariableUses {
   /** `--env` names these. */
   readonly granted: readonly string[];
+  /** The project, if the job has one. */
+  readonly project?: string | undefined;
   /** The command expands these. */
   readonly named: ReadonlySet<string>;
   /** The command contains these names, with or without `$`. */
@@ -45,10 +47,13 @@ export type WorkerFolders = Readonly<Record<'root' | 'temp' | 'loginHome', strin
 /** Returns the variables that a host does not take as they are. */
 export function classifyVariables(
   variables: Variables,
-  { granted, named, mentioned }: VariableUses,
+  { granted, project, named, mentioned }: VariableUses,
   disk: OwnDisk,
 ): Record<'hostVariables' | 'movedVariables' | 'requiredVariables', string[]> {
-  const names = Object.keys(variables).filter((name) => !granted.includes(name) && toFunctionName(name) === undefined);
+  // No host has the project at its own path, so even `--env` does not keep such a value.
+  const isKept = (name: string): boolean =>
+    granted.includes(name) && (isOfLogin(name) || project === undefined || !contains(project, variables[name]!));
+  const names = Object.keys(variables).filter((name) => !isKept(name) && toFunctionName(name) === undefined);
   const listPaths = (name: string): string[] =>
     variables[name]!.split(':').filter((text) => /^\/[^/]/.test(text) && !isOfHost(text) && isKnown(text, disk));
   const isSoftware = (name: string, path: string): boolean =>
@@ -88,7 +93,7 @@ export function combineWithLogin({ variables, transfer, folder }: RemoteSettings
   const sent = Object.entries(variables).filter(([name]) => transfer?.hostVariables.includes(name) !== true);
   // The login of a computing centre sets names such as `WORK`. A script that empties `WORK=$PWD/work` must not empty that folder.
   const isInProject = (name: string): boolean =>
-    !searchPathVariables.includes(name) && contains(folder, variables[name] ?? '');
+    !searchPathVariables.includes(name) && contains(transfer?.project ?? folder, variables[name] ?? '');
   const isMoved = (name: string, value: string): boolean =>
     transfer?.movedVariables.includes(name) === true && (value === '' || ofTempFolder.test(name) || isInProject(name));
   const own = Object.entries(login).filter(([name, value]) => !isMoved(name, value));
@@ -112,6 +117,22 @@ function moveValue(name: string, settings: RemoteSettings, { root, temp, loginHo
   const isUsual = usual !== undefined && value.replace(/\/$/, '') === `${settings.home}/${usual}`;
   // Such a value only repeats the default, so it follows HOME. A cache stays the host's, because its changes could not return.
   if (isUsual && (name === 'XDG_CACHE_HOME' || settings.transfer?.movesHome !== true)) return `${loginHome}/${usual}`;
-  const move = (text: string): string => (text.startsWith('/') && !findSystemFolder(text) ? root + text : text);
+  const move = (text: string): string => (isMovedPath(text, settings) ? root + text : text);
   return value.split(':').map(move).join(':');
+}
+
+/** The system folders are those of the host. But a project can lie in one, such as `/opt/app`. */
+const isMovedPath = (text: string, { folder, transfer }: RemoteSettings): boolean =>
+  text.startsWith('/') && (!findSystemFolder(text) || contains(transfer?.project ?? folder, text));
+
+/**
+ * Returns the paths in a transfer folder to which variables can lead, as the submitter has them. Each one that is a folder must exist there.
+ * Otherwise `out=$(cd $OUT && pwd)` would leave `out` empty, and a line that empties `$out/` would empty the root folder of the host.
+ */
+export function listVariablePaths(settings: RemoteSettings): string[] {
+  const { hostVariables = [], movedVariables = [] } = settings.transfer ?? {};
+  return Object.entries(settings.variables).flatMap(([name, value]) => {
+    if (movedVariables.includes(name)) return value.split(':').filter((text) => isMovedPath(text, settings));
+    return hostVariables.includes(name) || value.startsWith('/') ? [] : [value];
+  });
 }

@@ -13,7 +13,7 @@ import {
 import { LRUCache } from 'lru-cache';
 import type { WorkspaceManifest } from '../../core/manifest.js';
 import { isOwnPath, namesLoopback } from '../../core/transfer/host-places.js';
-import { selectCertainVariables } from '../../core/transfer/host-variables.js';
+import { listVariablePaths, selectCertainVariables } from '../../core/transfer/host-variables.js';
 import { explainWithheld } from '../../core/variables.js';
 import { RefusalError } from '../refusal.js';
 import { withWalker } from '../walker.js';
@@ -31,6 +31,7 @@ export class InputLister {
   readonly #lists = new LRUCache<string, readonly TransferInput[]>({ max: openListsMax });
   readonly #words: ItemWords;
   readonly #certain: Variables;
+  readonly #variablePaths: readonly string[];
 
   constructor(
     private readonly context: InputContext,
@@ -40,6 +41,7 @@ export class InputLister {
   ) {
     this.#words = new ItemWords(manifest, settings.variables);
     this.#certain = selectCertainVariables(settings);
+    this.#variablePaths = listVariablePaths(settings).filter(isPossiblePath);
   }
 
   /** Returns the page after the path `after`, so a new service can continue a list. @throws RefusalError. */
@@ -59,6 +61,7 @@ export class InputLister {
   #collect({ items, from }: Request, node: string, renderer: CommandRenderer): TransferInput[] {
     return withWalker((walker) => {
       const set = new InputSet(this.context, node, walker, this.manifest.folder);
+      for (const text of this.#variablePaths) set.addFolder(text);
       for (const word of this.#words.fixed) this.#add(set, word);
       for (const [at, json] of items.entries()) {
         for (const word of this.#listWords(renderer, json, from + at + 1)) this.#add(set, word);
@@ -94,7 +97,8 @@ export class InputLister {
   }
 }
 
-const isRelativePath = (text: string): boolean => /^[^/\0][^\0]*$/.test(text) && text.length <= filePathCharsMax;
+const isPossiblePath = (text: string): boolean => /^[^\0]+$/.test(text) && text.length <= filePathCharsMax;
+const isRelativePath = (text: string): boolean => isPossiblePath(text) && !text.startsWith('/');
 
 /** Returns the part of an absolute word before its first pattern. */
 function findFixedPath({ names }: InputWord): string {

@@ -61,6 +61,11 @@ export class InputSet {
     for (const path of this.#resolve(this.#folder, word.names)) this.#addEntry(path, word);
   }
 
+  /** Adds a folder without its content, and the folders and links that lead there. It adds no file. */
+  addFolder(text: string): void {
+    this.#resolve(this.#folder, text.split('/'));
+  }
+
   /** Adds the files that a node may read, and that have the stem of a relative path: `a.srt` for `a.mp4`, and for `a`. */
   addSiblings(text: string): void {
     const { dir, base, name } = parse(text);

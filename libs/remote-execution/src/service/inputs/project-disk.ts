@@ -1,0 +1,81 @@
+import { type BigIntStats, constants, opendirSync, readFileSync, statSync } from 'node:fs';
+import { decodeExactly, encodeExactly, ignoreFile, parseIgnoreFile } from '@das/bundles';
+import { filePathCharsMax } from '@das/contracts';
+import { contains, listAncestors } from '../../core/path-names.js';
+import { isNeverWritable, stagedPrefix } from '../../core/remote/zones.js';
+import type { ListedEntry, Omission, ProjectDisk } from '../../core/transfer/project-choice.js';
+import { type Inspector, hasRight } from '../inspector.js';
+import { getCode } from '../refusal.js';
+import { type Walker, pathErrors } from '../walker.js';
+
+/** The default rules exclude `.env`. These files hold the same kind of secrets, and the path rules recognise only some of their values. */
+const environmentRules = '.env.*\n*.env\n.envrc\n';
+
+/** Returns whether the name of a file says that it sets environment variables. */
+export const isEnvironmentFile = (path: string): boolean => /\/(\.env(rc|\.[^/]*)|[^/]*\.env)$/.test(path);
+
+/**
+ * Returns the project as the choice sees it. `root` contains the working directory `folder`. The content of a file is not searched for
+ * credentials yet, because most files of a large project do not travel anyway. @throws file system errors.
+ */
+export function openProjectDisk(root: string, folder: string, inspector: Inspector, walker: Walker): ProjectDisk {
+  const isIgnored = readIgnoreRules(root, folder);
+  return {
+    list: (path, namesMax) => listEntries(walker, path, namesMax),
+    inspect({ path, isFolder }) {
+      if (path.length > filePathCharsMax || path.includes(`/${stagedPrefix}`)) return undefined;
+      if (isNeverWritable(path) || isIgnored(isFolder ? `${path}/` : path)) return 'ignored';
+      if (isFolder && ['hidden', 'private'].includes(inspector.look(walker, path).zone)) return 'private';
+      const { stats } = walker.find(path);
+      if (stats === undefined || stats.isDirectory() !== isFolder) return undefined;
+      return findObstacle(walker, path, stats) ?? (stats.isFile() ? Number(stats.size) : 0);
+    },
+  };
+}
+
+/** Returns why the kind or the mode of an entry keeps it from travelling. */
+export function findObstacle(walker: Walker, path: string, stats: BigIntStats): Omission['reason'] | undefined {
+  if (stats.isSymbolicLink()) return undefined;
+  if (!stats.isFile() && !stats.isDirectory()) return 'busy';
+  const mode = Number(stats.mode);
+  if ((mode & 0o044) === 0) return 'closed';
+  const needed = stats.isFile() ? constants.R_OK : constants.R_OK | constants.X_OK;
+  const isOpenToAll = [0, 3, 6].every((shift) => ((mode >> shift) & needed) === needed);
+  return isOpenToAll || hasRight(walker.locate(path), needed) ? undefined : 'closed';
+}
+
+/** The working directory and each of its parents can have rules, which apply to the paths below it. The path of a folder ends with a slash. */
+function readIgnoreRules(root: string, folder: string): (path: string) => boolean {
+  const parse = (place: string, text = '') => ({ place, rules: parseIgnoreFile(environmentRules + text) });
+  const defaults = [parse(root)];
+  const written = listAncestors(folder)
+    .filter((place) => contains(root, place))
+    .flatMap((place) => {
+      const file = encodeExactly(`${place}/${ignoreFile}`);
+      return statSync(file, { throwIfNoEntry: false })?.isFile() ? parse(place, readFileSync(file, 'utf8')) : [];
+    });
+  return (path) => {
+    const own = written.filter(({ place }) => contains(place, path));
+    return (own.length > 0 ? own : defaults).some(({ place, rules }) => rules.ignores(path.slice(place.length + 1)));
+  };
+}
+
+/** A folder that cannot be read counts as too large, so that the note names it. */
+function listEntries(walker: Walker, folder: string, namesMax: number): ListedEntry[] | undefined {
+  let listing;
+  try {
+    listing = opendirSync(walker.enter(folder), { encoding: 'buffer' as BufferEncoding, bufferSize: 64 });
+    const entries: ListedEntry[] = [];
+    for (let entry = listing.readSync(); entry !== null; entry = listing.readSync()) {
+      if (entries.length >= namesMax) return undefined;
+      const name = decodeExactly(entry.name as unknown as Buffer);
+      entries.push({ path: `${folder}/${name}`, isFolder: entry.isDirectory() });
+    }
+    return entries;
+  } catch (error) {
+    if (!pathErrors.has(getCode(error))) throw error;
+    return undefined;
+  } finally {
+    listing?.closeSync();
+  }
+}

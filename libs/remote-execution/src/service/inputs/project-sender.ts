@@ -1,0 +1,94 @@
+import type { FileReply, FileRequest } from '@das/contracts';
+import type { WorkspaceManifest } from '../../core/manifest.js';
+import { contains } from '../../core/path-names.js';
+import {
+  type Remainder,
+  formatMissingAdvice,
+  formatProjectNote,
+  rankOmissions,
+} from '../../core/transfer/project-notes.js';
+import { resolveLinks } from '../../machine/resolve-links.js';
+import { markAnnounced } from '../../manifests/announcements.js';
+import type { ManifestFolder } from '../../manifests/manifest-folder.js';
+import type { JobRules } from '../job-rules.js';
+import { RefusalError } from '../refusal.js';
+import { withWalker } from '../walker.js';
+import type { InputContext } from './input-set.js';
+import { isEnvironmentFile } from './project-disk.js';
+import { ProjectFeed } from './project-feed.js';
+
+/** Each remembered omission needs a file. */
+const rememberedMax = 20;
+
+interface SenderContext {
+  readonly reading: InputContext;
+  readonly rules: JobRules;
+  readonly manifest: WorkspaceManifest;
+  readonly manifests: ManifestFolder;
+  /** Omitted if no person reads the notes. */
+  readonly note: ((message: string) => void) | undefined;
+}
+
+/**
+ * Returns the project that hosts get, or undefined if they get only what the job names. A person who uses only the transfer options of GNU
+ * parallel has listed the files, and has not asked for more.
+ */
+export const findSentProject = ({ transfer, folder }: WorkspaceManifest, { root }: JobRules): string | undefined =>
+  transfer?.when === 'always' && root !== undefined && contains(root, resolveLinks(folder)) ? root : undefined;
+
+/** Sends the project of a job to its hosts, and tells the submitter what stays (ADR 148). */
+export class ProjectSender {
+  #feed: ProjectFeed | undefined;
+  #hasAdvised = false;
+
+  constructor(private readonly context: SenderContext) {}
+
+  /** @throws RefusalError; file system errors. */
+  list(request: Extract<FileRequest, { ask: 'project' }>, node: string): FileReply {
+    return (this.#feed ??= this.#open()).list(request, node);
+  }
+
+  /** Repeats what stays, once for each job, because the note about it may have appeared in an earlier job. */
+  adviseOnMissing(error: string, node: string): void {
+    if (this.#feed === undefined || this.#hasAdvised) return;
+    const remainder = this.#describeRemainder(this.#feed);
+    this.#hasAdvised = true;
+    if (remainder.omissions.length > 0) this.context.note?.(formatMissingAdvice(node, error, remainder));
+  }
+
+  #open(): ProjectFeed {
+    const { reading, rules, manifest, manifests, note } = this.context;
+    const root = findSentProject(manifest, rules);
+    if (root === undefined) throw new RefusalError({ kind: 'unsupported', detail: 'may not get the whole project' });
+    const feed = new ProjectFeed(reading, root, resolveLinks(manifest.folder));
+    if (note === undefined) return feed;
+    const remainder = this.#describeRemainder(feed);
+    // A later job gets the note only if something else stays, such as a folder that has outgrown the limit.
+    const topics = ['', ...remainder.omissions.slice(0, rememberedMax).map(({ path }) => path)];
+    const access = { cluster: manifest.cluster, nodes: topics.map((path) => `omits ${path}`), folders: [root] };
+    if (markAnnounced(manifests, access)) note(formatProjectNote(feed.size, remainder));
+    return feed;
+  }
+
+  #describeRemainder({ omissions, folder }: ProjectFeed): Remainder {
+    const included = this.context.manifest.grants.include.map((path) => path.replace(/:rw$/, ''));
+    const isIncluded = (path: string): boolean => included.some((place) => contains(place, path));
+    return {
+      omissions: rankOmissions(omissions).filter(({ path }) => !isIncluded(path)),
+      folder,
+      isSecret: (path) => this.#isSecret(path),
+    };
+  }
+
+  /** A project can come from a stranger, so a link named `data` can lead to the hidden folder of a program. */
+  #isSecret(path: string): boolean {
+    const real = resolveLinks(path);
+    if (isEnvironmentFile(real) || (real !== path && real.includes('/.'))) return true;
+    const { zone, secret } = withWalker((walker) => this.context.reading.inspector.look(walker, real, true));
+    return (
+      zone === 'hidden' ||
+      secret !== undefined ||
+      [...this.context.rules.places.home].some((home) => contains(real, home))
+    );
+  }
+}
