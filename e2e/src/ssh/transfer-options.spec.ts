@@ -1,5 +1,5 @@
 // @tier release
-// Compares the transfer options with the real GNU parallel, on a host without user namespaces.
+// Compares the transfer options with the real GNU parallel, on a host without user namespaces and on a host with a mount.
 import { needs } from '@das/testing/run';
 import { until } from '../support/harness.js';
 import { HeldItems, hold } from './held-items.js';
@@ -7,7 +7,7 @@ import { expectSerialVideos, forbidNamespaces, installPrograms } from './plain-h
 import { SshSite } from './site.js';
 
 needs('ffmpeg', 'python', 'parallel', 'rsync');
-const site = new SshSite({ servers: ['lab1'] });
+const site = new SshSite({ servers: ['lab1', 'mount'] });
 
 const setup = String.raw`mkdir -p in/deep out lib; printf 'b\na\n' >a.txt; printf 'z\ny\nx\n' >b.txt; echo 1 >"it's a.txt"
   echo c >in/c.txt; echo d >in/deep/d.txt; echo ref >ref; echo ia >a.txt.idx; echo ib >b.txt.idx; echo 'X=7' >lib/env
@@ -37,6 +37,31 @@ RUN --transfer grep a ::: a.txt b.txt
 seq 6 | RUN --pipe -N 2 --basefile ref 'cat ref -'
 RUN -N 2 --tf {1} --tf {2} cat ::: a.txt b.txt ref pairs`.split('\n');
 
+/** These commands change or delete their inputs. */
+const destructiveLines = String.raw`RUN --transfer --return {.}.n 'wc -l <{} >{.}.n; rm {}' ::: a.txt b.txt
+RUN --trc {}.gz gzip -n ::: a.txt b.txt
+RUN --trc {.}.done 'mv {} {.}.done; echo more >>{.}.done' ::: a.txt b.txt
+RUN --trc {.}.out 'sed -i s/^/x/ {}; cp {} {.}.out' ::: a.txt b.txt
+RUN --transfer --cleanup 'echo more >>{}; chmod 600 {}; cat {}; : >{}' ::: a.txt b.txt
+RUN --tf {1} --tf {2} 'cat {1} {2}; echo more >>{1}; rm {2}' ::: a.txt b.txt ::: ref pairs
+RUN --basefile ref --cleanup 'cat ref; rm ref; echo {}' ::: 1
+RUN --transfer 'find {} -type f | sort; rm -r {}' ::: in in lib
+RUN --transfer --return {}2 'mv {} {}2' ::: in lib
+RUN --transfer --return {} 'mv {} {}.t; tac {}.t >{}; rm {}.t' ::: a.txt b.txt
+RUN --wd . --trc {.}.n 'wc -l <{} >{.}.n; rm -f *.txt' ::: a.txt b.txt`.split('\n');
+
+/** Runs a line in a new folder, and also prints the files that it leaves. */
+const runLine = (line: string, runner: string) =>
+  site.laptop.shell(`cd $(mktemp -d -p .); ${setup}\n${line.replace('RUN', runner)} && echo succeeded
+    (find . -printf '%p %m\n'; find . -type f -exec md5sum {} +) | sort`);
+
+async function runGnuParallel(line: string): Promise<string> {
+  await site.getServer('lab1').run('rm -rf ~/*');
+  const { stdout, stderr } = await runLine(line, 'parallel --will-cite -k -S 1/lab1');
+  expect(stderr).toBe('');
+  return stdout;
+}
+
 describe('a host without user namespaces', () => {
   beforeAll(async () => {
     const host = site.getServer('lab1');
@@ -51,18 +76,33 @@ describe('a host without user namespaces', () => {
   it('converts the videos of the README', () => expectSerialVideos(site.laptop, 'lab1'), 300_000);
 
   it.each(lines)('gives the output and the files of GNU parallel: %s', async (line) => {
-    const runWith = (runner: string) =>
-      site.laptop.shell(`cd $(mktemp -d -p .); ${setup}\n${line.replace('RUN', runner)} && echo succeeded
-        (find . -printf '%p %m\n'; find . -type f -exec md5sum {} +) | sort`);
-    await site.getServer('lab1').run('rm -rf ~/*');
+    const stdout = await runGnuParallel(line);
 
-    const expected = await runWith('parallel --will-cite -k -S 1/lab1');
-
-    expect(expected.stderr).toBe('');
-    expect(await runWith('das run -S 0/:,1/lab1')).toMatchObject({
-      stdout: expected.stdout,
+    expect(await runLine(line, 'das run -S 0/:,1/lab1')).toMatchObject({
+      stdout,
       stderr: expect.stringContaining('uses its own programs'),
     });
+  });
+
+  it.each(destructiveLines)(
+    'keeps the inputs as GNU parallel does, and so does a host with a mount: %s',
+    async (line) => {
+      const stdout = await runGnuParallel(line);
+
+      expect(await runLine(line, 'das run -S 1/lab1')).toMatchObject({ stdout });
+      expect(await runLine(line, 'das run -S 1/mount')).toMatchObject({ stdout });
+    },
+  );
+
+  it('leaves an item with transferred files to the laptop only if -S lists it', async () => {
+    const line = `RUN --transfer 'echo $DAS_NODE localhost; rm {}' ::: a.txt`;
+    const failed = await runLine(line, 'das run -S 1/lab1');
+
+    expect(failed).toMatchObject({
+      stdout: expect.stringContaining('./a.txt 644'),
+      stderr: expect.stringContaining('add -S :'),
+    });
+    expect((await runLine(line, 'das run -S 1/lab1 -S :')).stdout).toMatch(/^node-1 localhost\nsucceeded\n/);
   });
 
   it('stops an item at its time limit', async () => {

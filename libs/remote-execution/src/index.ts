@@ -83,7 +83,14 @@ export { acceptSession, offerSession } from './stream/session.js';
 export { StreamKey } from './stream/stream-key.js';
 export { markAnnounced } from './manifests/announcements.js';
 export { RefusalError } from './core/replay/dry-run.js';
-export { type HostEntry, type PlacedInput, isUntouched, listTransferChanges } from './core/transfer/changes.js';
+export {
+  type FolderStates,
+  type HostEntry,
+  type PlacedInput,
+  isUntouched,
+  listTransferChanges,
+} from './core/transfer/changes.js';
+export { discardInputChanges, listChangedInputs, listChangedPaths, restoreInputs } from './core/transfer/copies.js';
 export { isOfHost } from './core/transfer/host-places.js';
 export { combineWithLogin, moveVariables } from './core/transfer/host-variables.js';
 export type { CommandRenderer } from './service/inputs/item-words.js';

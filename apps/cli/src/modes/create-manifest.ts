@@ -59,6 +59,7 @@ export async function createManifest(
   const include = [...(earlier?.grants.include ?? []), ...included.flat()];
   const names = [...(earlier?.grants.variables ?? []), ...Object.keys(given)];
   checkRecalledVariables(names, variables);
+  const transfer = inheritTransfer(earlier?.transfer, source.transfer);
   const manifest = {
     key: createWorkspaceKey(),
     cluster,
@@ -71,7 +72,8 @@ export async function createManifest(
     shellText,
     isDetached: source.isDetached,
     grants: { include: [...new Set(include)], variables: [...new Set(names)] },
-    transfer: inheritTransfer(earlier?.transfer, source.transfer),
+    // The transfer options have no effect on a script with functions.
+    transfer: code.language === 'command' ? transfer : transfer && { ...transfer, keepsInputs: undefined },
     place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),

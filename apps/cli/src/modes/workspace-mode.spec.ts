@@ -200,6 +200,17 @@ describe('the programs of hosts', () => {
     expect(/"hostPrograms":\{"when":"(\w+)"/.exec(stub.uploads.join())?.[1]).toBe(transfer?.when);
   });
 
+  it.each([
+    ['--workdir scratch --trc {.}.n', '--workdir cannot be combined with transfer options'],
+    ['--basefile db --wd {//}', '--workdir cannot be combined with transfer options'],
+    ['--wd /data --return x', '--workdir cannot be combined with transfer options'],
+    ['--tf in/./{}', 'write in/{}, both in the option and in the command'],
+    ['--return out/./{}', 'write out/{}, both in the option and in the command'],
+  ])('are refused if GNU parallel would give a file another path: %s', async (flags, message) => {
+    expect((await das('run', '-S', 'lab1', ...flags.split(' '), 'cat', ':::', 'a')).err).toContain(message);
+    expect(manifests).toEqual([]);
+  });
+
   it('must include those that the command names and this machine has', async () => {
     await das('run', 'cat {} | missing | wc -l; echo sort', ':::', 'a');
     expect(manifests).toMatchObject([{ programs: ['cat', 'wc'] }]);

@@ -95,10 +95,14 @@ export class WorkspaceMode implements JobMode {
   }
 
   narrowMachines(machines: MachinePlan, program: Program | undefined): MachinePlan {
+    const { named } = machines;
+    const { keepsInputs } = this.source.earlier?.transfer ?? this.source.transfer ?? {};
+    // A local item would change and delete the real files.
+    if (keepsInputs && named !== undefined && !named.listsOwn) return { ...machines, named: { ...named, ownSlots: 0 } };
     const lacking = predictLackingProgram(program, this.source);
-    if (lacking === undefined || machines.named?.ownSlots === 0) return machines;
+    if (lacking === undefined || named?.ownSlots === 0) return machines;
     this.note(`this machine lacks ${lacking}, so only the hosts run items`);
-    return { ...machines, named: { targets: [], ...machines.named, ownSlots: 0 } };
+    return { ...machines, named: { targets: [], ...named, ownSlots: 0 } };
   }
 
   async submit(client: ClusterClient, given: Draft, submission: Submission): Promise<JobView> {

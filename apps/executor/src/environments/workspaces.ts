@@ -14,7 +14,7 @@ import {
 import type { Environments, JobEnvironment } from './environment.js';
 import { inheritAttributes } from './inherit-attributes.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
-import { type CheckedManifest, type ManifestChecker, createRefusal } from './manifest-checker.js';
+import { type CheckedManifest, type ManifestChecker, NotSharedError, createRefusal } from './manifest-checker.js';
 import type { SharedStorage } from './shared-storage.js';
 import { checkSlurmVariables, supplyTempFolder } from './shared-variables.js';
 
@@ -87,6 +87,9 @@ export class Workspaces implements Environments {
     const forgery = findForgery(checked.manifest, spec);
     if (forgery !== undefined)
       throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
+    // A host such as `-S localhost`, or one with your home on NFS, would change and delete the real files.
+    if (checked.manifest.transfer?.keepsInputs && spec.workspace?.ownNodes?.includes(this.context.node) !== true)
+      throw new NotSharedError('it shares your files, but the transfer options ask for copies');
     // This also guards the journals, which an attempt in a mount must not take over.
     if (checked.shares === 'files') {
       await this.context.sharedStorage.check(spec, checked.manifest);

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { type Assignment, type JobSpec, partIdSchema } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
 import type { Command, LaunchContext } from '@das/sandbox';
@@ -43,7 +44,7 @@ async function startPart(machines: Machines, job = createJob(machines), items = 
   const hits = { memory: false, processes: false };
   const launched = await launcher.launch({} as Command, {} as LaunchContext);
   const worker = { process: launched, alive: true, readLimitHits: async () => hits } as PooledWorker;
-  await part.begin(worker);
+  await part.begin(worker, Readable.from([]));
   await part.watchItems(async () => ({ count: items.length, source: 0, raw }))();
   const read = async (name: string): Promise<string> => {
     const path = join(machines.home, name);

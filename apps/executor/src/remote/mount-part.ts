@@ -1,7 +1,14 @@
-import type { Mount, MountChange, SoftwareUser } from '@das/remote-execution';
+import {
+  type Mount,
+  type MountChange,
+  type SoftwareUser,
+  discardInputChanges,
+  listChangedPaths,
+} from '@das/remote-execution';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import type { Pages, PooledWorker } from '@das/workers';
 import { listItemPaths } from './item-paths.js';
+import { type PartItems, findCopies, readPartItems } from './part-items.js';
 import { PartSource } from './part-source.js';
 import { RemotePart } from './remote-part.js';
 import { WorkerSource } from './worker-source.js';
@@ -26,6 +33,8 @@ export class MountPart extends RemotePart {
   #itemBytes = 0;
   #hasPrefetched = false;
   #mount: Mount | undefined;
+  /** Set if the items work on copies of their inputs. */
+  #copyingItems: PartItems | undefined;
 
   override get isWaiting(): boolean {
     return this.#worker?.isWaiting === true;
@@ -61,12 +70,14 @@ export class MountPart extends RemotePart {
     };
   }
 
-  override async begin(worker: PooledWorker): Promise<void> {
+  override async begin(worker: PooledWorker, items: AsyncIterable<string>): Promise<void> {
+    const { job, spec, assignment } = this.context;
     const { mount, source } = mounts.get((this.process = worker.process))!;
     this.#worker = source;
     this.#mount = mount;
     source.connect(this.source, this.meter);
     this.line.check();
+    if (job.settings?.transfer?.keepsInputs) this.#copyingItems = await readPartItems(spec, assignment.from, items);
     if (worker.loaded) await mount.beginPart();
   }
 
@@ -91,7 +102,9 @@ export class MountPart extends RemotePart {
     const { mount, source } = mounts.get(worker.process)!;
     const { changes, locked } = await mount.endPart().finally(() => source.connect());
     this.#checkLocks(locked);
-    return changes;
+    if (this.#copyingItems === undefined) return changes;
+    const changed = listChangedPaths(changes.map(({ change }) => change));
+    return discardInputChanges(changes, await findCopies(this.line, this.#copyingItems, changed));
   }
 
   /** Other machines do not see a lock. So only the file of an item may be locked, because no other item uses it. */

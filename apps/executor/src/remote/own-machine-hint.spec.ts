@@ -10,3 +10,8 @@ it.each([
   const spec = { options, workspace: { ownNodes: ['own'] } } as unknown as JobSpec;
   expect(suggestOwnMachine(spec, remedy)).toContain(text);
 });
+
+it('the hint for a job with transferred inputs warns that local items use the real files', () => {
+  const spec = { options: { hosts: { own: 0 } }, workspace: { ownNodes: ['own'] } } as unknown as JobSpec;
+  expect(suggestOwnMachine(spec, '', true)).toMatch(/add -S : .* delete your real files/);
+});

@@ -26,7 +26,7 @@ export class RemoteRefusedError extends NodeIncompatibleError {
 
   constructor(
     readonly refusal: RemoteRefusal,
-    settings: RemoteSettings,
+    readonly settings: RemoteSettings,
   ) {
     const { message, hint, topic } = explainRefusal(refusal, settings);
     super('COPY_REFUSED', message, hint);

@@ -207,6 +207,12 @@ export const transferInputSchema = z.object({
 });
 export type TransferInput = z.infer<typeof transferInputSchema>;
 
+const partItems = {
+  from: z.int().min(0).describe('the number of the first item, from 0'),
+  items: z.array(z.string()).max(transferRequestItems).describe('JSON texts'),
+  areFiles: z.boolean(),
+};
+
 export const fileRequestSchema = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('describe'), arch: z.string().max(32) }),
   /** Precedes each part (ADR 125). The last three fields are guesses, which the reply may omit. */
@@ -221,13 +227,9 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     folders: z.array(path).max(guessedFoldersMax).describe('as for `attributes`'),
   }),
   /** Returns what the items name, for a host without a mount (ADR 138). The paths ascend, and begin after `after`. */
-  z.object({
-    ask: z.literal('inputs'),
-    from: z.int().min(0).describe('the number of the first item, from 0'),
-    items: z.array(z.string()).max(transferRequestItems).describe('JSON texts'),
-    areFiles: z.boolean(),
-    after: path.optional(),
-  }),
+  z.object({ ask: z.literal('inputs'), ...partItems, after: path.optional() }),
+  /** Returns those of the `paths` that a transfer option names as an input of the items, and that `--return` does not name (ADR 149). */
+  z.object({ ask: z.literal('copies'), ...partItems, paths: several(path) }),
   /** Returns the changes of the project that a host gets besides these inputs (ADR 148). The fields come from the previous reply. */
   z.object({ ask: z.literal('project'), feed: z.string().max(64).optional(), revision: z.int().min(0) }),
   /** An item has reported a missing file with this line. The service tells the submitter what has not travelled. The reply is `done`. */
@@ -316,6 +318,7 @@ export const remoteSettingsSchema = z.object({
       project: path.optional().describe('omitted if the job has none'),
       sendsProject: z.boolean().optional().describe('each part needs the reply to `project`'),
       movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
+      keepsInputs: z.literal(true).optional().describe('all hosts discard removals, and the changes of `copies`'),
     })
     .optional(),
 });
@@ -363,6 +366,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     changes: z.array(z.object({ path, entry: fileEntrySchema.optional() })).max(transferPageInputs),
     hasMore: z.boolean(),
   }),
+  z.object({ answer: z.literal('copies'), paths: several(path) }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
   z.object({
     answer: z.literal('list'),

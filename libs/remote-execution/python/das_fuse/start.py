@@ -16,6 +16,7 @@ from das_sandbox.worker_namespace import write
 from .channel import Channel
 from .clock import clock
 from .content import Disk
+from .copying import CopyingOverlay
 from .init import WORKER_STREAMS, Init
 from .mounts import list_mount_points
 from .overlay import Overlay
@@ -89,7 +90,7 @@ def create_overlay(plan: JsonObject, executor: Channel) -> Overlay:
     clock.offset_ms = plan.get('clockOffsetMs', 0)
     source = Source(executor.send, plan['extentBytes'], plan.get('extentPrefixes', []))
     disk = Disk(os.path.join(plan['store'], 'files'), plan['reserveBytes'])
-    kind = SoftwareOverlay if plan.get('isSoftware') else Overlay
+    kind = SoftwareOverlay if plan.get('isSoftware') else CopyingOverlay if plan.get('keepsInputs') else Overlay
     # A program also has pipes and sockets, which the FUSE server does not see. They get half of the descriptors.
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     handles_max = limit // 2 if limit < plan.get('openFiles', 0) else None

@@ -69,6 +69,8 @@ export interface TransferOptions extends Pick<HostPrograms, 'when'> {
   readonly inputs: readonly string[];
   /** `--return`. */
   readonly outputs: readonly string[];
+  /** The job has `-S` and `inputs`. As in GNU parallel, its hosts then delete no file, and change only the inputs that `outputs` names too. */
+  readonly keepsInputs?: true | undefined;
 }
 
 /** What the client remembers of a job, also after its end. It contains no value of a variable, and no key. */

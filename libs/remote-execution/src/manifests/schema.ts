@@ -43,7 +43,12 @@ export const jobNoteSchema = z.object({
     .optional(),
   grants: z.object({ include: z.array(path), variables: z.array(z.string()) }),
   transfer: z
-    .object({ when: hostProgramsSchema.shape.when, inputs: z.array(z.string()), outputs: z.array(z.string()) })
+    .object({
+      when: hostProgramsSchema.shape.when,
+      inputs: z.array(z.string()),
+      outputs: z.array(z.string()),
+      keepsInputs: z.literal(true).optional(),
+    })
     .optional(),
   environment: z
     .object({

@@ -93,6 +93,7 @@ export async function createMountPlan(
     env: addMountVariables(command.env, hasGpus, settings),
     folder: command.folder ?? ownFolder,
     umask: settings.umask,
+    keepsInputs: settings.transfer?.keepsInputs,
     uid: settings.uid,
     gid: settings.gid,
     account: context.account,

@@ -139,6 +139,7 @@ export class FileService {
       case 'begin':
         return this.#begin(node, attempt, request);
       case 'inputs':
+      case 'copies':
         return this.#listInputs(request, node);
       case 'project':
         return this.#project.list(request, node);
@@ -192,13 +193,16 @@ export class FileService {
     };
   }
 
-  async #listInputs(request: Request<'inputs'>, node: string): Promise<FileReply> {
+  async #listInputs(request: Request<'inputs' | 'copies'>, node: string): Promise<FileReply> {
     const { manifest, options } = this;
     if (manifest.transfer === undefined || options.openRenderer === undefined)
       throw new RefusalError({ kind: 'unsupported', detail: 'may not use the programs of a host' });
     const { InputLister } = await import('./inputs/input-lister.js');
     this.#inputs ??= new InputLister(this.#reading, manifest, this.#settings, options.tokens);
-    return this.#inputs.list(request, node, await options.openRenderer(request.areFiles));
+    const renderer = await options.openRenderer(request.areFiles);
+    return request.ask === 'inputs'
+      ? this.#inputs.list(request, node, renderer)
+      : this.#inputs.selectCopies(request, node, renderer);
   }
 
   async #return(node: string, attempt: JobAttempt, request: Request<'recover' | 'stage' | 'end'>): Promise<FileReply> {

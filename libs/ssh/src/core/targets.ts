@@ -17,6 +17,8 @@ export interface Target {
 export interface Targets {
   readonly targets: readonly Target[];
   readonly ownSlots?: number | undefined;
+  /** An entry is `:` or `N/:`. */
+  readonly listsOwn?: true | undefined;
 }
 
 /** The placement of a job has the same limit. */
@@ -53,17 +55,17 @@ export function splitLoginFile(text: string): string[] {
 /** Parses entries. A later entry replaces an earlier one for the same host. @throws UsageError, which names `field`. */
 export function parseTargets(entries: readonly string[], field: string): Targets {
   const byLogin = new Map<string, Target>();
-  let ownSlots: number | undefined;
+  let own: Omit<Targets, 'targets'> = {};
   for (const entry of entries) {
     const [prefix = '', digits] = /^(\d+)\/\s*/.exec(entry) ?? [];
     const login = entry.slice(prefix.length);
     const slots = digits === undefined ? undefined : Number(digits);
     if (slots !== undefined && (slots > limits.slotsMax || (slots === 0 && login !== ':')))
       throw new UsageError(`${login} cannot have ${digits} slots`, { field, expected: `1 to ${limits.slotsMax}` });
-    if (login === ':') ownSlots = slots;
+    if (login === ':') own = { ownSlots: slots, listsOwn: true };
     else byLogin.set(login, { ...parseLogin(login, field), slots });
   }
-  if (byLogin.size <= targetsMax) return { targets: [...byLogin.values()], ownSlots };
+  if (byLogin.size <= targetsMax) return { targets: [...byLogin.values()], ...own };
   throw new UsageError(`${byLogin.size} hosts are too many for SSH`, {
     field,
     expected: `at most ${targetsMax}`,

@@ -153,6 +153,7 @@ export class JobHosts {
     );
     if (hosts.some(hasNode)) return;
     const names = formatList(hosts.map(({ name }) => name));
-    throw new Error(`no item ran, because 0/: excludes this machine, and ${names} can take no part`);
+    const reason = this.named.listsOwn ? '0/: excludes this machine' : 'only hosts may run the items';
+    throw new Error(`no item ran, because ${reason}, and ${names} can take no part`);
   }
 }

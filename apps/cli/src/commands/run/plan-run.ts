@@ -54,8 +54,12 @@ export async function planRun({ options, io, note }: Context<RunFlags>, typed: r
   const flags = { ...options, ...implied, itemOptions, transferFiles, gnu: { ...gnu, ...groups } };
   const plan = await planJob(flags, io);
   const items = planItems({ ...flags, follow: plan.output.follow }, plan.spec, io.piped);
-  return { ...plan, words, items };
+  return { ...plan, spec: { ...isolateItems(plan), ...plan.spec }, words, items };
 }
+
+/** The items of a part share the copies of their files. In GNU parallel, an item gets a new copy of an input that another one has deleted. */
+const isolateItems = ({ mode, spec }: JobPlan): SpecFields =>
+  mode.transfer?.keepsInputs === true && spec['itemsPerSlot'] === undefined ? { itemsPerPart: 1 } : {};
 
 /** @throws UsageError. */
 export const planJob = async (flags: JobFlags, io: Context['io']): Promise<JobPlan> => ({

@@ -43,6 +43,8 @@ export interface ItemOptions extends BlockOptions {
   readonly quotes?: boolean;
   /** Shell text that runs before the command. */
   readonly prelude?: string;
+  /** The prelude changes to the folder of `--workdir`. */
+  readonly changesFolder?: boolean;
 }
 
 /** Replaces the escapes that GNU parallel knows in a separator: `\t`, `\n`, `\r`, and octal numbers such as `\0`. */

@@ -213,8 +213,11 @@ const commands: readonly GnuOption[] = [
   {
     names: '--work-dir --wd',
     value: 'DIR',
-    meaning: 'The command begins with `mkdir` and `cd`.',
-    translate: addPrelude(formatChange),
+    meaning: 'The command begins with `mkdir` and `cd`. With `-S` and a transfer option, only `.` is accepted.',
+    translate: add((folder, { prelude = '' }) => ({
+      prelude: prelude + formatChange(folder),
+      ...(folder !== '.' && { changesFolder: true }),
+    })),
   },
   {
     names: '--nice',
@@ -248,14 +251,14 @@ const transfers: readonly GnuOption[] = [
   {
     names: '--transfer-file --transfer-files --tf --basefile --bf',
     value: 'FILE',
-    meaning: 'Hosts that cannot mount get the file, and use their own programs.',
+    meaning: 'With `-S`, items work on a copy of the file. Hosts that cannot mount use their own programs.',
     translate: addFiles((file) => ({ inputs: [checkFilled(file, '--transfer-file')] })),
   },
   { names: '--transfer', meaning: 'Like `--transfer-file {}`.', translate: addFiles(() => ({ sendsItem: true })) },
   {
     names: '--return',
     value: 'FILE',
-    meaning: 'Such hosts may change the file. New files always return.',
+    meaning: 'The changes of this file or folder return from all hosts. New files always return.',
     translate: addFiles((file) => ({ outputs: [checkFilled(file, '--return')] })),
   },
   {

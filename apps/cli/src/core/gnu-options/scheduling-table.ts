@@ -57,7 +57,8 @@ export const schedulingTable: readonly GnuOption[] = [
   {
     names: '-S --sshlogin',
     value: 'HOSTS',
-    meaning: 'The hosts need neither programs nor files. Your machine takes part too, unless you add `0/:`.',
+    meaning:
+      'The hosts need neither programs nor files. Your machine takes part too, unless you add `0/:` or transfer files.',
     translate: (value) => ({ flags: [`--sshlogin=${value}`] }),
   },
   {

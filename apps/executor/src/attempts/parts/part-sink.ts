@@ -10,7 +10,6 @@ import {
   limits,
 } from '@das/contracts';
 import {
-  type NodeIncompatibleError,
   type RunResult,
   type ScriptLockReply,
   type ScriptLockRequest,
@@ -118,12 +117,13 @@ export class PartSink extends PartCommits implements WorkSink {
   }
 
   /** Returns the commit for a part that neither a remote node nor a local one can run. Each item gets its own part, so only the causes fail. */
-  #toHomelessCommit({ message, hint }: NodeIncompatibleError): Commit {
+  #toHomelessCommit({ message, hint: remedy, settings }: RemoteRefusedError): Commit {
     const { from, to } = this.part;
     const alone = { from, to: Math.min(to, from + startedItemsMax) };
     if (to - from > 1) return this.commit(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
     const text = `${message}, and your machine takes no part in the job`;
-    const failure = { code: 'COPY_REFUSED', message: text, hint: suggestOwnMachine(this.spec, hint), item: from };
+    const hint = suggestOwnMachine(this.spec, remedy, settings.transfer?.keepsInputs);
+    const failure = { code: 'COPY_REFUSED', message: text, hint, item: from };
     const failures = [{ ...this.withOrigin(failure), itemText: this.context.findItemText?.(from) }];
     return this.commit({ done: [], failures, unfinished: [] }, 0);
   }

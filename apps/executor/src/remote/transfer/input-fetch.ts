@@ -1,16 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import {
-  type FileItem,
-  type RemoteRefusal,
-  type TransferInput,
-  fileMessageBytes,
-  transferInputsMax,
-  transferRequestItems,
-} from '@das/contracts';
+import { type RemoteRefusal, type TransferInput, transferInputsMax } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import { RefusalError, type WantedExtent, listAncestors, listExtents } from '@das/remote-execution';
+import { type PartItems, listBatches, omitContent } from '../part-items.js';
 import type { RemoteJob } from '../remote-job.js';
 import type { ServiceLine } from '../service-line.js';
 import type { TransferFolder } from './transfer-folder.js';
@@ -19,13 +13,6 @@ import type { TransferFolder } from './transfer-folder.js';
 const triesMax = 4;
 /** Between one and two times this number of extents are requested ahead. */
 const aheadExtents = 128;
-
-/** The items of a part, as the store has them. `from` is the number of the first one, from 0. */
-export interface PartItems {
-  readonly from: number;
-  readonly texts: readonly string[];
-  readonly areFiles: boolean;
-}
 
 /** Brings the inputs of one part into a transfer folder. They pass the cache of the node, so a file travels once for each job. */
 export class InputFetch {
@@ -133,27 +120,6 @@ function addProject(inputs: Map<string, TransferInput>, project: readonly Transf
     if (!inputs.has(input.path) && inputs.get(dirname(input.path))?.entry.kind === 'folder')
       inputs.set(input.path, input);
   return [...inputs.values()];
-}
-
-/** A block of `--pipe` carries its content, and has no path. */
-function omitContent(json: string): string {
-  return JSON.stringify({ path: (JSON.parse(json) as FileItem).path ?? '' });
-}
-
-/** An item that exceeds a request fits into no command, so it names no file. */
-function listBatches(texts: readonly string[]): { readonly start: number; readonly items: string[] }[] {
-  const batches = [{ start: 0, items: [] as string[] }];
-  let chars = 0;
-  for (const [start, text] of texts.entries()) {
-    const item = text.length > fileMessageBytes ? '""' : text;
-    chars += item.length;
-    if (chars > fileMessageBytes || batches.at(-1)!.items.length === transferRequestItems) {
-      batches.push({ start, items: [] });
-      chars = item.length;
-    }
-    batches.at(-1)!.items.push(item);
-  }
-  return batches;
 }
 
 const sumBytes = (files: readonly TransferInput[]): number => files.reduce((sum, { entry }) => sum + entry.bytes, 0);

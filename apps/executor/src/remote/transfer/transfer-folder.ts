@@ -1,15 +1,15 @@
 import { chmod, lstat, lutimes, mkdir, readdir, readlink, rmdir, symlink, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';
-import type { TransferInput } from '@das/contracts';
+import type { FileChange, TransferInput } from '@das/contracts';
 import {
+  type FolderStates,
   type HostEntry,
   type MountChange,
   type PlacedInput,
   getKind,
   isOfHost,
   isUntouched,
-  listTransferChanges,
 } from '@das/remote-execution';
 
 /** Returns the folder of a worker that stands for the root folder of the submitter. It is deleted with the worker. */
@@ -68,18 +68,20 @@ export class TransferFolder {
     return this.#placed.has(path);
   }
 
-  /** No item may be running. @throws also RefusalError if a change cannot return. */
-  async listChanges(clockOffsetMs: number): Promise<MountChange[]> {
-    const changes = listTransferChanges({
+  /** No item may be running. */
+  async readStates(clockOffsetMs: number): Promise<FolderStates> {
+    return {
       before: this.#placed,
       after: await this.#scan(),
       periodNs: [this.#startedNs, await this.#readClock()],
       clockOffsetNs: BigInt(Math.round(clockOffsetMs)) * 1_000_000n,
-    });
-    return changes.map((change) => {
-      if (!('bytes' in change) || change.bytes === 0) return { change };
-      return { change, content: { file: this.root + change.path, ranges: [[0, change.bytes]] } };
-    });
+    };
+  }
+
+  /** Adds to a change the content of the file at `path`. */
+  addContent(change: FileChange, path = change.path): MountChange {
+    if (!('bytes' in change) || change.bytes === 0) return { change };
+    return { change, content: { file: this.root + path, ranges: [[0, change.bytes]] } };
   }
 
   #isValid({ path, entry }: TransferInput, found: HostEntry | undefined): boolean {

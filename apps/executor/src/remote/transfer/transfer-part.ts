@@ -3,9 +3,16 @@ import type { RemoteRefusal } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
 import { tryOr } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
-import { type MountChange, RefusalError } from '@das/remote-execution';
+import {
+  type MountChange,
+  RefusalError,
+  listChangedInputs,
+  listTransferChanges,
+  restoreInputs,
+} from '@das/remote-execution';
 import { WorkerFilesLostError, findLeftover } from '@das/remote-execution/mount';
 import type { PooledWorker } from '@das/workers';
+import { type PartItems, findCopies, readPartItems } from '../part-items.js';
 import { noQuestions } from '../prefetch/early-answers.js';
 import { RemotePart } from '../remote-part.js';
 import { InputFetch } from './input-fetch.js';
@@ -21,6 +28,7 @@ const missingFile =
 /** A remote part whose items run with the programs of this machine, on copies of the project and of the files that they name (ADR 138). */
 export class TransferPart extends RemotePart {
   #folder: TransferFolder | undefined;
+  #items: PartItems | undefined;
   #clockOffsetMs = 0;
   #hasStarted = false;
   #isDiskFull = false;
@@ -47,10 +55,8 @@ export class TransferPart extends RemotePart {
     this.#folder = folders.get(worker) ?? new TransferFolder(getTransferRoot(worker.place.folder));
     folders.set(worker, this.#folder);
     await mkdir(getTempFolder(worker.place.folder), { recursive: true }).catch((error: Error) => this.#fail(error));
-    const texts: string[] = [];
-    for await (const text of items) texts.push(text);
-    const areFiles = spec.input.kind === 'blocks' && spec.input.files === true;
-    const filling = new InputFetch(job, this.line, this.#folder).fill({ from: assignment.from, texts, areFiles });
+    this.#items = await readPartItems(spec, assignment.from, items);
+    const filling = new InputFetch(job, this.line, this.#folder).fill(this.#items);
     await (this.meter?.measure(filling) ?? filling).catch((error: Error) => this.#fail(error));
     this.line.check();
     this.#hasStarted = true;
@@ -78,8 +84,7 @@ export class TransferPart extends RemotePart {
   }
 
   protected override async listChanges(worker: PooledWorker): Promise<readonly MountChange[]> {
-    const listing = this.#folder!.listChanges(this.#clockOffsetMs);
-    const changes = await listing.catch((error: Error) => (worker.alive ? this.#fail(error) : []));
+    const changes = await this.#compare().catch((error: Error) => (worker.alive ? this.#fail(error) : []));
     const leftover = await findLeftover(getTempFolder(worker.place.folder));
     // The folder is deleted with its worker, so the list can be incomplete.
     if (!worker.alive) throw new WorkerFilesLostError();
@@ -99,6 +104,14 @@ export class TransferPart extends RemotePart {
     this.doubt({ kind: 'missing', detail: error });
     if (this.context.job.settings?.transfer?.sendsProject === true)
       this.#reporting ??= this.line.ask({ ask: 'missing', error }, 'done').catch(() => undefined);
+  }
+
+  async #compare(): Promise<MountChange[]> {
+    const folder = this.#folder!;
+    let states = await folder.readStates(this.#clockOffsetMs);
+    if (this.context.job.settings?.transfer?.keepsInputs)
+      states = restoreInputs(states, await findCopies(this.line, this.#items!, listChangedInputs(states)));
+    return listTransferChanges(states).map((change) => folder.addContent(change));
   }
 
   #fail(error: Error): never {

@@ -72,6 +72,26 @@ export class InputLister {
     });
   }
 
+  /** Returns those of the paths whose changes GNU parallel would leave on the host. @throws RefusalError. */
+  selectCopies(
+    { items, from, paths }: Extract<FileRequest, { ask: 'copies' }>,
+    node: string,
+    renderer: CommandRenderer,
+  ): FileReply {
+    const options = items
+      .flatMap((json, at) => this.#listWords(renderer, json, from + at + 1))
+      .filter(({ isOption }) => isOption);
+    const listPaths = (mayChange: boolean): Set<string> =>
+      withWalker((walker) => {
+        const set = new InputSet(this.context, node, walker, this.manifest.folder);
+        for (const word of options) if (word.mayChange === mayChange) this.#add(set, word);
+        return new Set(set.list().map(({ path }) => path));
+      });
+    const sent = listPaths(false);
+    const returned = listPaths(true);
+    return { answer: 'copies', paths: paths.filter((path) => sent.has(path) && !returned.has(path)) };
+  }
+
   /** An item can be a whole command line, whose variables the job does not name. */
   #checkVariables(shellText: string): void {
     const detail = explainWithheld({ ...this.manifest, shellText }, this.#certain, this.tokens);
