@@ -31,6 +31,7 @@ These codes appear in \`failure.code\` of a job, and in \`{"$error": …}\` at t
 | \`COMMAND_FAILED\` | The command exited with a code other than 0 or by a signal, or its output is not a valid result. The traceback has the last 20 lines of standard error, or of the output. |
 | \`ITEM_IN_DOUBT\` | The item was interrupted, and its input file is missing or has changed. It may have finished, so a plain retry does not run it. Check its files; if they have only changed, \`das retry --in-doubt\` runs it. |
 | \`COMMAND_NOT_RUN\` | The command exited with 126 or 127: the shell did not find a program, or cannot run it. The job ends if its first 20 items fail so. |
+| \`FILES_KEPT\` | The item has run on a host with its own programs, but could not replace a file of your project. Its files are in a new folder, which the message names. The job starts no further item. |
 | \`OUTPUT_LOST\` | The command has run, but its output cannot be stored, usually because a disk is full. The job ends, and keeps its finished items. |
 | \`COMMAND_INVALID\` | The command cannot be started, or does not write one line for each item. The job fails at once. |
 | \`ITEM_CRASHED\` | The worker process exited during this item (a signal, out of memory, \`os._exit\`). The item is retried alone. |

@@ -99,6 +99,27 @@ describe('a host without /dev/fuse', () => {
     expect(await laptop.run('cat /var/tmp/[12]')).toBe('1\n2');
   });
 
+  it('repeats a sweep whose outputs no word names, and keeps their old versions', async () => {
+    const sweep = `${onHost} sh train {} ::: 1 2`;
+    const ended = await site.laptop
+      .shell(`mkdir sweep; cd sweep; echo 'mkdir -p runs/$1; echo $RUN $1 >runs/$1/m' >train
+      RUN=old ${sweep} && RUN=new ${sweep} && cat runs/*/m`);
+    const [, saved] = /the old versions are in\s+(\S+)/.exec(ended.stderr) ?? [];
+
+    expect(ended.stdout).toBe('new 1\nnew 2\n');
+    expect(await site.laptop.run(`cat ${saved}/runs/*/m`)).toBe('old 1\nold 2');
+  });
+
+  it('starts no further item if an old output has not travelled, and keeps the finished files', async () => {
+    const { laptop } = site;
+    const ended = await laptop.shell(`cd sweep; echo runs >.dasignore; RUN=kept ${onHost} sh train {} ::: $(seq 50)`);
+
+    expect(ended).toMatchObject({ code: 1, stderr: expect.stringMatching(/das-kept-\S+\/item-1.*--return runs/s) });
+    expect(await laptop.run('cd sweep; cat runs/1/m das-kept-*/item-1/runs/1/m')).toBe('new 1\nkept 1');
+    expect(await laptop.run('ls sweep/runs')).not.toContain('50');
+    expect(await laptop.run(`cd sweep; RUN=last ${onHost} --return runs sh train {} ::: 1; cat runs/1/m`)).toBe('last 1');
+  });
+
   it('keeps neither a process nor a file of a finished or cancelled job', async () => {
     const { laptop } = site;
     const host = site.getServer('lab1');

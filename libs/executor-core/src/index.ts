@@ -35,6 +35,7 @@ export {
   findKeptAttempt,
   retryOnlyCrash,
   toCrashOutcome,
+  toFailedOnlyOutcome,
   toInDoubtOutcome,
   toPartOutcome,
   toRecallOutcome,

@@ -33,7 +33,7 @@ export {
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
 export { credentialPlaces } from './core/remote/credentials.js';
 export { type NeededPath, selectUnresolved } from './core/remote/needed-paths.js';
-export { explainRefusal } from './core/remote/refusals.js';
+export { explainRefusal, suggestReturn } from './core/remote/refusals.js';
 export { combineVariables, isLocalVariable } from './core/variables.js';
 export { readNodePlace, readPlace } from './machine/read-place.js';
 export { readProcessSettings } from './machine/read-attributes.js';
@@ -91,6 +91,7 @@ export {
   listTransferChanges,
 } from './core/transfer/changes.js';
 export { discardInputChanges, listChangedInputs, listChangedPaths, restoreInputs } from './core/transfer/copies.js';
+export { concernsUnnamedFile, listKeptChanges } from './core/transfer/kept-files.js';
 export { isOfHost } from './core/transfer/host-places.js';
 export { combineWithLogin, moveVariables } from './core/transfer/host-variables.js';
 export type { CommandRenderer } from './service/inputs/item-words.js';

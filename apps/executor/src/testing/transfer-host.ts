@@ -14,9 +14,14 @@ import { createJob, createMachines } from './machines.js';
 export interface TransferJob extends Partial<TransferOptions>, Partial<Pick<WorkspaceManifest, 'variables'>> {
   /** A line of bash that prepares the project. It has `a.txt` and `b.txt` already. */
   readonly setup?: string;
+  /** `final` if the job has no local node. @default 'trial' */
+  readonly use?: Assignment['copy'];
 }
 
-const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
+const succeeded = {
+  request: { done: [{ from: 0, to: 1 }], failures: [], unfinished: [] },
+  keepsOutput: true,
+} as unknown as Commit;
 const values = { count: 1 };
 /** Prints all entries with their content. Only old times count, because new ones differ between two runs. */
 const printTree = String.raw`(find . -printf '%p %y %m %l\n' ! -newermt 2020-01-01 -printf '%p %T@\n'; find . -type f -exec md5sum {} +) | sort`;
@@ -38,7 +43,7 @@ function createCommandRenderer(text: string): CommandRenderer {
 /** Creates a project with the real file service, and a host with one worker, which is played by bash. */
 export async function createTransferHost(
   shellText: string,
-  { setup = '', variables = {}, ...options }: TransferJob = {},
+  { setup = '', variables = {}, use = 'trial', ...options }: TransferJob = {},
 ) {
   const renderer = createCommandRenderer(shellText);
   // Unless a test asks for the project, the host gets only what the job names.
@@ -65,7 +70,7 @@ export async function createTransferHost(
   /** Runs the items, and returns their output. The part is not complete yet. */
   async function start(items: readonly string[]) {
     const id = partIdSchema.parse(`map:${(parts += 1)}-99`);
-    const assignment = { generation: 1, part: id, attempt: 1, from: 0, copy: 'trial' } as Assignment;
+    const assignment = { job: 'j', generation: 1, part: id, attempt: 1, from: 0, copy: use } as Assignment;
     const part = new TransferPart({
       spec: { input: {} } as JobSpec,
       assignment,

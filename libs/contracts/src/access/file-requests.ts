@@ -155,7 +155,15 @@ const written = { path, set, dataBytes: bytes };
 /** One entry in the log of a part (ADR 106). A path means what it means after the earlier entries. */
 export const fileChangeSchema = z.discriminatedUnion('kind', [
   /** A condition for the state before the log. Without `seen`, the name must be free. */
-  z.object({ kind: z.literal('expect'), path, seen: z.union([digestSchema, z.literal('folder')]).optional() }),
+  z.object({
+    kind: z.literal('expect'),
+    path,
+    seen: z.union([digestSchema, z.literal('folder')]).optional(),
+    keepsOld: z
+      .literal(true)
+      .optional()
+      .describe('no process may have the file open, and the service saves this version (ADR 150)'),
+  }),
   /** An existing folder is used as it is. */
   z.object({ kind: z.literal('folder'), path, mode }),
   z.object({ kind: z.literal('rename'), path, from: path }),

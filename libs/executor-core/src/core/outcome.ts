@@ -88,6 +88,13 @@ export function toInDoubtOutcome(range: Range, items: readonly number[]): PartOu
   };
 }
 
+/** Returns the outcome of a part in which one item fails, and all others must run again. */
+export const toFailedOnlyOutcome = (range: Range, failure: ItemFailure): PartOutcome => ({
+  done: [],
+  failures: [failure],
+  unfinished: excludeItems(range, [failure.item]),
+});
+
 /** Maximum number of parts into which the remaining items of a part are divided. */
 const restPartsMax = 64;
 

@@ -70,7 +70,10 @@ export class Committer {
     const parts = planned.map(({ member, plan }) => ({
       draft: member.draft.path,
       progress: `${this.manifests.replays}/${plan.progress}`,
-      rewritten: plan.batches.flat().flatMap((step) => (step.kind === 'write' ? step.origin : [])),
+      rewritten: [
+        ...plan.batches.flat().flatMap((step) => (step.kind === 'write' ? step.origin : [])),
+        ...member.staged.savedPaths,
+      ],
     }));
     const prepared = await this.#helper.ask('prepare', { parts });
     return planned.flatMap((one, at) => {

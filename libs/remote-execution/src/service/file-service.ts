@@ -20,6 +20,7 @@ import { Inspector } from './inspector.js';
 import { JobRules } from './job-rules.js';
 import { LibraryHints } from './library-hints.js';
 import { type FindNodes, LiveAttempts, toCaller } from './live-attempts.js';
+import { OldVersions } from './old-versions.js';
 import { ReadLog, Reader } from './reader.js';
 import { RefusalError, toRefusedReply } from './refusal.js';
 import { Returns } from './returns.js';
@@ -102,7 +103,8 @@ export class FileService {
     this.#questions = new AccessQuestions(asking);
     this.#accessHints = new AccessHints(asking, this.#questions, this.#settings);
     this.#attempts = new LiveAttempts(findNodes);
-    this.#writer = new Writer(this.#inspector, manifests, clock, returns, this.#attempts);
+    const oldVersions = new OldVersions(manifest, manifests, note);
+    this.#writer = new Writer({ inspector: this.#inspector, oldVersions }, manifests, clock, returns, this.#attempts);
     this.#clock = clock;
     this.#project = new ProjectSender({ reading: this.#reading, rules, manifest, manifests, note: submitter && note });
   }

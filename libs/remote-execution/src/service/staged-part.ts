@@ -9,6 +9,7 @@ import type { Range, Step } from '../core/replay/steps.js';
 import type { Stage, StagingJournal } from '../manifests/staging-journal.js';
 import type { SealedChange } from './helper.js';
 import type { Inspector } from './inspector.js';
+import type { OldVersions } from './old-versions.js';
 import { blockBytes, openDisk } from './real-disk.js';
 import { RefusalError, actOn } from './refusal.js';
 import { StagedContent } from './staged-content.js';
@@ -31,6 +32,7 @@ export interface StagingContext {
   readonly inspector: Inspector;
   readonly journal: StagingJournal;
   readonly load: StagingLoad;
+  readonly oldVersions: OldVersions;
 }
 
 interface StagedFile {
@@ -63,9 +65,16 @@ export class StagedPart {
   /** The result of the first check. The log is complete then. */
   #steps: Step[] | undefined;
   #claimed: readonly string[] = [];
+  /** The copy of each file whose old version is saved. */
+  readonly #oldVersions = new Map<string, string>();
 
   constructor(private readonly context: StagingContext) {
     this.stage = context.journal.createStage();
+  }
+
+  /** The files whose old versions {@link seal} has saved. No process may have them open. */
+  get savedPaths(): string[] {
+    return [...this.#oldVersions.keys()];
   }
 
   add(change: FileChange): void {
@@ -110,6 +119,7 @@ export class StagedPart {
       return { ...change, staged, ranges, origin };
     });
     await this.#content.finish();
+    await this.#saveOldVersions(new Set(changes.map(({ path }) => path)));
     return { changes, names: listUsedNames(this.#log) };
   }
 
@@ -128,6 +138,7 @@ export class StagedPart {
     this.#count('awaitedBytes', -this.#load.awaitedBytes);
     this.#count('listBytes', -this.#load.listBytes);
     this.#content.close();
+    this.context.oldVersions.settle([...this.#oldVersions.values()], isRecorded);
     // An error must not hide that the changes were made.
     tryOr(() => this.context.inspector.release(this.#claimed), undefined);
     if (isRecorded) return;
@@ -136,6 +147,13 @@ export class StagedPart {
       for (const { path } of this.#files.values()) tryOr(() => unlinkSync(walker.locate(path)), undefined);
     });
     tryOr(() => this.stage.cancel(), undefined);
+  }
+
+  /** The check under the lock compares the versions again, so each copy has the content that the replay replaces. */
+  async #saveOldVersions(written: ReadonlySet<string>): Promise<void> {
+    const marked = this.#log.filter((change) => change.kind === 'expect' && change.keepsOld && change.seen);
+    for (const path of new Set(marked.map((change) => change.path)))
+      if (written.has(path)) this.#oldVersions.set(path, await this.context.oldVersions.save(path));
   }
 
   /** Compares the log with the disk, and returns the steps of its replay. The first call creates the staged files. */

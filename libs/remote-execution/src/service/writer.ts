@@ -5,7 +5,6 @@ import { RecordDraft } from '../manifests/part-record.js';
 import type { ManifestFolder } from '../manifests/manifest-folder.js';
 import { StagingJournal } from '../manifests/staging-journal.js';
 import { Committer } from './committer.js';
-import type { Inspector } from './inspector.js';
 import { type LiveAttempts, toCaller } from './live-attempts.js';
 import { toRefusedReply } from './refusal.js';
 import type { Returns } from './returns.js';
@@ -48,14 +47,14 @@ export class Writer {
   #isClosed = false;
 
   constructor(
-    inspector: Inspector,
+    shared: Pick<StagingContext, 'inspector' | 'oldVersions'>,
     manifests: ManifestFolder,
     private readonly clock: Clock,
     private readonly returns: Returns,
     private readonly live: LiveAttempts,
   ) {
     const journal = new StagingJournal(manifests, returns.records.places.folder);
-    this.#context = { inspector, journal, load: { listBytes: 0, awaitedBytes: 0 } };
+    this.#context = { ...shared, journal, load: { listBytes: 0, awaitedBytes: 0 } };
     this.#committer = new Committer(manifests);
   }
 

@@ -16,7 +16,8 @@ describe('a list of hosts', () => {
 
   it('names the own machine with a colon, and each host once', () => {
     expect(parse('a, 2/a\n0/:,b')).toMatchObject({ targets: [{ slots: 2 }, { slots: undefined }], ownSlots: 0 });
-    expect(parse(':')).toEqual({ targets: [], ownSlots: undefined });
+    expect(parse(':')).toEqual({ targets: [], ownSlots: undefined, listsOwn: true });
+    expect(parse('a').listsOwn).toBeUndefined();
   });
 
   it('can have comments in a file', () => {

@@ -22,8 +22,17 @@ import {
   createScriptFailure,
   createTimeoutFailure,
 } from '@das/workers';
-import { type Commit, MapRows, PairRows, type RecordedPart, StepRows, toSharedCrashOutcome } from '@das/executor-core';
+import {
+  type Commit,
+  MapRows,
+  PairRows,
+  type RecordedPart,
+  StepRows,
+  toFailedOnlyOutcome,
+  toSharedCrashOutcome,
+} from '@das/executor-core';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
+import { FilesKeptError } from '../../remote/files-kept-error.js';
 import { suggestOwnMachine } from '../../remote/own-machine-hint.js';
 import { RemoteRefusedError } from '../../remote/service-line.js';
 import { isPermanent } from '../../output/store-faults.js';
@@ -109,11 +118,17 @@ export class PartSink extends PartCommits implements WorkSink {
   /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */
   toErrorCommit(error: unknown): Commit | undefined {
     if (isPermanent(error)) return this.toRefusalCommit(error);
+    if (error instanceof FilesKeptError) return this.#toKeptCommit(error.failure);
     if (!(error instanceof RemoteRefusedError) || this.part.copy !== 'final') return undefined;
     const { from, to, attempt } = this.part;
     // The other writer can be a local node that has arrived since the assignment. A larger part is divided, and so runs again anyway.
     const mayPass = error.refusal.kind === 'changed' && to - from === 1 && attempt < limits.conflictAttemptsMax;
     return mayPass ? undefined : this.#toHomelessCommit(error);
+  }
+
+  #toKeptCommit(failure: ItemFailure): Commit {
+    const named = { ...this.withOrigin(failure), itemText: this.context.findItemText?.(failure.item) };
+    return this.commit(toFailedOnlyOutcome(this.part, named), 0);
   }
 
   /** Returns the commit for a part that neither a remote node nor a local one can run. Each item gets its own part, so only the causes fail. */

@@ -4,18 +4,23 @@ import type { Commit } from '@das/executor-core';
 import { tryOr } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import {
+  type FolderStates,
   type MountChange,
   RefusalError,
+  concernsUnnamedFile,
   listChangedInputs,
   listTransferChanges,
   restoreInputs,
 } from '@das/remote-execution';
 import { WorkerFilesLostError, findLeftover } from '@das/remote-execution/mount';
 import type { PooledWorker } from '@das/workers';
+import type { FilesKeptError } from '../files-kept-error.js';
 import { type PartItems, findCopies, readPartItems } from '../part-items.js';
 import { noQuestions } from '../prefetch/early-answers.js';
 import { RemotePart } from '../remote-part.js';
+import { RemoteRefusedError } from '../service-line.js';
 import { InputFetch } from './input-fetch.js';
+import { keepFiles } from './keep-files.js';
 import { TransferFolder, getTempFolder, getTransferRoot } from './transfer-folder.js';
 
 /** A worker outlives the part that has started it. */
@@ -32,10 +37,22 @@ export class TransferPart extends RemotePart {
   #clockOffsetMs = 0;
   #hasStarted = false;
   #isDiskFull = false;
-  /** A sign that this machine may have spoiled the files. Even without a local node, they then replace nothing. */
+  /** A sign that this machine may have spoiled the files. Even without a local node, they then replace no named file. */
   #trouble: string | undefined;
   /** Resolves when the file service has heard of a missing file. */
   #reporting: Promise<unknown> | undefined;
+  #hasFailedItem = false;
+  #states: FolderStates | undefined;
+  #kept: FilesKeptError | undefined;
+
+  override get failure(): Error | undefined {
+    return this.#kept ?? super.failure;
+  }
+
+  /** Whether the part cannot fall back, because the job has no local node. */
+  get #isAlone(): boolean {
+    return this.context.assignment.copy === 'final';
+  }
 
   /** Nothing watches what the items do outside their folder. */
   protected override get mayHaveEffects(): boolean {
@@ -73,12 +90,21 @@ export class TransferPart extends RemotePart {
   /** The job can end with this part, so the submitter must get the advice on a missing file first. */
   override async complete(...args: Parameters<RemotePart['complete']>): Promise<void> {
     await this.#reporting;
-    return super.complete(...args);
+    if (!this.#isAlone) return super.complete(...args);
+    const [commit, worker] = args;
+    // A refusal must not kill the worker yet, because its files end with it.
+    this.process = undefined;
+    await super.complete(...args).catch(async (error: unknown) => {
+      this.#kept = await this.#keepFiles(commit);
+      if (this.failure !== undefined) worker.process.signal('SIGKILL');
+      throw this.#kept ?? error;
+    });
   }
 
   protected override checkResults(commit: Commit, worker: PooledWorker): void {
     const isFull = worker.exceeded?.limit === 'disk' || tryOr(() => readSpareBytes(worker.place.folder) < 0, false);
     if (isFull || this.#isDiskFull) throw this.line.refuse({ kind: 'nodeDisk' });
+    this.#hasFailedItem = commit.request.failures.length > 0 || commit.request.fatal !== undefined;
     this.#trouble ??= commit.request.failures[0]?.message;
     super.checkResults(commit, worker);
   }
@@ -89,7 +115,10 @@ export class TransferPart extends RemotePart {
     // The folder is deleted with its worker, so the list can be incomplete.
     if (!worker.alive) throw new WorkerFilesLostError();
     if (leftover !== undefined) throw this.line.refuse({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
-    const replaced = changes.find(({ change }) => change.kind === 'expect' && change.seen !== undefined)?.change;
+    // A mere message need not stop a file whose old version is saved. Many libraries print one when they look for an optional file.
+    const isAtRisk = ({ change }: MountChange): boolean =>
+      change.kind === 'expect' && change.seen !== undefined && (this.#hasFailedItem || !change.keepsOld);
+    const replaced = changes.find(isAtRisk)?.change;
     if (replaced === undefined || this.#trouble === undefined) return changes;
     const detail = `would replace a file after an error there: ${this.#trouble.slice(0, 150)}`;
     throw this.line.refuse({ kind: 'unsupported', path: replaced.path, detail });
@@ -111,7 +140,17 @@ export class TransferPart extends RemotePart {
     let states = await folder.readStates(this.#clockOffsetMs);
     if (this.context.job.settings?.transfer?.keepsInputs)
       states = restoreInputs(states, await findCopies(this.line, this.#items!, listChangedInputs(states)));
-    return listTransferChanges(states).map((change) => folder.addContent(change));
+    this.#states = states;
+    return listTransferChanges(states, this.#isAlone).map((change) => folder.addContent(change));
+  }
+
+  /** If the part was refused because of a file that the job does not name, its files go into a new folder of the submitter. */
+  async #keepFiles(commit: Commit): Promise<FilesKeptError | undefined> {
+    const refused = this.line.failure;
+    const states = this.#states;
+    if (!(refused instanceof RemoteRefusedError) || states === undefined || this.#hasFailedItem) return undefined;
+    if (!concernsUnnamedFile(refused.refusal, states)) return undefined;
+    return keepFiles(this.context, { refused, commit, folder: this.#folder!, states });
   }
 
   #fail(error: Error): never {

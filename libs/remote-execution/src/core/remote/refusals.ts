@@ -1,6 +1,6 @@
 import type { RemoteRefusal, RemoteSettings, RefusalTopic } from '@das/contracts';
 import { formatShellWords, toOneLine } from '@das/kernel';
-import { contains, listAncestors, shortenPath } from '../path-names.js';
+import { contains, listAncestors, listNamesBelow, shortenPath } from '../path-names.js';
 import { sharedInHome } from './home-places.js';
 import { isNeverWritable, temporaryFolders } from './zones.js';
 
@@ -31,7 +31,6 @@ const journalHint = 'Give each item its own database, and let every program clos
 const busyHint = 'Close the programs that use it. If no item needs it, list it in .dasignore';
 const clashHint =
   'If several items write this file, results can be wrong: give each its own file, and run all again. An edit of your own does no harm';
-const returnHint = "Give each item its own file, and name it with --return, as in --return '{.}.out'";
 const editHint =
   'Either another item writes it, or you or a program changed it. In the first case, give each item its own file';
 
@@ -116,7 +115,17 @@ function explainAccess(refusal: RemoteRefusal, folders: Folders): Text {
   return [`an item ${kind}s ${abbreviate(path, folders)}, ${reason}`, hint];
 }
 
-function explainChange(shown: string, detail: string): Text {
+/** Returns a value for `--return` that covers a file, and probably the files of the other items: its outermost folder, or a pattern. */
+function findReturnValue(path: string, { folder, home }: Folders): string {
+  const shared = listAncestors(folder).find((one) => contains(one, path))!;
+  if (shared !== folder && contains(shared, home)) return shortenPath(path, home);
+  const [name = '', ...inner] = listNamesBelow(shared, path);
+  const way = '../'.repeat(listNamesBelow(shared, folder).length) || (name.startsWith('-') ? './' : '');
+  // The items of a sweep differ in a number, as in `loss-0.1.json`.
+  return way + (inner.length > 0 ? name : name.replace(/(?<![a-z\d])\d+(\.\d+)*/gi, '*'));
+}
+
+function explainChange(shown: string, detail: string, returnHint: string): Text {
   if (detail === 'unsent')
     return [`an item writes ${shown}, which exists on your machine but was not sent`, returnHint];
   if (detail !== 'written') return [`${shown} has changed while an item used it`, editHint];
@@ -133,7 +142,7 @@ function explainSharing(shown: string, detail: string): Text {
 }
 
 /** Returns the texts for a host that uses its own programs. */
-const explainTransfer = ({ path = '/', detail = '' }: RemoteRefusal, shown: string) =>
+const explainTransfer = ({ path = '/', detail = '' }: RemoteRefusal, shown: string, returnHint: string) =>
   ({
     elsewhere: [
       `an item names ${path}, which would mean something else there`,
@@ -152,19 +161,24 @@ function classify(refusal: RemoteRefusal, folders: Folders, hint: string): Refus
   const { kind, detail = '' } = refusal;
   if (hint === clashHint) return { kind: 'clash', topic: '' };
   // These details differ from item to item, and the job needs only one note.
-  if (kind === 'missing' || kind === 'oversized') return { kind: 'refused', topic: kind };
+  if (kind === 'missing' || kind === 'oversized' || kind === 'unnamed') return { kind: 'refused', topic: kind };
   if (findInclude(refusal, folders) !== undefined) return { kind: 'access', topic: kind };
   return { kind: 'refused', topic: `${kind} ${detail} ${hint}` };
 }
+
+/** Returns the hint that lets a host with its own programs change a file. */
+export const suggestReturn = (path: string, folders: Folders): string =>
+  `If each item writes its own files, add --return ${quotePath(findReturnValue(path, folders))}`;
 
 /** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */
 export function explainRefusal(refusal: RemoteRefusal, folders: Folders = { folder: '/', home: '/' }): RefusalText {
   const { kind, path = '/', detail = '' } = refusal;
   const shown = abbreviate(path, folders);
+  const returnHint = suggestReturn(path, folders);
   const texts: Record<RemoteRefusal['kind'], Text> = {
     read: explainAccess(refusal, folders),
     write: explainAccess(refusal, folders),
-    changed: explainChange(shown, detail),
+    changed: explainChange(shown, detail, returnHint),
     shared: explainSharing(shown, detail),
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
     unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, noRemedy],
@@ -176,7 +190,7 @@ export function explainRefusal(refusal: RemoteRefusal, folders: Folders = { fold
           /^E(NOSPC|DQUOT)$/.test(detail) ? 'Make room on your disk' : noRemedy,
         ],
     nodeDisk: ['its disk is full', 'Make room on its disk'],
-    ...explainTransfer(refusal, shown),
+    ...explainTransfer(refusal, shown, returnHint),
   };
   const [message, hint] = texts[kind];
   return { message, hint, topic: classify(refusal, folders, hint) };

@@ -38,3 +38,13 @@ it.each<[RegExp, PlacedInput | undefined, Partial<HostEntry> | undefined]>([
 ])('compares two states of a path: %s', (expected, old, now) => {
   expect(compare(old, now)).toMatch(expected);
 });
+
+it.each([
+  [fixed, true],
+  [named, undefined],
+])('without a local node, asks for the old version of a file that the job does not name: %#', (old, keepsOld) => {
+  const after = new Map([['/a', { ...placed, changedNs: 6n }]]);
+  const states = { before: new Map([['/a', old]]), after, periodNs: [5n, 9n], clockOffsetNs: 0n } as const;
+
+  expect(listTransferChanges(states, true).at(0)!).toEqual({ kind: 'expect', path: '/a', seen: 'v', keepsOld });
+});

@@ -35,22 +35,29 @@ export const isUntouched = (old: HostEntry, now: HostEntry): boolean =>
 
 const refuse = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
 
-/** Returns the log of a part. Each file expects what was sent: that version, or no file. @throws RefusalError if a change cannot return. */
-export function listTransferChanges(states: FolderStates): FileChange[] {
-  const { before, after } = states;
-  const removed = [...before.keys()].find((path) => !after.has(path) && !bytecode.test(path));
-  if (removed !== undefined) throw new RefusalError({ kind: 'removed', path: removed });
-  const changed = [...after].filter(([path, now]) => {
+/** Returns the new and the changed entries, each folder before its content. */
+export const listChangedEntries = ({ before, after }: FolderStates): (readonly [string, HostEntry])[] =>
+  [...after].filter(([path, now]) => {
     const old = before.get(path);
     return !bytecode.test(path) && (old === undefined || !isUntouched(old.placed, now));
   });
-  for (const [path, now] of changed) checkChange(path, now, before.get(path));
+
+/**
+ * Returns the log of a part. Each file expects what was sent: that version, or no file. `isFinal`: no local item can be writing to a file,
+ * so one that the job does not name returns too (ADR 150). @throws RefusalError if a change cannot return.
+ */
+export function listTransferChanges(states: FolderStates, isFinal = false): FileChange[] {
+  const { before, after } = states;
+  const removed = [...before.keys()].find((path) => !after.has(path) && !bytecode.test(path));
+  if (removed !== undefined) throw new RefusalError({ kind: 'removed', path: removed });
+  const changed = listChangedEntries(states);
+  for (const [path, now] of changed) checkChange(path, now, before.get(path), isFinal);
   const convertTime = createTimeConverter(states);
   const files = changed.filter(([, { kind }]) => kind !== 'folder');
   // Several parts can create the same folder. So it gets only the attributes that its creation does not give it.
   const marked = changed.filter(([, now]) => now.kind === 'folder' && !isPlainFolder(now, states));
   return [
-    ...files.map(([path]): FileChange => ({ kind: 'expect', path, seen: before.get(path)?.entry.version })),
+    ...files.map(([path]) => expectSent(path, before.get(path))),
     ...marked.map(([path]): FileChange => ({ kind: 'expect', path })),
     ...changed.map(([path, now]) => describeChange(path, now, before.get(path)?.placed, convertTime(now))),
     ...marked.toReversed().map(([path, now]): FileChange => {
@@ -59,15 +66,22 @@ export function listTransferChanges(states: FolderStates): FileChange[] {
   ];
 }
 
-function checkChange(path: string, now: HostEntry, old: PlacedInput | undefined): void {
+const expectSent = (path: string, old: PlacedInput | undefined): FileChange => ({
+  kind: 'expect',
+  path,
+  seen: old?.entry.version,
+  ...(old !== undefined && !old.mayChange && { keepsOld: true }),
+});
+
+function checkChange(path: string, now: HostEntry, old: PlacedInput | undefined, isFinal: boolean): void {
   if (now.kind === 'other') throw refuse('leaves a pipe or a socket', path);
   if (now.kind === 'file' && now.links > 1) throw refuse('creates a hard link', path);
   if (now.kind === 'file' && now.mode > 0o777) throw refuse('sets a special bit of a mode', path);
   if (old === undefined) return;
   if (old.placed.kind !== 'file' || now.kind !== 'file') throw refuse('changes or replaces a folder or a link', path);
-  if (old.mayChange !== true) throw new RefusalError({ kind: 'unnamed', path });
-  // That is what `tool a | sponge a` leaves if the host lacks something, and it can hide every other sign.
-  if (now.bytes === 0 && old.placed.bytes > 0) throw refuse('empties a file', path);
+  if (!old.mayChange && !isFinal) throw new RefusalError({ kind: 'unnamed', path });
+  // That is what `tool a | sponge a` leaves if the host lacks something, and it can hide every other sign. Only an unnamed file has a backup.
+  if (old.mayChange && now.bytes === 0 && old.placed.bytes > 0) throw refuse('empties a file', path);
   if (old.entry.hasForeignGroup && old.placed.inode !== now.inode)
     throw refuse('replaces a file of another group', path);
 }

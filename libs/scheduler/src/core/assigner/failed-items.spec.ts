@@ -96,6 +96,17 @@ describe('a job with failed items', () => {
     });
   });
 
+  it('lets the running parts finish, and starts no other, if the files of an item could not return', () => {
+    const cluster = Scenario.withNode(2);
+    const spec = optionsWith({ itemsPerPart: 1, tolerate: '100%' });
+    const { attempts } = cluster.load(createJobRecord('j', 100, { spec }));
+    const kept = cluster.finish(attempts[0]!, { items: 0, failed: [{ ...failure(0), code: 'FILES_KEPT' }] });
+    const rest = attempts.slice(1).map((attempt) => cluster.finish(attempt, { items: 1 }));
+
+    expect(kept).toMatchObject({ attempts: [], advances: [] });
+    expect(rest.at(-1)!).toMatchObject({ attempts: [], advances: [{ to: 'failed', failure: { code: 'FILES_KEPT' } }] });
+  });
+
   it('fails with the failure of its first item, whichever was reported first', () => {
     const cluster = Scenario.withNode(2);
     const [first, second] = cluster.load(twoParts({})).attempts;

@@ -22,6 +22,7 @@ export function findItemFailure(job: TrackedJob): ItemFailure | undefined {
     return { failure: describeFailure(job, failed, hint), unlessDone: true };
   }
   if (!(exceedsTolerance(job) || isHalted(job)) || !hasStopped(job)) return undefined;
+  if (job.results.halting !== undefined) return { failure: job.results.halting };
   const allowed = countAllowed(job);
   const tolerated = allowed === 0 || failed <= allowed ? '' : `, but --tolerate permits only ${allowed}`;
   return { failure: describeFailure(job, failed, `${failed} items failed${tolerated}; this is the first`) };
@@ -37,9 +38,10 @@ export function awaitSuccess(job: TrackedJob, now: number): boolean {
   return true;
 }
 
-/** Returns whether no further part of the job may start, because too many items failed. */
+/** Returns whether no further part of the job may start, because too many items failed, or because their files cannot return. */
 export function isHalted(job: TrackedJob): boolean {
   const { spec, sealed, items } = job.record;
+  if (job.results.halting !== undefined) return true;
   if (spec.options.halt === undefined) return false;
   const [, limit] = spec.options.halt.split('=');
   const failed = job.results.failed - job.results.inDoubt;

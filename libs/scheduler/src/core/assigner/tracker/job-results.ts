@@ -15,6 +15,8 @@ export class JobResults {
   firstFailure: Failure | undefined;
   /** The reason why the whole job must fail. */
   fatal: Failure | undefined;
+  /** The failure after which no further item starts, whatever the options are. A new leader knows it only if it is the first one. */
+  halting: Failure | undefined;
   /** How many of the first items of a command have not run. A new leader starts at 0, which only lets a wrong command run longer. */
   notRun = 0;
   /** How many of the failed items were in doubt. They say nothing about the others. A new leader starts at 0. */
@@ -49,6 +51,7 @@ export class JobResults {
       if (code === inDoubtFailure.code) this.inDoubt += 1;
       // Further items would have their effects, and lose their output too.
       if (code === 'OUTPUT_LOST') this.fail(failure);
+      this.#noteHalt(failure);
     }
     this.fail(fatal);
   }
@@ -64,6 +67,12 @@ export class JobResults {
   refresh({ failed, firstFailure, fatal }: JobCounts): void {
     this.#storedFailures = Math.max(this.#storedFailures, failed);
     this.firstFailure ??= firstFailure;
+    this.#noteHalt(firstFailure);
     this.fail(fatal);
+  }
+
+  /** The files of further items could probably not return either. The running ones may finish, so that their files are kept too (ADR 150). */
+  #noteHalt(failure: Failure | undefined): void {
+    if (failure?.code === 'FILES_KEPT') this.halting ??= failure;
   }
 }

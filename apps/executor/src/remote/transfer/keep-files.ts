@@ -1,0 +1,69 @@
+import type { ItemFailure } from '@das/contracts';
+import { type Commit, encodeResults, toFailedOnlyOutcome } from '@das/executor-core';
+import { type FolderStates, listKeptChanges, suggestReturn } from '@das/remote-execution';
+import { FilesKeptError } from '../files-kept-error.js';
+import { noQuestions } from '../prefetch/early-answers.js';
+import type { RemotePartContext } from '../remote-part.js';
+import { returnChanges } from '../return-changes.js';
+import { type RemoteRefusedError, ServiceLine } from '../service-line.js';
+import type { TransferFolder } from './transfer-folder.js';
+
+/** A part whose items have succeeded, and whose changes were refused. */
+interface RefusedPart {
+  readonly refused: RemoteRefusedError;
+  readonly commit: Commit;
+  readonly folder: TransferFolder;
+  readonly states: FolderStates;
+}
+
+/**
+ * Returns the files of a part into a new folder of the submitter (ADR 150). That is an ordinary transaction, so all checks of the file
+ * service apply. Returns undefined if the part has no file, or if the service refuses them there too. Never rejects.
+ */
+export async function keepFiles(
+  { job, assignment, signal }: RemotePartContext,
+  { refused, commit, folder, states }: RefusedPart,
+): Promise<FilesKeptError | undefined> {
+  const keptIn = `das-kept-${assignment.job}/item-${assignment.from + 1}`;
+  const { folder: jobFolder } = refused.settings;
+  const kept = listKeptChanges(states, jobFolder, `${jobFolder}/${keptIn}`);
+  if (kept.length === 0) return undefined;
+  const failure = describeFailure(refused, keptIn, assignment.from);
+  // After a crash of this node, the next attempt reports the recorded outcome.
+  const to = Math.max(...[...commit.request.done, ...commit.request.unfinished].map((range) => range.to));
+  const { unfinished } = toFailedOnlyOutcome({ from: assignment.from, to }, failure);
+  const request = { ...commit.request, done: [], failures: [failure], unfinished: [...unfinished] };
+  const results = encodeResults({ ...commit, request, keepsOutput: false }, []);
+  // The refusal has closed the line of the part, and `begin` lets the service forget it.
+  const line = new ServiceLine(job, () => undefined);
+  line.attach(assignment, signal);
+  try {
+    await line.begin(noQuestions);
+    await returnChanges(
+      line,
+      kept.map(({ change, source }) => folder.addContent(change, source)),
+      results,
+    );
+    return new FilesKeptError(failure);
+  } catch {
+    return undefined;
+  } finally {
+    line.close();
+  }
+}
+
+function describeFailure(
+  { message, hint, refusal, settings }: RemoteRefusedError,
+  keptIn: string,
+  item: number,
+): ItemFailure {
+  const { kind, path = '/', detail } = refusal;
+  const remedy = detail === 'open' ? 'Close that file, and run the job again' : hint;
+  return {
+    code: 'FILES_KEPT',
+    message: `${message}, so the job starts no further item. The finished files are in ${keptIn}`,
+    hint: kind === 'changed' ? suggestReturn(path, settings) : remedy || undefined,
+    item,
+    retry: false,
+  };
+}

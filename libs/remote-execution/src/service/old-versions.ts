@@ -1,0 +1,85 @@
+import { constants, fstatSync, closeSync, rmSync } from 'node:fs';
+import { copyFile, mkdir, open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { encodeExactly } from '@das/bundles';
+import { toDescriptorPath, tryOr } from '@das/kernel';
+import { readSpareBytes } from '@das/platform/basics';
+import type { WorkspaceManifest } from '../core/manifest.js';
+import { contains, getParent, listAncestors, shortenPath } from '../core/path-names.js';
+import { toKeptPath } from '../core/transfer/kept-files.js';
+import { type ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
+import { RefusalError, actOn, getCode, toRefusal } from './refusal.js';
+import { withWalker } from './walker.js';
+
+/**
+ * Saves the files that a host replaces although the job does not name them (ADR 150). The copies lie among the private files of `das`, so no
+ * host can choose their place, read them or change them.
+ */
+export class OldVersions {
+  readonly #root: string;
+  readonly #folder: string;
+  #isAnnounced = false;
+
+  constructor(
+    private readonly manifest: WorkspaceManifest,
+    private readonly manifests: ManifestFolder,
+    private readonly note: (message: string) => void,
+  ) {
+    this.#root = join(manifests.path, '..');
+    this.#folder = join(
+      this.#root,
+      'replaced',
+      encodeURIComponent(`job-${manifest.job ?? toWorkspaceId(manifest.key)}`),
+    );
+  }
+
+  /** Copies a file that has passed the path rules. Returns the path of the copy, which is on the disk then. @throws RefusalError. */
+  async save(path: string): Promise<string> {
+    const target = toKeptPath(path, this.manifest.folder, this.#folder);
+    const source = actOn(path, () => withWalker((walker) => walker.openFile(path, constants.O_RDONLY)));
+    try {
+      if (fstatSync(source).size > readSpareBytes(this.#root))
+        throw new RefusalError({ kind: 'submitterDisk', detail: 'ENOSPC' });
+      await mkdir(encodeExactly(getParent(target)), { recursive: true, mode: 0o700 });
+      const copy = await copyToFreeName(source, target);
+      for (const one of listAncestors(copy)) if (contains(this.#root, one)) await flush(one);
+      return copy;
+    } catch (error) {
+      throw new RefusalError({ ...toRefusal(error), path: this.#root });
+    } finally {
+      closeSync(source);
+    }
+  }
+
+  /** Must be called with the copies of a part when it ends. They stay only if its changes are made. Never throws. */
+  settle(copies: readonly string[], isRecorded: boolean): void {
+    if (!isRecorded) for (const copy of copies) tryOr(() => rmSync(encodeExactly(copy)), undefined);
+    if (!isRecorded || copies.length === 0 || this.#isAnnounced) return;
+    this.#isAnnounced = true;
+    this.note(
+      `items have replaced files of your project; the old versions are in ${shortenPath(this.#folder, this.manifests.home)}`,
+    );
+  }
+}
+
+/** Several parts can replace one file. As with `cp --backup=numbered`, the later versions end with `.~1~`, `.~2~` and so on. */
+async function copyToFreeName(source: number, target: string): Promise<string> {
+  for (let number = 0; ; number += 1) {
+    const copy = number === 0 ? target : `${target}.~${number}~`;
+    try {
+      await copyFile(
+        toDescriptorPath(source),
+        encodeExactly(copy),
+        constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE,
+      );
+      return copy;
+    } catch (error) {
+      if (getCode(error) !== 'EEXIST') throw error;
+    }
+  }
+}
+
+async function flush(path: string): Promise<void> {
+  const handle = await open(encodeExactly(path));
+  await handle.sync().finally(() => handle.close());
+}
