@@ -65,6 +65,11 @@ describe('a host without /dev/fuse and bubblewrap', () => {
     expect(other).toMatchObject({ code: 0, stdout: '[1,2,3]\n', stderr: expect.not.stringContaining('interrupted') });
   });
 
+  it('works on a copy of a transferred file', async () => {
+    const line = `echo 1 >input; das run -S 1/ada@m2 --transfer 'cat {}; rm {}' ::: input; cat input`;
+    expect(await shell(line)).toMatchObject({ code: 0, stdout: '1\n1\n' });
+  });
+
   it('keeps a TMPDIR in the shared folder', async () => {
     const line = `mkdir temp; touch temp/a; TMPDIR=temp das run -S 0/:,1/ada@m2 'echo rm -rf $TMPDIR/* {}' ::: 1`;
     expect(await shell(line)).toMatchObject({ code: 0, stdout: 'rm -rf temp/a 1\n' });

@@ -8,11 +8,13 @@ import { ManifestFolder } from '../manifests/manifest-folder.js';
 import { StagingJournal } from '../manifests/staging-journal.js';
 import { Committer } from '../service/committer.js';
 import type { Inspector } from '../service/inspector.js';
+import { OldVersions } from '../service/old-versions.js';
 import { RefusalError } from '../service/refusal.js';
 import type { RecordedPlan } from '../service/replay.js';
 import { StagedPart } from '../service/staged-part.js';
 import type { MountChange } from '../mount/ports.js';
 import { type LocalSource, toVersion } from './local-source.js';
+import { createManifest } from './manifests.js';
 
 /** Begins the replay of a group in a process that dies after this number of calls. Returns false if the replay has fewer. */
 export function crashReplay(plans: readonly ReplayPlan[], calls: number): boolean {
@@ -43,6 +45,7 @@ export class LocalReplay {
       inspector: inspector as Inspector,
       journal: new StagingJournal(this.manifests, this.manifests.path),
       load,
+      oldVersions: new OldVersions(createManifest(), this.manifests, () => undefined),
     };
   }
 
