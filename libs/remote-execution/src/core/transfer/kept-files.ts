@@ -4,7 +4,7 @@ import { contains, getParent, listAncestors } from '../path-names.js';
 import { type FolderStates, listChangedEntries } from './changes.js';
 
 /** A change that creates an entry in the new folder. `source` is the path under which the item has written it. */
-export interface KeptChange {
+interface KeptChange {
   readonly change: FileChange;
   readonly source?: string;
 }
