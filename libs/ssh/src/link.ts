@@ -27,6 +27,7 @@ export const planSchema = z.object({
   name: z.string(),
   slots: z.int().optional(),
   programs: z.array(z.string()),
+  setupDigest: z.string().optional().describe('of DAS_SSH_SETUP, which may contain a secret'),
   idleMs: z.int().describe('time for which an idle node waits for a link'),
 });
 export type Plan = z.infer<typeof planSchema>;

@@ -26,6 +26,8 @@ interface Offer {
 export interface LinkState extends Offer {
   readonly state: HostState;
   readonly step?: string | undefined;
+  /** The step has lasted so long that the person gets a note. */
+  readonly isSlow?: boolean | undefined;
   /** The guess before the node has tried a mount. */
   readonly mayLackMount?: boolean | undefined;
   readonly obstacle?: Obstacle | undefined;
@@ -37,9 +39,9 @@ const awaited: Partial<Record<HostState, string>> = {
   starting: 'its node to start',
 };
 
-/** Returns the step to show if a state of the start lasts. Undefined for other states, and for one that has its own step. */
+/** Returns the step to show if a state of the start lasts. Undefined for other states. */
 export const describeSlowStep = ({ state, step }: LinkState): string | undefined =>
-  step === undefined && state in awaited ? `still waiting for ${awaited[state]}` : undefined;
+  state in awaited ? (step ?? `still waiting for ${awaited[state]}`) : undefined;
 
 /** The history of the tries to connect to one host. */
 export interface Connection {

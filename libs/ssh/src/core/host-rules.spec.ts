@@ -46,11 +46,6 @@ it.each([
   ['preparing', undefined, true, 'start'],
   ['lost', 'network', false, 'keep'],
   ['lost', 'network', true, 'refuse'],
-] as const)(
-  'plans for a host that is %s (obstacle: %s, other slots: %s): %s',
-  (state, obstacle, hasOtherSlots, plan) => {
-    expect(planConnection({ state, obstacle, hasOtherSlots }, { isNamed: false, saves: false, canAsk: true })).toBe(
-      plan,
-    );
-  },
-);
+] as const)('plans for a host that is %s (obstacle: %s, other plan: %s): %s', (state, obstacle, hasOtherPlan, plan) => {
+  expect(planConnection({ state, obstacle, hasOtherPlan }, { isNamed: false, saves: false, canAsk: true })).toBe(plan);
+});

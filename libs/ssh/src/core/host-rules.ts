@@ -5,6 +5,8 @@ import type { ObstacleKind } from './obstacles.js';
 export interface Wish {
   /** The person has named the host. Otherwise it is saved, or an earlier job names it. */
   readonly isNamed: boolean;
+  /** The command continues a job that names the host, as `das retry` does. */
+  readonly isOfJob?: boolean;
   /** `das node add`. */
   readonly saves: boolean;
   /** The command can show a prompt. */
@@ -39,20 +41,27 @@ export function chooseSlots(
   return running !== undefined && slots <= running ? planned : slots;
 }
 
+/** The settings of a host that take effect only when its node starts, by the names of their variables. */
+export type StartSettings = Readonly<Record<'DAS_SSH_FOLDER' | 'DAS_SSH_SETUP' | 'DAS_SSH_IDLE_MS', string>>;
+
+/** Returns the settings to which a command gives another value. A command without a variable leaves its setting as it is. */
+export const listChangedSettings = (current: StartSettings, env: Partial<Record<string, string>>): string[] =>
+  Object.entries(current).flatMap(([name, value]) => ((env[name] ?? value) === value ? [] : name));
+
 /** The states of a host, as commands see them. */
 export const hostStates = ['off', 'connecting', 'preparing', 'starting', 'ready', 'lost', 'failed'] as const;
 export type HostState = (typeof hostStates)[number];
 
 /**
  * Returns whether a wish needs a new connection. A node that has unfinished items must not restart: `startIfIdle` asks the cluster first,
- * and `refuse` is for a lost node, whose items are unknown.
+ * and `refuse` is for a lost node, whose items are unknown. `hasOtherPlan`: the wish changes the slots or a setting.
  */
 export function planConnection(
-  host: { readonly state: HostState; readonly obstacle: ObstacleKind | undefined; readonly hasOtherSlots: boolean },
+  host: { readonly state: HostState; readonly obstacle: ObstacleKind | undefined; readonly hasOtherPlan: boolean },
   wish: Wish,
 ): 'keep' | 'start' | 'startIfIdle' | 'refuse' {
   if (host.state === 'off' || host.state === 'failed') return mayLogIn(host.obstacle, wish) ? 'start' : 'keep';
-  if (!host.hasOtherSlots) return 'keep';
+  if (!host.hasOtherPlan) return 'keep';
   if (host.state === 'lost') return 'refuse';
   return host.state === 'ready' ? 'startIfIdle' : 'start';
 }

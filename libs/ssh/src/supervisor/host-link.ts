@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { machine } from 'node:os';
 import { type Clock, DasError, getErrorMessage, withTimeout, type Cancel, startLimitMs } from '@das/kernel';
 import { type Env, sleep, unlessAborted } from '@das/platform/basics';
@@ -10,7 +11,6 @@ import {
   describeSlowStep,
   stepConnection,
 } from '../core/connection.js';
-import { waitForLinkMs } from '../core/host-rules.js';
 import { type MountObstacle, Obstacle, adaptMountObstacle, explainSilence } from '../core/obstacles.js';
 import { planPreparation } from '../core/probe.js';
 import { parseLogin } from '../core/targets.js';
@@ -31,6 +31,8 @@ const slowStepMs = 40_000;
 export interface LinkOptions extends Omit<LinkHandlers, 'onReport'> {
   readonly record: HostRecord;
   readonly slots: number | undefined;
+  /** Time for which an idle node waits for a link (ms). */
+  readonly idleMs: number;
   /** Returns the variables of the latest command, whose agent may be a newer one. */
   readonly getEnv: () => Env;
   readonly logins: Logins;
@@ -81,7 +83,7 @@ export class HostLink {
 
   /** Returns or throws the reason why the connection has ended. */
   async #connect(): Promise<Obstacle> {
-    const { record, slots, logins, uploads } = this.options;
+    const { record, slots, idleMs, logins, uploads } = this.options;
     const env = this.options.getEnv();
     // The digest of the build is computed during the login. Its next use reports a failure.
     uploads.findBuild().catch(() => undefined);
@@ -93,9 +95,9 @@ export class HostLink {
       const progress = { kind: 'progressed', mayLackMount: plan.mayLackMount } as const;
       const onStep = (step?: string): void => void this.#apply({ ...progress, state: 'preparing', step });
       onStep();
-      const idleMs = Number(env['DAS_SSH_IDLE_MS']) || waitForLinkMs.idle;
+      const setupDigest = createHash('sha256').update(record.setup).digest('hex');
       const delivery = { dialogue: login.dialogue, uploads, env, onStep };
-      const preparing = prepareHost(delivery, plan.uploads, { name: record.name, slots, idleMs });
+      const preparing = prepareHost(delivery, plan.uploads, { name: record.name, slots, idleMs, setupDigest });
       // A download or an archive may serve other hosts, so it continues.
       const folder = await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
       this.master = login.master && { ...login.master, folder };
@@ -126,7 +128,8 @@ export class HostLink {
     this.#cancelNote?.();
     onState(shown);
     const step = describeSlowStep(shown);
-    if (step !== undefined) this.#cancelNote = clock.callAfter(slowStepMs, () => onState({ ...shown, step }));
+    if (step !== undefined)
+      this.#cancelNote = clock.callAfter(slowStepMs, () => onState({ ...shown, step, isSlow: true }));
   }
 
   async #serve({ ssh, dialogue }: Login, known: MountObstacle | undefined): Promise<Obstacle> {

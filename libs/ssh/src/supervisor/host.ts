@@ -1,17 +1,25 @@
 import type { ClusterClient } from '@das/api-client';
-import { type JoinReply, api } from '@das/contracts';
+import { type JoinReply, api, formatList } from '@das/contracts';
 import { formatShellWords } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
 import pLimit from 'p-limit';
 import type { Caller, HostView, Master } from '../control-socket.js';
 import type { LinkState } from '../core/connection.js';
-import { type Wish, chooseSlots, planConnection } from '../core/host-rules.js';
+import {
+  type StartSettings,
+  type Wish,
+  chooseSlots,
+  listChangedSettings,
+  planConnection,
+  waitForLinkMs,
+} from '../core/host-rules.js';
 import { Obstacle } from '../core/obstacles.js';
 import type { Enrolment } from '../link.js';
 import { admit, findNode, isOverSsh } from './admission.js';
 import { type LinkOptions, HostLink, toObstacle } from './host-link.js';
 import type { HostRecord } from './host-records.js';
 import { HostReporter } from './host-reporter.js';
+import { isBusy, listJobsOf } from './host-use.js';
 
 /** The parts that all hosts of a supervisor share. */
 export interface Surroundings extends Pick<LinkOptions, 'logins' | 'uploads' | 'clock' | 'openTunnel'> {
@@ -28,6 +36,8 @@ export class Host {
   #state = off;
   #link: HostLink | undefined;
   #env: Env = {};
+  /** The value of `DAS_SSH_IDLE_MS`. Unlike the settings in the record, it lasts only as long as the link. */
+  #idleMs = '';
   /** Whether the host may join although the cluster does not list it. Only a command that names the host undoes a removal. */
   #mayJoin = false;
   #isStopped = false;
@@ -56,28 +66,28 @@ export class Host {
     return this.#link?.master;
   }
 
-  /** Starts a login if the wish needs one. Returns warnings for the command. @throws the errors of the client and of the file system. */
+  /**
+   * Starts a login if the wish needs one. Returns warnings for the command.
+   * @throws Error if the command changes a setting that cannot take effect; the errors of the client and of the file system.
+   */
   connect(wish: Wish, caller: Pick<Caller, 'cwd'> & { readonly env: Env }): Promise<string[]> {
     return this.#enqueue(async () => {
       const { record } = this;
-      const { state, obstacle, slots: running } = this.#state;
       this.#env = caller.env;
       if (this.#isStopped) return [];
-      if (wish.isNamed) await this.#record(wish, caller);
-      const planned = record.slots;
-      const slots = chooseSlots(
-        { planned, running, saved: record.saved?.slots, isSaved: record.saved !== undefined },
-        wish,
-      );
-      const plan = planConnection({ state, obstacle: obstacle?.kind, hasOtherSlots: slots !== planned }, wish);
-      if (plan === 'keep') return [];
-      if (plan === 'refuse' || (plan === 'startIfIdle' && (await this.#isBusy())))
-        return wish.isNamed ? ['it keeps its number of slots, because it has unfinished items'] : [];
-      await this.#link?.stop();
-      record.slots = slots;
-      this.#mayJoin = wish.isNamed || record.enrolment === undefined;
-      await this.#start(slots);
-      return [];
+      if (!this.#isConnected) this.#idleMs = caller.env['DAS_SSH_IDLE_MS'] ?? '';
+      const changed = listChangedSettings(this.#settings, caller.env);
+      // A variable that the person has exported for one host must not change all saved ones.
+      const mayChange = wish.isNamed || wish.isOfJob === true;
+      const changes = mayChange && changed.length > 0;
+      if (changes) await this.#changeSettings(changed, caller.env);
+      if (wish.isNamed) await this.#record(wish, caller.cwd);
+      const warnings = await this.#startIfNeeded(wish, changes);
+      if (mayChange || changed.length === 0) return warnings;
+      return [
+        ...warnings,
+        `it ignores ${formatList(changed)} unless you name it: -S ${formatShellWords([record.login])}`,
+      ];
     });
   }
 
@@ -124,28 +134,61 @@ export class Host {
     this.#setState(off);
   }
 
-  /** Keeps the settings of a command that names the host. They take effect at the next login. */
-  async #record({ saves, slots }: Wish, { env, cwd }: { env: Env; cwd: string }): Promise<void> {
-    const { record } = this;
-    const before = JSON.stringify(record);
+  /** With `hasOtherSettings`, no job uses the host. Returns warnings. */
+  async #startIfNeeded(wish: Wish, hasOtherSettings: boolean): Promise<string[]> {
+    const { record, parts } = this;
+    const { state, obstacle, slots: running } = this.#state;
+    const planned = record.slots;
+    const slots = chooseSlots(
+      { planned, running, saved: record.saved?.slots, isSaved: record.saved !== undefined },
+      wish,
+    );
+    const hasOtherPlan = hasOtherSettings || slots !== planned;
+    const plan = planConnection({ state, obstacle: obstacle?.kind, hasOtherPlan }, wish);
+    if (plan === 'keep') return [];
+    if (!hasOtherSettings && (plan === 'refuse' || (plan === 'startIfIdle' && (await isBusy(parts, record)))))
+      return wish.isNamed ? ['it keeps its number of slots, because it has unfinished items'] : [];
+    await this.#link?.stop();
+    record.slots = slots;
+    this.#mayJoin = wish.isNamed || record.enrolment === undefined;
+    await this.#start(slots);
+    return [];
+  }
+
+  get #isConnected(): boolean {
+    return this.#state.state !== 'off' && this.#state.state !== 'failed';
+  }
+
+  get #settings(): StartSettings {
+    return { DAS_SSH_FOLDER: this.record.folder, DAS_SSH_SETUP: this.record.setup, DAS_SSH_IDLE_MS: this.#idleMs };
+  }
+
+  /** Keeps the settings for the next start of the node. @throws Error if the node cannot restart with them. */
+  async #changeSettings(changed: readonly string[], env: Env): Promise<void> {
+    const { record, parts } = this;
     const { DAS_SSH_FOLDER: folder = record.folder, DAS_SSH_SETUP: setup = record.setup } = env;
     if (folder !== record.folder && record.enrolment)
       throw new Error(`${record.name} has its files in another folder; run \`das node remove ${record.name}\` first`);
+    // Even between two of its items, a job must not change its environment.
+    const [job] = this.#isConnected ? await listJobsOf(parts.client, record) : [];
+    if (job !== undefined)
+      throw new Error(
+        `${record.name} must restart for the new ${formatList(changed)}, but job ${job} still uses it; wait for that job, or run \`das cancel ${job}\``,
+      );
+    Object.assign(record, { folder, setup });
+    this.#idleMs = env['DAS_SSH_IDLE_MS'] ?? this.#idleMs;
+    await parts.save();
+  }
+
+  /** Keeps the wish of a command that names the host. */
+  async #record({ saves, slots }: Wish, cwd: string): Promise<void> {
+    const { record } = this;
+    const before = JSON.stringify(record);
     const becomesSaved = saves && record.saved === undefined;
-    Object.assign(
-      record,
-      { folder, setup, refusal: undefined },
-      (saves || !record.saved) && { cwd },
-      saves && { saved: { slots } },
-    );
+    Object.assign(record, { refusal: undefined }, (saves || !record.saved) && { cwd }, saves && { saved: { slots } });
     if (JSON.stringify(record) !== before || !record.hasFiles) await this.parts.save();
     // A running node gets its new permit without a restart.
     if (becomesSaved && record.enrolment) await this.#admit({ ...record.enrolment, clock: this.parts.clock.now() });
-  }
-
-  async #isBusy(): Promise<boolean> {
-    const { running = 0, queued = 0 } = (await findNode(this.parts.client, this.record.name)) ?? {};
-    return running + queued > 0;
   }
 
   #createLink(slots: number | undefined): HostLink {
@@ -154,6 +197,7 @@ export class Host {
       ...parts,
       record,
       slots,
+      idleMs: Number(this.#idleMs) || waitForLinkMs.idle,
       getEnv: () => this.#env,
       enrol: (enrolment) => this.#enrol(enrolment),
       onLogin: async () => {

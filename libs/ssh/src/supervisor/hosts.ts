@@ -1,5 +1,3 @@
-import type { ClusterClient } from '@das/api-client';
-import { api } from '@das/contracts';
 import type { Env } from '@das/platform/basics';
 import pLimit from 'p-limit';
 import type { Request } from '../control-socket.js';
@@ -7,6 +5,7 @@ import type { Wish } from '../core/host-rules.js';
 import { chooseName, parseLogin } from '../core/targets.js';
 import { type Surroundings, Host } from './host.js';
 import { type HostRecords, writeHostRecords } from './host-records.js';
+import { listOpenJobs } from './host-use.js';
 
 type Connect = Extract<Request, { kind: 'connect' }>;
 
@@ -39,7 +38,8 @@ export class Hosts {
     for (const { login, slots } of targets)
       wishes.set(this.#findOrAdd(login, wishes), { isNamed: true, saves, canAsk, slots });
     const others = saves ? [] : this.all.filter(({ record }) => record.saved ?? names.includes(record.name));
-    for (const host of others) if (!wishes.has(host)) wishes.set(host, { isNamed: false, saves, canAsk });
+    for (const host of others.filter((one) => !wishes.has(one)))
+      wishes.set(host, { isNamed: false, isOfJob: names.includes(host.record.name), saves, canAsk });
     return wishes;
   }
 
@@ -78,9 +78,4 @@ export class Hosts {
       writeHostRecords(this.home, { ...this.records, hosts: this.all.map(({ record }) => record) }),
     );
   }
-}
-
-async function listOpenJobs(client: ClusterClient) {
-  const { rows } = await client.call(api.listJobRows, { state: 'running,waiting' });
-  return Promise.all(rows.map(({ id }) => client.call(api.getJob, { job: id })));
 }

@@ -137,7 +137,7 @@ def _explain_other_python(host: Node) -> str:
     theirs = '.'.join(host['python'].split('.')[:2])
     return (
         f'{host["name"]} has Python {theirs}, so it runs no calls. Run this program with Python {theirs}. '
-        f"Or install Python {PYTHON} in a FOLDER there, run `das down`, and export DAS_SSH_SETUP='PATH=FOLDER/bin:$PATH'"
+        f"Or install Python {PYTHON} in a FOLDER there, and export DAS_SSH_SETUP='PATH=FOLDER/bin:$PATH'"
     )
 
 
