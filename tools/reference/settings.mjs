@@ -23,7 +23,9 @@ const clientConfig = z.object({
   DAS_CONDA_MIRROR: textSetting('URL of a mirror of conda-forge.').meta({ isSaved: false }),
   DAS_DEBIAN_MIRROR: textSetting('URL of a mirror of Debian.').meta({ isSaved: false }),
   DAS_SSH_FOLDER: textSetting('Folder for the files of `das` on a host.').meta({ isSaved: false }),
-  DAS_SSH_SETUP: textSetting('A line of `sh` that a host runs before its node.').meta({ isSaved: false }),
+  DAS_SSH_SETUP: textSetting('A line that the shell of a host runs first, such as `conda activate ml`.').meta({
+    isSaved: false,
+  }),
   DAS_SSH_IDLE_MS: textSetting('Time for which an idle host waits for a new connection.').meta({ isSaved: false }),
   DAS_SERVER_BIN: textSetting('Folder with the programs of a server machine.').meta({ isPath: true }),
 });

@@ -56,6 +56,8 @@ export const programEnv = {
   DAS_TEST_STAND_INS: chooseFolder('stand-ins'),
   DAS_TEST_NEST_PROJECT: chooseFolder('nest-project'),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
+  DAS_TEST_CONDA: chooseFolder('conda'),
+  DAS_TEST_CONDA_ENVIRONMENT: join(chooseFolder('conda-envs'), 'ml'),
   DAS_TEST_OPENTELEMETRY: chooseFolder('opentelemetry'),
   DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
   DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
@@ -137,6 +139,7 @@ export const table = {
     apt: ['munge', 'slurm-client', 'slurmctld', 'slurmd', 'procps'],
   },
   zsh: { programs: ['zsh'], apt: ['zsh'] },
+  tcsh: { programs: ['tcsh'], apt: ['tcsh'] },
   fish: { programs: ['fish'], apt: ['fish'] },
   systemd: { programs: ['systemd-analyze'], apt: ['systemd'] },
   imagemagick: { programs: ['convert', 'mogrify'], apt: ['imagemagick'] },
@@ -194,6 +197,15 @@ export const table = {
   'postgres-other': {
     paths: [join(programEnv.DAS_TEST_OTHER_PG_BIN, 'initdb')],
     conda: fromConda([`postgresql=${otherPostgresVersion}`], otherPostgres),
+  },
+  conda: {
+    paths: [join(programEnv.DAS_TEST_CONDA, 'bin/conda')],
+    conda: fromConda(['conda'], programEnv.DAS_TEST_CONDA),
+  },
+  // Its Python differs from the one that `das` uploads to a host.
+  'conda-environment': {
+    paths: [join(programEnv.DAS_TEST_CONDA_ENVIRONMENT, 'bin/python')],
+    conda: fromConda(['python=3.12', 'toolz'], programEnv.DAS_TEST_CONDA_ENVIRONMENT),
   },
   mypy: { programs: ['mypy'], conda: fromConda(['mypy']) },
   minio: { programs: ['minio'], conda: fromConda(['minio-server']) },

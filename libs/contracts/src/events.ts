@@ -56,6 +56,11 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     at: z.number(),
     message: z.string().max(4000),
     namesRepeats: z.boolean().optional().describe('set if the note names items of a command that run a second time'),
+    standingTopic: z
+      .string()
+      .max(64)
+      .optional()
+      .describe('set if each job with this node and folder gets the note, so that a client may show it only once'),
   }),
   z.object({
     event: z.literal('log'),

@@ -81,7 +81,7 @@ export { FrameSocket, heartbeatMs } from './stream/frame-socket.js';
 export { type Frame, FrameError } from './stream/frames.js';
 export { acceptSession, offerSession } from './stream/session.js';
 export { StreamKey } from './stream/stream-key.js';
-export { markAnnounced } from './manifests/announcements.js';
+export { markAnnounced, markShown } from './manifests/announcements.js';
 export { RefusalError } from './core/replay/dry-run.js';
 export {
   type FolderStates,
@@ -93,6 +93,7 @@ export {
 export { discardInputChanges, listChangedInputs, listChangedPaths, restoreInputs } from './core/transfer/copies.js';
 export { concernsUnnamedFile, listKeptChanges } from './core/transfer/kept-files.js';
 export { isOfHost } from './core/transfer/host-places.js';
+export { fitLocale, listLocales } from './core/transfer/host-locale.js';
 export { combineWithLogin, moveVariables } from './core/transfer/host-variables.js';
 export type { CommandRenderer } from './service/inputs/item-words.js';
 export { getKind } from './service/inspector.js';

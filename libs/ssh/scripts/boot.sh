@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Runs on a host, as the standard input of `sh`. So the login shell (csh, fish) needs no quoting. src/supervisor/boot.ts is the other side.
+# Runs on a host, as the standard input of `sh`. So the login shell (csh, fish) needs no quoting. src/supervisor/dialogue.ts is the other side.
 # It puts MARK, NODE, FOLDER, SETUP and NODE_JS_MIN before this text. MARK distinguishes the replies from the output of a profile.
 # The text is one compound command. So sh has read all of it before the first reply, and the rest of the input is data.
 {
@@ -116,18 +116,62 @@ END
     done
   }
 
+  # Starts the login shell as `ssh HOST` would, and lets it run SETUP (ADR 151). Sets das_interactive to its variables, or else das_problem.
+  # The shell gets no terminal. So a prompt cannot wait, and tmux cannot attach to a session of the person.
+  read_login() {
+    das_interactive= das_problem=ended das_seconds=${LOGIN_SECONDS:-30}
+    das_folder=$(mktemp -d 2>/dev/null) || return 0
+    # This script starts its arguments as an interactive shell. With -c, csh would not be one.
+    cat >"$das_folder/login.sh" <<'END'
+format() { printf 'eval "$DAS_SSH_SETUP" </dev/null %s "$DAS_LOGIN_FILE.errors" && /usr/bin/env -0 >"$DAS_LOGIN_FILE"\n' "$1"; }
+case $1 in
+*csh) { echo 'unset savehist ignoreeof' && format '>&'; } | "$@" -i ;;
+*) exec "$@" -i -c "$(format '2>')" ;;
+esac
+END
+    # A shell that reads this input has no command of its own, as after `exec zsh` in a profile. It starts its interactive form.
+    cat >"$das_folder/input" <<'END'
+/bin/sh -c 'exec /bin/sh "$DAS_LOGIN_FILE.sh" "$(readlink /proc/$PPID/exe)" </dev/null'
+END
+    # csh accepts -l only as its single argument.
+    case ${SHELL-} in *csh) set -- "$SHELL" -l ;; *) set -- /bin/sh "$das_folder/login.sh" "${SHELL:-/bin/sh}" -l ;; esac
+    # An interactive shell ignores SIGTERM.
+    DAS_SSH_SETUP=${SETUP:-true} DAS_LOGIN_FILE=$das_folder/login setsid timeout -s KILL "$das_seconds" "$@" \
+      <"$das_folder/input" >/dev/null 2>&1 &
+    wait $! 2>/dev/null
+    if [ $? = 137 ]; then
+      das_problem="slow $das_seconds"
+    elif [ -s "$das_folder/login" ]; then
+      das_interactive=$(base64 <"$das_folder/login") das_problem=
+    elif [ -n "$SETUP" ] && [ -e "$das_folder/login.errors" ]; then
+      das_problem="setup $(tail -c 500 "$das_folder/login.errors" | tr -s '\n' ' ')"
+    fi
+    # The background processes of a profile end as they do when a terminal closes.
+    kill -s HUP -- "-$!" 2>/dev/null
+    rm -rf "$das_folder"
+  }
+  # A line for the login shell may fail here, and must not end this script: neither by `exit`, nor by a special built-in such as `.`.
+  run_setup() {
+    alias exit=return
+    command eval "$SETUP" </dev/null >&2
+  }
+
   own= system=$(uname -s)
   [ "$system" = Linux ] || fail "system $system"
   # The account has these settings for its own programs, and they can break ours. So the node gets only those that SETUP changes.
   das_settings="NODE_OPTIONS NODE_PATH NODE_DEBUG NODE_V8_COVERAGE TAR_OPTIONS GZIP GREP_OPTIONS CDPATH BASH_ENV
     $(env | sed -n 's/^\(PYTHON[A-Z0-9_]*\)=.*/\1/p')"
   for name in $das_settings; do eval "das_old_$name=\${$name-}"; done
-  # A failure of a special built-in, such as `.`, would end sh without `command`.
-  [ -z "$SETUP" ] || command eval "$SETUP" </dev/null >&2 || { say error setup; exit 1; }
+  read_login
+  # The node gets nothing from that shell, so SETUP runs here too. Only that shell knows a function such as `conda`.
+  [ -z "$SETUP" ] || run_setup || [ -n "$das_interactive" ] || {
+    case $das_problem in setup*) say error "$das_problem" ;; *) say error "setup-sh $das_problem" ;; esac
+    exit 1
+  }
   # SETUP may have made sh export every variable.
   set +a
-  # Items that use the programs of this host get all its settings (ADR 138).
-  das_login=$(env -0 | base64)
+  # Items that use the programs of this host get all its settings. apps/executor/src/environments/login-variables.ts reads this text.
+  das_login=$(env -0 | base64):$das_interactive:$das_problem
   for name in $das_settings; do eval "[ \"\${$name-}\" != \"\$das_old_$name\" ]" || unset "$name"; done
   # Node.js would reserve 10 GB of addresses for WebAssembly.
   # shellcheck disable=SC3045

@@ -34,7 +34,7 @@ import { ApiRoutes, RendezvousDialer } from '../remote/dialer.js';
 import { MountEnvironments } from '../environments/mount-environments.js';
 import { chooseEnvironments } from '../environments/choose-environment.js';
 import { ManifestChecker } from '../environments/manifest-checker.js';
-import { readLoginVariables } from '../environments/login-variables.js';
+import { readLogin } from '../environments/login-variables.js';
 import { RemoteJobs } from '../environments/remote-jobs.js';
 import { TransferEnvironments } from '../environments/transfer-environments.js';
 import { Sandboxes } from '../environments/sandboxes.js';
@@ -171,14 +171,14 @@ export class AttemptResourcesService {
       ? { open: () => Promise.reject(refusal) }
       : new Sandboxes(variables, folders, sandbox.lacksProc ? warn : undefined);
     const manifests = new ManifestFolder(env);
-    const login = readLoginVariables(env);
+    const login = readLogin(env);
     const canMount = async (): Promise<boolean> => (await mounts.findObstacle()) === undefined;
     const workspaces = new Workspaces({
       ...own,
       env,
       clock,
       manifests,
-      sharedStorage: new SharedStorage(login, canMount),
+      sharedStorage: new SharedStorage(login?.variables, canMount),
       checker: new ManifestChecker(manifests, cluster, clock),
     });
     const jobs = this.#createRemoteJobs();

@@ -65,13 +65,14 @@ export class JobLogsService {
    * Adds a note to the events of a job, once for each `topic`. Resolves when the note is stored or lost, or after {@link endMs}. Returns
    * undefined if the job has such a note already.
    */
-  note(job: JobId, topic: string, message: string): Promise<void> | undefined {
+  note(job: JobId, topic: string, message: string, standingTopic?: string): Promise<void> | undefined {
     const id = `${job}-${topic}`;
     if (this.#noted.has(id)) return undefined;
     if (this.#noted.size >= notesMax) this.#noted.clear();
     this.#noted.add(id);
     // With this ID, the event log also drops the same note of other nodes.
-    const appending = this.events.append({ event: 'note', job, at: this.clock.now(), message }, id);
+    const event = { event: 'note', job, at: this.clock.now(), message } as const;
+    const appending = this.events.append({ ...event, ...(standingTopic && { standingTopic }) }, id);
     const noted = appending.catch(() => this.log.info({ job }, message));
     return withTimeout(this.clock, endMs, noted, () => undefined);
   }

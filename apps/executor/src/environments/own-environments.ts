@@ -15,8 +15,13 @@ import type { JobEnvironment } from './environment.js';
 export interface OwnContext {
   readonly node: NodeId;
   readonly limits: NodeLimits;
-  /** Adds a note to a job, once for each topic. */
-  readonly note: (job: JobSpec['job'], topic: string, message: string) => Promise<void> | undefined;
+  /** Adds a note to a job, once for each topic. A note with a `standingTopic` is true of every job here, so a person sees it once. */
+  readonly note: (
+    job: JobSpec['job'],
+    topic: string,
+    message: string,
+    standingTopic?: string,
+  ) => Promise<void> | undefined;
 }
 
 /** The environment of a submitter, from the workspace manifest or from the file service. */

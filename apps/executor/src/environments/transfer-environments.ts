@@ -1,18 +1,20 @@
 import { hostname } from 'node:os';
-import type { Assignment, JobSpec, RemoteSettings, Variables } from '@das/contracts';
+import type { Assignment, JobSpec, RemoteSettings } from '@das/contracts';
 import { combineWithLogin, moveVariables } from '@das/remote-execution';
 import type { WorkerWorkspace } from '@das/workers';
 import { getTempFolder, getTransferRoot } from '../remote/transfer/transfer-folder.js';
 import { TransferPart } from '../remote/transfer/transfer-part.js';
 import type { Environments, JobEnvironment } from './environment.js';
+import { InstalledLocales, formatLocaleNote } from './installed-locales.js';
+import type { Login } from './login-variables.js';
 import { createRefusal, refuseVariable } from './manifest-checker.js';
 import { type OwnContext, createOwnEnvironment } from './own-environments.js';
 import type { RemoteJobs } from './remote-jobs.js';
 
 export interface TransferEnvironmentsContext extends OwnContext {
   readonly jobs: Pick<RemoteJobs, 'open'>;
-  /** The variables of the login. Only an SSH host has them: the operator of any other node has not lent its account. */
-  readonly login: Variables | undefined;
+  /** Only an SSH host has a login: the operator of any other node has not lent its account. */
+  readonly login: Login | undefined;
 }
 
 /** No worker of a mount has this revision, so the two kinds never take each other's parts. */
@@ -20,20 +22,26 @@ const revision = -1;
 
 /** Runs commands remotely with the programs of this machine. It needs neither FUSE nor namespaces (ADR 138). */
 export class TransferEnvironments implements Environments {
+  readonly #locales = new InstalledLocales();
+
   constructor(private readonly context: TransferEnvironmentsContext) {}
 
   async open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
-    const { node, note, jobs, login } = this.context;
+    const { jobs, login } = this.context;
     if (login === undefined)
       throw createRefusal('only an SSH host can use its own programs', 'Name the machine with -S, or use --sandbox');
     const remotePart = new TransferPart({ spec, assignment, job: await jobs.open(spec), signal });
     const settings = await remotePart.readSettings();
     // Bash sets HOSTNAME itself, but other shells do not.
-    const variables = combineWithLogin(settings, { HOSTNAME: hostname(), ...login });
+    const variables = combineWithLogin(settings, { HOSTNAME: hostname(), ...login.variables });
     const lacking = settings.transfer?.requiredVariables?.find((name) => !variables[name]);
     if (lacking !== undefined) throw refuseVariable(lacking);
-    await Promise.all([remotePart.announce(), note(spec.job, `programs-${node}`, formatNote(node))]);
-    const own = await createOwnEnvironment(this.context, spec, { ...settings, variables });
+    const { replaced, substitute } = await this.#locales.fit(spec.job, { ...settings.variables, ...variables });
+    await Promise.all([remotePart.announce(), this.#noteDifferences(spec, substitute)]);
+    const own = await createOwnEnvironment(this.context, spec, {
+      ...settings,
+      variables: { ...variables, ...replaced },
+    });
     return {
       ...own,
       binding: { ...own.binding, revision },
@@ -42,10 +50,21 @@ export class TransferEnvironments implements Environments {
       recover: () => remotePart.recover(),
     };
   }
-}
 
-const formatNote = (node: string): string =>
-  `${node} uses its own programs and their settings. Files that do not travel look missing there, also settings in your home; add them with --include. Files that a script writes to an absolute path stay there`;
+  /** `locale` is the one that replaces the submitter's. */
+  async #noteDifferences({ job }: JobSpec, locale: string | undefined): Promise<void> {
+    const { node, note, login } = this.context;
+    const topic = `programs-${node}`;
+    if (locale !== undefined) await note(job, topic, formatLocaleNote(node, locale), 'locale');
+    else await note(job, topic, `${node} uses its own programs and settings, so results can differ`, 'programs');
+    if (login?.problem === undefined) return;
+    await note(
+      job,
+      `login-${node}`,
+      `${node} runs items without the environment of its login, because ${login.problem}`,
+    );
+  }
+}
 
 function moveWorkspace(workspace: WorkerWorkspace, settings: RemoteSettings, workerFolder: string): WorkerWorkspace {
   const root = getTransferRoot(workerFolder);

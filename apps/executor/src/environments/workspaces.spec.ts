@@ -116,6 +116,17 @@ it('says that another host uses its own programs', async () => {
   expect(notes).toEqual(['lab-2 shares your files, but uses its own system programs and /tmp']);
 });
 
+it('replaces a missing locale on another host, but not on the machine of the submitter', async () => {
+  const job = { variables: { LANG: 'xx_XX.UTF-8' } };
+  const readLocale = async ({ workspaces }: Awaited<ReturnType<typeof createNode>>) =>
+    (await workspaces.open(spec, assignment)).binding.interpreter?.variables?.['LANG'];
+  const other = await createNode(job, { boot: 'other', host: 'other', isNetworkFolder: true });
+
+  expect(await readLocale(other)).toBe('C.UTF-8');
+  expect(other.notes.at(-1)).toContain('sorting can differ');
+  expect(await readLocale(await createNode(job))).toBe('xx_XX.UTF-8');
+});
+
 it.each<[string, Partial<WorkspaceManifest>, object, object]>([
   ['does not share your account', {}, { workspace: { id: 'x' } }, {}],
   ['differs from your submission in its code', {}, { code: 'e' }, {}],

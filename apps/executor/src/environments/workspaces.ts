@@ -13,6 +13,7 @@ import {
 } from '@das/remote-execution';
 import type { Environments, JobEnvironment } from './environment.js';
 import { inheritAttributes } from './inherit-attributes.js';
+import { InstalledLocales, formatLocaleNote } from './installed-locales.js';
 import { type OwnContext, type OwnSettings, createOwnEnvironment, createVariables } from './own-environments.js';
 import { type CheckedManifest, type ManifestChecker, NotSharedError, createRefusal } from './manifest-checker.js';
 import type { SharedStorage } from './shared-storage.js';
@@ -39,6 +40,7 @@ export interface JobPlace extends JournalPlace, CheckedManifest {
 /** Runs workspace jobs locally: in the folder of their submitter, with the submitter's variables and rights (ADR 82). */
 export class Workspaces implements Environments {
   readonly #clients: ClientWatch;
+  readonly #locales = new InstalledLocales();
   readonly #places = new WeakMap<CheckedManifest, JobPlace>();
 
   constructor(private readonly context: WorkspacesContext) {
@@ -46,17 +48,25 @@ export class Workspaces implements Environments {
   }
 
   async open(spec: JobSpec, assignment: Assignment): Promise<JobEnvironment> {
-    const { node, note } = this.context;
     const checked = await this.#check(spec);
-    if (checked.shares === 'files')
-      await note(spec.job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`);
-    const base = await createOwnEnvironment(this.context, spec, this.#toSettings(checked));
+    const submitted = this.#toSettings(checked);
+    const settings = checked.shares === 'files' ? await this.#fitToSystem(spec, submitted) : submitted;
+    const base = await createOwnEnvironment(this.context, spec, settings);
     const own =
       checked.shares === 'machine'
         ? await inheritAttributes(this.context, spec, checked.manifest, base)
         : supplyTempFolder(base, checked.manifest);
     const recover = () => this.#recover(spec, assignment, checked).catch(refuseRecords);
     return { ...own, binding: { ...own.binding, sparesChildren: spec.command !== undefined }, recover };
+  }
+
+  /** Another host has its own system programs and locales. @throws NodeIncompatibleError if it lacks the character set of the job. */
+  async #fitToSystem({ job }: JobSpec, settings: OwnSettings): Promise<OwnSettings> {
+    const { node, note } = this.context;
+    const { replaced, substitute } = await this.#locales.fit(job, settings.variables);
+    await note(job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`, 'shares');
+    if (substitute !== undefined) await note(job, `locale-${node}`, formatLocaleNote(node, substitute), 'locale');
+    return { ...settings, variables: { ...settings.variables, ...replaced } };
   }
 
   /** The first attempt of a part reads no file, unless it can have begun remotely. */

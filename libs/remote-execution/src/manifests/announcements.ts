@@ -12,16 +12,18 @@ export interface Access {
 }
 
 /** Records that the person gets the note about an access. Returns whether any machine gets these folders for the first time. An error only repeats the note. */
-export function markAnnounced(manifests: ManifestFolder, { cluster, nodes, folders }: Access): boolean {
+export const markAnnounced = (manifests: ManifestFolder, { cluster, nodes, folders }: Access): boolean =>
+  markShown(
+    manifests,
+    nodes.map((node) => [cluster, node, folders.toSorted()]),
+  );
+
+/** Records that the person gets a note about these facts, which are values of JSON. Returns whether one is new. An error only repeats the note. */
+export function markShown(manifests: ManifestFolder, facts: readonly unknown[]): boolean {
   const shelf = join(manifests.path, 'announced');
-  const toFile = (node: string): string =>
-    join(
-      shelf,
-      createHash('sha256')
-        .update(JSON.stringify([cluster, node, folders.toSorted()]))
-        .digest('hex'),
-    );
-  const missing = nodes.map(toFile).filter((file) => !existsSync(file));
+  const toFile = (fact: unknown): string =>
+    join(shelf, createHash('sha256').update(JSON.stringify(fact)).digest('hex'));
+  const missing = facts.map(toFile).filter((file) => !existsSync(file));
   tryOr(() => {
     mkdirSync(shelf, { recursive: true, mode: 0o700 });
     for (const file of missing) writeFileSync(file, '', { mode: 0o600 });

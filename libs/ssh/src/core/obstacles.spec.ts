@@ -38,7 +38,9 @@ it('names the command with which the person can try the login', () => {
 
 it.each([
   ['unwritable /x: Disk quota exceeded', '', 'unfit', 'das cannot write to /x: Disk quota exceeded'],
-  ['setup', 'sh: module: not found\n', 'unfit', 'has failed there (sh: module: not found)'],
+  ['setup  No such environment. ', 'sh: conda: not found\n', 'unfit', 'has failed there (No such environment.)'],
+  ['setup-sh ended', 'sh: module: not found\n', 'unfit', 'has failed there (sh: module: not found)'],
+  ['setup-sh slow 20', '', 'unfit', 'its login shell took more than 20 s, and in sh the line'],
   ['damaged', '', 'dropped', 'damaged'],
   ['constructor x', '', 'unfit', 'its node did not start (x)'],
 ])('explains the error %s of a host', (text, errors, kind, message) => {

@@ -94,6 +94,12 @@ export const explainPrompt = (prompt: string): Obstacle =>
 
 const folderHint = 'set DAS_SSH_FOLDER to another folder of that host';
 
+/** A host keeps its setup line, so a command without the variable would fail in the same way. */
+const setupHint = 'correct it, or remove it with DAS_SSH_SETUP= before your command';
+
+const explainSetup = (error: string | undefined): string =>
+  `the line in DAS_SSH_SETUP has failed there${error ? ` (${error})` : ''}`;
+
 /** Explains an error of scripts/boot.sh. */
 export function explainBootError(target: Target, text: string, errors: string): Obstacle {
   const [code, ...words] = text.split(' ');
@@ -112,7 +118,14 @@ export function explainBootError(target: Target, text: string, errors: string): 
       ],
     ],
     ['system', [`it runs ${detail}, and a node needs Linux`]],
-    ['setup', [`the line in DAS_SSH_SETUP has failed there${lastError ? ` (${lastError})` : ''}`, 'correct it for sh']],
+    ['setup', [explainSetup(detail.trim()), setupHint]],
+    [
+      'setup-sh',
+      [
+        `its login shell ${words[0] === 'slow' ? `took more than ${words[1]} s` : 'ran no command'}, and in sh ${explainSetup(lastError)}`,
+        'write the line for sh, or let the profile there skip tmux and prompts unless `[ -t 0 ]` finds a terminal',
+      ],
+    ],
   ]);
   return new Obstacle('unfit', ...(known.get(code) ?? [`its node did not start (${detail})`]));
 }

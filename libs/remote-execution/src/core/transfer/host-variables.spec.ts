@@ -90,6 +90,12 @@ it('withholds a path of software only if a tool has set its variable', () => {
   expect(combineAll(describeJob({ ...ofTools, ENV_DIR: prefix }))).toEqual({ ENV_DIR: `/root${prefix}` });
 });
 
+it('takes the locale from the submitter, and the state of conda from the login', () => {
+  const settings = describeJob({ LANG: 'de_DE.UTF-8', CONDA_DEFAULT_ENV: 'base', CONDA_SHLVL: '1' });
+  const login = { LC_ALL: 'C', LC_NUMERIC: 'C', LANGUAGE: 'fr', CONDA_DEFAULT_ENV: 'ml' };
+  expect(combineWithLogin(settings, login)).toEqual({ LANG: 'de_DE.UTF-8', CONDA_DEFAULT_ENV: 'ml' });
+});
+
 it('requires the withheld variables that the command mentions', () => {
   const withheld = { JAVA_HOME: '/usr/java', XDG_SESSION_ID: '3', VIRTUAL_ENV: '/home/ann/venv' };
   const others = { PWD: '/home/ann', LD_PRELOAD: '', OUT: '/tmp', SCALE: '2' };

@@ -7,12 +7,14 @@ import { shellVariables, toFunctionName } from '../named-variables.js';
 import { contains } from '../path-names.js';
 import { searchPathVariables } from '../remote/home-places.js';
 import { findSystemFolder, temporaryFolders } from '../remote/zones.js';
+import { isLocaleVariable } from './host-locale.js';
 import { type OwnDisk, isKnown, isOfHost } from './host-places.js';
 
 /** These variables describe a login or its software, whatever their value is. People use names such as `TMP` or `LD_WINDOW` for data. */
 const ofLogin = [
   /^(PATH|(JAVA_|PYTHON)?HOME|SHELL|HOSTNAME|(OLD)?PWD|_)$/,
   /^LD_(LIBRARY_PATH(_\d+)?|RUN_PATH|PRELOAD|AUDIT)$/,
+  /^(CONDA_(DEFAULT_ENV|SHLVL|PROMPT_MODIFIER)|_CE_(M|CONDA))$/,
   /^XDG_((DATA|CONFIG)_DIRS|SESSION_\w+|SEAT(_PATH)?|VTNR|CURRENT_DESKTOP|MENU_PREFIX)$/,
 ];
 /** A command that names one of these uses its value. Other programs only need the account and a temporary folder of their own machine. */
@@ -96,7 +98,8 @@ export function combineWithLogin({ variables, transfer, folder }: RemoteSettings
     !searchPathVariables.includes(name) && contains(transfer?.project ?? folder, variables[name] ?? '');
   const isMoved = (name: string, value: string): boolean =>
     transfer?.movedVariables.includes(name) === true && (value === '' || ofTempFolder.test(name) || isInProject(name));
-  const own = Object.entries(login).filter(([name, value]) => !isMoved(name, value));
+  // The locale is the submitter's. An `LC_ALL` of the login would override the submitter's `LANG`.
+  const own = Object.entries(login).filter(([name, value]) => !isMoved(name, value) && !isLocaleVariable(name));
   return Object.fromEntries([...own, ...sent]);
 }
 
