@@ -47,7 +47,7 @@ describe('a server that has only sshd', () => {
     expect(await held.releaseUntil(job)).toMatchObject({
       code: 0,
       stderr: expect.stringMatching(
-        /m2: uploading das[^]*trusts m2;[^]*files in ~\/videos\n[^]*4 items \(this machine \d, m2 [1-3]\)/,
+        /m2 can read job files.* write in ~\/videos and \/tmp[^]*4 items \(this machine \d, m2 [1-3]\)\n$/,
       ),
     });
     expect(await laptop.run('cd videos; sha256sum *.mp4')).toBe(await laptop.run('cd serial; sha256sum *.mp4'));
@@ -113,7 +113,7 @@ describe('a server that has only sshd', () => {
 
     expect(stdout).toBe('a\n');
     expect(await listRunners()).toEqual(['m2']);
-    expect(stderr).not.toMatch(/uploading|this job trusts/);
+    expect(stderr).not.toMatch(/uploading|can read job files/);
     expect(await laptop.run('das status')).toContain('hosts   m2: 1 slot, for all jobs');
   });
 

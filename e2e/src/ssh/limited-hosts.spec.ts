@@ -22,10 +22,13 @@ describe('root on a host without FUSE and without a sandbox', () => {
     expect(stderr).not.toMatch(/--sandbox|das doctor/);
   }, 280_000);
 
-  it.each(['echo ::: a', 'sleep ::: 1 1 1 1'])('gets one note in the job %s', async (words) => {
+  it.each(['echo ::: a', 'sleep ::: 1 1 1 1'])('gets one note, and the last line, in the job %s', async (words) => {
     const { code, stderr } = await run(`-S 1/root@box ${words}`);
     expect(code).toBe(0);
-    expect(listNotes(stderr, 'box')).toEqual([expect.stringContaining('add --host-programs')]);
+    expect(listNotes(stderr, 'box')).toEqual([
+      expect.stringContaining('add --host-programs'),
+      'note: box ran no item, because it cannot use your programs; add --host-programs',
+    ]);
   });
 
   it('refuses a sandbox job', async () => {
@@ -45,7 +48,7 @@ describe('a host that may not open /dev/fuse', () => {
     );
 
     expect(stdout).toBe('1\n');
-    expect(stderr).toMatch(/add sandbox=True to let m2 use.*\n {2}ssh -t m2 'sudo chmod 666 \/dev\/fuse'\n/);
+    expect(stderr).toMatch(/add sandbox=True and include=\['PATH'\].*\n {2}ssh -t m2 'sudo chmod 666 \/dev\/fuse'\n/);
   }, 280_000);
 
   it('runs items after the repair, and is lost at once when its node dies', async () => {

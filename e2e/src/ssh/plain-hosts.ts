@@ -42,7 +42,8 @@ export async function expectSerialVideos(laptop: Machine, host: string): Promise
     for n in 1 2; do ffmpeg -v error -i $n.mov $n.mp4; done; sha256sum *`);
   for (const before of [':', 'echo old >1.mp4']) {
     const ended = await laptop.shell(`cd videos; ${before}; ${line}`);
-    expect(ended).toMatchObject({ code: 0, stderr: expect.stringContaining('uses its own programs') });
+    expect(ended).toMatchObject({ code: 0 });
+    expect(ended.stderr.includes('uses its own programs')).toBe(before === ':');
     expect(await laptop.run('cd videos; sha256sum *')).toBe(expected);
   }
 }

@@ -1,5 +1,5 @@
 import { type ClusterClient, followJob } from '@das/api-client';
-import { type JobEvent, type JobView, api } from '@das/contracts';
+import { type JobEvent, type JobView, api, awaitsHostsText } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import { CliClient } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -15,6 +15,7 @@ import {
 import type { CommandResults } from '../output/items/command-results.js';
 import type { Opening } from '../output/opening.js';
 import { StallWatch } from '../output/stall-watch.js';
+import { createNoteFilter } from '../output/standing-notes.js';
 import { StderrGroups } from '../output/stderr-groups.js';
 
 interface Watch {
@@ -57,13 +58,16 @@ export async function watchJob(
     output: job.open === undefined ? results && 'command' : 'pipe',
   });
   let lastNote = '';
+  const isShown = createNoteFilter(context, job.folder);
   const show = (event: JobEvent): void => {
+    if (!isShown(event)) return;
     if (event.event === 'note') lastNote = event.message;
     if (opening !== undefined && event.event === 'progress') opening.add('progress', () => view.showEvent(event));
     else view.showEvent(event);
   };
-  // The scheduler announces some waits itself.
-  const isKnown = (reason: string): boolean => !lastNote.startsWith('waiting: ') && lastNote.endsWith(reason);
+  // The scheduler announces some waits itself, and a host whose start takes long gets its own note.
+  const isKnown = (reason: string): boolean =>
+    reason.startsWith(awaitsHostsText) || (!lastNote.startsWith('waiting: ') && lastNote.endsWith(reason));
   const stalls = new StallWatch(clock, () => client.call(api.getJob, { job: job.id }, { signal }), show, ownNodes);
   const stderr = new StderrGroups(clock, show);
   const onEvent = (event: JobEvent): void => {

@@ -88,7 +88,7 @@ export function addNodeCommands(program: Command, bound: Bind): void {
     .command('add <hosts...>')
     .summary('use machines for all jobs; they need only SSH')
     .description(
-      'Connect to machines over SSH, and save them for all jobs. A host is [SLOTS/][USER@]HOST[:PORT]. It needs neither das nor root. `das run -S HOST` uses a host for one job. DAS_SSH_FOLDER changes the folder of das on the host, and DAS_SSH_SETUP is a line of sh that runs there first.',
+      'Connect to machines over SSH, and save them for all jobs. A host is [SLOTS/][USER@]HOST[:PORT]. It needs neither das nor root. `das run -S HOST` uses a host for one job. DAS_SSH_FOLDER changes the folder of das on the host, and DAS_SSH_SETUP is a line that its shell runs first, such as `conda activate ml`.',
     )
     .action(bound(async () => (await import('../commands/hosts/node-commands.js')).addHosts));
   node

@@ -77,7 +77,7 @@ export const scriptFlags: Flags = {
     ],
     '-o, --output <file>': outputHelp,
     '-S, --sshlogin <hosts>': [
-      'also run items on these machines, which need only SSH: [SLOTS/][USER@]HOST[:PORT], separated by commas; 0/: keeps items off this machine; can be repeated',
+      'also run items on these machines, which need only SSH: [SLOTS/][USER@]HOST[:PORT], separated by commas; 0/: keeps items off this machine; the variable DAS_SSH_SETUP has a line that their shell runs first, such as conda activate ml; can be repeated',
       collect,
     ],
   },

@@ -84,3 +84,6 @@ export function summarizeShares(job: SharedJob, ofNodes: readonly MachineShare[]
     ...(rest.length > 0 && { unlisted: { machines: rest.length, items: sumItems(rest) } }),
   };
 }
+
+/** The remedy for a machine that has run no item only because the submitter's machine was faster. */
+export const onlyHostsHint = 'To keep items off your machine, add -S 0/:';

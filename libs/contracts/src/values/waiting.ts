@@ -41,3 +41,6 @@ export const explainPause = (job: string): Waiting => ({
   code: 'paused',
   text: `It is paused; das job resume ${job} continues it.`,
 });
+
+/** The beginning of the text for a job whose hosts are not ready yet. */
+export const awaitsHostsText = 'das is connecting to';

@@ -10,6 +10,7 @@ import {
   fitsAnySlot,
   listSubmitterNodes,
   listWantedHosts,
+  onlyHostsHint,
   summarizeShares,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
@@ -43,14 +44,17 @@ const toShare = ({ node: name, work }: JobNode): MachineShare => ({
 const listReturns = ({ saved }: JobNode): Cause[] =>
   (saved?.causes ?? []).filter(({ kind }) => kind !== 'unused' && kind !== 'lost');
 
+const unfitText = 'none was sent there; compare das nodes with the labels and sizes that the job needs';
+
 /** A delay matters only if the machine has done nothing until the end. Unless it was then lost, its first delay is the cause. */
 function listCauses(job: JobRecord, row: JobNode): readonly Cause[] {
   const returns = listReturns(row);
   const { work, saved } = row;
   if (returns.length > 0 || work !== undefined || job.state !== 'succeeded') return returns;
   const message = explainIdleness(job, row);
+  const hint = message !== unfitText && { hint: onlyHostsHint };
   const delay = saved?.causes?.at(saved.causes.at(-1)?.kind === 'lost' ? -1 : 0);
-  return [delay ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: message, message }];
+  return [delay ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: message, message, ...hint }];
 }
 
 /** The leader records each other reason for which it leaves a remote node without a part. */
@@ -60,9 +64,7 @@ function explainIdleness({ spec, createdAt, finishedAt = Infinity }: JobRecord, 
   if (saved?.fit.kind === 'needsCopy') return `too little work was left: ${rule}`;
   if (saved !== undefined) return 'all items ended elsewhere first';
   const fitsAll = spec.options.placement === undefined && fitsAnySlot(spec.options);
-  return fitsAll
-    ? 'all items found a slot elsewhere first'
-    : 'none was sent there; compare das nodes with the labels and sizes that the job needs';
+  return fitsAll ? 'all items found a slot elsewhere first' : unfitText;
 }
 
 /** Names each cause once, with the first text that a machine has given for it. One machine can neither replace the hint of another, nor displace its cause. */

@@ -7,10 +7,10 @@ import { type CliClient, findSupervisedHome } from '../../client/cli-client.js';
 import { listOwnNodes } from '../../client/own-cluster.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
-import { explainLateHost, listHostNotes } from '../../core/status/host-lines.js';
+import { describeHost, explainLateHost, listHostNotes } from '../../core/status/host-lines.js';
 import { describeCaller } from './ask-person.js';
 import type { NodeNames } from './jobs-per-node.js';
-import { findMountlessFlag, openMountNotes } from '../../output/mount-notes.js';
+import { findMountedLanguage, openMountNotes } from '../../output/mount-notes.js';
 
 /** Returns the home whose supervisor connects to hosts. @throws UsageError if the command uses another cluster. */
 export function requireSupervisedHome(client: ClusterClient): string {
@@ -55,7 +55,7 @@ export interface WantedHosts {
 
 /** The hosts of one job. While it is open, the person gets their prompts and their notes. */
 export class JobHosts {
-  #mountlessFlag: string | undefined;
+  #mountedLanguage: string | undefined;
 
   private constructor(
     private readonly context: Context,
@@ -101,7 +101,7 @@ export class JobHosts {
   /** From now on, prints a note for each host that cannot mount the files of the job, even if it gets no part. */
   async explainMounts(job: JobView): Promise<void> {
     const printNotes = await openMountNotes(this.context, job.workspace);
-    this.#mountlessFlag = await findMountlessFlag(this.context.io, job.workspace);
+    this.#mountedLanguage = await findMountedLanguage(this.context.io, job.workspace);
     // This wait sees each change of a host, and ends with the link.
     if (printNotes) void succeeds(this.link.waitFor(({ hosts = [] }) => printNotes(job, hosts)));
   }
@@ -137,7 +137,7 @@ export class JobHosts {
   /** Returns the hosts that were not ready for a job, with the reason. Must be called when the job ends. */
   listLateHosts({ wallMs = Infinity }: JobView): [name: string, reason: string][] {
     return (this.link.hosts ?? []).flatMap((host) => {
-      const reason = explainLateHost(host, (this.readyAfterMs.get(host.name) ?? 0) / wallMs, this.#mountlessFlag);
+      const reason = explainLateHost(host, (this.readyAfterMs.get(host.name) ?? 0) / wallMs, this.#mountedLanguage);
       return reason === undefined ? [] : [[host.name, reason]];
     });
   }
@@ -148,9 +148,14 @@ export class JobHosts {
   }
 
   async #waitForFirst(): Promise<void> {
-    const hosts = await this.link.waitFor(({ hosts: all = [] }) =>
-      all.some(hasNode) || all.every(isSettled) ? all : undefined,
-    );
+    const { showBar } = this.context;
+    const waiting = this.link.waitFor(({ hosts: all = [], isAsking }) => {
+      // No job has a bar yet, so its line shows the uploads. A prompt of ssh needs that line.
+      const busy = isAsking ? undefined : all.find(({ step }) => step !== undefined);
+      showBar(busy && describeHost(busy));
+      return all.some(hasNode) || all.every(isSettled) ? all : undefined;
+    });
+    const hosts = await waiting.finally(() => showBar(undefined));
     if (hosts.some(hasNode)) return;
     const names = formatList(hosts.map(({ name }) => name));
     const reason = this.named.listsOwn ? '0/: excludes this machine' : 'only hosts may run the items';

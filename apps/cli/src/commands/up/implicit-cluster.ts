@@ -159,7 +159,9 @@ async function ensureCluster(context: Context, home: string, isExported: boolean
       '--stop-when-idle',
     ]);
     const end = isExported ? 'runs until `das down`' : `stops after ${idleStopMs / 60_000} minutes without work`;
-    context.routine.note(`started a cluster on this machine; it ${end}`);
+    // A first job with hosts has notes of its own, which more lines would bury.
+    const hasHosts = 'sshlogin' in context.options || 'sshloginfile' in context.options;
+    if (isExported || !hasHosts) context.routine.note(`started a cluster on this machine; it ${end}`);
     await warnOfSandboxes(context, home, nodes, omittedServices.length === 0);
     await warnOfNoexec(await withSavedSettings(context), home);
   } catch (thrown) {

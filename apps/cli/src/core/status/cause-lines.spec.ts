@@ -5,13 +5,13 @@ import { type LocalCauses, listCauseNotes } from './cause-lines.js';
 
 const hosts = createHosts(16, (number) => (number === 1 ? 5 : 0));
 
-function listNotes(causes: object[], local: Partial<LocalCauses> = {}, more: object = {}): string[] {
+function listNotes(causes: object[], local: Partial<LocalCauses> = {}, more: object = {}, isBrief = true): string[] {
   const job = view('succeeded', {
     hosts,
     nodeStatistics: createNodeStatistics({ 'node-1': 9, ...hosts }, { causes }),
     ...more,
   }) as JobView;
-  return listCauseNotes(job, { includes: [], lateHosts: [], ...local }, true).map(
+  return listCauseNotes(job, { includes: [], lateHosts: [], ...local }, isBrief).map(
     ({ level, text }) => `${level}: ${text}`,
   );
 }
@@ -57,8 +57,22 @@ it('all idle hosts share one note, in which a late login explains only a host th
   ]);
 });
 
-it('a late start explains a small share', () =>
-  expect(listNotes([], { lateHosts: [['m1', 'late']] })).toEqual(['idle: m1 could not run some items, because late']));
+it('a late start explains a small share, but not at the end of a flawless run', () => {
+  const local = { lateHosts: [['m1', 'late']] } as const;
+  expect(listNotes([], local)).toEqual([]);
+  expect(listNotes([], local, {}, false)).toEqual(['idle: m1 could not run some items, because late']);
+});
+
+it('an idle host gets its reason and its remedy, also if it had a note about its mount', () => {
+  const local = { lateHosts: [['m3', 'no mount; add a flag']], mountNotes: new Map([['m3', 'a long note']]) } as const;
+  const causes = [
+    { kind: 'unused', machines: ['m2'], message: 'it was short', hint: 'Wait' },
+    { ...lock, machines: ['m3'] },
+  ];
+  expect(listNotes(causes, local)).toEqual([
+    'idle: m2 ran no item, because it was short. Wait. m3 ran no item, because no mount; add a flag',
+  ]);
+});
 
 describe('the flags for private paths', () => {
   const includes = [read('~/b'), read('~/a'), read('~/b', { isWritten: true })];

@@ -40,8 +40,13 @@ export function listCauseNotes(job: JobView, local: LocalCauses, isBrief: boolea
   }));
   const refused = includes.length > 0 ? select('refused') : select('refused', 'access');
   const isCredential = ({ risk }: NeededPath): boolean => risk === 'credential';
+  // The note about the mount has come before all output, so the end of the job repeats its reason.
+  const hasCause = (name: string): boolean => causes.some(({ machines }) => machines.some((one) => one === name));
+  const isDue = (name: string): boolean =>
+    isBrief ? mountNotes.has(name) && isShown(name) && !hasCause(name) : !mountNotes.has(name) && hasRunSome(job, name);
+  const further = lateHosts.filter(([name]) => isNamed(job, name) && isDue(name));
   return [
-    ...explainDelays(job, delays, new Map(lateHosts)),
+    ...explainDelays(job, [...listDelays(delays, new Map(lateHosts)), ...new Map(further)]),
     ...(isBrief ? [] : [...mountNotes].map(([key, text]): CauseNote => ({ level: 'advice', text, key }))),
     ...refused.map((one) => quoteCause('advice', one, `${describeLoss(job, one.machines)}, because`)),
     // Credentials get their own note, so that the person does not paste them together with harmless paths.
@@ -85,13 +90,16 @@ function hasRunSome({ nodeStatistics, state }: JobView, machine: string): boolea
 const describeLoss = (job: JobView, names: readonly string[]): string =>
   names.every((name) => isIdle(job, name)) ? 'ran no item' : 'could not run some items';
 
+/** Returns each machine with its reason. Only this machine knows why a host has not answered. */
+const listDelays = (causes: readonly Cause[], late: ReadonlyMap<string, string>): LocalCauses['lateHosts'] =>
+  causes.flatMap((cause) =>
+    cause.machines.map((name) => [name, (cause.kind === 'unasked' && late.get(name)) || appendHint(cause)] as const),
+  );
+
 /** All delays share one note, because nothing is wrong. */
-function explainDelays(job: JobView, causes: readonly Cause[], late: ReadonlyMap<string, string>): CauseNote[] {
+function explainDelays(job: JobView, delays: LocalCauses['lateHosts']): CauseNote[] {
   const groups = new Map<string, string[]>();
-  const add = (name: string, reason: string) => groups.set(reason, [...(groups.get(reason) ?? []), name]);
-  for (const { kind, machines, message } of causes)
-    for (const name of machines) add(name, (kind === 'unasked' ? late.get(name) : undefined) ?? message);
-  for (const [name, reason] of late) if (isNamed(job, name) && hasRunSome(job, name)) add(name, reason);
+  for (const [name, reason] of delays) groups.set(reason, [...(groups.get(reason) ?? []), name]);
   const sentences = [...groups].map(
     ([reason, names]) => `${formatMachines(names)} ${describeLoss(job, names)}, because ${reason}`,
   );

@@ -12,10 +12,12 @@ const create = (state: Host['state'], more: Partial<Host> = {}): Host => ({
 
 describe('a host', () => {
   it('gets one note for each slow step, warning, outage and failure', () => {
-    const uploading = create('preparing', { step: 'uploading das' });
+    const quick = create('preparing', { step: 'downloading Python' });
+    const begun = create('preparing', { step: 'uploading das' });
+    const uploading = { ...begun, isSlow: true };
     const lost = create('lost', { obstacle });
     const ready = create('ready', { warnings: ['no FUSE'] });
-    const story = [create('connecting'), uploading, uploading, ready, ready, lost, lost, create('ready')];
+    const story = [create('connecting'), quick, begun, uploading, uploading, ready, ready, lost, lost, create('ready')];
 
     const notes = [...story, create('failed', { obstacle })].flatMap((host, at) => listHostNotes(story[at - 1], host));
 
@@ -30,11 +32,12 @@ describe('a host', () => {
 
   it('is late by its state at the end of the job, or by the time of its start', () => {
     expect(explainLateHost(create('connecting'), 0)).toContain('during the login');
-    expect(explainLateHost(create('failed', { obstacle }), 0)).toContain('it is off');
-    expect(explainLateHost(create('ready'), 0.9)).toContain("much of the job's time");
-    expect(explainLateHost(create('preparing', { mayLackMount: true }), 0, '--host-programs')).toContain(
-      'add --host-programs',
+    expect(explainLateHost(create('failed', { obstacle }), 0)).toBe('it is off; switch it on');
+    expect(explainLateHost(create('ready', { mountObstacle: { reason: 'no FUSE' } }), 0, 'command')).toBe(
+      'it cannot use your programs; add --host-programs',
     );
+    expect(explainLateHost(create('ready'), 0.9)).toContain("much of the job's time");
+    expect(explainLateHost(create('preparing', { mayLackMount: true }), 0, 'command')).toContain('add --host-programs');
     expect(explainLateHost(create('preparing', { mayLackMount: true }), 0)).toContain('need not wait');
     expect(explainLateHost(create('ready'), 0.1)).toBeUndefined();
   });
@@ -54,12 +57,19 @@ describe('a host', () => {
 });
 
 it.each([
-  [true, false, '; add --host-programs to let m2 use its own programs'],
-  [false, true, '; add --sandbox to let m2 use its own programs'],
-  [false, false, ''],
-])('offers only a flag that works, before the repair (command: %s, sandbox: %s)', (isCommand, hasSandbox, offer) => {
+  ['command', false, '; add --host-programs to let m2 use its own programs'],
+  ['python', false, ''],
+])('offers only a flag that works, before the repair (%s, sandbox: %s)', (language, hasSandbox, offer) => {
   const mountObstacle = { reason: 'it has no FUSE', remedy: 'run', command: 'ssh -t m2 repair' };
-  expect(explainMountObstacle(create('ready', { hasSandbox, mountObstacle }), isCommand)).toBe(
+  expect(explainMountObstacle(create('ready', { hasSandbox, mountObstacle }), language)).toBe(
     `m2 cannot use the programs of your machine, because it has no FUSE${offer}. To let it use yours, run:\n  ssh -t m2 repair`,
   );
+});
+
+it.each([
+  ['python', /--sandbox and --include PATH .* do not return.* own Python.*DAS_SSH_SETUP='PATH=FOLDER\/bin:\$PATH'$/],
+  ['nodejs', /--sandbox and --include PATH .* do not return, so return their contents$/],
+])('offers a sandbox together with all that working code in %s needs there', (language, recipe) => {
+  const host = create('ready', { hasSandbox: true, mountObstacle: { reason: 'it has no FUSE' } });
+  expect(explainMountObstacle(host, language)).toMatch(recipe);
 });

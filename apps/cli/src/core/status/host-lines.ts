@@ -6,6 +6,7 @@ interface Host {
   readonly state: 'off' | 'connecting' | 'preparing' | 'starting' | 'ready' | 'lost' | 'failed';
   readonly isSaved: boolean;
   readonly step?: string | undefined;
+  readonly isSlow?: boolean | undefined;
   readonly obstacle?: { readonly cause: string; readonly hint?: string | undefined } | undefined;
   readonly slots?: number | undefined;
   readonly mayLackMount?: boolean | undefined;
@@ -18,52 +19,60 @@ interface Host {
 
 const explain = ({ obstacle }: Host): string => [obstacle?.cause, obstacle?.hint].filter(Boolean).join('; ');
 
-/** Returns the notes of a running job about a change of a host. An outage gets one note, and so does its end. */
+/** Returns the notes of a running job about a change of a host. An outage gets one note, and so does its end. A step gets one if it lasts. */
 export function listHostNotes(before: Host | undefined, host: Host): string[] {
-  const { name, state, step, obstacle, warnings } = host;
+  const { name, state, step, isSlow, obstacle, warnings } = host;
   const isNew = state !== before?.state;
   return [
     ...(isNew && state === 'failed' ? [`${name} takes no part, because ${explain(host)}`] : []),
     ...(isNew && state === 'lost' ? [`${name}: ${obstacle?.cause}; das connects again`] : []),
     ...(state === 'ready' && before?.state === 'lost' ? [`${name} is connected again`] : []),
-    ...(step !== undefined && step !== before?.step ? [`${name}: ${step}`] : []),
+    ...(isSlow === true && (step !== before?.step || before?.isSlow !== true) ? [`${name}: ${step}`] : []),
     ...warnings.filter((warning) => !before?.warnings.includes(warning)).map((warning) => `${name}: ${warning}`),
   ];
 }
 
+/** Returns the steps with which a host runs a job without a mount. A sandbox alone would break a program that reads or writes files. */
+function describeMountlessWay({ name, hasSandbox }: Host, language: string): string {
+  if (language === 'command') return `; add --host-programs to let ${name} use its own programs`;
+  if (hasSandbox !== true) return '';
+  const files = `. To let ${name} use its own programs, add --sandbox and --include PATH for each file or folder that your code reads. Files that it writes then do not return, so return their contents`;
+  if (language !== 'python') return files;
+  return `${files}. Each machine then uses its own Python, which needs your minor version and your packages. If ${name} lacks them, install them in a FOLDER there, and export DAS_SSH_SETUP='PATH=FOLDER/bin:$PATH'`;
+}
+
 /** Returns the one note for a host that cannot mount, or undefined if it can. The way that needs no administrator comes first. */
-export function explainMountObstacle(
-  { name, hasSandbox, mountObstacle }: Host,
-  isCommand: boolean,
-): string | undefined {
+export function explainMountObstacle(host: Host, language: string): string | undefined {
+  const { name, mountObstacle } = host;
   if (mountObstacle === undefined) return undefined;
   const { reason, remedy, command } = mountObstacle;
-  const flag = isCommand ? '--host-programs' : hasSandbox && '--sandbox';
-  const offer = flag ? `; add ${flag} to let ${name} use its own programs` : '';
+  const offer = describeMountlessWay(host, language);
   const repair = remedy ? `. To let it use yours, ${remedy}` : '';
   const line = command ? `:\n  ${command}` : '';
   return `${name} cannot use the programs of your machine, because ${reason}${offer}${repair}${line}`;
 }
 
 /**
- * Returns why a host was not ready for a job that has just ended. `readyShare` is the share of the job's time that its start has taken. If
- * the job needs a mount, `flag` is the one that avoids it.
+ * Returns why a host was not ready for a job that has just ended, and one remedy. `readyShare` is the share of the job's time that its
+ * start has taken. `language` is set if the job needs a mount.
  */
-export function explainLateHost(host: Host, readyShare: number, flag?: string): string | undefined {
+export function explainLateHost(host: Host, readyShare: number, language?: string): string | undefined {
   const { state, obstacle, mayLackMount, mountObstacle } = host;
-  if (flag && mountObstacle !== undefined) return undefined;
+  const isCommand = language === 'command';
+  if (language !== undefined && mountObstacle !== undefined)
+    return `it cannot use your programs; ${isCommand ? 'add --host-programs' : '`das job last` shows what to do'}`;
   const next =
-    flag && mayLackMount === true
-      ? `it also seems unable to use your programs, so add ${flag} next time`
+    isCommand && mayLackMount === true
+      ? 'it also seems unable to use your programs, so add --host-programs next time'
       : 'the next job need not wait for that';
   return {
-    off: 'there was no connection',
+    off: 'there was no connection; see das status',
     connecting: 'the job ended during the login; das status shows its outcome',
     preparing: `the job ended while das was still setting itself up there; ${next}`,
     starting: `the job ended while das was still starting there; ${next}`,
     ready: readyShare > 0.25 ? `connecting took much of the job's time; ${next}` : undefined,
-    lost: 'the connection was lost',
-    failed: `${obstacle?.cause}; see das status`,
+    lost: 'the connection was lost; see das status',
+    failed: `${obstacle?.cause}; ${obstacle?.hint ?? 'see das status'}`,
   }[state];
 }
 
@@ -79,5 +88,5 @@ export function describeHost(host: Host): string {
     lost: `connecting again; ${explain(host)}`,
     failed: explain(host),
   };
-  return `${name}: ${[text[state], ...warnings, explainMountObstacle(host, true)].filter(Boolean).join('; ')}`;
+  return `${name}: ${[text[state], ...warnings, explainMountObstacle(host, 'command')].filter(Boolean).join('; ')}`;
 }

@@ -97,7 +97,7 @@ export class NodeStreams {
     const nodes = [...new Set([...announcedHosts, node])];
     if (!markAnnounced(manifests, { cluster: manifest.cluster, nodes, folders }) || this.#hasAnnounced) return;
     this.#hasAnnounced = true;
-    note(formatTrustNote(nodes, folders, manifests.home));
+    note(formatTrustNote(nodes, folders, manifests.home, manifest.transfer === undefined));
   }
 
   /** Outlasts an outage, because the node would otherwise lose the work of its part. */
@@ -136,14 +136,21 @@ async function openRenderer(
 /** `--files` can grant many folders, which would hide the message. */
 const foldersShownMax = 3;
 
-/** Returns the note about the access of machines. A terminal would break a long line within a word, so each line is short. */
-export function formatTrustNote(nodes: readonly string[], workFolders: readonly string[], home: string): string {
+/**
+ * Returns the note about the access of machines. Its first sentence fits a terminal for usual names. A job that permits the programs of
+ * hosts has further notes, and normally sends no software. So only other jobs get the second sentence.
+ */
+export function formatTrustNote(
+  nodes: readonly string[],
+  workFolders: readonly string[],
+  home: string,
+  sendsSoftware: boolean,
+): string {
   const all = new Set(workFolders);
   const outermost = workFolders.filter((path) => !listAncestors(path).some((one) => one !== path && all.has(one)));
   const folders = outermost.map((path) => toOneLine(shortenPath(path, home)));
-  return [
-    `this job trusts ${formatMachines(nodes)}; an intruder there could run code as you`,
-    '  readable: job and public files, your software, variables, common settings',
-    `  writable: files in ${folders.length > 0 ? formatList(folders, foldersShownMax) : 'temporary folders'}`,
-  ].join('\n');
+  const writable = formatList([...new Set([...folders, '/tmp'])], foldersShownMax);
+  const access = `${formatMachines(nodes)} can read job files and variables, and write in ${writable}`;
+  if (!sendsSoftware) return access;
+  return `${access}. Your software, common settings and public files are readable too, so use only machines that you trust`;
 }

@@ -1,4 +1,11 @@
-import { calculateStartGapMs, explainPause, formatList, waitingJobsMax, type Waiting } from '@das/contracts';
+import {
+  calculateStartGapMs,
+  explainPause,
+  formatList,
+  waitingJobsMax,
+  type Waiting,
+  awaitsHostsText,
+} from '@das/contracts';
 import { formatBytes, formatDuration, type JobId } from '@das/kernel';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
@@ -205,7 +212,7 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const delay = state.nodeRequests.delay?.text ?? 'das alloc list or your autoscaler shows the requests';
   if (verdict?.kind === 'awaitReturn') return describeReturn(job, verdict.away);
   if (verdict?.kind === 'awaitHosts') {
-    const text = `das is connecting to ${formatList(verdict.away)}.`.slice(0, 300);
+    const text = `${awaitsHostsText} ${formatList(verdict.away)}.`.slice(0, 300);
     return { code: 'placement', text, until: epochMs + verdict.until! - now };
   }
   if (verdict?.kind === 'awaitHeartbeats')

@@ -1,4 +1,11 @@
-import { type Cause, type Failure, type RefusalTopic, nodeStatisticsLimits, hasNodeStatistics } from '@das/contracts';
+import {
+  type Cause,
+  type Failure,
+  type RefusalTopic,
+  nodeStatisticsLimits,
+  hasNodeStatistics,
+  onlyHostsHint,
+} from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
@@ -38,21 +45,26 @@ export const toRefusal = ({ message, hint }: Pick<Failure, 'message' | 'hint'>, 
   ...(hint && { hint: shorten(hint) }),
 });
 
+const seeNodes = 'Run `das nodes` to see known problems';
+
 const delays = {
-  costly: 'other machines had already fetched your files in vain',
-  turn: 'other machines were still fetching your files',
-  pinned: 'only your machine could run the waiting items',
-  limit: 'the job already ran as many items as its options allow',
-  files: 'the files of the job were unavailable there',
-  question: 'the items there needed your permission first',
-  returned: 'the work came back without a result; das nodes shows known problems',
-  busy: 'other jobs used the slots there',
-};
+  costly: ['other machines had already fetched your files in vain', onlyHostsHint],
+  turn: ['other machines were still fetching your files', onlyHostsHint],
+  pinned: ['only your machine could run the waiting items', 'Run `das job last` to see why'],
+  limit: ['the job already ran as many items as its options allow', 'Raise --jobs'],
+  files: ['the files of the job were unavailable there', 'Keep your machine connected while the job runs'],
+  question: ['the items there needed your permission first', 'Add --include for the paths that they need'],
+  returned: ['the work came back without a result', seeNodes],
+  busy: ['other jobs used the slots there', 'Run `das jobs` to see them'],
+} as const;
 export type Delay = keyof typeof delays;
 
-export const toDelay = (topic: Delay): Cause => ({ kind: 'unused', topic, message: delays[topic] });
+export function toDelay(topic: Delay): Cause {
+  const [message, hint] = delays[topic];
+  return { kind: 'unused', topic, message, hint };
+}
 
-export const lostNode: Cause = { kind: 'lost', topic: '', message: 'the connection was lost' };
+export const lostNode: Cause = { kind: 'lost', topic: '', message: 'the connection was lost', hint: seeNodes };
 
 export const slowRemote: Cause = {
   kind: 'slow',
