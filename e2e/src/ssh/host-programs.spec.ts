@@ -71,6 +71,15 @@ describe('a host without /dev/fuse', () => {
     expect(ended).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('lacks $JAVA_HOME') });
   });
 
+  it('keeps text valid if it lacks the locale, and says so once', async () => {
+    const line = String.raw`cd data; echo Müller >name; LANG=en_US.UTF-8 ${onHost} "sed -i -E 's/^(..).*/\1/'" ::: name; cat name`;
+
+    const first = await site.laptop.shell(line);
+
+    expect(first).toMatchObject({ stdout: 'Mü\n', stderr: expect.stringContaining('C.UTF-8; sorting can differ') });
+    expect((await site.laptop.shell(line)).stderr).not.toContain('sorting');
+  });
+
   it('finds an included file of the home', async () => {
     const line = `echo mine >.toolrc; cd script; echo 'cat ~/.toolrc' >tool; ${onHost} --include ~/.toolrc sh tool ::: 1`;
 
@@ -117,7 +126,9 @@ describe('a host without /dev/fuse', () => {
     expect(ended).toMatchObject({ code: 1, stderr: expect.stringMatching(/das-kept-\S+\/item-1.*--return runs/s) });
     expect(await laptop.run('cd sweep; cat runs/1/m das-kept-*/item-1/runs/1/m')).toBe('new 1\nkept 1');
     expect(await laptop.run('ls sweep/runs')).not.toContain('50');
-    expect(await laptop.run(`cd sweep; RUN=last ${onHost} --return runs sh train {} ::: 1; cat runs/1/m`)).toBe('last 1');
+    expect(await laptop.run(`cd sweep; RUN=last ${onHost} --return runs sh train {} ::: 1; cat runs/1/m`)).toBe(
+      'last 1',
+    );
   });
 
   it('keeps neither a process nor a file of a finished or cancelled job', async () => {
