@@ -85,6 +85,18 @@ it('sends no database while it has a journal', async () => {
   expect(await host.run('x')).toBe('app.db\n');
 });
 
+it('lets each part create the cache of a tool, and returns none', async () => {
+  const host = await createHost('mkdir .pytest_cache; echo $1 | tee .pytest_cache/.gitignore');
+  for (const item of ['x', 'y']) expect(await host.run(item)).toBe(`${item}\n`);
+  expect(host.shell('ls -A')).not.toContain('.pytest_cache');
+});
+
+it('notices a script that continues without the repository', async () => {
+  const host = await createHost('test -e .git || echo fatal: not a git repository >&2', 'mkdir .git');
+  await expect(host.run('x')).rejects.toThrow('a file is missing there');
+  expect(host.machines.notes.at(-1)).toMatch(/missing file.* --include \.git$/);
+});
+
 it('takes the choice of a new file service', async () => {
   const host = await createHost('ls');
   await host.run('x');

@@ -26,9 +26,9 @@ import { TransferFolder, getTempFolder, getTransferRoot } from './transfer-folde
 /** A worker outlives the part that has started it. */
 const folders = new WeakMap<PooledWorker, TransferFolder>();
 
-/** The messages of the C library, Python, Perl, Node.js, R and Ruby. */
+/** The messages of the C library, Python, Perl, Node.js, R, Ruby and Git. */
 const missingFile =
-  /No such file or directory|No module named|Can't locate |Cannot find module|no package called|cannot load such file/;
+  /No such file or directory|No module named|Can't locate |Cannot find module|no package called|cannot load such file|[Nn]ot a git repository/;
 
 /** A remote part whose items run with the programs of this machine, on copies of the project and of the files that they name (ADR 138). */
 export class TransferPart extends RemotePart {

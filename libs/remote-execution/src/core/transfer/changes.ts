@@ -24,8 +24,8 @@ export interface FolderStates {
   readonly clockOffsetNs: bigint;
 }
 
-/** Python rebuilds these files, so a mount does not return them either. */
-const bytecode = /\/__pycache__(\/[^/]+\.(pyc|nbi|nbc))?$/;
+/** Python and its tools rebuild these caches. They do not travel, so each part would create them anew, and clash with the previous one. */
+const bytecode = /\/__pycache__(\/[^/]+\.(pyc|nbi|nbc))?$|\/\.(pytest|ruff|mypy)_cache(\/|$)/;
 
 /** A program can restore every time but `changedNs`. For a folder, it changes with the entries, which are compared one by one. */
 export const isUntouched = (old: HostEntry, now: HostEntry): boolean =>
