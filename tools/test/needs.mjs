@@ -222,6 +222,11 @@ export const table = {
   sqlite: { programs: ['sqlite3'], apt: ['sqlite3'] },
   'cpython-tests': { paths: ['/usr/lib/python3.11/test/test_os.py'], apt: ['libpython3.11-testsuite'] },
   'stress-ng': { programs: ['stress-ng'], apt: ['stress-ng'] },
+  // Debian's package would start a server on the machine of the tests.
+  sshd: {
+    paths: [join(programEnv.DAS_TEST_SURVEY_BIN, 'sshd')],
+    conda: fromConda(['openssh'], chooseFolder('survey')),
+  },
   // Only tools/survey.mjs installs these.
   jq: { programs: ['jq'], apt: ['jq'] },
   vim: { programs: ['vim.tiny'], apt: ['vim-tiny'] },
@@ -238,6 +243,9 @@ export const table = {
   gnuplot: { programs: ['gnuplot'], apt: ['gnuplot-nox'] },
   uv: { paths: [join(programEnv.DAS_TEST_SURVEY_BIN, 'uv')], conda: fromConda(['uv'], chooseFolder('survey')) },
   pnpm: { paths: [join(programEnv.DAS_TEST_SURVEY_BIN, 'pnpm')], conda: fromConda(['pnpm'], chooseFolder('survey')) },
+  black: { programs: ['black'], apt: ['black'] },
+  'clang-format': { programs: ['clang-format'], apt: ['clang-format'] },
+  sass: { programs: ['sassc'], apt: ['sassc'] },
   // Three server machines need newer programs than Debian 12 has.
   patroni: {
     paths: [join(programEnv.DAS_SERVER_BIN, 'patroni')],

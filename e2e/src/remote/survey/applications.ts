@@ -1,5 +1,5 @@
 // Programs for documents, media and science.
-import { type Program, texts } from './program.js';
+import { type Program, namesOwnPath, texts } from './program.js';
 
 const createPaper = (text: string): string =>
   `\\documentclass{article}\\usepackage{house}\\begin{document}\\house{${text}}\\end{document}\n`;
@@ -72,6 +72,7 @@ for x in a b; do samtools view -C -T $DISK/ref.fa -o $x.cram $x.sam; done; rm *.
     // Only the header of each input names the reference.
     command: 'samtools sort -o {}.bam {}.cram && samtools index {}.bam && samtools view {}.bam | cut -f 4,10',
     prints: /^1\tACGT\n5\tACGT\n$/,
+    failsOnHost: /Failed to open reference file/,
   },
   {
     title: 'FFmpeg',
@@ -103,6 +104,7 @@ for x in a b; do samtools view -C -T $DISK/ref.fa -o $x.cram $x.sam; done; rm *.
       'for x in a b; do convert -font DejaVu-Sans -pointsize 40 label:4711 -bordercolor white -border 20 $x.png; done',
     command: 'tesseract {}.png {} --psm 7 ~/.config/ocr && cat {}.txt',
     prints: /^4711\n/,
+    failsOnHost: namesOwnPath,
   },
   {
     title: 'Snakemake',

@@ -55,6 +55,7 @@ export const languagePrograms: Program[] = [
     profile: 'PATH=$PATH:$PROGRAMS',
     command: 'uv run main.py {}',
     prints: /^a True\nb True\n$/,
+    failsOnHost: /an item writes \.venv/,
   },
   {
     title: 'R',
@@ -76,6 +77,7 @@ export const languagePrograms: Program[] = [
     setup: 'npm install --offline',
     command: 'npx count {}.txt',
     prints: /^11\n14\n$/,
+    failsOnHost: /an item writes ~\/\.npm/,
   },
   {
     title: 'pnpm',
@@ -86,6 +88,7 @@ export const languagePrograms: Program[] = [
     profile: 'PATH=$PATH:$PROGRAMS',
     command: 'pnpm --silent run count {}.txt',
     prints: /^11\n14\n$/,
+    failsOnHost: /lacks count/,
   },
   {
     title: 'Go',
@@ -109,6 +112,7 @@ export const languagePrograms: Program[] = [
     command: 'cd {} && cargo run --quiet --offline',
     varying: /^[ab]\/target\//,
     prints: /^hello\nhello\n$/,
+    failsOnHost: /an item creates a hard link/,
   },
   {
     title: 'ccache',
@@ -145,6 +149,7 @@ export const languagePrograms: Program[] = [
     profile: 'export JDK_JAVA_OPTIONS=@$HOME/.config/java.options',
     command: 'java Greet {}',
     prints: /^helloa\nhellob\n$/,
+    failsOnHost: /could not open \S+java\.options/,
   },
   {
     title: 'perl -i.bak',

@@ -12,6 +12,8 @@ export interface Program extends Pick<Task, 'title' | 'files' | 'setup' | 'profi
   readonly varying?: RegExp;
   /** The worst outcome that the test accepts. @default remote */
   readonly expected?: Outcome;
+  /** Set if the task cannot run with `--host-programs`: a pattern for its error. */
+  readonly failsOnHost?: RegExp;
 }
 
 /** Where a program has run, from the best outcome to the worst: remotely, remotely after one hint, or locally. */
@@ -20,3 +22,6 @@ export type Outcome = (typeof outcomes)[number];
 
 /** Two small inputs. */
 export const texts = { 'project/a.txt': 'pear\napple\n', 'project/b.txt': 'plum\nfig\nlime\n' };
+
+/** The error for a command with an absolute path of the submitter, such as `~/.vimrc`. */
+export const namesOwnPath = /an item names \S+, which would mean something else there/;

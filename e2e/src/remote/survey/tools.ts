@@ -1,5 +1,5 @@
 // Tools for files, text and the network.
-import { type Program, texts } from './program.js';
+import { type Program, namesOwnPath, texts } from './program.js';
 
 /** The second machine reaches this address too. */
 const serveFiles = `python3 -m http.server --bind $ADDRESS 8124 > /dev/null 2>&1 &
@@ -20,6 +20,7 @@ export const toolPrograms: Program[] = [
     title: 'git log and git status',
     command: 'git who {}.txt; git status --short {}.txt',
     prints: /^Ada\nAda\n M b.txt\n$/,
+    failsOnHost: /not a git repository/,
   },
   {
     ...repository,
@@ -27,6 +28,7 @@ export const toolPrograms: Program[] = [
     command: 'git diff --numstat {}.txt',
     prints: /^1\t0\tb.txt\n$/,
     expected: 'home',
+    failsOnHost: /Not a git repository/,
   },
   {
     title: 'SQLite, a database for each item',
@@ -37,6 +39,7 @@ export const toolPrograms: Program[] = [
     command:
       'sqlite3 -init ~/.sqliterc {}.db "create table t (name)" ".import --csv {}.txt t" "select count(*) as n from t"',
     prints: /^\[{"n":2}\]\n\[{"n":3}\]\n$/,
+    failsOnHost: namesOwnPath,
   },
   {
     title: 'SQLite, one shared database',
@@ -47,6 +50,7 @@ export const toolPrograms: Program[] = [
     command: 'sqlite3 -init ~/.sqliterc all.db "update t set n = n + 1" "select count(*) as {} from t"',
     prints: /^\[{"a":1}\]\n\[{"b":1}\]\n$/,
     expected: 'home',
+    failsOnHost: namesOwnPath,
   },
   {
     title: 'SQLite, queries on a database outside the project',
@@ -54,6 +58,7 @@ export const toolPrograms: Program[] = [
     setup: 'sqlite3 ~/all.db "create table t (n); insert into t values (7)"',
     command: 'sqlite3 -json ~/all.db "select n as {} from t"',
     prints: /^\[{"a":7}\]\n\[{"b":7}\]\n$/,
+    failsOnHost: namesOwnPath,
   },
   {
     title: 'curl',
@@ -96,6 +101,7 @@ export const toolPrograms: Program[] = [
     profile: 'export TAR_OPTIONS="--sort=name --exclude-from=$HOME/.tarignore"',
     command: 'tar -czf {}.tgz {} && mkdir {}.out && tar -xvzf {}.tgz -C {}.out',
     prints: /^a\/\na\/.y\na\/link\na\/x\nb\/\nb\/z\n$/,
+    failsOnHost: /\.tarignore: No such file/,
   },
   {
     title: 'gzip and sed -i',
@@ -103,6 +109,7 @@ export const toolPrograms: Program[] = [
     files: texts,
     command: 'sed -i s/p/P/ {}.txt && gzip -n {}.txt && zcat {}.txt.gz',
     prints: /^Pear\naPple\n/,
+    failsOnHost: /an item moves or deletes/,
   },
   {
     title: 'jq',
@@ -119,6 +126,7 @@ export const toolPrograms: Program[] = [
     files: { ...texts, '.vimrc': 'set nocompatible shiftwidth=3 expandtab\n' },
     command: 'vim.tiny -e -s -u ~/.vimrc -c "%>" -c wq {}.txt < /dev/null; cat {}.txt',
     prints: /^ {3}pear\n/,
+    failsOnHost: namesOwnPath,
   },
   {
     title: 'GNU parallel',
@@ -127,6 +135,7 @@ export const toolPrograms: Program[] = [
     files: { ...texts, '.parallel/config': '--tag\n--keep-order\n--will-cite\n' },
     command: 'parallel echo :::: {}.txt',
     prints: /^pear\tpear\n/,
+    failsOnHost: /an item writes ~\/\.parallel/,
   },
   {
     title: 'OpenSSL',
@@ -137,5 +146,6 @@ export const toolPrograms: Program[] = [
     command: 'openssl pkeyutl -sign -rawin -inkey ~/.ssh/signing.pem -in {}.txt -out {}.sig && wc -c < {}.sig',
     prints: /^64\n64\n$/,
     expected: 'hint',
+    failsOnHost: namesOwnPath,
   },
 ];
