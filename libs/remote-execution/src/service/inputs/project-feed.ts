@@ -11,6 +11,7 @@ import {
   projectSizeMax,
 } from '../../core/transfer/project-choice.js';
 import { resolveLinks } from '../../machine/resolve-links.js';
+import { hasJournal, mayBeDatabase } from '../inspector.js';
 import { type Walker, withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
 import { findObstacle, openProjectDisk } from './project-disk.js';
@@ -23,10 +24,12 @@ interface State {
   readonly path: string;
   readonly revision: number;
   /** Is equal as long as nothing has changed on which the other fields depend. */
-  readonly stamp: string;
+  readonly stamp: string | undefined;
   readonly entry?: FileEntry;
   readonly reason?: Omission['reason'];
 }
+
+type Verdict = Pick<State, 'entry' | 'reason'>;
 
 /**
  * The entries of a project that travel although no command names them (ADR 148). The paths are chosen once, so the outputs of the job do not
@@ -95,18 +98,19 @@ export class ProjectFeed {
 
   #update(walker: Walker, path: string, stats: BigIntStats | undefined): void {
     const isBusy = stats?.isFile() === true && belongsToBusyDatabase(walker, path, stats);
-    const stamp = isBusy ? 'busy' : `${stats?.ino} ${stats?.size} ${stats?.mtimeNs} ${stats?.ctimeNs}`;
+    const stamp = isBusy ? 'busy' : stats && this.context.inspector.toVersion(stats);
     const old = this.#states.get(path);
-    if (old?.stamp === stamp) return;
+    if (old !== undefined && old.stamp === stamp) return;
     this.#bytes -= countBytes(old?.entry);
-    const state = isBusy ? { reason: 'busy' as const } : stats && this.#describe(walker, path, stats);
-    this.#bytes += countBytes(state && 'entry' in state ? state.entry : undefined);
+    const state: Verdict = isBusy ? { reason: 'busy' } : stats ? this.#describe(walker, path, stats) : {};
+    this.#bytes += countBytes(state.entry);
     this.#revision += 1;
     this.#states.delete(path);
-    this.#states.set(path, { path, revision: this.#revision, stamp, ...state });
+    // The file can have changed since `stats` was read.
+    this.#states.set(path, { path, revision: this.#revision, stamp: state.entry?.version ?? stamp, ...state });
   }
 
-  #describe(walker: Walker, path: string, stats: BigIntStats): Pick<State, 'entry' | 'reason'> {
+  #describe(walker: Walker, path: string, stats: BigIntStats): Verdict {
     const { inspector, snapshots } = this.context;
     const obstacle = findObstacle(walker, path, stats);
     if (obstacle !== undefined) return { reason: obstacle };
@@ -126,7 +130,6 @@ const countBytes = (entry: FileEntry | undefined): number => (entry?.kind === 'f
 /** A copy of a database with a journal would lack rows. Without the file, only the items that use the database fail. */
 function belongsToBusyDatabase(walker: Walker, path: string, stats: BigIntStats): boolean {
   const database = toDatabasePath(path);
-  const { size = 0n } = (database === undefined ? stats : walker.find(database).stats) ?? {};
-  const hasContent = (ending: string): boolean => Boolean(walker.find((database ?? path) + ending).stats?.size);
-  return size > 0n && size % 512n === 0n && ['-wal', '-journal', '.wal'].some(hasContent);
+  const found = database === undefined ? stats : walker.find(database).stats;
+  return found !== undefined && mayBeDatabase(found) && hasJournal(walker, database ?? path);
 }
