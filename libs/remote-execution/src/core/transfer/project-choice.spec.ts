@@ -86,10 +86,10 @@ it.each<[string, Tree]>([
   const { paths, calls } = choose({ ...data, ...sources });
   expect(paths).toEqual(expect.arrayContaining(sourcePaths));
   expect(paths.length).toBeLessThanOrEqual(5_000);
-  expect(calls.names + 5 * calls.inspections + 10 * calls.listings).toBeLessThan(300_000);
+  expect(calls.names + 5 * calls.inspections + 10 * calls.listings).toBeLessThan(160_000);
 });
 
 it('inspects a limited number of files with many extensions, and gives up on a huge working directory', () => {
-  expect(choose(repeat(100_000, 'a.x#')).calls.inspections).toBeLessThanOrEqual(50_000);
+  expect(choose(repeat(100_000, 'a.x#')).calls.inspections).toBeLessThanOrEqual(24_000);
   expect(choose(repeat(260_000, '#'))).toMatchObject({ paths: [], stays: [''], calls: { names: 250_000 } });
 });

@@ -15,7 +15,7 @@ const smallFileBytesMax = 1_000_000;
 /** Maximum number of names that are read in the working directory and its parents together. */
 const nearNamesMax = 250_000;
 /** Limits the time of the search. A project that fits needs at most three quarters of the steps. */
-const work = { stepsMax: 250_000, nameSteps: 1, inspectionSteps: 5, listingSteps: 10 };
+const work = { stepsMax: 120_000, nameSteps: 1, inspectionSteps: 5, listingSteps: 10 };
 /** Folders are measured up to these shares of the limits in turn, so a huge folder cannot use up the steps before a small one is found. */
 const shares = [1 / 256, 1 / 64, 1 / 16, 1 / 4, 1];
 
@@ -93,6 +93,9 @@ export function chooseProject(root: string, folder: string, disk: ProjectDisk): 
 class Chooser {
   readonly paths: string[] = [];
   readonly omissions: Omission[] = [];
+  /** A folder is measured several times, but read only once. */
+  readonly #listings = new Map<string, readonly ListedEntry[] | undefined>();
+  readonly #verdicts = new Map<string, ReturnType<ProjectDisk['inspect']>>();
   #left = projectSizeMax;
   #stepsLeft = work.stepsMax;
 
@@ -178,16 +181,22 @@ class Chooser {
   }
 
   #list(folder: string, namesMax: number): readonly ListedEntry[] | undefined {
+    const known = this.#listings.get(folder);
+    if (known !== undefined) return known.length > namesMax ? undefined : known;
     if (this.#stepsLeft <= 0) return undefined;
     const entries = this.disk.list(folder, namesMax);
+    this.#listings.set(folder, entries);
     this.#stepsLeft -= work.listingSteps + (entries?.length ?? namesMax) * work.nameSteps;
     return entries;
   }
 
   /** Adds an entry to a group, and returns its size (bytes). Returns undefined if it stays. */
   #inspect(entry: ListedEntry, { members, omissions }: Group): number | undefined {
-    this.#stepsLeft -= work.inspectionSteps;
-    const verdict = this.disk.inspect(entry);
+    if (!this.#verdicts.has(entry.path)) {
+      this.#stepsLeft -= work.inspectionSteps;
+      this.#verdicts.set(entry.path, this.disk.inspect(entry));
+    }
+    const verdict = this.#verdicts.get(entry.path);
     if (typeof verdict === 'string') omissions.push({ path: entry.path, reason: verdict });
     if (typeof verdict !== 'number') return undefined;
     members.push({ ...entry, bytes: verdict });
