@@ -15,6 +15,7 @@ export const projectPrograms: Program[] = [
     },
     command: 'black -q src/{}.py && cat src/{}.py',
     prints: /^x = 'a'\ny = \['b', 1\]\n$/,
+    expected: 'home',
   },
   {
     title: 'clang-format with .clang-format',
