@@ -11,7 +11,7 @@ export const readEnvironment = (): Env => ({ ...process.env });
  * Returns the words by which `ps` shows a process, such as `das: node-1: executor` (ADR 118). Without `node`, the process belongs to the node
  * of this process, if there is one.
  */
-export const formatProcessTitle = (role: string, node = readEnvironment()['DAS_NODE']): string =>
+export const formatProcessTitle = (role: string, node = process.env['DAS_NODE']): string =>
   ['das', node, role].filter(Boolean).join(': ');
 
 /** Returns whether this process runs in Kubernetes, which sets this variable in every container. */

@@ -23,10 +23,8 @@ export function combineVariables({ submitted, defaults, otherHost }: VariableSou
   const own = Object.entries(otherHost ?? {}).flatMap(([name, value]) =>
     value !== undefined && ofHost.test(name) ? [[name, value] as const] : [],
   );
-  return {
-    ...defaults,
-    ...Object.fromEntries([...Object.entries(submitted).filter(([name]) => isKept(name)), ...own]),
-  };
+  const kept = Object.entries(submitted).filter(([name]) => isKept(name));
+  return Object.fromEntries([...Object.entries(defaults), ...kept, ...own]);
 }
 
 /** The processes of `das` pass these variables to each other. */

@@ -194,7 +194,11 @@ export class WorkerPool {
   }
 
   #listIdle(): IdleWorker<PooledWorker>[] {
-    return [...this.#idle].map((id) => ({ ...id.use, id, binding: id.binding, idleSinceMs: id.idleSinceMs }));
+    // Each part lists hundreds of workers twice, and a spread of `use` would be much slower than these fields.
+    return Array.from(this.#idle, (id) => {
+      const { binding, idleSinceMs, use } = id;
+      return { id, binding, idleSinceMs, keepMs: use?.keepMs, share: use?.share };
+    });
   }
 
   #addIdle(worker: PooledWorker): void {
