@@ -79,10 +79,6 @@ describe.each([
       const total = 1 + runs * items;
       expect(await query("select count(*), count(distinct id) from t where kind = 'item'")).toBe(`${total}|${total}`);
       expect(await query("select id from t where kind = 'other'")).toBe(await laptop.run(`${enter}; cat ../committed`));
-      (await import('node:fs')).appendFileSync(
-        '/tmp/rows',
-        `TMPROWS ${host} ${mode} ${await query("select node, count(*) from t where kind = 'item' group by 1")}\n`,
-      );
     },
     900_000,
   );

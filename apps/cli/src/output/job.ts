@@ -54,7 +54,7 @@ export function formatNextSteps(job: JobView, outputDir = 'DIR'): string[] {
   const succeeded = `${formatNumber(items.committed)} of ${formatCount(items.total, 'item')} succeeded`;
   const download = formatShellWords(['das', 'files', id, '--output-dir', outputDir]);
   // A plain retry would fail such an item again. The hint of the failure has the next step.
-  const isInDoubt = job.failure?.code === inDoubtFailure.code;
+  const needsFlag = [inDoubtFailure.code, 'FILES_KEPT'].includes(job.failure?.code ?? '');
   const steps = [
     ...(items.failed > 1 ? [`  to see all failures: das failures ${id}`] : []),
     ...(outputFiles === true && items.committed > 0 ? [`  ${succeeded}; to get their files: ${download}`] : []),
@@ -62,7 +62,7 @@ export function formatNextSteps(job: JobView, outputDir = 'DIR'): string[] {
   return [
     ...(steps.length > 0 || outputFormat === 'text' ? steps : [`  to see all that it printed: das logs ${id}`]),
     // A job cannot continue if it failed before all of its items were known.
-    ...(items.final && !isOutdated(job) && !isInDoubt ? [`  to run only what is missing: das retry ${id}`] : []),
+    ...(items.final && !isOutdated(job) && !needsFlag ? [`  to run only what is missing: das retry ${id}`] : []),
   ].slice(0, 2);
 }
 
