@@ -17,10 +17,12 @@ it.each([
   expect(fitLocale(variables, installed)).toEqual({ replaced, substitute: utf8 }),
 );
 
-it.each([{}, { LANG: 'sv_SE' }, { LANG: 'POSIX' }, { LANGUAGE: 'de:en', LC_TERMINAL: 'iTerm2' }])(
-  'keeps %j',
-  (variables) => expect(fitLocale(variables, installed)).toEqual({ replaced: {} }),
-);
+it.each<Record<string, string>>([
+  {},
+  { LANG: 'sv_SE' },
+  { LANG: 'POSIX' },
+  { LANGUAGE: 'de:en', LC_TERMINAL: 'iTerm2' },
+])('keeps %j', (variables) => expect(fitLocale(variables, installed)).toEqual({ replaced: {} }));
 
 it('reports no substitute for a locale that LC_ALL overrides', () => {
   const variables = { LC_ALL: 'C', LANG: 'de_DE' };
