@@ -140,7 +140,7 @@ export const getCodeCacheFolder = ({ DAS_CODE_CACHE, DAS_HOME }: ExecutorConfig,
 
 /** Returns the directory for the extents that remote parts have fetched. No sandbox shows it. */
 export const getRemoteCacheFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
-  resolve(DAS_HOME, 'copies', node);
+  resolve(DAS_HOME, 'remote-cache', node);
 
 /** Returns the directory for the private directories of workers. */
 export const getScratchFolder = ({ DAS_SCRATCH, DAS_HOME }: ExecutorConfig, node: string): string =>

@@ -302,7 +302,7 @@ describe('the executor over NATS', () => {
     it('cancels a speculative attempt, which neither requests the lock nor commits', async () => {
       const before = store.calls.seen.length;
       const spec = createSpec(locking, {});
-      await send(spec, [createAssignment({ job: spec.job, second: true })]);
+      await send(spec, [createAssignment({ job: spec.job, isSpeculative: true })]);
       const reason = 'a speculative attempt is cancelled if it requests a lock';
       expect(await waitForEnd(spec.job)).toMatchObject({ outcome: 'abandoned', reason });
       expect(store.calls.seen.slice(before)).not.toContain('store.acquire-lock');

@@ -97,7 +97,7 @@ describe('a job whose workers crash and stall', () => {
 
 describe('a job without a failure', () => {
   it('runs each part once', async () => {
-    const id = await submitJob(quietPhase + wordCount, { itemsPerPart: 2, buckets: 6, secondAttempts: false });
+    const id = await submitJob(quietPhase + wordCount, { itemsPerPart: 2, buckets: 6, speculativeAttempts: false });
     expect((await running.waitForEnd(id)).state).toBe('succeeded');
     expect(parseLines<Pair>(await running.node(3).results(id))).toEqual(counted);
     const parts = await running.node(1).parts(id);

@@ -55,7 +55,7 @@ describe('the API server', () => {
   });
 
   it('accepts workers for remote execution, and only these get /dev/fuse, /proc and the seccomp profile', async () => {
-    const remote = `helm template ${chart} --set worker.copies.device=example.com/fuse`;
+    const remote = `helm template ${chart} --set worker.remoteExecution.device=example.com/fuse`;
     const rights = /example.com\/fuse|procMount: Unmasked|hostUsers: false|das-seccomp.json/g;
     const worker = await plane.ask(`${remote} -s templates/worker.yaml | kubectl apply --dry-run=server -o yaml -f -`);
     expect(new Set(worker.match(rights)).size).toBe(4);
@@ -64,6 +64,7 @@ describe('the API server', () => {
 
   it.each([
     ['a misspelt field', '--set worker.resources.limitz.memory=1Gi', /unknown field.*limitz/],
+    ['a value of 0.2.0', '--set worker.copies.device=example.com/fuse', /is now worker\.remoteExecution/],
     ['a misspelt value', '--set worker.replica=3', /additional propert.*replica/i],
     [
       'a violation of Pod Security',

@@ -20,7 +20,7 @@ const readJson = <T>(record: string, name: string) => JSON.parse(readFileSync(jo
 function expectFrozen(record: string, current: readonly Migration[]): void {
   const released = readJson<Migration[]>(record, 'migrations.json');
   // If this fails, undo the change, and append a new migration.
-  expect(current.slice(0, released.length)).toEqual(released);
+  expect(JSON.parse(JSON.stringify(current.slice(0, released.length)))).toEqual(released);
 }
 
 beforeAll(async () => {

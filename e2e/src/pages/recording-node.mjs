@@ -1,4 +1,4 @@
-// Runs a node that appends each new use of a message to the file in MESSAGE_RECORD, as a line such as `election sends store.claim-term`.
+// Runs a node that appends each new use of a message to the file in MESSAGE_RECORD, as a line such as `election sends store.claim-next-term`.
 import { appendFileSync } from 'node:fs';
 import { TypedServiceBus } from '@das/messaging';
 

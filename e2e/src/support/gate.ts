@@ -20,7 +20,7 @@ export class Gate implements Disposable {
   /** A Python statement that waits until the gate is open. It needs `import os, time`. */
   readonly wait = `while os.path.exists(${JSON.stringify(this.file)}): time.sleep(0.05)`;
   /** The fields that a submission needs. Speculative attempts are off, because they would hide that a lost part is not assigned again. */
-  readonly options = { read: [this.folder], secondAttempts: false };
+  readonly options = { read: [this.folder], speculativeAttempts: false };
 
   constructor() {
     // Scripts run as other users.

@@ -12,7 +12,7 @@ const { running, readTrace, getJaeger } = jaegerClusterForTests();
 it('a job with a failed item is one trace in Jaeger, without warnings or missing parents', async () => {
   const jaeger = getJaeger();
   const code = script(sweep.code.text.replace('time.sleep(0.5)', 'pass'), sweep.code.filename);
-  const job = await running.runJob({ ...sweep, code, secondAttempts: false });
+  const job = await running.runJob({ ...sweep, code, speculativeAttempts: false });
   const sent = (await readTrace(job)).spans.length;
   const search = `traces?service=job-splitter&tags=${encodeURIComponent(JSON.stringify({ 'das.job': job.id }))}`;
   const traces = await until('Jaeger has all spans', async () => {

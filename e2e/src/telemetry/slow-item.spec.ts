@@ -16,7 +16,7 @@ async function runJob(submission: object): Promise<JobView> {
 /** Runs a job in which only the item with the number `slowItem` is slow. People count items from 1. */
 async function traceJob(items: number, itemsPerPart: number, slowItem: number) {
   const code = script(`import time\ndef map(n):\n    time.sleep(8 if n == ${slowItem} else 0)\n`);
-  const job = await runJob({ code, input: { range: [1, items + 1] }, itemsPerPart, secondAttempts: false });
+  const job = await runJob({ code, input: { range: [1, items + 1] }, itemsPerPart, speculativeAttempts: false });
   const spans = await readJaegerSpans(job);
   const root = spans.find(({ operationName }) => operationName === 'job job.py')!;
   const attempts = spans.filter(({ references }) => references[0]?.spanID === root.spanID);

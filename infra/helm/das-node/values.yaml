@@ -41,7 +41,7 @@ worker:
     limits: { memory: 4Gi }
   # Lets workers run the jobs of your machine remotely, and sandbox jobs in bubblewrap. The pods then leave the Pod Security level
   # `restricted`: docs/guides/cluster/kubernetes.md, "Enable remote execution".
-  copies:
+  remoteExecution:
     # The resource with which your device plugin provides /dev/fuse, such as example.com/fuse. If it is empty, workers run no remote parts.
     device: ''
     # The path of infra/das-seccomp.json on the machines, below the folder `seccomp` of the kubelet.

@@ -29,7 +29,7 @@ const assigned = attemptRefSchema.extend({
     .boolean()
     .optional()
     .describe('no other part is open and no step follows, so the commit of this part may complete the job'),
-  copy: remoteUseSchema
+  remoteUse: remoteUseSchema
     .optional()
     .describe('the node may run the part remotely; after `trial`, it returns the part if an item fails'),
   confirmedCodes: z
@@ -58,16 +58,16 @@ export type TimeSlice = z.infer<typeof timeSliceSchema>;
 /** An attempt that the leader assigns to a node: of a step, or of the items [from, to) as the only or as a speculative attempt. */
 export const assignmentSchema = z.discriminatedUnion('kind', [
   assigned.extend({ kind: partKindSchema.exclude(['map']) }),
-  z.discriminatedUnion('second', [
+  z.discriminatedUnion('isSpeculative', [
     assignedItems.extend({
-      second: z.literal(false).optional(),
+      isSpeculative: z.literal(false).optional(),
       timeSlice: timeSliceSchema
         .optional()
         .describe('limits the duration of the part; the commit returns the remaining items to the leader'),
     }),
     // A speculative attempt must reach the straggler, so it has no time slice.
     assignedItems.extend({
-      second: z
+      isSpeculative: z
         .literal(true)
         .describe('an earlier attempt of the part still runs; the node returns this one if it requests a lock'),
     }),
@@ -76,7 +76,7 @@ export const assignmentSchema = z.discriminatedUnion('kind', [
 export type Assignment = z.infer<typeof assignmentSchema>;
 
 export const isSpeculative = (assignment: Assignment): boolean =>
-  assignment.kind === 'map' && assignment.second === true;
+  assignment.kind === 'map' && assignment.isSpeculative === true;
 
 export const findTimeSlice = (assignment: Assignment): TimeSlice | undefined =>
-  assignment.kind === 'map' && assignment.second !== true ? assignment.timeSlice : undefined;
+  assignment.kind === 'map' && assignment.isSpeculative !== true ? assignment.timeSlice : undefined;

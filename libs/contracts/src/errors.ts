@@ -23,13 +23,13 @@ export const errorCodes = {
   VENV_UNAVAILABLE: { status: 400, retryable: false, title: 'Virtual environment unavailable on all nodes' },
   PYTHON_UNAVAILABLE: { status: 400, retryable: false, title: 'Python version unavailable on all nodes' },
   WORKSPACE_UNAVAILABLE: { status: 400, retryable: false, title: 'No node has the environment of the submitter' },
-  COPY_NEEDED: { status: 400, retryable: false, title: 'The node can run the job only as a remote worker' },
-  COPY_REFUSED: {
+  REMOTE_NEEDED: { status: 400, retryable: false, title: 'The node can run the job only as a remote worker' },
+  REMOTE_REFUSED: {
     status: 400,
     retryable: false,
     title: 'A remote worker cannot run a part exactly, so it runs locally',
   },
-  COPY_FAILED: { status: 400, retryable: false, title: 'An item has failed remotely, and runs again locally' },
+  REMOTE_FAILED: { status: 400, retryable: false, title: 'An item has failed remotely, and runs again locally' },
   FILES_UNAVAILABLE: { status: 503, retryable: true, title: 'The file service of the submitter does not answer' },
   ACCESS_PENDING: { status: 503, retryable: true, title: 'The submitter is asked whether a node may read a path' },
   CLIENT_ABSENT: { status: 503, retryable: true, title: 'The client of a workspace job has ended or is cut off' },

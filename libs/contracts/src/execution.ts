@@ -139,8 +139,8 @@ const committedAttemptSchema = z.object({
   fatal: failureSchema.optional(),
   sealed: z.object({ items: z.int() }).optional(),
   ended: z.boolean().optional().describe('the job succeeded with this commit'),
-  isOnCopy: z.boolean().optional().describe('the attempt ran remotely'),
-  onCopy: remoteProgressSchema.optional(),
+  isRemote: z.boolean().optional().describe('the attempt ran remotely'),
+  remoteProgress: remoteProgressSchema.optional(),
   quietExit,
 });
 /** The store has a commit of the attempt. */
@@ -235,7 +235,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   itemMs: z.number().optional().describe('time since the start of the current item or import (ms)'),
   importing: z.boolean().optional().describe('the worker still runs the top-level code of the script'),
   usesLocks: z.boolean().optional().describe('the script has requested a lock'),
-  onCopy: remoteProgressSchema.optional(),
+  remoteProgress: remoteProgressSchema.optional(),
   slots: occupied.slots,
   slot: count('number of the slot; omitted for a queued attempt').optional(),
   jobSlot: occupied.jobSlot,
@@ -285,7 +285,7 @@ export const hostReported = defineAnnouncement(
 
 /** Heartbeat of an executor with its attempts. Published when the executor starts, and then every second. */
 export const executorHeartbeat = defineAnnouncement(
-  'telemetry.heartbeat',
+  'execution.heartbeat',
   z.object({
     node: nodeIdSchema,
     epoch: z.string().max(64).describe('new at every start of the executor'),

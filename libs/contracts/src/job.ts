@@ -252,9 +252,12 @@ export const openPartSchema = z.object({
   avoid: nodeIdSchema.optional().describe('node of the last failure; other nodes are preferred'),
   needsMemory: z.boolean().optional().describe('the item was stopped for memory, so its retry occupies more slots'),
   returns: count('number of times that a node returned the part unfinished').optional(),
-  hadSecond: z.boolean().optional().describe('the part has had a speculative attempt, so it gets no further one'),
+  hadSpeculativeAttempt: z
+    .boolean()
+    .optional()
+    .describe('the part has had a speculative attempt, so it gets no further one'),
   pin: pinSchema.optional(),
-  copy: remoteUseSchema.optional().describe('set if the last attempt was assigned to a remote node'),
+  remoteUse: remoteUseSchema.optional().describe('set if the last attempt was assigned to a remote node'),
   lostOn: nodeIdSchema
     .optional()
     .describe('the last attempt has ended with the loss of this node, and may still commit'),

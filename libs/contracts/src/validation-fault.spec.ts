@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { submissionSchema } from './api-bodies.js';
 import { parseValid } from './validation-fault.js';
 
 describe('an unknown field', () => {
@@ -13,4 +14,14 @@ describe('an unknown field', () => {
   ])('gets a suggestion if a field beside it is similar: %j', (value, message) => {
     expect(() => parseValid(schema, value, 'op')).toThrow(message);
   });
+});
+
+it.each([
+  [{ secondAttempts: false }, 'there is no field secondAttempts; its name is now speculativeAttempts'],
+  [
+    { series: { jobs: [{ job: 'a', hasBegunOnCopy: true }] } },
+    'there is no field series.jobs.0.hasBegunOnCopy; its name is now hasBegunRemotely',
+  ],
+])('refuses a field of 0.2.0 with its new name: %j', (fields, message) => {
+  expect(() => parseValid(submissionSchema, { code: { text: 'x' }, ...fields }, 'op')).toThrow(message);
 });

@@ -115,15 +115,15 @@ export class StoreClient {
   /** Like {@link readJob}, but also returns an unreadable job. Only display the result. */
   async readJobOrPlaceholder(
     id: string,
-    more: { readonly withAccount?: boolean } = {},
-  ): Promise<JobWithCounts & Pick<ReplyOf<typeof getJob>, 'account'>> {
+    more: { readonly withNodeStatistics?: boolean } = {},
+  ): Promise<JobWithCounts & Pick<ReplyOf<typeof getJob>, 'nodeStatistics'>> {
     const job = await this.resolve(id);
     const { body } = await this.ask(getJob, { job, ...more });
     if (body.job === undefined) throw createUnknownJobFault(id);
     return {
       record: body.job,
       counts: body.counts,
-      ...(body.account && { account: body.account }),
+      ...(body.nodeStatistics && { nodeStatistics: body.nodeStatistics }),
     };
   }
 

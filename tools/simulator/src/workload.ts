@@ -137,7 +137,7 @@ function drawExtras(rng: Rng, contact: NodeId): Shape['options'] {
     ...(rng() < 0.15 && { placement: { name: [...new Set([contact, 'n2'])] } }),
     ...(rng() < 0.1 && { deadlineMs: drawBetween(rng, 2_000, 20_000) }),
     ...(rng() < 0.1 && { network: true }),
-    ...(rng() < 0.2 && { secondAttempts: rng() < 0.5 }),
+    ...(rng() < 0.2 && { speculativeAttempts: rng() < 0.5 }),
   };
 }
 
@@ -159,7 +159,7 @@ const toBasicSpec = (name: string, contact: NodeId) =>
 
 /** The node on the machine of the person who submits all workspace jobs. */
 export const submitterNode = parseNodeId('n1');
-const workspace = { id: codeDigest, ownNodes: [submitterNode], mayCopy: true };
+const workspace = { id: codeDigest, ownNodes: [submitterNode], mayRunRemotely: true };
 
 /** Creates a random job. It depends only on `rng`, not on other events of the run. Most jobs use the default mode of the product. */
 export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: number): JobPlan {

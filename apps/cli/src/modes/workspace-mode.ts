@@ -109,7 +109,7 @@ export class WorkspaceMode implements JobMode {
     const draft = await drainPipe(given, submission.signal);
     const manifest = await createManifest(draft, this.source);
     for (const text of await describeMissingIncludes(this.source)) this.note(text);
-    const mayCopy = await isTrusted({ io: this.source.io, options: this.options }, client, manifest.cluster);
+    const mayRunRemotely = await isTrusted({ io: this.source.io, options: this.options }, client, manifest.cluster);
     const id = toWorkspaceId(manifest.key);
     const { signal } = submission;
     this.#key = manifest.key;
@@ -124,7 +124,7 @@ export class WorkspaceMode implements JobMode {
       const ownNodes: string[] =
         client instanceof CliClient ? await listOwnNodes(client.endpoint, this.options, this.source.io) : [];
       const hostPrograms = manifest.transfer && { when: manifest.transfer.when, arch: process.arch };
-      const isUntrusted = mayCopy ? undefined : true;
+      const isUntrusted = mayRunRemotely ? undefined : true;
       const spec = { ...draft.spec, ...joined?.fields, origin, ownNodes, isUntrusted, hostPrograms };
       const job = await this.#send(client, { ...draft, spec }, { signal, onSent });
       const announcedHosts = listWantedHosts(job).filter((name) => !ownNodes.includes(name));
@@ -135,7 +135,7 @@ export class WorkspaceMode implements JobMode {
         manifest: bound,
         manifests: this.#manifests,
         note: this.note,
-        isTrusted: mayCopy,
+        isTrusted: mayRunRemotely,
         announcedHosts,
       });
       return job;

@@ -83,7 +83,7 @@ it.each([
 });
 
 it('copies no text of a node into the command that continues a job', () => {
-  const failure = { code: 'COPY_REFUSED', message: 'an item reads a', hint: "To send it, add --include ~/'my refs'" };
+  const failure = { code: 'REMOTE_REFUSED', message: 'an item reads a', hint: "To send it, add --include ~/'my refs'" };
   const items = { total: 3, committed: 0, failed: 1, final: true };
   expect(formatNextSteps({ ...job, items, failure }).at(-1)).toMatch(/das retry j-1$/);
 });

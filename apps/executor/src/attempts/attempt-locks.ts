@@ -12,7 +12,7 @@ export class AttemptLocks {
   /** True after the first request. */
   isUsed = false;
   readonly #holder: LockHolder;
-  readonly #isSecond: boolean;
+  readonly #isSpeculative: boolean;
   #cancel: ((error: Error) => void) | undefined;
   #last: Promise<unknown> = Promise.resolve();
   #wait = new AbortController();
@@ -32,7 +32,7 @@ export class AttemptLocks {
   ) {
     const { job, generation, part, attempt } = assignment;
     this.#holder = { kind: 'attempt', job, generation, part, attempt, node };
-    this.#isSecond = isSpeculative(assignment);
+    this.#isSpeculative = isSpeculative(assignment);
   }
 
   /**
@@ -40,7 +40,7 @@ export class AttemptLocks {
    * must not happen twice. The caller must then stop the worker.
    */
   guard<T>(run: Promise<T>): Promise<T> {
-    return this.#isSecond ? Promise.race([run, new Promise<never>((_, reject) => (this.#cancel = reject))]) : run;
+    return this.#isSpeculative ? Promise.race([run, new Promise<never>((_, reject) => (this.#cancel = reject))]) : run;
   }
 
   /**
@@ -48,7 +48,7 @@ export class AttemptLocks {
    * of the script still waits for a lock, cancels the earlier request.
    */
   ask(call: ScriptLockRequest): Promise<ScriptLockReply> {
-    if (this.#isSecond) return this.#refuse();
+    if (this.#isSpeculative) return this.#refuse();
     this.isUsed = true;
     this.#wait.abort();
     const wait = new AbortController();

@@ -29,6 +29,7 @@ import {
   isSshHost,
 } from '../config.js';
 import { ExtentCache } from '../remote/extent-cache.js';
+import { moveOldCache } from '../remote/move-old-cache.js';
 import { FileLink } from '../remote/file-link.js';
 import { ApiRoutes, RendezvousDialer } from '../remote/dialer.js';
 import { MountEnvironments } from '../environments/mount-environments.js';
@@ -198,7 +199,11 @@ export class AttemptResourcesService {
     return new RemoteJobs({
       clock,
       createLink: (spec) => new FileLink(new RendezvousDialer(this.bus, routes, spec), clock),
-      openCache: () => ExtentCache.open(getRemoteCacheFolder(settings, node), cacheBytesMax.files, clock),
+      openCache: async () => {
+        const folder = getRemoteCacheFolder(settings, node);
+        await moveOldCache(folder);
+        return ExtentCache.open(folder, cacheBytesMax.files, clock);
+      },
       onForgotten: (job) => this.#mounts?.release(job),
     });
   }

@@ -433,11 +433,11 @@ describe('an attempt that ends with an error', () => {
 
 describe('a take-back', () => {
   /** Starts a remote attempt, and asks for it. The worker exits when the test calls `exit`. */
-  async function askBack(copy: object, options: object = {}, use: Assignment['copy'] = 'trial') {
+  async function askBack(remotePart: object, options: object = {}, use: Assignment['remoteUse'] = 'trial') {
     let exit = quiet;
     const worker = silent(quiet);
     worker.cancel = () => new Promise((resolve) => (exit = resolve));
-    const part = { mustStay: false, discard: jest.fn(), begin: quiet, requestHint: quiet, ...copy };
+    const part = { mustStay: false, discard: jest.fn(), begin: quiet, requestHint: quiet, ...remotePart };
     const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, remotePart: part }) };
     const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
     const publish = jest.fn();
@@ -447,7 +447,7 @@ describe('a take-back', () => {
     const shell = new ExecutorShell(context as never, tools, terms as never, outbox as never, 1, []);
     const { options: defaults, ...rest } = createSpec();
     const spec = { ...rest, input: { kind: 'range', from: 0, to: 1 }, options: { ...defaults, ...options } } as JobSpec;
-    const assignment = { ...toAssignment('map'), copy: use };
+    const assignment = { ...toAssignment('map'), remoteUse: use };
     const leaderRef = { term: 1 } as never;
     shell.assign({ leaderRef, spec, assignments: [assignment] });
     await flushPromises();
@@ -470,10 +470,10 @@ describe('a take-back', () => {
     ['has had an effect', { mustStay: true }, {}, 'trial'],
     ['may write to a folder of the node', {}, { write: ['/data'] }, 'trial'],
     ['has no other place', {}, {}, 'final'],
-  ] as const)('is declined if the part %s', async (_, copy, options, use) => {
-    const { shell, discard } = await askBack(copy, options, use);
+  ] as const)('is declined if the part %s', async (_, remotePart, options, use) => {
+    const { shell, discard } = await askBack(remotePart, options, use);
     expect(discard).not.toHaveBeenCalled();
-    expect(shell.attempts.list()).toMatchObject([{ phase: 'running', onCopy: { mustStay: true } }]);
+    expect(shell.attempts.list()).toMatchObject([{ phase: 'running', remoteProgress: { mustStay: true } }]);
   });
 });
 
@@ -504,7 +504,12 @@ it('lets a remote node fetch the inputs of a queued part, and start it while one
     1,
     [],
   );
-  const assignments = [1, 2, 3].map((attempt) => ({ ...toAssignment('map'), attempt, copy: 'trial', lines: '"a"\n' }));
+  const assignments = [1, 2, 3].map((attempt) => ({
+    ...toAssignment('map'),
+    attempt,
+    remoteUse: 'trial',
+    lines: '"a"\n',
+  }));
   shell.assign({ leaderRef: { term: 1 }, spec: { ...createSpec(), input: { kind: 'blocks' } }, assignments } as never);
   const listPhases = (): string[] => shell.attempts.list().map(({ phase }) => phase);
   await until(() => listPhases()[1] === 'running');

@@ -68,7 +68,7 @@ export class AttemptRun {
     this.#attempt.enter('fetch');
     try {
       // Without a local node, a part that misses the changes of the part before it could not fall back.
-      const running = this.#runSteps(afterDivision, this.assignment.copy === 'trial' ? held : undefined);
+      const running = this.#runSteps(afterDivision, this.assignment.remoteUse === 'trial' ? held : undefined);
       const commit = await this.#attempt.locks.guard(running).finally(() => this.#stack.remoteAttempt.end());
       return this.#attempt.addTiming(commit);
     } catch (thrown) {

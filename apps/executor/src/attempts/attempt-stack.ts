@@ -93,7 +93,7 @@ export class AttemptStack {
       journal,
       intent,
       command,
-      mayCopy: spec.workspace?.mayCopy === true,
+      mayRunRemotely: spec.workspace?.mayRunRemotely === true,
     };
     const work = new WorkRunner((request) => openWork(sources, attempt, request), parts);
     return new ScriptRunner(work, { node, clock, code, spec, bounds: this.#bounds, stopper, part: attempt.part });

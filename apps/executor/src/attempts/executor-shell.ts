@@ -33,7 +33,7 @@ export class ExecutorShell {
   /** The subscriptions to the ends of the jobs that have attempts or workers on this node. */
   readonly #jobs = new Map<JobId, Cancel>();
   /** The jobs of `#jobs` that this node runs remotely. */
-  readonly #copied = new Set<JobId>();
+  readonly #remoteJobs = new Set<JobId>();
 
   /** `kept`: the attempts whose output was already in the spool when the service started. */
   constructor(
@@ -61,7 +61,7 @@ export class ExecutorShell {
 
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
     this.#watchJob(spec.job);
-    if (assignments.some(({ copy }) => copy !== undefined)) this.#copied.add(spec.job);
+    if (assignments.some(({ remoteUse }) => remoteUse !== undefined)) this.#remoteJobs.add(spec.job);
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     const { highestTerm } = this.#state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
@@ -76,7 +76,7 @@ export class ExecutorShell {
 
   /** Returns whether a part of the job can start here without the leader. Only the leader decides what may run remotely. */
   isWarmFor(job: JobId): boolean {
-    return this.attemptContext.pools.hasIdle(job) && !this.#copied.has(job);
+    return this.attemptContext.pools.hasIdle(job) && !this.#remoteJobs.has(job);
   }
 
   /** Cancels the subscriptions for jobs that have no attempt, no worker and no files here. */
@@ -86,7 +86,7 @@ export class ExecutorShell {
       if (active.has(job) || this.attemptContext.pools.hasIdle(job) || this.attemptContext.remoteJobs.keepIdle(job))
         continue;
       this.#jobs.delete(job);
-      this.#copied.delete(job);
+      this.#remoteJobs.delete(job);
       void this.attemptContext.code.jobBundles.forget(job);
       cancel();
     }

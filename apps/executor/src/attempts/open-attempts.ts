@@ -107,7 +107,7 @@ export class OpenAttempts {
     }
     const { job, part, attempt } = assignment;
     // Every job with a workspace begins in this way on a node that supports remote execution. A question is no fault either.
-    const isExpected = ['COPY_NEEDED', 'ACCESS_PENDING'].includes(toIncompatibility(error).incompatible?.code ?? '');
+    const isExpected = ['REMOTE_NEEDED', 'ACCESS_PENDING'].includes(toIncompatibility(error).incompatible?.code ?? '');
     const level = isExpected || error instanceof NothingFinishedError ? 'debug' : 'warn';
     this.context.log[level](
       { job, part, attempt, err: error },

@@ -3,7 +3,7 @@ import type { PooledWorker } from '@das/workers';
 
 export type AttemptProgress = Pick<
   NodeAttempt,
-  'items' | 'runningMs' | 'itemMs' | 'importing' | 'usesLocks' | 'onCopy'
+  'items' | 'runningMs' | 'itemMs' | 'importing' | 'usesLocks' | 'remoteProgress'
 >;
 
 /** Measures the progress of one attempt. Workers do not record when an item starts, so that time is as exact as the interval of the reads. */

@@ -24,7 +24,7 @@ interface WorkContext {
   readonly journal: Pick<AttemptJournal, 'markReported'> | undefined;
   readonly intent: Pick<AttemptIntent, 'markWorker'> | undefined;
   /** Whether other parts of the job can run on remote nodes, which read no journal. */
-  readonly mayCopy: boolean;
+  readonly mayRunRemotely: boolean;
   readonly command: Pick<CommandRun, 'start'> | undefined;
 }
 
@@ -60,7 +60,7 @@ export class WorkRunner implements Runner {
     const commit = await attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });
     const isInterrupted = end.kind === 'gone' || (end.kind === 'ended' && end.isSpent === true);
     const pinsRest =
-      isInterrupted && journal !== undefined && this.context.mayCopy && environment.remotePart === undefined;
+      isInterrupted && journal !== undefined && this.context.mayRunRemotely && environment.remotePart === undefined;
     const pinned = pinsRest ? { ...commit, request: { ...commit.request, pinsRest } } : commit;
     return attempt.addFiles(pinned, worker, end.kind === 'ended' ? end.left : undefined);
   }

@@ -12,7 +12,7 @@ interface Case {
 }
 
 /** Returns the name of the environment that opens, or the message of the refusal. */
-function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' } }: Case): Promise<unknown> {
+function choose({ workspace, isShared = false, obstacle, part = { remoteUse: 'trial' } }: Case): Promise<unknown> {
   const createOpen = (name: string) => async () => name as unknown as JobEnvironment;
   const { open } = chooseEnvironments({
     node: parseNodeId('lab'),
@@ -28,7 +28,7 @@ function choose({ workspace, isShared = false, obstacle, part = { copy: 'trial' 
   );
 }
 
-const workspace = { mayCopy: true };
+const workspace = { mayRunRemotely: true };
 const permit = (when: string, arch: string = process.arch) => ({ ...workspace, hostPrograms: { when, arch } });
 
 it.each<[Case, string | RegExp]>([
@@ -40,7 +40,7 @@ it.each<[Case, string | RegExp]>([
   [{ workspace: permit('withoutMount') }, /^remote$/],
   [{ workspace: permit('withoutMount', 'other') }, /^transfer$/],
   [{ workspace: permit('withoutMount'), obstacle: 'it has no /dev/fuse' }, /^transfer$/],
-  [{ workspace: { ...permit('always'), mayCopy: false } }, 'lacks the scopes'],
+  [{ workspace: { ...permit('always'), mayRunRemotely: false } }, 'lacks the scopes'],
   [{ workspace, part: {} }, /^no manifest$/],
   [{ workspace: { isUntrusted: true } }, 'no manifest, and you have not run das login --trust'],
   [{ workspace: {} }, 'lacks the scopes'],

@@ -30,7 +30,7 @@ export function chooseEnvironments(choices: Choices): Environments {
       });
       if (!(opened instanceof NotSharedError)) return opened;
       const remote = await chooseRemote(spec, opened.message, choices);
-      if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', opened.message, '');
+      if (assignment.remoteUse === undefined) throw new NodeIncompatibleError('REMOTE_NEEDED', opened.message, '');
       return remote.open(spec, assignment, ...rest);
     },
   };
@@ -43,7 +43,7 @@ async function chooseRemote({ workspace, language }: JobSpec, reason: string, ch
     const { message, hint } = explainRefusal({ kind: 'untrusted' });
     throw createRefusal(`${reason}, and ${message}`, hint);
   }
-  if (workspace?.mayCopy !== true)
+  if (workspace?.mayRunRemotely !== true)
     throw createRefusal(`${reason}, and your token lacks the scopes for remote execution`);
   const { hostPrograms } = workspace;
   if (hostPrograms && (hostPrograms.when === 'always' || hostPrograms.arch !== process.arch)) return transfers;

@@ -38,7 +38,7 @@ export class SharedStorage {
 
   async #decide({ workspace }: JobSpec, manifest: WorkspaceManifest): Promise<void> {
     const { transfer, place, folder, programs = [] } = manifest;
-    const mayMount = workspace?.mayCopy === true && transfer?.when !== 'always' && place.arch === process.arch;
+    const mayMount = workspace?.mayRunRemotely === true && transfer?.when !== 'always' && place.arch === process.arch;
     if (this.login !== undefined && mayMount && (await this.canMount()))
       throw new NotSharedError('it shares your files, but not your programs');
     // Nothing can be undone on the real files, and a pipe hides the exit code of a missing program.

@@ -158,7 +158,7 @@ it('starts no part after the client of the job has ended', async () => {
 
 describe('a host that shares the folder', () => {
   const otherHost = { boot: 'other', host: 'other', isNetworkFolder: true };
-  const trusting = { ...spec, workspace: { id: 'w', mayCopy: true } };
+  const trusting = { ...spec, workspace: { id: 'w', mayRunRemotely: true } };
   const transfer = { when: 'always', inputs: [], outputs: [] } as const;
   const createSshHost = async (changes: Partial<WorkspaceManifest> = {}, canMount = async () => true) =>
     (await createNode(changes, otherHost, new SharedStorage({ PATH: '/bin' }, canMount))).workspaces;

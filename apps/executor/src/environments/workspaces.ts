@@ -73,7 +73,7 @@ export class Workspaces implements Environments {
   async #recover({ workspace }: JobSpec, assignment: Assignment, { manifest }: CheckedManifest) {
     const returns = new Returns(manifest, this.context.manifests);
     const mayFollowRemoteAttempt =
-      workspace?.mayCopy === true && (assignment.attempt > 1 || assignment.copy !== undefined);
+      workspace?.mayRunRemotely === true && (assignment.attempt > 1 || assignment.remoteUse !== undefined);
     const returned = mayFollowRemoteAttempt ? await returns.takeOver(assignment) : undefined;
     return returned && decodeResults(returned.results, returned.failure);
   }

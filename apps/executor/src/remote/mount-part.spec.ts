@@ -22,12 +22,12 @@ afterEach(closeMachines);
 
 let attempts = 0;
 
-async function startPart(machines: Machines, job = createJob(machines), items = ['a.txt'], copy = 'trial') {
+async function startPart(machines: Machines, job = createJob(machines), items = ['a.txt'], remoteUse = 'trial') {
   const attempt = { generation: 1, part: partIdSchema.parse(`map:${(attempts += 1)}-99`), attempt: 1 };
   const spec = { input: { kind: 'blocks', files: true } } as JobSpec;
   const part = new MountPart({
     spec,
-    assignment: { ...attempt, copy } as Assignment,
+    assignment: { ...attempt, remoteUse } as Assignment,
     job,
     signal: new AbortController().signal,
   });
@@ -111,7 +111,7 @@ it('does not kill the worker of the next part if its own files are refused', asy
   const { write, complete, signal } = await startPart(machines);
   mkdirSync(join(machines.node, 'missing'));
   await write('missing/out', Buffer.from('x'));
-  await expect(complete(succeeded, () => undefined)).rejects.toMatchObject({ failure: 'COPY_REFUSED' });
+  await expect(complete(succeeded, () => undefined)).rejects.toMatchObject({ failure: 'REMOTE_REFUSED' });
   expect(signal).not.toHaveBeenCalled();
 });
 
@@ -321,7 +321,7 @@ it('lets the other parts continue after a refusal, and names the path to the sub
   await running.complete();
   for (const { part } of [refused, running]) await part.requestHint();
   expect({ failure: refused.part.failure, calls: running.signal.mock.calls }).toMatchObject({
-    failure: { failure: 'COPY_REFUSED' },
+    failure: { failure: 'REMOTE_REFUSED' },
     calls: [],
   });
   expect(machines.asked.filter((ask) => ask === 'explain')).toEqual(['explain']);
@@ -384,7 +384,7 @@ it('leaves a failure to a local node, unless the attempt is final', async () => 
   await trial.write('of-trial', Buffer.of());
   await final.write('of-final', Buffer.of());
   await expect(trial.complete(failed)).rejects.toMatchObject({
-    failure: 'COPY_FAILED',
+    failure: 'REMOTE_FAILED',
     message: 'item 8 failed there: SIGILL',
     failed: { item: 7, message: 'SIGILL' },
   });
@@ -406,7 +406,7 @@ it('falls back after a doubt, unless the attempt is final', async () => {
   const trial = await startPart(machines);
   const final = await startPart(machines, undefined, [], 'final');
   for (const { part } of [trial, final]) part.doubt({ kind: 'unsupported', detail: 'prints' });
-  await expect(trial.complete()).rejects.toMatchObject({ failure: 'COPY_REFUSED', message: 'an item prints' });
+  await expect(trial.complete()).rejects.toMatchObject({ failure: 'REMOTE_REFUSED', message: 'an item prints' });
   await final.complete();
 });
 

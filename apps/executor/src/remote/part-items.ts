@@ -29,7 +29,7 @@ export async function findCopies(
   for (const { start, items } of listBatches(areFiles ? texts.map(omitContent) : texts))
     for (let at = 0; at < changed.length; at += fileMessagePaths) {
       const paths = changed.slice(at, at + fileMessagePaths);
-      const reply = await line.ask({ ask: 'copies', from: from + start, items, areFiles, paths }, 'copies');
+      const reply = await line.ask({ ask: 'sentInputs', from: from + start, items, areFiles, paths }, 'sentInputs');
       for (const path of reply.paths) copies.add(path);
     }
   return copies;

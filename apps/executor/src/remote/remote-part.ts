@@ -199,20 +199,20 @@ export abstract class RemotePart {
 
   /** Remote execution can be the cause of a failure, so only a local node may count one. It has done so for the codes of the assignment. */
   protected checkResults({ request: { fatal, failures } }: Commit, _worker: PooledWorker): void {
-    const { copy, confirmedCodes = [] } = this.context.assignment;
+    const { remoteUse, confirmedCodes = [] } = this.context.assignment;
     const failed = failures.find((one) => !confirmedCodes.includes(findQuietCode(one) ?? 0));
     const failure = fatal ?? failed;
-    if (failure === undefined || copy !== 'trial') return;
+    if (failure === undefined || remoteUse !== 'trial') return;
     const [item, exitCode] = fatal === undefined ? [failed?.item, findQuietCode(failed)] : [];
     const message = `${item === undefined ? 'the script' : nameItem(item)} failed there: ${failure.message}`;
     throw this.line.fail(
-      new NodeIncompatibleError('COPY_FAILED', message, '', { item, exitCode, message: failure.message }),
+      new NodeIncompatibleError('REMOTE_FAILED', message, '', { item, exitCode, message: failure.message }),
     );
   }
 
   /** A pipeline can succeed although a limit of the node has stopped one of its programs. */
   async #checkLimits(worker: PooledWorker): Promise<void> {
-    if (this.context.assignment.copy !== 'trial') return;
+    if (this.context.assignment.remoteUse !== 'trial') return;
     const { memory, processes } = await worker.readLimitHits();
     const detail = `reaches the limit of ${memory ? 'memory' : 'processes'} there`;
     if (memory || processes) throw this.line.refuse({ kind: 'unsupported', detail });

@@ -29,7 +29,7 @@ export class RemoteRefusedError extends NodeIncompatibleError {
     readonly settings: RemoteSettings,
   ) {
     const { message, hint, topic } = explainRefusal(refusal, settings);
-    super('COPY_REFUSED', message, hint);
+    super('REMOTE_REFUSED', message, hint);
     this.topic = topic;
   }
 }
@@ -67,11 +67,11 @@ export class ServiceLine {
   }
 
   /** Sends the requests in the name of an attempt, until `signal` aborts. A line without an attempt can only read, and only while another one has. */
-  attach({ job, generation, part, attempt, copy }: Assignment, signal: AbortSignal): void {
+  attach({ job, generation, part, attempt, remoteUse }: Assignment, signal: AbortSignal): void {
     this.#attempt = { job, generation, part, attempt };
     this.#detach = this.job.link.attach({
       attempt: this.#attempt,
-      isFinal: copy === 'final',
+      isFinal: remoteUse === 'final',
       isJobEnding: () => this.isJobEnding,
       onDropped: (error) => void this.fail(error),
     });

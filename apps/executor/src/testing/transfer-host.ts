@@ -15,7 +15,7 @@ export interface TransferJob extends Partial<TransferOptions>, Partial<Pick<Work
   /** A line of bash that prepares the project. It has `a.txt` and `b.txt` already. */
   readonly setup?: string;
   /** `final` if the job has no local node. @default 'trial' */
-  readonly use?: Assignment['copy'];
+  readonly use?: Assignment['remoteUse'];
 }
 
 const succeeded = {
@@ -70,7 +70,7 @@ export async function createTransferHost(
   /** Runs the items, and returns their output. The part is not complete yet. */
   async function start(items: readonly string[]) {
     const id = partIdSchema.parse(`map:${(parts += 1)}-99`);
-    const assignment = { job: 'j', generation: 1, part: id, attempt: 1, from: 0, copy: use } as Assignment;
+    const assignment = { job: 'j', generation: 1, part: id, attempt: 1, from: 0, remoteUse: use } as Assignment;
     const part = new TransferPart({
       spec: { input: {} } as JobSpec,
       assignment,

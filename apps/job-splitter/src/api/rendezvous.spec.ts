@@ -163,12 +163,12 @@ describe('the rendezvous of files', () => {
     [['submit', 'network'], { isUntrusted: true }, false],
     [['submit', 'network'], { read: ['/data'] }, false],
     [['submit', 'network', 'folders'], { write: ['/data'] }, true],
-  ] as const)('serves a job with the scopes %j and the options %j: %s', async (scopes, options, mayCopy) => {
+  ] as const)('serves a job with the scopes %j and the options %j: %s', async (scopes, options, mayRunRemotely) => {
     const user = await api.createUser('ann', [...scopes]);
     const job = await submit(key, user, options);
-    expect(api.store.job(job).spec.workspace).toMatchObject({ mayCopy });
+    expect(api.store.job(job).spec.workspace).toMatchObject({ mayRunRemotely });
     expect(await api.passTimeFor(poll(job, key, ofService, user))).toMatchObject(
-      mayCopy ? { offers: [] } : { code: 'SCOPE_MISSING' },
+      mayRunRemotely ? { offers: [] } : { code: 'SCOPE_MISSING' },
     );
   });
 });

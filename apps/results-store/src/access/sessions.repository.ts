@@ -23,11 +23,7 @@ export class SessionsRepository {
   }
 
   /** Also deletes the expired rows. The table has only the sign-ins of 12 hours, so it needs no index for that. */
-  startSession({
-    hash,
-    proof: tokenHash,
-    validMs,
-  }: RequestOf<typeof startSession>): Promise<ReplyOf<typeof startSession>> {
+  startSession({ hash, tokenHash, validMs }: RequestOf<typeof startSession>): Promise<ReplyOf<typeof startSession>> {
     return this.db.runTransaction(async (query) => {
       await query(
         sql`delete from sessions where ends_at <= ${nowMs} or hash in (

@@ -54,7 +54,7 @@ export class TokensRepository {
 
   createToken(request: RequestOf<typeof createToken>): Promise<ReplyOf<typeof createToken>> {
     return this.db.runTransaction(async (query) => {
-      const { token: proved, now } = await read(query, hasHash(request.proof));
+      const { token: proved, now } = await read(query, hasHash(request.tokenHash));
       const created = createStoredToken(request, requireAdmin(proved), now);
       await query(sql`${toInsert(created, request.hash, sql`${now}`)} on conflict do nothing`);
       const { token } = await read(query, hasHash(request.hash));
@@ -77,7 +77,7 @@ export class TokensRepository {
     return { tokens: rows.slice(0, listedTokensMax).map(toRecord), more: rows.length > listedTokensMax };
   }
 
-  revokeToken({ proof: tokenHash, id }: RequestOf<typeof revokeToken>): Promise<ReplyOf<typeof revokeToken>> {
+  revokeToken({ tokenHash, id }: RequestOf<typeof revokeToken>): Promise<ReplyOf<typeof revokeToken>> {
     return this.db.runEntityTransaction(async (entities, query) => {
       requireAdmin((await read(query, hasHash(tokenHash))).token);
       checkRevocable(id);

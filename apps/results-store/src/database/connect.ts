@@ -4,17 +4,19 @@ import { type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, StartError, createStartWait } from '@das/platform';
 import {
   DatabaseClient,
+  type Migration,
   migrations,
   migrationsTable,
   parseDatabaseName,
   parseHosts,
-  unfinishedRestore,
+  storeApplication,
 } from '@das/store-core/database';
 import pg, { type Pool, type PoolConfig } from 'pg';
 import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
 import type { StoreConfig } from '../config.js';
 import { entities } from '../entities.js';
 import { getErrorCode } from './database.service.js';
+import { checkMigrations, checkNoRestore, checkOlderNodesAreStopped } from './migration-checks.js';
 import { PrimaryPool } from './primary-pool.js';
 
 /** Maximum duration of one statement in milliseconds, including the time that it waits for locks. */
@@ -121,7 +123,7 @@ function createPoolSettings(config: StoreConfig): PoolConfig {
     Client: DatabaseClient,
     max: config.DAS_DATABASE_POOL,
     connectionTimeoutMillis: Math.min(5_000, config.DAS_CONNECT_TIMEOUT_MS || Infinity),
-    application_name: 'das-results-store',
+    application_name: `${storeApplication} ${softwareVersion}`,
     types,
     statement_timeout: statementTimeoutMs,
     idle_in_transaction_session_timeout: idleInTransactionMs,
@@ -153,11 +155,12 @@ export function createDataSource(pool: Pool, log: Pick<Logger, 'warn'>): DataSou
   });
 }
 
-const toMigrationClass = ({ name, statements }: (typeof migrations)[number]) =>
+const toMigrationClass = ({ name, statements, convertRows }: Migration) =>
   class implements MigrationInterface {
     readonly name = name;
     async up(runner: QueryRunner): Promise<void> {
       for (const statement of statements) await runner.query(statement);
+      await convertRows?.((text, values) => runner.query(text, values));
       await runner.query('insert into migration_versions values ($1, $2)', [name, softwareVersion]);
     }
     async down(runner: QueryRunner): Promise<void> {
@@ -179,7 +182,9 @@ async function migrate(dataSource: DataSource): Promise<void> {
     await runner.query('select pg_advisory_lock($1)', [migrationLock]);
     try {
       await checkNoRestore(runner);
-      await checkMigrations(dataSource, runner);
+      const executed = await new MigrationExecutor(dataSource, runner).getExecutedMigrations();
+      await checkMigrations(executed, runner);
+      await checkOlderNodesAreStopped(executed, runner);
       await dataSource.runMigrations({ transaction: 'all' });
     } finally {
       await runner.query('select pg_advisory_unlock($1)', [migrationLock]);
@@ -187,31 +192,6 @@ async function migrate(dataSource: DataSource): Promise<void> {
   } finally {
     await runner.release();
   }
-}
-
-/** @throws StartError if a restore runs or was killed. The fences may then be too low, and objects may be missing. */
-async function checkNoRestore(runner: QueryRunner): Promise<void> {
-  if (await runner.hasTable(unfinishedRestore.table))
-    throw new StartError(unfinishedRestore.message, { hint: unfinishedRestore.hint });
-}
-
-/** @throws StartError if the database has a migration that this version does not know. This version could damage its data. */
-async function checkMigrations(dataSource: DataSource, runner: QueryRunner): Promise<void> {
-  const executed = await new MigrationExecutor(dataSource, runner).getExecutedMigrations();
-  // The newest migration comes first.
-  const unknown = executed.find(({ name }) => !migrations.some((known) => known.name === name));
-  if (unknown === undefined) return;
-  const version = await findVersion(runner, unknown.name);
-  const needed = version === undefined ? 'another version' : `version ${version}`;
-  throw new StartError(
-    `the database needs ${needed} of DAS Node, and this is ${softwareVersion}, which does not know the migration ${unknown.name}. Nothing was changed. Install ${version === undefined ? 'the version that last used the database' : 'that version'}, and start again`,
-  );
-}
-
-/** Returns the version that has run a migration, if the database has recorded it. */
-async function findVersion(runner: QueryRunner, migration: string): Promise<string | undefined> {
-  const query = 'select version from migration_versions where name = $1';
-  return ((await runner.query(query, [migration])) as { version: string }[])[0]?.version;
 }
 
 /** Returns false for errors that a retry cannot fix, such as a wrong password or a missing database. A migration can deadlock with running nodes. */

@@ -63,12 +63,12 @@ const toView = (row: RecordRow & CountsRow) => ({ record: toJobRecord(row), coun
 export class JobsRepository {
   constructor(private readonly db: Database) {}
 
-  async getJob({ job, withAccount }: RequestOf<typeof getJob>): Promise<ReplyOf<typeof getJob>> {
+  async getJob({ job, withNodeStatistics }: RequestOf<typeof getJob>): Promise<ReplyOf<typeof getJob>> {
     const [row] = await this.db.query<RecordRow & CountsRow>(sql`${withCounts} where id = ${job}`);
     if (row === undefined) return {};
     const view = { job: toJobRecord(row), counts: toJobCounts(row) };
-    if (withAccount !== true || !hasNodeStatistics(view.job.spec)) return view;
-    return { ...view, account: createNodeStatistics(view.job, await readJobNodes(this.db.query, row.id)) };
+    if (withNodeStatistics !== true || !hasNodeStatistics(view.job.spec)) return view;
+    return { ...view, nodeStatistics: createNodeStatistics(view.job, await readJobNodes(this.db.query, row.id)) };
   }
 
   /** Lists jobs, newest first. */

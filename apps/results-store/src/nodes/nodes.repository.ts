@@ -94,7 +94,7 @@ export class NodesRepository {
     });
   }
 
-  removeNode({ name, proof: tokenHash }: RequestOf<typeof removeNode>): Promise<ReplyOf<typeof removeNode>> {
+  removeNode({ name, tokenHash }: RequestOf<typeof removeNode>): Promise<ReplyOf<typeof removeNode>> {
     return this.db.runEntityTransaction(async (entities, query) => {
       await lockNodes(entities);
       const { token, now } = await readToken(query, tokenHash);

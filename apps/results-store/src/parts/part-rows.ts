@@ -66,9 +66,21 @@ export interface FoundPart {
 export function fromOpenPartRow(row: OpenPartEntity): StoredPart {
   const attempts = parseAttempts(row.attempts);
   const state = attempts.some((a) => a.state === 'live') ? 'assigned' : 'pending';
-  const { not_before: notBefore, returns, needs_memory: needsMemory, had_second: hadSecond } = row;
+  const {
+    not_before: notBefore,
+    returns,
+    needs_memory: needsMemory,
+    had_speculative_attempt: hadSpeculativeAttempt,
+  } = row;
   const pin = row.pin === '' ? undefined : (JSON.parse(row.pin) as Pin);
-  const kept = { notBefore, returns, needsMemory, hadSecond, pin, copy: row.last_copy || undefined };
+  const kept = {
+    notBefore,
+    returns,
+    needsMemory,
+    hadSpeculativeAttempt,
+    pin,
+    remoteUse: row.last_remote_use || undefined,
+  };
   return { ...toBarePart(row), state, attempts, ...kept, ...(row.avoid !== '' && { avoid: row.avoid as NodeId }) };
 }
 
@@ -156,9 +168,9 @@ export const toOpenPartJson = (key: PartKey, part: StoredPart) => ({
   not_before: part.notBefore ?? 0,
   returns: part.returns ?? 0,
   needs_memory: part.needsMemory ?? false,
-  had_second: part.hadSecond ?? false,
+  had_speculative_attempt: part.hadSpeculativeAttempt ?? false,
   pin: JSON.stringify(part.pin) ?? '',
-  last_copy: part.copy ?? '',
+  last_remote_use: part.remoteUse ?? '',
 });
 export const toEndedPartJson = (key: PartKey, part: StoredPart) => ({
   ...key,
@@ -196,18 +208,18 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
 type OpenRows = readonly ReturnType<typeof toOpenPartJson>[];
 /* The inserts list their columns in the order of these records. */
 const openRecord = `${keyRecord}, attempts text, avoid text, not_before bigint, returns int, needs_memory boolean,
-  had_second boolean, pin text, last_copy text`;
+  had_speculative_attempt boolean, pin text, last_remote_use text`;
 const endedRecord = `${keyRecord}, attempts text, state smallint, busy_ms real, fatal boolean, failure text,
   slot smallint, queued_ms smallint, start_ms smallint, fetch_ms smallint, assigned_at bigint, ran_ms int`;
 
 /* The following statements write parts. They also work as common table expressions. */
 
 export const createOpenInsert = (rows: OpenRows): Sql => sql`
-  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory, had_second, pin, last_copy)
+  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory, had_speculative_attempt, pin, last_remote_use)
   select * from ${toTable(rows, openRecord)} on conflict do nothing`;
 
 export const createOpenUpdate = (rows: OpenRows): Sql =>
-  sql`update open_parts p set attempts = x.attempts, returns = x.returns, had_second = x.had_second, pin = x.pin, last_copy = x.last_copy
+  sql`update open_parts p set attempts = x.attempts, returns = x.returns, had_speculative_attempt = x.had_speculative_attempt, pin = x.pin, last_remote_use = x.last_remote_use
     from ${toTable(rows, openRecord)} where ${keyMatch}`;
 
 export const createOpenDelete = (keys: readonly PartKey[]): Sql =>

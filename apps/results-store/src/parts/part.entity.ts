@@ -20,11 +20,11 @@ export class OpenPartEntity extends PartKeyEntity {
   @Column('bigint') not_before!: number;
   @Column('int') returns!: number;
   @Column('boolean') needs_memory!: boolean;
-  @Column('boolean') had_second!: boolean;
+  @Column('boolean') had_speculative_attempt!: boolean;
   /** JSON; empty without a pin. */
   @Column('text') pin!: string;
-  /** The field `copy` of the last assignment, or empty. */
-  @Column('text') last_copy!: '' | 'trial' | 'final';
+  /** The field `remoteUse` of the last assignment, or empty. */
+  @Column('text') last_remote_use!: '' | 'trial' | 'final';
 }
 
 /** A part that has ended. */

@@ -7,7 +7,7 @@ import { PoliciesRepository } from './policies.repository.js';
 const postgres = storeDatabasePerTest();
 const tokenHash = hashToken('admin');
 const dayMs = 86_400_000;
-const change = { proof: tokenHash, name: 'job-retention', value: '1d', mayDelete: false } as const;
+const change = { tokenHash, name: 'job-retention', value: '1d', mayDelete: false } as const;
 
 describe('the stored policies', () => {
   let store: TestStore;
@@ -30,7 +30,7 @@ describe('the stored policies', () => {
 
   it('change only for an admin, and only to valid values', async () => {
     const before = await policies.read();
-    await expect(policies.set({ ...change, proof: hashToken('x') })).rejects.toMatchObject({
+    await expect(policies.set({ ...change, tokenHash: hashToken('x') })).rejects.toMatchObject({
       code: 'UNAUTHORIZED',
     });
     await expect(policies.set({ ...change, name: 'election', value: 'raft' })).rejects.toThrow('election-voters');

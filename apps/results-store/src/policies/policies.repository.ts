@@ -54,7 +54,7 @@ export class PoliciesRepository {
   }
 
   /** @throws Fault UNAUTHORIZED; REQUEST_INVALID; DELETION_UNCONFIRMED with the number of jobs. Nothing is changed then. */
-  set({ proof: tokenHash, name, value, mayDelete }: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
+  set({ tokenHash, name, value, mayDelete }: RequestOf<typeof setPolicy>): Promise<ReplyOf<typeof setPolicy>> {
     return this.db.runEntityTransaction(async (entities, query) => {
       requireAdmin((await readToken(query, tokenHash)).token);
       // Two changes can be valid alone, and contradict each other.

@@ -16,7 +16,7 @@
 {{- define "das.pod" -}}
 {{- $root := first . -}}
 {{- $values := last . -}}
-{{- $runsRemoteJobs := dig "copies" "device" "" $values -}}
+{{- $runsRemoteJobs := dig "remoteExecution" "device" "" $values -}}
 automountServiceAccountToken: false
 # The variables for a service named das would begin with DAS_, like settings.
 enableServiceLinks: false
@@ -38,7 +38,7 @@ securityContext:
   runAsGroup: 1000
   fsGroup: 1000
   {{- if $runsRemoteJobs }}
-  seccompProfile: {type: Localhost, localhostProfile: {{ quote $values.copies.seccompProfile }}}
+  seccompProfile: {type: Localhost, localhostProfile: {{ quote $values.remoteExecution.seccompProfile }}}
   # The default profile of AppArmor denies all mounts.
   appArmorProfile: {type: Unconfined}
   {{- else }}
@@ -59,7 +59,7 @@ affinity:
 
 {{/* The kernel lets a sandbox mount its own /proc only if no part of the container's is masked. Argument: the values of the component. */}}
 {{- define "das.restricted" -}}
-securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}{{ if dig "copies" "device" "" . }}, procMount: Unmasked{{ end }}}
+securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}{{ if dig "remoteExecution" "device" "" . }}, procMount: Unmasked{{ end }}}
 {{- end }}
 
 {{/* The variables of control nodes and workers. Argument: the values of the component. */}}

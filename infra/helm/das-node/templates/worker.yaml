@@ -1,7 +1,10 @@
+{{- if hasKey .Values.worker "copies" }}
+{{- fail "the value worker.copies is now worker.remoteExecution. Rename it in your values. If you use --reuse-values, pass your values with --reset-values instead" }}
+{{- end }}
 {{- $name := .Release.Name }}
 {{- $labels := include "das.labels" (list . "worker") }}
 {{- $resources := deepCopy .Values.worker.resources }}
-{{- with .Values.worker.copies.device }}
+{{- with .Values.worker.remoteExecution.device }}
 {{- $resources = merge $resources (dict "limits" (dict . 1)) }}
 {{- end }}
 apiVersion: apps/v1

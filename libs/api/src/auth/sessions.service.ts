@@ -50,7 +50,7 @@ export class SessionsService {
   /** Returns a ticket for the token with the hash `tokenHash`. @throws Fault UNAUTHORIZED if the store does not accept the token. */
   async createTicket(tokenHash: string): Promise<string> {
     const ticket = createSecret();
-    const request = { hash: this.#hash('ticket', ticket), proof: tokenHash, validMs: sessionLimits.ticketMs };
+    const request = { hash: this.#hash('ticket', ticket), tokenHash, validMs: sessionLimits.ticketMs };
     const { body } = await this.bus.request(startSession, request, storeWait);
     if (body.session === undefined) throw createTokenFault();
     return ticket;
@@ -62,7 +62,11 @@ export class SessionsService {
     const hash = this.#hashSession(session);
     const { body } = await ('ticket' in given
       ? this.bus.request(redeemTicket, { hash, ticket: this.#hash('ticket', given.ticket) }, storeWait)
-      : this.bus.request(startSession, { hash, proof: given.tokenHash, validMs: sessionLimits.sessionMs }, storeWait));
+      : this.bus.request(
+          startSession,
+          { hash, tokenHash: given.tokenHash, validMs: sessionLimits.sessionMs },
+          storeWait,
+        ));
     const tokenId = this.#remember(hash, body);
     if (tokenId === undefined) throw 'ticket' in given ? createTicketFault() : createTokenFault();
     return { ...session, tokenId };

@@ -24,7 +24,7 @@ export class TokensController {
   async create(wanted: RequestOf<typeof api.createToken>, @Req() request: Request) {
     const caller = getCaller(request);
     const { id, hash, text } = generateToken();
-    const { token } = (await this.store.ask(createToken, { ...wanted, id, hash, proof: requireTokenHash(caller) }))
+    const { token } = (await this.store.ask(createToken, { ...wanted, id, hash, tokenHash: requireTokenHash(caller) }))
       .body;
     caller.audit({ action: 'token.create', object: id, detail: { user: token.user, scopes: token.scopes } });
     const ca = request.secure ? this.credential.current?.ca : undefined;
@@ -39,7 +39,7 @@ export class TokensController {
   @Serves(api.revokeToken)
   async revoke({ tokenId: id }: RequestOf<typeof api.revokeToken>, @Req() request: Request) {
     const caller = getCaller(request);
-    const { token, isFirst } = (await this.store.ask(revokeToken, { id, proof: requireTokenHash(caller) })).body;
+    const { token, isFirst } = (await this.store.ask(revokeToken, { id, tokenHash: requireTokenHash(caller) })).body;
     if (token === undefined)
       throw new Fault('TOKEN_NOT_FOUND', `the token ${id} does not exist`, { hint: 'run das token list' });
     this.tokens.clear();

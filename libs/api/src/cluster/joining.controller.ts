@@ -117,7 +117,7 @@ export class JoiningController {
     const nodeRole = role === 'server' ? ('authority' as const) : role;
     const limits = { validMs: expiresMs, usesLeft: uses === 'any' ? undefined : uses, nodeRole };
     const stored = {
-      proof: requireTokenHash(caller),
+      tokenHash: requireTokenHash(caller),
       id,
       hash,
       user: 'invitation',
@@ -175,7 +175,7 @@ export class JoiningController {
     const caller = getCaller(http);
     const { nodes } = await this.cluster.readNodes();
     checkRemovable(name, nodes);
-    const body = await askAuthority(this.bus, expelNode, { name, proof: requireTokenHash(caller) });
+    const body = await askAuthority(this.bus, expelNode, { name, tokenHash: requireTokenHash(caller) });
     caller.audit({ action: 'node.remove', object: name });
     const key = Buffer.from(createRandomKey(gossipKeyBytes)).toString('base64');
     const warnings = listRemainingAccess({ name, ...body }, nodes);

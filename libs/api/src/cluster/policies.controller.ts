@@ -54,7 +54,7 @@ export class PoliciesController {
     const texts = { [change.name]: change.value };
     const tokenHash = requireTokenHash(caller);
     await Promise.all(parsePolicy(texts, 'election-voters').map((node) => this.#checkVoter(node)));
-    const { body } = await this.store.ask(setPolicy, { ...change, proof: tokenHash });
+    const { body } = await this.store.ask(setPolicy, { ...change, tokenHash });
     const view = toPolicyView(texts, change.name);
     caller.audit({ action: 'config.set', object: view.name, detail: { value: view.value, ...body } });
     return { ...view, ...body };

@@ -86,11 +86,7 @@ export class JobsService {
 
   /** @throws Fault JOB_NOT_FOUND. */
   async read(id: string): Promise<JobView> {
-    const {
-      record,
-      counts,
-      account: nodeStatistics,
-    } = await this.store.readJobOrPlaceholder(id, { withAccount: true });
+    const { record, counts, nodeStatistics } = await this.store.readJobOrPlaceholder(id, { withNodeStatistics: true });
     const { spec, state } = record;
     const known = isJobEnded(state) ? undefined : await this.heartbeats.readOrOmit({ job: spec.job, perJob: itemsMax });
     const running = listRunningItems(spec.job, known?.nodes ?? []);

@@ -131,7 +131,7 @@ export class RendezvousService implements OnModuleInit, OnModuleDestroy {
 function checkService({ spec: { job, workspace }, state }: JobRecord, id: string | undefined): void {
   if (workspace === undefined || workspace.id !== id) throw createKeyFault(job);
   if (isJobEnded(state)) throw new Fault('JOB_ENDED', `job ${job} has ended, so no node needs its files`);
-  if (workspace.mayCopy !== true)
+  if (workspace.mayRunRemotely !== true)
     throw new Fault('SCOPE_MISSING', `no node runs job ${job} remotely, because it lacked a scope or your trust`, {
       hint: 'submit it with the scope network; with --read or --write, also with the scope folders',
     });

@@ -68,7 +68,7 @@ describe('creating a job with one part', () => {
 
   it('leaves the job to the leader if this node probably needs remote execution', async () => {
     free = 1;
-    const workspace = { id: 'a'.repeat(64), mayCopy: true };
+    const workspace = { id: 'a'.repeat(64), mayRunRemotely: true };
     expect(await create({ ...one, contact: node, workspace }, 1)).toBe('by the leader');
     expect(await create({ ...one, contact: node, workspace: { ...workspace, ownNodes: [node] } }, 1)).toHaveLength(1);
   });

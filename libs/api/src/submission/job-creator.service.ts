@@ -183,7 +183,7 @@ function canStartHere({ spec, items }: Create): boolean {
   if (options.placement !== undefined || retry !== undefined || command?.once === true) return false;
   if (!fitsAnySlot(options) || getHostSlots(options, contact) === 0) return false;
   // Another machine probably needs remote execution. It could return the part before the leader knows the job, which costs seconds.
-  if (workspace?.mayCopy === true && workspace.ownNodes?.includes(contact) !== true) return false;
+  if (workspace?.mayRunRemotely === true && workspace.ownNodes?.includes(contact) !== true) return false;
   return input.kind === 'none' || (items === 1 && input.kind !== 'split');
 }
 

@@ -250,7 +250,7 @@ export class SubmitterService {
       workspace: workspace && {
         ...workspace,
         hostPrograms,
-        mayCopy: workspace.isUntrusted !== true && mayRunRemotely(submission, caller.scopes),
+        mayRunRemotely: workspace.isUntrusted !== true && mayRunRemotely(submission, caller.scopes),
       },
       params: toPlainJson(params),
       exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,

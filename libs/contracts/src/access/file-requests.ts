@@ -237,7 +237,7 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
   /** Returns what the items name, for a host without a mount (ADR 138). The paths ascend, and begin after `after`. */
   z.object({ ask: z.literal('inputs'), ...partItems, after: path.optional() }),
   /** Returns those of the `paths` that a transfer option names as an input of the items, and that `--return` does not name (ADR 149). */
-  z.object({ ask: z.literal('copies'), ...partItems, paths: several(path) }),
+  z.object({ ask: z.literal('sentInputs'), ...partItems, paths: several(path) }),
   /** Returns the changes of the project that a host gets besides these inputs (ADR 148). The fields come from the previous reply. */
   z.object({ ask: z.literal('project'), feed: z.string().max(64).optional(), revision: z.int().min(0) }),
   /** An item has reported a missing file with this line. The service tells the submitter what has not travelled. The reply is `done`. */
@@ -326,7 +326,7 @@ export const remoteSettingsSchema = z.object({
       project: path.optional().describe('omitted if the job has none'),
       sendsProject: z.boolean().optional().describe('each part needs the reply to `project`'),
       movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
-      keepsInputs: z.literal(true).optional().describe('all hosts discard removals, and the changes of `copies`'),
+      keepsInputs: z.literal(true).optional().describe('all hosts discard removals, and the changes of `sentInputs`'),
     })
     .optional(),
 });
@@ -374,7 +374,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
     changes: z.array(z.object({ path, entry: fileEntrySchema.optional() })).max(transferPageInputs),
     hasMore: z.boolean(),
   }),
-  z.object({ answer: z.literal('copies'), paths: several(path) }),
+  z.object({ answer: z.literal('sentInputs'), paths: several(path) }),
   z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
   z.object({
     answer: z.literal('list'),

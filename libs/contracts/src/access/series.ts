@@ -37,7 +37,7 @@ const seriesJobSchema = z.strictObject({
     .optional()
     .describe('interrupted items whose input file is missing or has changed; they fail instead of running'),
   acceptedDoubts: rangesSchema.optional().describe('items in doubt that the person has checked, and that run again'),
-  hasBegunOnCopy: z.boolean().optional().describe('a part has begun on a remote node, which keeps no journal'),
+  hasBegunRemotely: z.boolean().optional().describe('a part has begun on a remote node, which keeps no journal'),
 });
 export type SeriesJob = z.infer<typeof seriesJobSchema>;
 

@@ -42,7 +42,7 @@ export const workspaceSchema = z.object({
   ownNodes: ownNodesSchema,
   isUntrusted: isUntrustedSchema,
   hostPrograms: hostProgramsSchema.optional(),
-  mayCopy: z
+  mayRunRemotely: z
     .boolean()
     .optional()
     .describe('other machines may run the job remotely, because its owner trusts them and may use their network'),

@@ -50,7 +50,7 @@ export type FilePollReply = z.infer<typeof filePollReplySchema>;
  * here. `staleAttempt`: the attempt is not a live attempt of the sender.
  */
 export const openFileStream = defineNodeOperation(
-  'copies',
+  'remote-files',
   'open',
   z.object({ node: nodeIdSchema, attempt: attemptRefSchema, publicKey: publicKey.optional() }),
   z.discriminatedUnion('outcome', [
@@ -66,7 +66,7 @@ export const openFileStream = defineNodeOperation(
 
 /** The file service of a job polls at this node. The rendezvous repeats the message with each poll. */
 export const filesServed = defineKeyedAnnouncement(
-  'copies.served',
+  'remote-files.served',
   z.object({ job: jobIdSchema, node: nodeIdSchema }),
   ({ job }) => job,
   { to: 'worker', claims: aboutSender.claims },

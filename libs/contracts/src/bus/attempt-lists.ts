@@ -20,13 +20,13 @@ const isSlow = ({ itemMs = 0 }: NodeAttempt): boolean => itemMs >= slowItemMs;
 /** A wait for files is a change if it has grown by this time (ms). The leader then needs current measurements. */
 const waitStepMs = 250;
 
-const readWaitedMs = ({ onCopy }: NodeAttempt): number => onCopy?.waitedMs ?? 0;
+const readWaitedMs = ({ remoteProgress }: NodeAttempt): number => remoteProgress?.waitedMs ?? 0;
 
 const hasChanged = (before: NodeAttempt | undefined, after: NodeAttempt): boolean =>
   before?.phase !== after.phase ||
   before.importing !== after.importing ||
   before.usesLocks !== after.usesLocks ||
-  before.onCopy?.mustStay !== after.onCopy?.mustStay ||
+  before.remoteProgress?.mustStay !== after.remoteProgress?.mustStay ||
   readWaitedMs(after) - readWaitedMs(before) >= waitStepMs ||
   isSlow(before) !== isSlow(after) ||
   (isSlow(before) && before.items !== after.items);

@@ -4,7 +4,7 @@ import { resourceLimitsSchema } from '../values/resources.js';
 /** The options that every node knows. Never add a name: nodes announce all other options in their heartbeats (ADR 92). */
 const firstOptions = new Set(
   `name venv python network env read write outputFiles strictJson resume retries retryDelayMs tolerate halt timeoutMs deadlineMs
-  cpus gpus placement priority concurrency itemsPerSlot rate secondAttempts itemsPerPart buckets reuse sample keep objects origin
+  cpus gpus placement priority concurrency itemsPerSlot rate speculativeAttempts itemsPerPart buckets reuse sample keep objects origin
   limits limits.memoryBytes limits.cpuMs limits.wallMs limits.processes limits.fileBytes limits.scratchBytes limits.itemOutputBytes
   limits.stepOutputBytes limits.outputFileBytes limits.logBytes limits.logLinesPerSecond`.split(/\s+/),
 );

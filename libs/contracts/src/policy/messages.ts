@@ -25,7 +25,7 @@ export const policyEffectSchema = z.object({
 /** Stores a policy. Fails with UNAUTHORIZED, REQUEST_INVALID or DELETION_UNCONFIRMED. */
 export const setPolicy = defineOperation(
   'store.set-policy',
-  policyChangeSchema.extend({ proof: digestSchema.describe('SHA-256 of a valid token with the scope admin') }),
+  policyChangeSchema.extend({ tokenHash: digestSchema.describe('SHA-256 of a valid token with the scope admin') }),
   policyEffectSchema,
 );
 

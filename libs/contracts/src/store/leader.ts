@@ -58,8 +58,8 @@ export const savePlan = defineOperation(
       .array(
         attemptRefSchema.extend({
           node: nodeIdSchema,
-          isSecond: z.boolean().optional(),
-          copy: remoteUseSchema.optional(),
+          isSpeculative: z.boolean().optional(),
+          remoteUse: remoteUseSchema.optional(),
         }),
       )
       .max(10_000),

@@ -117,7 +117,7 @@ export const admitNode = defineOperation(
  */
 export const removeNode = defineOperation(
   'store.remove-node',
-  z.object({ name: nodeIdSchema, proof: digestSchema.describe('SHA-256 of a valid token with the scope admin') }),
+  z.object({ name: nodeIdSchema, tokenHash: digestSchema.describe('SHA-256 of a valid token with the scope admin') }),
   z.object({
     role: nodeRoleSchema,
     revokedKeys: z.array(natsKeySchema).describe('keys of all nodes that an admin has removed'),

@@ -26,7 +26,7 @@ export const startSession = defineOperation(
   'store.start-session',
   z.object({
     hash,
-    proof: digestSchema.describe('SHA-256 of the token whose rights the session has'),
+    tokenHash: digestSchema.describe('SHA-256 of the token whose rights the session has'),
     validMs: z.int().min(0).max(sessionLimits.sessionMs).describe('time until it expires (ms)'),
   }),
   foundSchema,

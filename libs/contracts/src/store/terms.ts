@@ -10,7 +10,7 @@ export type Term = z.infer<typeof termSchema>;
 
 /** Grants the next term to the node if `above` is still the current term. With `ifExpired`, that term must also have expired. */
 export const claimTerm = defineOperation(
-  'store.claim-term',
+  'store.claim-next-term',
   z.object({
     node: nodeIdSchema,
     above: z.int().min(0),

@@ -28,7 +28,7 @@ export const findToken = defineOperation(
 export const createToken = defineOperation(
   'store.create-token',
   z.object({
-    proof: tokenHash,
+    tokenHash,
     id: tokenIdSchema,
     hash: digestSchema,
     user: userNameSchema,
@@ -50,7 +50,7 @@ export const listTokens = defineOperation(
 /** Revokes a token. `token` is omitted if the ID is unknown. Fails with UNAUTHORIZED if the token hash is wrong. */
 export const revokeToken = defineOperation(
   'store.revoke-token',
-  z.object({ proof: tokenHash, id: tokenIdSchema }),
+  z.object({ tokenHash, id: tokenIdSchema }),
   z.object({ token: tokenRecordSchema.optional(), isFirst: z.boolean().describe('whether this request revoked it') }),
 );
 

@@ -17,11 +17,11 @@ import { generation, phasesSchema } from './attempt.js';
 
 export const getJob = defineOperation(
   'store.get-job',
-  z.object({ job: jobIdSchema, withAccount: z.boolean().optional() }),
+  z.object({ job: jobIdSchema, withNodeStatistics: z.boolean().optional() }),
   z.object({
     job: jobRecordSchema.optional(),
     counts: jobCountsSchema.optional(),
-    account: nodeStatisticsSchema.optional(),
+    nodeStatistics: nodeStatisticsSchema.optional(),
   }),
   { from: 'worker', claims: ({ job }) => ({ ran: job }) },
 );

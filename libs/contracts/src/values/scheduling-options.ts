@@ -65,7 +65,7 @@ export const schedulingOptions = {
     fallback: 'no limit',
     needs: 'items',
   }),
-  secondAttempts: defineOption(z.boolean(), {
+  speculativeAttempts: defineOption(z.boolean(), {
     flag: '--set speculative-attempts',
     unit: 'toggle',
     group: 'scheduling',

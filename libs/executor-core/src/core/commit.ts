@@ -50,7 +50,7 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
     ...(fatal !== undefined && reply.failed.length > 0 ? { fatal } : {}),
     sealed,
     ...(exitCode !== undefined && { quietExit: { item: failures[0]!.item, exitCode } }),
-    ...(timing?.fetchedBytes !== undefined && { isOnCopy: true }),
+    ...(timing?.fetchedBytes !== undefined && { isRemote: true }),
     ...(reply.ended === true ? { ended: true } : {}),
   };
 }

@@ -188,7 +188,7 @@ export function findKeptAttempt(divided: Assignment, { commit, reply }: CommitRe
   const { kept, node } = commit.request;
   if (kept === undefined || divided.kind !== 'map') return undefined;
   const { job, generation, kind, tries, items, slots, gpus, jobSlot, mayEndJob } = divided;
-  const timeSlice = divided.second === true ? undefined : divided.timeSlice;
+  const timeSlice = divided.isSpeculative === true ? undefined : divided.timeSlice;
   const part = formatPartId(kind, kept.from, kept.to, tries);
   const live = reply.children.find((child) => child.part === part)?.live ?? [];
   if (!live.some((one) => one.attempt === 1 && one.node === node)) return undefined;

@@ -63,8 +63,8 @@ it.each([
   'each test of %s has the same outcome as locally, or falls back',
   async (suite, passedMin) => {
     const local = await runLocally(suite);
-    const onCopy = [...(await runRemotely(suite))];
-    const rows = onCopy.map(([name, outcome]) => ({ name, outcome, expected: local.get(name) }));
+    const remoteOutcomes = [...(await runRemotely(suite))];
+    const rows = remoteOutcomes.map(([name, outcome]) => ({ name, outcome, expected: local.get(name) }));
     expect(rows.filter(({ outcome, expected }) => outcome !== expected)).toEqual([]);
     // A mount that refuses everything must not pass.
     expect(rows.filter(({ outcome }) => outcome === 'passed').length).toBeGreaterThan(passedMin);

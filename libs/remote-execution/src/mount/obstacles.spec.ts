@@ -20,7 +20,7 @@ it('offers no launcher to root, or if another setting forbids user namespaces', 
 
 it.each(['device', 'namespaces', 'mount', 'proc'] as const)('names the chart if the step %s fails in a pod', (step) => {
   const { remedy } = explainFailure({ step, code: 'EPERM', message: 'denied' }, ubuntu, ada, true);
-  expect(remedy).toMatch(/^set the value worker.copies.device of the Helm chart/);
+  expect(remedy).toMatch(/^set the value worker.remoteExecution.device of the Helm chart/);
 });
 
 it('gives root a command without sudo', () => {

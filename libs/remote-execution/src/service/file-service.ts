@@ -141,7 +141,7 @@ export class FileService {
       case 'begin':
         return this.#begin(node, attempt, request);
       case 'inputs':
-      case 'copies':
+      case 'sentInputs':
         return this.#listInputs(request, node);
       case 'project':
         return this.#project.list(request, node);
@@ -195,7 +195,7 @@ export class FileService {
     };
   }
 
-  async #listInputs(request: Request<'inputs' | 'copies'>, node: string): Promise<FileReply> {
+  async #listInputs(request: Request<'inputs' | 'sentInputs'>, node: string): Promise<FileReply> {
     const { manifest, options } = this;
     if (manifest.transfer === undefined || options.openRenderer === undefined)
       throw new RefusalError({ kind: 'unsupported', detail: 'may not use the programs of a host' });

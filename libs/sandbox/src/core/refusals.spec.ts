@@ -32,7 +32,7 @@ describe('the reasons for rejected sandbox modes', () => {
 
   it.each([denied, 'Failed to make / slave: Permission denied', 'pivot_root: Operation not permitted'])(
     'name the chart in a pod: %s',
-    (reason) => expect(suggestFix([reason], true)).toMatch(/^set the value worker.copies.device/),
+    (reason) => expect(suggestFix([reason], true)).toMatch(/^set the value worker.remoteExecution.device/),
   );
 
   it('have no suggestion if they are unknown', () => {

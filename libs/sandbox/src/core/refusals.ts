@@ -24,7 +24,7 @@ export function formatRefusals(refusals: readonly RefusedSandbox[]): string[] {
 
 /** A person cannot change a pod from within, and the flags of Docker do not apply to it. */
 export const podRemedy =
-  'set the value worker.copies.device of the Helm chart (docs/guides/cluster/kubernetes.md, "Enable remote execution")';
+  'set the value worker.remoteExecution.device of the Helm chart (docs/guides/cluster/kubernetes.md, "Enable remote execution")';
 const inContainer = 'in a container, use `seccomp=infra/das-seccomp.json`';
 /**
  * Error messages of bubblewrap 0.4 to 0.11, each with a suggestion for the user. The first pattern that matches applies. See

@@ -56,9 +56,9 @@ describe('a large cluster', () => {
   it('keeps the slots of remote nodes busy next to a submitter with one slot', () => {
     const cluster = new VirtualCluster(itemMs);
     cluster.addNodes(1, 1);
-    cluster.addNodes(20, 4, { needsCopy: true });
+    cluster.addNodes(20, 4, { needsRemote: true });
     cluster.run(1_000);
-    const workspace = { id: 'a'.repeat(64), ownNodes: [cluster.nodes[0]!.name], mayCopy: true };
+    const workspace = { id: 'a'.repeat(64), ownNodes: [cluster.nodes[0]!.name], mayRunRemotely: true };
     cluster.submit(createJobRecord('copied', (81 * 20_000) / itemMs, { spec: { workspace } }));
     expect(runSeconds(cluster, 60).length).toBeLessThan(26);
     expect(cluster.totals.items).toBe((81 * 20_000) / itemMs);

@@ -18,7 +18,7 @@ it.each<[string, Damage]>([
   ['suspicions of node-1 is 1 instead of 0', ({ job, node }) => job.parts.suspicions.set(node.node, 1)],
   [
     'forbidden remote runs of a is 1 instead of 0',
-    ({ job, node }) => job.fits.set(node.node, { kind: 'warmCopy', epoch: '' }),
+    ({ job, node }) => job.fits.set(node.node, { kind: 'warmRemote', epoch: '' }),
   ],
   [
     'lost parts with an attempt of a is 1 instead of 0',

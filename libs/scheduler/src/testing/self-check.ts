@@ -63,7 +63,7 @@ function compareFits({ record, fits, parts: { suspicions } }: TrackedJob, parts:
   const id = record.spec.job;
   const marked = parts.filter(({ pin, lostOn }) => (pin ?? lostOn) !== undefined);
   const suspected = marked.flatMap(({ pin }) => pin?.suspicion?.node ?? []);
-  const nodes = [...fits.inPlace, ...fits.limited.keys()];
+  const nodes = [...fits.localNodes, ...fits.limited.keys()];
   const running = marked.filter(({ live, lastAttempt }) => live.has(lastAttempt));
   return [
     ...[...new Set([...suspected, ...suspicions.keys()])].map((node): Comparison => [
@@ -74,10 +74,10 @@ function compareFits({ record, fits, parts: { suspicions } }: TrackedJob, parts:
     [`states of ${id}`, nodes.length, new Set(nodes).size],
     [
       `forbidden remote runs of ${id}`,
-      record.spec.workspace?.mayCopy ? 0 : nodes.filter((node) => fits.isRemote(node)).length,
+      record.spec.workspace?.mayRunRemotely ? 0 : nodes.filter((node) => fits.isRemote(node)).length,
       0,
     ],
-    [`pinned trials of ${id}`, running.filter(({ pin, copy }) => pin && copy === 'trial').length, 0],
+    [`pinned trials of ${id}`, running.filter(({ pin, remoteUse }) => pin && remoteUse === 'trial').length, 0],
     [`lost parts with an attempt of ${id}`, running.filter(({ lostOn }) => lostOn).length, 0],
   ];
 }

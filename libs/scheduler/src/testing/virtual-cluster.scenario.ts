@@ -24,14 +24,14 @@ interface VirtualNode {
   readonly lister: AttemptLister;
   readonly running: Map<Assignment, { readonly at: number; readonly itemMs: number }>;
   /** The node lacks the files of the submitter. */
-  readonly needsCopy: boolean;
+  readonly needsRemote: boolean;
   isAlive: boolean;
 }
 
 const remoteNeeded = {
   outcome: 'abandoned',
   unstarted: true,
-  incompatible: { code: 'COPY_NEEDED', message: 'no manifest' },
+  incompatible: { code: 'REMOTE_NEEDED', message: 'no manifest' },
 } as const;
 
 /** Runs a scheduler with many nodes in virtual time. The nodes follow time slices, and the store accepts every plan. @internal */
@@ -68,10 +68,10 @@ export class VirtualCluster {
   }
 
   /** The nodes start within the next second. */
-  addNodes(count: number, slots: number, { needsCopy = false } = {}): void {
+  addNodes(count: number, slots: number, { needsRemote = false } = {}): void {
     for (let i = 0; i < count; i += 1) {
       const name = parseNodeId(`node-${this.nodes.length}`);
-      const node = { name, slots, needsCopy, lister: new AttemptLister(), running: new Map(), isAlive: true };
+      const node = { name, slots, needsRemote, lister: new AttemptLister(), running: new Map(), isAlive: true };
       this.nodes.push(node);
       this.#byName.set(name, node);
       this.#wait((1_000 * i) / count, () => this.#repeat(1_000, () => this.#sendHeartbeat(node)));
@@ -126,7 +126,7 @@ export class VirtualCluster {
 
   #start(node: VirtualNode, assignments: readonly Assignment[]): void {
     for (const assignment of assignments) {
-      if (node.needsCopy && assignment.copy === undefined) {
+      if (node.needsRemote && assignment.remoteUse === undefined) {
         this.#wait(0, () => this.#report(node, assignment, remoteNeeded));
         continue;
       }
@@ -150,7 +150,7 @@ export class VirtualCluster {
     this.totals.items += items;
     this.totals.busyMs += busyMs;
     this.totals.parts += 1;
-    this.#report(node, assignment, { items, busyMs, children, isOnCopy: node.needsCopy });
+    this.#report(node, assignment, { items, busyMs, children, isRemote: node.needsRemote });
   }
 
   #report(

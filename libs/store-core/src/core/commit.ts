@@ -102,7 +102,10 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   const committed = settle(job, part, endAttempts(part, number, endedAt, now), request, now);
   if (request.kept === undefined) return committed;
   const successor = { attempt: 1, node: attempt.node, term: attempt.term, state: 'live', startedAt: endedAt } as const;
-  const kept = withAttempts({ ...createRest(part, request.kept), ...(part.copy && { copy: part.copy }) }, [successor]);
+  const kept = withAttempts(
+    { ...createRest(part, request.kept), ...(part.remoteUse && { remoteUse: part.remoteUse }) },
+    [successor],
+  );
   return { ...committed, children: [kept, ...committed.children] };
 }
 

@@ -60,9 +60,9 @@ export interface StoredPart {
   readonly notBefore?: number | undefined;
   readonly needsMemory?: boolean | undefined;
   readonly returns?: number | undefined;
-  readonly hadSecond?: boolean | undefined;
+  readonly hadSpeculativeAttempt?: boolean | undefined;
   readonly pin?: OpenPart['pin'];
-  readonly copy?: OpenPart['copy'];
+  readonly remoteUse?: OpenPart['remoteUse'];
   readonly state: PartState | 'replaced';
   readonly attempts: readonly StoredAttempt[];
   readonly busyMs?: number | undefined;
@@ -144,7 +144,19 @@ export function withAttempts(part: StoredPart, attempts: readonly StoredAttempt[
 /** Converts an open part to the form that the leader loads. `now` is the time of the store. A part that cannot have a pause needs none. */
 export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): OpenPart {
   const live = part.attempts.filter(({ state }) => state === 'live').map(({ attempt, node }) => ({ attempt, node }));
-  const { kind, from, to, tries, avoid, notBefore = 0, needsMemory, returns = 0, hadSecond, pin, copy } = part;
+  const {
+    kind,
+    from,
+    to,
+    tries,
+    avoid,
+    notBefore = 0,
+    needsMemory,
+    returns = 0,
+    hadSpeculativeAttempt,
+    pin,
+    remoteUse,
+  } = part;
   const last = part.attempts.at(-1);
   const state = live.length > 0 ? ('assigned' as const) : ('pending' as const);
   const cooldownMs = Math.ceil(notBefore - now);
@@ -152,9 +164,9 @@ export function toOpenPart(part: StoredPart, now = Number.POSITIVE_INFINITY): Op
     ...(cooldownMs > 0 && { cooldownMs }),
     ...(needsMemory === true && { needsMemory }),
     ...(returns > 0 && { returns }),
-    ...(hadSecond === true && { hadSecond }),
+    ...(hadSpeculativeAttempt === true && { hadSpeculativeAttempt }),
     ...(pin && { pin }),
-    ...(copy && { copy }),
+    ...(remoteUse && { remoteUse }),
     ...(last?.end === 'nodeLost' && mayOverlap(kind) && { lostOn: last.node }),
   };
   return { part: part.part, kind, from, to, tries, avoid, state, lastAttempt: getLastAttempt(part), live, ...rest };

@@ -108,10 +108,10 @@ function startAttempt(
   if (known) return known.state === 'live' && known.node === act.node ? 'same' : 'stale';
   if (act.attempt <= getLastAttempt(part)) return 'stale';
   const attempt = { attempt: act.attempt, node: act.node, term, state: 'live' as const, startedAt: now };
-  return withAttempts({ ...part, copy: act.copy, ...(act.isSecond === true && { hadSecond: true }) }, [
-    ...part.attempts,
-    attempt,
-  ]);
+  return withAttempts(
+    { ...part, remoteUse: act.remoteUse, ...(act.isSpeculative === true && { hadSpeculativeAttempt: true }) },
+    [...part.attempts, attempt],
+  );
 }
 
 function endAttempt(
@@ -128,9 +128,9 @@ function endAttempt(
   const ended = { ...known, state: 'ended' as const, reason, endedAt: now, slot, end };
   const returns = (part.returns ?? 0) + (act.isReturn === true ? 1 : 0);
   // A speculative attempt that gave its slot to other work can be repeated.
-  const hadSecond = part.hadSecond === true && reason !== spareReasons.displaced;
+  const hadSpeculativeAttempt = part.hadSpeculativeAttempt === true && reason !== spareReasons.displaced;
   return withAttempts(
-    { ...part, returns, hadSecond, pin },
+    { ...part, returns, hadSpeculativeAttempt, pin },
     part.attempts.map((a) => (a === known ? ended : a)),
   );
 }

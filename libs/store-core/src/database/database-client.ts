@@ -16,3 +16,6 @@ export class DatabaseClient extends pg.Client {
     }
   }
 }
+
+/** The `application_name` of each session of a results-store begins with this text. Its version follows. */
+export const storeApplication = 'das-results-store';

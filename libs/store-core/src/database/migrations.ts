@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import type { Migration } from './migration.js';
+import { standardNames } from './migrations/standard-names.js';
 
 /** SQL for the current time of the database (ms). */
 export const now = '(extract(epoch from clock_timestamp()) * 1000)::bigint';
@@ -189,18 +191,13 @@ const addEndedJobs = [
 export const insertEndedJobs = `insert into ended_jobs (finished_at, owner, job, state)
   select finished_at, owner, id, state from ended where finished_at is not null and (is_kept or open_input is null)`;
 
-/** One change of the schema. Its name ends with its time (ms since 1970). */
-export interface Migration {
-  readonly name: string;
-  readonly statements: readonly string[];
-}
-
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
 export const migrations: readonly Migration[] = [
   // With the digest, the migration runs again on the tables of another version, and fails. Otherwise single statements would fail later.
   { name: `Initial_${createHash('sha256').update(up.join()).digest('hex').slice(0, 8)}_1763769600000`, statements: up },
   { name: 'DatabaseIdentity_1798761600000', statements: addIdentity },
   { name: 'EndedJobs_1798934400000', statements: addEndedJobs },
+  standardNames,
 ];
 
 /** The table in which TypeORM records the migrations that have run. */

@@ -1,5 +1,6 @@
 import { clusterToken, parsePolicy } from '@das/contracts';
 import type pg from 'pg';
+import { storeApplication } from '../database/database-client.js';
 import { now } from '../database/migrations.js';
 import { MaintenanceError, checkHasCluster } from './session.js';
 
@@ -15,7 +16,8 @@ type Access = Record<'users' | 'nodes', string[]>;
 export async function checkClusterIsStopped(db: pg.Client): Promise<void> {
   await checkHasCluster(db);
   const { rowCount } = await db.query(
-    `select from pg_stat_activity where datname = current_database() and application_name = 'das-results-store'`,
+    `select from pg_stat_activity where datname = current_database() and starts_with(application_name, $1)`,
+    [storeApplication],
   );
   if (rowCount !== 0)
     throw new MaintenanceError('running nodes use this database, so nothing was changed', {

@@ -31,7 +31,7 @@ export function addNodeWork(before: NodeWork | undefined, request: CommitRequest
 export function listFits(rows: Iterable<JobNode>): { fits?: NodeFit[] } {
   const fits = [...rows].flatMap(({ node, work, saved }): NodeFit[] =>
     saved !== undefined || work?.fetchedBytes === undefined
-      ? [{ node, fit: { kind: 'inPlace' }, ...saved, ...(work && { items: work.items }) }]
+      ? [{ node, fit: { kind: 'local' }, ...saved, ...(work && { items: work.items }) }]
       : [],
   );
   return fits.length === 0 ? {} : { fits: takeFittingJson(fits, limits.pageBytesMax / 2) };

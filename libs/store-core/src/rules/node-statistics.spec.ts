@@ -21,7 +21,7 @@ function ran(name: string, items: number): JobNode {
 
 const idled = (name: string, ...causes: Cause[]): JobNode => ({
   node: parseNodeId(name),
-  saved: { fit: { kind: 'needsCopy', epoch: 'e1' }, causes },
+  saved: { fit: { kind: 'needsRemote', epoch: 'e1' }, causes },
 });
 const lock: Cause = { kind: 'refused', topic: 'lock', message: 'an item locks a' };
 const fetching: Cause = { kind: 'unused', topic: 'fetching', message: 'it fetched' };

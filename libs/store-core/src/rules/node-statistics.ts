@@ -61,7 +61,7 @@ function listCauses(job: JobRecord, row: JobNode): readonly Cause[] {
 function explainIdleness({ spec, createdAt, finishedAt = Infinity }: JobRecord, { saved }: JobNode): string {
   const rule = `another machine starts only if more than ${backlogMsMin / 1_000} s of work wait for a free slot`;
   if (spec.workspace !== undefined && finishedAt - createdAt < backlogMsMin) return `the job was too short: ${rule}`;
-  if (saved?.fit.kind === 'needsCopy') return `too little work was left: ${rule}`;
+  if (saved?.fit.kind === 'needsRemote') return `too little work was left: ${rule}`;
   if (saved !== undefined) return 'all items ended elsewhere first';
   const fitsAll = spec.options.placement === undefined && fitsAnySlot(spec.options);
   return fitsAll ? 'all items found a slot elsewhere first' : unfitText;

@@ -33,10 +33,13 @@ const liveAttemptBytes = 40;
  * Measuring the exact size would slow down the start of a new leader by 10 %.
  */
 export function takeFittingParts(parts: readonly OpenPart[], bytesMax: number): OpenPart[] {
-  const countBytes = ({ part, avoid, live, pin, copy, lostOn }: OpenPart): number =>
+  const countBytes = ({ part, avoid, live, pin, remoteUse, lostOn }: OpenPart): number =>
     live.reduce(
       (sum, { node }) => sum + liveAttemptBytes + node.length,
-      openPartBytes + part.length + (avoid?.length ?? 0) + Buffer.byteLength(JSON.stringify({ pin, copy, lostOn })),
+      openPartBytes +
+        part.length +
+        (avoid?.length ?? 0) +
+        Buffer.byteLength(JSON.stringify({ pin, remoteUse, lostOn })),
     );
   return takeFitting(parts.slice(0, pages.openPartsMax), countBytes, bytesMax);
 }

@@ -15,7 +15,7 @@ export class WorkerExitedError extends DasError {
 export class NodeIncompatibleError extends DasError {
   readonly code = 'EXECUTION_NODE_UNFIT';
   readonly retryable = false;
-  /** For `COPY_REFUSED`: the entry in the node statistics of the job. */
+  /** For `REMOTE_REFUSED`: the entry in the node statistics of the job. */
   readonly topic: RefusalTopic | undefined;
   constructor(
     /** The error code that the job gets if no node can run it. */
@@ -23,9 +23,9 @@ export class NodeIncompatibleError extends DasError {
       | 'VENV_UNAVAILABLE'
       | 'PYTHON_UNAVAILABLE'
       | 'WORKSPACE_UNAVAILABLE'
-      | 'COPY_NEEDED'
-      | 'COPY_REFUSED'
-      | 'COPY_FAILED'
+      | 'REMOTE_NEEDED'
+      | 'REMOTE_REFUSED'
+      | 'REMOTE_FAILED'
       | 'FILES_UNAVAILABLE'
       | 'CLIENT_ABSENT'
       | 'ACCESS_PENDING'
@@ -35,7 +35,7 @@ export class NodeIncompatibleError extends DasError {
       | 'NODE_NONE_FITS',
     message: string,
     hint: string,
-    /** For `COPY_FAILED`: the failure itself. The leader receives it instead of `message`. */
+    /** For `REMOTE_FAILED`: the failure itself. The leader receives it instead of `message`. */
     readonly failed?: Pick<Failure, 'item' | 'message'> & { readonly exitCode?: number | undefined },
   ) {
     super(message, { hint });

@@ -66,7 +66,7 @@ function describeSession(source: PoolSource, { retries = 0, maxQueue: _, ...give
     retries: Math.max(retries, 1),
     params: { retries },
     tolerate: '100%',
-    secondAttempts: false,
+    speculativeAttempts: false,
     // The items of another token could forge the outcomes of this pool.
     input: { open: { ...openInput, exclusive: true } },
     keep: false,

@@ -108,9 +108,9 @@ export class InvariantChecker {
       const job = this.data().jobs.get(id);
       const part = job?.parts.get(name);
       if (job === undefined || part === undefined || !isPartOpen(part)) continue;
-      const { secondAttempts, network, gpus } = job.spec.options;
+      const { speculativeAttempts, network, gpus } = job.spec.options;
       const isConfined = getMode(job.spec) === 'sandbox' && network !== true && gpus === undefined;
-      const isPermitted = part.kind === 'map' && (secondAttempts ?? isConfined);
+      const isPermitted = part.kind === 'map' && (speculativeAttempts ?? isConfined);
       const live = part.attempts.filter(({ state }) => state === 'live').length;
       if (live > (isPermitted ? 2 : 1))
         this.fail(

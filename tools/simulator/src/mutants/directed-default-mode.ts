@@ -77,17 +77,17 @@ export const leaderDiesAfterRemoteParts: DirectedScenario = (mutation) => {
 /** The changes of a part have reached the submitter, and its remote node dies before the commit. */
 export const remoteNodeDiesBeforeCommit: DirectedScenario = (mutation) => {
   const cluster = startCommand({ nodes: 3, kind: 'remote', mutation }, 180, 1_000, 1);
-  const copy = cluster.getNode('n2');
+  const remoteNode = cluster.getNode('n2');
   const { records } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
   const hasReturned = (): boolean =>
-    [...(copy.executor?.runs.values() ?? [])].some((run) => records.has(run.assignment));
+    [...(remoteNode.executor?.runs.values() ?? [])].some((run) => records.has(run.assignment));
   // The commit of an earlier record can be on its way already.
   for (const isWanted of [false, true])
     for (let step = 0; step < 50_000 && hasReturned() !== isWanted; step += 1) wait(cluster, 0.1);
   expectThat(hasReturned(), 'the remote worker has returned no part');
-  copy.crash();
+  remoteNode.crash();
   wait(cluster, 10_000);
-  copy.start();
+  remoteNode.start();
   settle(cluster);
 };
 
@@ -111,9 +111,9 @@ export const slowPartIsTakenBack: DirectedScenario = (mutation) => {
 /** The request for a take-back arrives when the changes of the part have just been made. */
 export const takeBackIsLate: DirectedScenario = (mutation) => {
   const cluster = startCommand({ nodes: 3, kind: 'remote', mutation }, 180, 1_000, 1);
-  const copy = cluster.getNode('n2');
+  const remoteNode = cluster.getNode('n2');
   const { records } = cluster.site.openWorkspace(cluster.requirePlan('j1'));
-  const findReturned = () => [...(copy.executor?.runs.values() ?? [])].find((run) => records.has(run.assignment));
+  const findReturned = () => [...(remoteNode.executor?.runs.values() ?? [])].find((run) => records.has(run.assignment));
   for (let step = 0; step < 50_000 && findReturned() === undefined; step += 1) wait(cluster, 0.1);
   expectThat(findReturned() !== undefined, 'the remote worker has returned no part');
   findReturned()?.takeBack();
@@ -132,10 +132,10 @@ export const commitRepliesAreLost: DirectedScenario = (mutation) => {
 /** A remote node is cut off while it runs an item. */
 export function cutLink(ms: number): void {
   const cluster = startCommand({ nodes: 3, kind: 'remote' }, 6, 20_000);
-  const copy = cluster.getNode('n2');
-  expectThat((copy.executor?.runs.size ?? 0) > 0, 'the remote worker runs no item');
-  copy.connect(false);
+  const remoteNode = cluster.getNode('n2');
+  expectThat((remoteNode.executor?.runs.size ?? 0) > 0, 'the remote worker runs no item');
+  remoteNode.connect(false);
   wait(cluster, ms);
-  copy.connect(true);
+  remoteNode.connect(true);
   settle(cluster);
 }

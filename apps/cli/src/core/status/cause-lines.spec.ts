@@ -85,9 +85,9 @@ describe('the flags for private paths', () => {
     ]));
 
   it('continue a failed job', () =>
-    expect(listNotes([], { includes }, { state: 'failed', failure: { code: 'COPY_REFUSED', message: '' } })[0]).toMatch(
-      /\n {2}das retry j-1 --include ~\/a --include/,
-    ));
+    expect(
+      listNotes([], { includes }, { state: 'failed', failure: { code: 'REMOTE_REFUSED', message: '' } })[0],
+    ).toMatch(/\n {2}das retry j-1 --include ~\/a --include/));
 
   it.each([
     ['~/.cache/huggingface/token', /\n {2}HF_TOKEN_PATH=\/dev\/null\n.*\n {2}--include/],

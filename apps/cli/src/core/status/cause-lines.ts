@@ -138,7 +138,7 @@ function formatIncludes(includes: readonly NeededPath[], loss: string, step: str
 
 /** Returns whether the notes end with a retry. A command of `das exec` has no items, and a program adds the items of an open job. */
 export const suggestsRetry = ({ failure, items, command, open }: JobView, includes: readonly NeededPath[]): boolean =>
-  includes.length > 0 && failure?.code === 'COPY_REFUSED' && items.final && (command ?? open) === undefined;
+  includes.length > 0 && failure?.code === 'REMOTE_REFUSED' && items.final && (command ?? open) === undefined;
 
 function listValues(includes: readonly NeededPath[]): string[] {
   const written = new Set(includes.flatMap(({ place, isWritten }) => (isWritten ? place : [])));

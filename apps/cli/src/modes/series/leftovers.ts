@@ -94,7 +94,7 @@ export async function sendLeftovers(
     ...(ranges.length > 0 && { uncertain: ranges }),
     ...(unflushed.length > 0 && { unflushed }),
     ...(inDoubt.length > 0 && { inDoubt }),
-    ...(own.manifests.getGrants(id).read('begun').values.length > 0 && { hasBegunOnCopy: true }),
+    ...(own.manifests.getGrants(id).read('begun').values.length > 0 && { hasBegunRemotely: true }),
   };
 }
 

@@ -138,7 +138,7 @@ export function createJournal(
   const { workspace, command, options } = spec;
   const isCommand = workspace !== undefined && command !== undefined && assignment.kind === 'map';
   // Speculative attempts ask for repeated items.
-  if (!isCommand || options.secondAttempts === true) return undefined;
+  if (!isCommand || options.speculativeAttempts === true) return undefined;
   return new AttemptJournal(context, assignment, () => context.workspaces.findJournals(spec), signal);
 }
 

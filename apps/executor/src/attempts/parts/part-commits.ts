@@ -188,7 +188,7 @@ export abstract class PartCommits {
 
   /** Whether the files of the items stay with the worker until the part ends. */
   get #holdsFiles(): boolean {
-    return this.spec.options.outputFiles === true || this.part.copy !== undefined;
+    return this.spec.options.outputFiles === true || this.part.remoteUse !== undefined;
   }
 
   /** Returns the outcome of a crash that each of several started items can have caused. Returns undefined for any other crash. */

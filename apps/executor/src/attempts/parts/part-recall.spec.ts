@@ -10,7 +10,7 @@ const timeSlice = { runMs: 100, partMs: 100 };
 const keptPart = { part: 'map:0-1', live: [{ attempt: 1, node }] };
 
 /** Blocks a worker at item 0 of 9 until its slice has ended. `calls` lists the requests that reach the store, with their parts. */
-function block({ usesLocks = false, copy = undefined as Assignment['copy'] } = {}) {
+function block({ usesLocks = false, remoteUse = undefined as Assignment['remoteUse'] } = {}) {
   const calls: string[] = [];
   const control = { reply: (_children: object[]): void => undefined, sink: {} as WorkSink, isKilled: false };
   const createAttempt = (assignment: Assignment): unknown => ({
@@ -33,14 +33,14 @@ function block({ usesLocks = false, copy = undefined as Assignment['copy'] } = {
   const run = (_: Work, sink: WorkSink) => ((control.sink = sink), new Promise<RunResult>(() => undefined));
   const runtime = { run, readPosition: () => ({ item: 0, counter: counter++ }) };
   const worker = { runtime, kill: () => (control.isKilled = true) } as unknown as PooledWorker;
-  const first = createAttempt(createAssignment({ from: 0, to: 9, timeSlice, copy })) as PartAttempt;
+  const first = createAttempt(createAssignment({ from: 0, to: 9, timeSlice, remoteUse })) as PartAttempt;
   void new PartRecall(first, clock, new AbortController().signal).run(worker, {} as Work, () => undefined);
   clock.advance(5_000);
   return { calls, control, lock: () => control.sink.lock({ op: 'release', name: 'a' }) };
 }
 
 it('does not divide a part that runs remotely', async () => {
-  const { calls } = block({ copy: 'trial' });
+  const { calls } = block({ remoteUse: 'trial' });
   await flushPromises();
   expect(calls).toEqual([]);
 });

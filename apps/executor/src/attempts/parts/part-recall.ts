@@ -23,10 +23,10 @@ export class PartRecall {
 
   /** Resolves when the worker has finished, and no division is in progress. Also rejects with the errors of a dividing commit. */
   async run(worker: PooledWorker, work: Work, onDivided: DivisionListener): Promise<RunResult> {
-    const { from, to, copy } = this.current.assignment;
+    const { from, to, remoteUse } = this.current.assignment;
     const timeSlice = findTimeSlice(this.current.assignment);
     // The files of a remote part return only when the part ends, so no earlier commit may contain its items.
-    if (timeSlice === undefined || to - from === 1 || copy !== undefined)
+    if (timeSlice === undefined || to - from === 1 || remoteUse !== undefined)
       return worker.runtime.run(work, this.current.part);
     const cancel = watchSlice(worker.runtime, this.clock, timeSlice.runMs, (blockage) =>
       this.#onBlocked(worker, blockage, onDivided),

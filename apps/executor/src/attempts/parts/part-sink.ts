@@ -119,7 +119,7 @@ export class PartSink extends PartCommits implements WorkSink {
   toErrorCommit(error: unknown): Commit | undefined {
     if (isPermanent(error)) return this.toRefusalCommit(error);
     if (error instanceof FilesKeptError) return this.#toKeptCommit(error.failure);
-    if (!(error instanceof RemoteRefusedError) || this.part.copy !== 'final') return undefined;
+    if (!(error instanceof RemoteRefusedError) || this.part.remoteUse !== 'final') return undefined;
     const { from, to, attempt } = this.part;
     // The other writer can be a local node that has arrived since the assignment. A larger part is divided, and so runs again anyway.
     const mayPass = error.refusal.kind === 'changed' && to - from === 1 && attempt < limits.conflictAttemptsMax;
@@ -138,7 +138,7 @@ export class PartSink extends PartCommits implements WorkSink {
     if (to - from > 1) return this.commit(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
     const text = `${message}, and your machine takes no part in the job`;
     const hint = suggestOwnMachine(this.spec, remedy, settings.transfer?.keepsInputs);
-    const failure = { code: 'COPY_REFUSED', message: text, hint, item: from };
+    const failure = { code: 'REMOTE_REFUSED', message: text, hint, item: from };
     const failures = [{ ...this.withOrigin(failure), itemText: this.context.findItemText?.(from) }];
     return this.commit({ done: [], failures, unfinished: [] }, 0);
   }

@@ -22,7 +22,8 @@ export class RemoteAttempt {
     private readonly signal: AbortSignal,
     private readonly hasOtherEffects: () => boolean,
   ) {
-    this.#isFinal = assignment.copy !== 'trial' || spec.command?.once === true || (spec.options.write?.length ?? 0) > 0;
+    this.#isFinal =
+      assignment.remoteUse !== 'trial' || spec.command?.once === true || (spec.options.write?.length ?? 0) > 0;
   }
 
   /** It is empty until {@link start} has resolved. */
@@ -38,7 +39,7 @@ export class RemoteAttempt {
   /** Fetches the inputs while the attempt waits for its slot. It keeps only their extents, because any other answer could become outdated. */
   prepare(firstPage: FirstPage): void {
     this.#firstPage = firstPage;
-    const isWaiting = (): boolean => this.assignment.copy === 'trial' && this.#meter === undefined;
+    const isWaiting = (): boolean => this.assignment.remoteUse === 'trial' && this.#meter === undefined;
     firstPage
       ?.then((page) => page && isWaiting() && this.context.remoteJobs.prefetch(this.spec, page.raw, this.signal))
       .catch(() => undefined);
@@ -46,7 +47,7 @@ export class RemoteAttempt {
 
   /** Must be called when the attempt gets its slot. Returns the environment when it is open. */
   async start(): Promise<JobEnvironment> {
-    if (this.assignment.copy !== undefined) this.#meter = new WaitMeter(this.context.clock);
+    if (this.assignment.remoteUse !== undefined) this.#meter = new WaitMeter(this.context.clock);
     const { context, spec, assignment, signal } = this;
     const environment = await this.measure(context.environments.open(spec, assignment, signal, this.#firstPage));
     this.#environment = environment;
@@ -62,10 +63,10 @@ export class RemoteAttempt {
   }
 
   /** Returns the field of a report with the measurements. */
-  describe(): { readonly onCopy?: RemoteProgress } {
+  describe(): { readonly remoteProgress?: RemoteProgress } {
     if (this.#meter === undefined) return {};
     const { fetchedBytes: bytes = 0, requests = 0 } = this.#environment.remotePart ?? {};
-    return { onCopy: { ...this.#meter.read(), bytes, requests, ...(this.#mustStay && { mustStay: true }) } };
+    return { remoteProgress: { ...this.#meter.read(), bytes, requests, ...(this.#mustStay && { mustStay: true }) } };
   }
 
   /** Must be called when the attempt has its commit or has failed. */

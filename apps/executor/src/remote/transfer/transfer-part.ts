@@ -51,7 +51,7 @@ export class TransferPart extends RemotePart {
 
   /** Whether the part cannot fall back, because the job has no local node. */
   get #isAlone(): boolean {
-    return this.context.assignment.copy === 'final';
+    return this.context.assignment.remoteUse === 'final';
   }
 
   /** Nothing watches what the items do outside their folder. */

@@ -5,7 +5,7 @@ import { type TransferJob, createTransferHost } from '../../testing/transfer-hos
 afterEach(closeMachines);
 
 const setup = `mkdir -p runs/1; echo old >runs/1/m; echo 'mkdir -p runs/$1; echo new >runs/$1/m; echo log >$1.log' >train`;
-const inPlace = 'sh train {}; : runs';
+const byOverwrite = 'sh train {}; : runs';
 const byRename = 'sh train {}; sed -i s/x/y/ runs/*/m; : runs';
 const saved = '../.local/state/das/replaced';
 const createAlone = (command: string, job: TransferJob = {}) =>
@@ -13,7 +13,7 @@ const createAlone = (command: string, job: TransferJob = {}) =>
 
 describe('a changed file that the job does not name', () => {
   it('falls back if the job has a local node, and returns with the flag of the hint', async () => {
-    const host = await createTransferHost(inPlace, { setup });
+    const host = await createTransferHost(byOverwrite, { setup });
     const flagged = await createTransferHost('sh train {}', { setup, outputs: ['runs'] });
 
     await expect(host.run('1')).rejects.toMatchObject({ hint: expect.stringMatching(/add --return runs$/) });
@@ -25,10 +25,10 @@ describe('a changed file that the job does not name', () => {
   });
 
   it.each([
-    [inPlace, 'new\n'],
+    [byOverwrite, 'new\n'],
     [byRename, 'new\n'],
-    [`${inPlace}; : >runs/1/m`, ''],
-    [`${inPlace}; echo 'libcuda: No such file or directory' >&2`, 'new\n'],
+    [`${byOverwrite}; : >runs/1/m`, ''],
+    [`${byOverwrite}; echo 'libcuda: No such file or directory' >&2`, 'new\n'],
   ])('returns otherwise, and one note names the folder with all its old versions: %s', async (command, text) => {
     const host = await createAlone(`${command}; rm *.log`);
 
@@ -43,7 +43,7 @@ describe('a changed file that the job does not name', () => {
   });
 
   it('stays if its old version cannot be saved', async () => {
-    const host = await createAlone(inPlace);
+    const host = await createAlone(byOverwrite);
     host.shell(`touch ${saved}`);
 
     await expect(host.run('1')).rejects.toThrow('your machine cannot store');
@@ -51,7 +51,7 @@ describe('a changed file that the job does not name', () => {
   });
 
   it('has old versions that no host gets', async () => {
-    const host = await createAlone(inPlace);
+    const host = await createAlone(byOverwrite);
     await host.run('1');
     const path = host.shell(`realpath ${saved}/*/runs/1/m`).trim();
 
@@ -82,14 +82,14 @@ describe('a part that can neither return nor fall back', () => {
   });
 
   it('keeps its files if the person has edited the file', async () => {
-    const host = await createAlone(inPlace);
+    const host = await createAlone(byOverwrite);
     const { complete } = await host.start(['1']);
     host.shell('echo edited >runs/1/m');
 
     await expectKept(host, complete(), '--return runs', 'edited\n');
   });
 
-  it.each([inPlace, byRename])('keeps its files if a process has the file open: %s', async (command) => {
+  it.each([byOverwrite, byRename])('keeps its files if a process has the file open: %s', async (command) => {
     const host = await createAlone(command);
     const descriptor = openSync(`${host.machines.folder}/runs/1/m`, 'r');
 
@@ -97,7 +97,7 @@ describe('a part that can neither return nor fall back', () => {
   });
 
   it('keeps its files if it has deleted a file', async () => {
-    const host = await createAlone(`rm -r runs/*; ${inPlace}`, { setup: `${setup}; touch runs/1/checkpoint` });
+    const host = await createAlone(`rm -r runs/*; ${byOverwrite}`, { setup: `${setup}; touch runs/1/checkpoint` });
 
     await expectKept(host, host.run('1'), 'keep their inputs');
   });

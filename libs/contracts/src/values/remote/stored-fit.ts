@@ -21,9 +21,9 @@ export const appendHint = ({ message, hint }: z.infer<typeof leavingSchema>): st
 
 /** The lasting states of one node for one job. Pauses and refusals are not stored, because a new leader can ask the node again. */
 export const storedFitSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.enum(['untried', 'inPlace']) }),
+  z.object({ kind: z.enum(['untried', 'local']) }),
   z.object({
-    kind: z.enum(['needsCopy', 'coldCopy', 'warmCopy']),
+    kind: z.enum(['needsRemote', 'coldRemote', 'warmRemote']),
     epoch: z.string().max(64).describe('the run of the executor that has needed remote execution'),
   }),
   z.object({ kind: z.literal('left'), reason: leavingSchema }),

@@ -74,7 +74,7 @@ export class InputLister {
 
   /** Returns those of the paths whose changes GNU parallel would leave on the host. @throws RefusalError. */
   selectCopies(
-    { items, from, paths }: Extract<FileRequest, { ask: 'copies' }>,
+    { items, from, paths }: Extract<FileRequest, { ask: 'sentInputs' }>,
     node: string,
     renderer: CommandRenderer,
   ): FileReply {
@@ -89,7 +89,7 @@ export class InputLister {
       });
     const sent = listPaths(false);
     const returned = listPaths(true);
-    return { answer: 'copies', paths: paths.filter((path) => sent.has(path) && !returned.has(path)) };
+    return { answer: 'sentInputs', paths: paths.filter((path) => sent.has(path) && !returned.has(path)) };
   }
 
   /** An item can be a whole command line, whose variables the job does not name. */

@@ -61,11 +61,13 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     ...(live.slots !== 1 && { slots: live.slots }),
     ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
     ...(live.gpus > 0 && { gpus: live.gpus }),
-    ...(live.copy !== undefined && { copy: live.copy, ...job.fits.describeTrial(live.node) }),
+    ...(live.remoteUse !== undefined && { remoteUse: live.remoteUse, ...job.fits.describeTrial(live.node) }),
     ...(isLast(job, part) && { mayEndJob: true }),
   };
   if (kind !== 'map') return { ...common, kind };
   const lines = job.input.selectLines(from, to);
   const items = { ...common, kind, ...(lines !== undefined && { lines }) };
-  return live.isSecond ? { ...items, second: true } : { ...items, timeSlice: createTimeSlice(state, job, part) };
+  return live.isSpeculative
+    ? { ...items, isSpeculative: true }
+    : { ...items, timeSlice: createTimeSlice(state, job, part) };
 }

@@ -217,10 +217,10 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   settleSuspicion(state, job, finished, now);
   removePart(state, job, part);
   for (const child of finished.children) addStartedPart(state, job, child, now, live);
-  const pace = finished.onCopy && calculatePace(finished.onCopy);
+  const pace = finished.remoteProgress && calculatePace(finished.remoteProgress);
   const isCold = live?.isFetching === true;
   if (pace !== undefined && !isCold) job.fits.scores.addPace(finished.node, pace);
-  updateCounts(job, addSender(finished), !isCold && (live?.copy !== 'trial' || (pace ?? 1) >= typicalPaceMin));
+  updateCounts(job, addSender(finished), !isCold && (live?.remoteUse !== 'trial' || (pace ?? 1) >= typicalPaceMin));
 }
 
 const isCommitted = (finished: AttemptFinished): finished is CommittedAttempt =>
@@ -244,14 +244,14 @@ function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: Aba
   if (live === undefined) return;
   const { incompatible, reason = 'returned by its node', unstarted } = finished;
   if (job.stop.isWaiting) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
-  else if (finished.isTakenBack === true && live.copy === 'trial') finishTakeBack(state, job, live, now);
+  else if (finished.isTakenBack === true && live.remoteUse === 'trial') finishTakeBack(state, job, live, now);
   else if (incompatible !== undefined) {
     if (ignoresRemoteUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
     const pin = recordRefusal(state, job, live, { ...incompatible, exitCode: finished.quietExit?.exitCode }, now);
-    if (incompatible.code === 'COPY_REFUSED')
+    if (incompatible.code === 'REMOTE_REFUSED')
       recordCause(state, job, live.node, toRefusal(incompatible, finished.refusal));
     endAttempt(state, live, reason, now, { unstarted, cause: 'returned', pin });
-  } else if (live.isSecond) endAttempt(state, live, reason, now, { cause: 'returned' });
+  } else if (live.isSpeculative) endAttempt(state, live, reason, now, { cause: 'returned' });
   else returnPart(state, job, live, reason, now, unstarted);
 }
 

@@ -59,7 +59,7 @@ function compareAttempts(
     if (live.isCompared && !isComplete) continue;
     const found = node.reports.attempts.get(key);
     // A speculative attempt is checked every time, because other work may need its slot.
-    live.isCompared = found !== undefined && !live.isSecond;
+    live.isCompared = found !== undefined && !live.isSpeculative;
     // The node restarted and does not list this command. Its assignment is not sent again. Otherwise, the command could run twice, because
     // the node possibly lost the disk on which it records the commands that it has started.
     if (hasRestarted && found === undefined && runsOnce(state, live))

@@ -78,11 +78,19 @@ export function addAttempt(
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
   const tracked = state.nodes.track(node, now);
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
-  const onCopy = beginRemoteAttempt(job, part, node, now);
+  const remoteFields = beginRemoteAttempt(job, part, node, now);
   const unreported = { absent: 0, isCompared: false, committing: false, slot: undefined, itemMs: 0 };
-  const live: LiveAttempt = { ref, node, isSecond: part.live.size > 0, sentAt: now, ...onCopy, ...size, ...unreported };
+  const live: LiveAttempt = {
+    ref,
+    node,
+    isSpeculative: part.live.size > 0,
+    sentAt: now,
+    ...remoteFields,
+    ...size,
+    ...unreported,
+  };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
-  part.hadSecond ||= live.isSecond;
+  part.hadSpeculativeAttempt ||= live.isSpeculative;
   part.lostOn = undefined;
   part.live.set(attempt, live);
   state.nodes.addAttempt(tracked, live);

@@ -45,7 +45,11 @@ export interface Plan {
   readonly parts: NewPart[];
   readonly cuts: Array<{ readonly job: JobId; readonly generation: number; readonly cut: number }>;
   readonly attempts: Array<
-    AttemptRef & { readonly node: NodeId; readonly isSecond?: boolean; readonly copy?: Assignment['copy'] }
+    AttemptRef & {
+      readonly node: NodeId;
+      readonly isSpeculative?: boolean;
+      readonly remoteUse?: Assignment['remoteUse'];
+    }
   >;
   readonly ended: EndedAttempt[];
   readonly fits: Outbox['unsavedFits'];
@@ -153,7 +157,7 @@ function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, co
     const part = pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now);
     const live = startAttempt(state, job, part, node, now);
     if (isLoan) resizeAttempt(state, live, 0);
-    else live.isQueued = live.copy !== undefined && countFree(node) < 0;
+    else live.isQueued = live.remoteUse !== undefined && countFree(node) < 0;
     addToPlan(state, planned, job, part, live, now);
   };
   planLoans(state, now, (job, node) => isFull(state, planned) || assignNext(job, node, true));
@@ -245,7 +249,7 @@ function startAttempt(
   const { spec } = job.record;
   job.pending.delete(part);
   node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
-  part.copy = job.fits.getRemoteUse(node.node);
+  part.remoteUse = job.fits.getRemoteUse(node.node);
   const live = addAttempt(state, job, part, part.lastAttempt + 1, node.node, now);
   applyFit(state, job, node.node, { kind: 'assigned', attempt: toAttemptKey(live.ref) }, now);
   return live;
@@ -263,8 +267,8 @@ function addToPlan(
   planned.attempts.push({
     ...live.ref,
     node: live.node,
-    ...(live.isSecond && { isSecond: true }),
-    ...(live.copy && { copy: live.copy }),
+    ...(live.isSpeculative && { isSpeculative: true }),
+    ...(live.remoteUse && { remoteUse: live.remoteUse }),
   });
   addSend(state, planned, job, part, live);
   updateReady(state, job, now);

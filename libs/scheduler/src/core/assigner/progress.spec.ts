@@ -36,7 +36,7 @@ describe('collectProgress', () => {
     });
     const plain = createJobRecord('j', 100);
     const record = { ...plain, spec: { ...plain.spec, options: { ...plain.spec.options, hosts: { idle: null } } } };
-    const earlier = { node: parseNodeId('m2'), fit: { kind: 'inPlace' }, items: 7 } as const;
+    const earlier = { node: parseNodeId('m2'), fit: { kind: 'local' }, items: 7 } as const;
     const [attempt] = cluster.load(record, { committed: 7 }, [], [earlier]).attempts;
     cluster.finish(attempt!, { items: 16 });
     const [{ shares } = {}] = collectProgress(cluster.state, at, cluster.now);

@@ -50,8 +50,8 @@ function listShares({ record: { spec }, results }: TrackedJob): Pick<ProgressEve
 function countEffectiveSlots(state: AssignerState, job: TrackedJob): number {
   const slots = countUsableSlots(state, job);
   if (job.fits.limited.size === 0 || !job.fits.hasLocalNode) return slots;
-  const inPlace = listLocalNodes(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0);
-  return Math.max(Math.min(slots, inPlace), slots - countLostSlots(state, job));
+  const localSlots = listLocalNodes(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0);
+  return Math.max(Math.min(slots, localSlots), slots - countLostSlots(state, job));
 }
 
 function estimateLeftMs({ record, results, times: { msPerItem } }: TrackedJob, slots: number): number | undefined {

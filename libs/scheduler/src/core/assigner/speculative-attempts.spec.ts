@@ -54,7 +54,7 @@ describe('a slow item', () => {
     expect(job.runFor(1_999).attempts).toEqual([]);
     const { attempts, sends, notes, ended, drops } = job.runFor(2_000, {}, { slots: 4 });
     expect(attempts).toMatchObject([{ part: 'map:1-2', attempt: 2, node: 'node-2' }]);
-    expect(sends[0]?.assignments).toMatchObject([{ second: true }]);
+    expect(sends[0]?.assignments).toMatchObject([{ isSpeculative: true }]);
     expect(widen(sends[0]?.assignments[0])?.timeSlice).toBeUndefined();
     expect(notes[0]?.message).toMatch(/^item 2 has run for 2 s on node-1, so it also starts on node-2/);
     expect({ ended, drops }).toEqual({ ended: [], drops: [] });
@@ -78,7 +78,7 @@ describe('a slow item', () => {
   });
 
   it('leaves a free GPU to a job that waits for more of them', () => {
-    const job = new SlowJob({ gpus: 1, secondAttempts: true });
+    const job = new SlowJob({ gpus: 1, speculativeAttempts: true });
     const node = { slots: 4, gpus: 2 };
     job.report(node1, {}, node);
     job.load(createJobRecord('other', 1, { spec: { options: { ...defaults, gpus: 2 } } }));
@@ -109,16 +109,16 @@ describe('a slow item', () => {
     [{}, { sharesWritable: true }],
   ])('with outside effects has a speculative attempt only on request: %j %j', (options, node) => {
     expect(new SlowJob(options).runFor(99_000, {}, node).attempts).toEqual([]);
-    expect(new SlowJob({ ...options, secondAttempts: true }).runFor(99_000, {}, node).attempts).toHaveLength(1);
+    expect(new SlowJob({ ...options, speculativeAttempts: true }).runFor(99_000, {}, node).attempts).toHaveLength(1);
   });
 
   it('of a workspace job has a speculative attempt only on request', () => {
     const spec = { workspace: { id: 'a'.repeat(64) } };
     expect(new SlowJob({}, 1_000, spec).runFor(99_000).attempts).toEqual([]);
-    expect(new SlowJob({ secondAttempts: true }, 1_000, spec).runFor(99_000).attempts).toHaveLength(1);
+    expect(new SlowJob({ speculativeAttempts: true }, 1_000, spec).runFor(99_000).attempts).toHaveLength(1);
   });
 
-  it.each([{ secondAttempts: false }, { concurrency: 1 }])('has no speculative attempt with %j', (options) => {
+  it.each([{ speculativeAttempts: false }, { concurrency: 1 }])('has no speculative attempt with %j', (options) => {
     const job = new SlowJob();
     const spec = { ...job.record.spec, revision: 1, options: { ...defaults, ...options } };
     job.load({ ...job.record, cut: 2, spec });
@@ -156,7 +156,7 @@ describe('a slow item', () => {
 });
 
 it('a step has no speculative attempt, even on request', () => {
-  const job = new SlowJob({ secondAttempts: true }, 1, { functions: { ...noFunctions, map: true, gather: true } });
+  const job = new SlowJob({ speculativeAttempts: true }, 1, { functions: { ...noFunctions, map: true, gather: true } });
   job.finish(job.first);
   const [{ parts }] = job.plans.flatMap(({ advances }) => advances) as [Plan['advances'][number]];
   const record = { ...job.record, cut: 2, state: 'gathering' as const };
@@ -180,10 +180,14 @@ describe('a part with two attempts', () => {
   });
 
   it('ends an attempt whose failure the store has rejected, and starts no third one', () => {
-    expect(second.isSecond).toBe(true);
+    expect(second.isSpeculative).toBe(true);
     const { ended, rangeReads, attempts } = job.finish(second, { outcome: 'staleAttempt' });
     expect({ ended, attempts }).toMatchObject({ ended: [{ attempt: 2 }], attempts: [] });
-    const part = openPart('map', 1, 2, { lastAttempt: 2, hadSecond: true, live: [{ attempt: 1, node: node1 }] });
+    const part = openPart('map', 1, 2, {
+      lastAttempt: 2,
+      hadSpeculativeAttempt: true,
+      live: [{ attempt: 1, node: node1 }],
+    });
     const reply = { parts: [part], more: false, counts: { committed: 0, failed: 0, open: 1 } };
     job.do({ kind: 'rangeRead', read: rangeReads[0]!, reply });
     expect(job.runFor(99_000).attempts).toEqual([]);

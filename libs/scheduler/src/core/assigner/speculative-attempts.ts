@@ -34,8 +34,8 @@ export interface Located {
 export function watchAttempt(state: AssignerState, live: LiveAttempt, reported: NodeAttempt, now: number): void {
   const { phase, items, itemMs = 0, importing, usesLocks } = reported;
   const isSlow = itemMs >= slowMs && importing !== true && usesLocks !== true;
-  const found = phase === 'running' && (isSlow || live.isSecond) ? locate(state, live) : undefined;
-  if (found !== undefined && (live.isSecond || isStraggler(state, found, itemMs, now)))
+  const found = phase === 'running' && (isSlow || live.isSpeculative) ? locate(state, live) : undefined;
+  if (found !== undefined && (live.isSpeculative || isStraggler(state, found, itemMs, now)))
     state.watched.set(live, { items, itemMs });
 }
 
@@ -54,7 +54,7 @@ export function planSpeculativeAttempts(
   state: AssignerState,
   nodes: NodeChooser,
   now: number,
-  assign: (second: Located) => void,
+  assign: (straggler: Located) => void,
   isFull: () => boolean,
 ): void {
   if (state.watched.size === 0) return;
@@ -63,7 +63,7 @@ export function planSpeculativeAttempts(
   for (const [live, reported] of oldestFirst) {
     const found = isFull() ? undefined : locate(state, live);
     if (found === undefined) continue;
-    if (live.isSecond) yieldSlot(state, nodes, found, now);
+    if (live.isSpeculative) yieldSlot(state, nodes, found, now);
     else if (isStraggler(state, found, reported.itemMs, now)) {
       const node = findSpareNode(state, nodes, found, now);
       if (node === undefined || (node === found.node && reported.itemMs < sameNodeMs)) continue;
@@ -73,7 +73,8 @@ export function planSpeculativeAttempts(
 }
 
 function isStraggler(state: AssignerState, { job, part, node }: Located, itemMs: number, now: number): boolean {
-  if (part.kind !== 'map' || part.hadSecond || !mayRunTwice(job, node) || !mayStartAttempt(job, now)) return false;
+  if (part.kind !== 'map' || part.hadSpeculativeAttempt || !mayRunTwice(job, node) || !mayStartAttempt(job, now))
+    return false;
   if (job.reads.repairs.has(part.part)) return false;
   const medianMs = job.times.findMedian();
   // A command that reads many items at a time does not report which of them it is working on.
@@ -85,9 +86,9 @@ function isStraggler(state: AssignerState, { job, part, node }: Located, itemMs:
 function mayRunTwice({ record, fits }: TrackedJob, { node, isConfined }: TrackedNode): boolean {
   // A remote node returns its files before its commit, so the attempt that loses could overwrite the files of the winner.
   if (fits.isRemote(node)) return false;
-  const { secondAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
+  const { speculativeAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
   const isSandboxed = isConfined && getMode(record.spec) === 'sandbox';
-  return secondAttempts ?? (isSandboxed && !network && write.length === 0 && gpus === 0 && rate === undefined);
+  return speculativeAttempts ?? (isSandboxed && !network && write.length === 0 && gpus === 0 && rate === undefined);
 }
 
 function startSpeculative(
@@ -126,7 +127,7 @@ function findSpareNode(
 /** Ends a speculative attempt if other work waits for its slot. The item can get another speculative attempt later. */
 function yieldSlot(state: AssignerState, nodes: NodeChooser, { part, node, live }: Located, now: number): void {
   if (part.live.size < 2 || !(nodes.isReserved(node) || needsSlot(state, node, now))) return;
-  part.hadSecond = false;
+  part.hadSpeculativeAttempt = false;
   state.outbox.stops.push({ node: node.node, attempts: [live.ref] });
   endAttempt(state, live, spareReasons.displaced, now, { cause: 'gaveWay' });
 }

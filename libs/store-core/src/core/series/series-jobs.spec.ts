@@ -17,7 +17,7 @@ it.each([
   ['has a result', createFacts({}, {}, { counts: { committed: 1, failed: 0 } }), 'read'],
   ['has an interrupted item', createFacts({ interrupted: [{ item: 0, text: 'a' }] }), 'read'],
   ['keeps no journal, and has a part', createFacts({}, { command: undefined }), 'read'],
-  ['has begun only remotely', createFacts({ hasBegunOnCopy: true }), 'read'],
+  ['has begun only remotely', createFacts({ hasBegunRemotely: true }), 'read'],
   ['is open', createFacts({ isOpen: true }), 'read'],
   ['is a live pipe without items', createFacts({ isOpen: true }, { input: { kind: 'blocks', open: {} } }), 'skip'],
 ])('decides on a job that %s', (_, facts, step) => expect(decideSearch(facts, first)).toBe(step));

@@ -14,7 +14,7 @@ export interface EarlierFacts {
   readonly entry: Omit<SeriesJob, 'job'>;
   readonly record: Pick<JobRecord, 'state' | 'cut' | 'failure'> & {
     readonly spec: Pick<JobSpec, 'input' | 'command'> & {
-      readonly options: Pick<JobSpec['options'], 'secondAttempts'>;
+      readonly options: Pick<JobSpec['options'], 'speculativeAttempts'>;
     };
   };
   readonly counts: Pick<JobCounts, 'committed' | 'failed'> | undefined;
@@ -36,8 +36,8 @@ export const hasLeftovers = ({
 /** Returns whether a job has started or kept an item. Without journals, each part that the leader has cut may have started. */
 export function hasBegun({ entry, record, counts }: EarlierFacts): boolean {
   const { spec, cut } = record;
-  if (entry.hasBegunOnCopy === true || isOutdated(record)) return true;
-  const hasJournals = spec.command?.perItem === true && spec.options.secondAttempts !== true;
+  if (entry.hasBegunRemotely === true || isOutdated(record)) return true;
+  const hasJournals = spec.command?.perItem === true && spec.options.speculativeAttempts !== true;
   return (counts?.committed ?? 0) + (counts?.failed ?? 0) > 0 || hasLeftovers(entry) || (!hasJournals && cut > 0);
 }
 

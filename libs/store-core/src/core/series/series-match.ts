@@ -84,19 +84,19 @@ export class SeriesMatch implements ItemMatch {
   claim(earlier: number, keys: readonly string[]): number | undefined {
     let item: number | undefined;
     let at = 0;
-    let inPlace = 0;
+    let unmoved = 0;
     for (const key of keys) {
       const line = this.#findLine(key);
       if (line !== undefined && this.#claimOfLine[line] === -1) {
         item ??= this.#itemOfLine[line]!;
-        if (line === this.#starts[item]! + at) inPlace += 1;
+        if (line === this.#starts[item]! + at) unmoved += 1;
         this.#claimOfLine[line] = this.#claims.item.length;
         this.#decided += 1;
       }
       at += 1;
     }
     if (item === undefined) return undefined;
-    const isEqual = inPlace === keys.length && inPlace === this.#starts[item + 1]! - this.#starts[item]!;
+    const isEqual = unmoved === keys.length && unmoved === this.#starts[item + 1]! - this.#starts[item]!;
     this.#claims.earlier.push(earlier);
     this.#claims.item.push(item);
     this.#claims.state.push(isEqual ? equal : different);

@@ -11,7 +11,7 @@ const failsWith = (promise: Promise<unknown>, code: string) => expect(promise).r
 export function accessRules(given: NewScenario): void {
   let s: Scenario;
   const create = (more: Partial<RequestOf<typeof createToken>> = {}) =>
-    s.store.createToken({ proof: tokenHash, id, hash, user: 'ann', scopes: ['submit'], note: '', ...more });
+    s.store.createToken({ tokenHash, id, hash, user: 'ann', scopes: ['submit'], note: '', ...more });
   const prepare = async (): Promise<void> => {
     s = await given();
     await s.store.setClusterToken(tokenHash);
@@ -27,7 +27,7 @@ export function accessRules(given: NewScenario): void {
       await failsWith(create({ hash: sha256('another') }), 'REQUEST_INVALID');
       for (const key of [{ id }, { hash }]) expect(await s.other.findToken(key)).toMatchObject({ token });
       for (const isFirst of [true, false])
-        expect(await s.other.revokeToken({ proof: tokenHash, id })).toMatchObject({
+        expect(await s.other.revokeToken({ tokenHash, id })).toMatchObject({
           isFirst,
           token: { state: 'revoked' },
         });
@@ -36,11 +36,11 @@ export function accessRules(given: NewScenario): void {
 
     it('are changed only with the token hash of an admin', async () => {
       await create();
-      await failsWith(create({ proof: hash, id: 'bbbbbbbbbb', hash: sha256('another') }), 'UNAUTHORIZED');
-      await failsWith(s.store.revokeToken({ proof: hash, id }), 'UNAUTHORIZED');
-      await failsWith(s.store.revokeToken({ proof: tokenHash, id: 'cluster' }), 'REQUEST_INVALID');
+      await failsWith(create({ tokenHash: hash, id: 'bbbbbbbbbb', hash: sha256('another') }), 'UNAUTHORIZED');
+      await failsWith(s.store.revokeToken({ tokenHash: hash, id }), 'UNAUTHORIZED');
+      await failsWith(s.store.revokeToken({ tokenHash, id: 'cluster' }), 'REQUEST_INVALID');
       await s.store.setClusterToken(sha256('a new one'));
-      await failsWith(s.store.revokeToken({ proof: tokenHash, id }), 'UNAUTHORIZED');
+      await failsWith(s.store.revokeToken({ tokenHash, id }), 'UNAUTHORIZED');
     });
   });
 
@@ -68,7 +68,7 @@ export function accessRules(given: NewScenario): void {
         [undefined, report],
       ]);
       expect((await s.store.listNodeRows({ after: node1 })).nodes).toMatchObject([{ name: node2 }]);
-      expect(await s.store.removeNode({ name: node1, proof: tokenHash })).toEqual({
+      expect(await s.store.removeNode({ name: node1, tokenHash })).toEqual({
         role: 'authority',
         revokedKeys: [],
       });
@@ -109,7 +109,7 @@ export function accessRules(given: NewScenario): void {
         expect(await list()).toMatchObject([{ name: node1 }]);
         await failsWith(admit('A'), 'NODE_REMOVED');
         await admit('C');
-        expect(await s.store.removeNode({ name: node1, proof: tokenHash })).toMatchObject({
+        expect(await s.store.removeNode({ name: node1, tokenHash })).toMatchObject({
           revokedKeys: [createKey('B')],
         });
       },
@@ -143,9 +143,9 @@ export function accessRules(given: NewScenario): void {
         s.store.registerNode({ name: node2, role: 'authority', natsKey: createKey('B') }),
         'NODE_NAME_TAKEN',
       );
-      await failsWith(s.store.removeNode({ name: node2, proof: hash }), 'UNAUTHORIZED');
+      await failsWith(s.store.removeNode({ name: node2, tokenHash: hash }), 'UNAUTHORIZED');
       for (const wasRemoved of [undefined, true])
-        expect(await s.store.removeNode({ name: node2, proof: tokenHash })).toEqual({
+        expect(await s.store.removeNode({ name: node2, tokenHash })).toEqual({
           wasRemoved,
           role: 'worker',
           revokedKeys: [createKey('A')],

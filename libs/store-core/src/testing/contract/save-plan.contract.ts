@@ -91,10 +91,12 @@ export function savePlanRules(given: NewScenario): void {
       const returned = { ended: [{ ...refer(1), reason: 'full', isReturn: true }], attempts: [refer(2)] };
       await saveAttempts(returned);
       await saveAttempts(returned);
-      await saveAttempts({ attempts: [{ ...refer(3), isSecond: true }] });
-      expect(await loadOpen(job)).toMatchObject([{ returns: 1, hadSecond: true }]);
+      await saveAttempts({ attempts: [{ ...refer(3), isSpeculative: true }] });
+      expect(await loadOpen(job)).toMatchObject([{ returns: 1, hadSpeculativeAttempt: true }]);
       await saveAttempts({ ended: [{ ...refer(3), reason: spareReasons.displaced }] });
-      expect((await loadOpen(job)).map(({ returns, hadSecond }) => [returns, hadSecond])).toEqual([[1, undefined]]);
+      expect(
+        (await loadOpen(job)).map(({ returns, hadSpeculativeAttempt }) => [returns, hadSpeculativeAttempt]),
+      ).toEqual([[1, undefined]]);
     });
 
     it('finds the pause of a retry and its need for memory in the store', async () => {

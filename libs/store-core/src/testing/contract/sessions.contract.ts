@@ -14,14 +14,14 @@ export function sessionRules(given: NewScenario): void {
       await s.store.setClusterToken(tokenHash);
     });
     const start = (n: number, change = {}) =>
-      s.store.startSession({ hash: toHash(n), proof: tokenHash, validMs: sessionLimits.ticketMs, ...change });
+      s.store.startSession({ hash: toHash(n), tokenHash, validMs: sessionLimits.ticketMs, ...change });
     const exists = async (n: number) => (await s.other.findSession({ hash: toHash(n) })).session !== undefined;
     const redeem = async (n: number) =>
       (await (n % 2 ? s.store : s.other).redeemTicket({ ticket: toHash(99), hash: toHash(n) })).session;
 
     it('start only with the hash of a token, and end when it is replaced', async () => {
       expect(await start(1)).toMatchObject({ session: { tokenId: 'cluster' } });
-      expect(await start(2, { proof: otherTokenHash })).toEqual({});
+      expect(await start(2, { tokenHash: otherTokenHash })).toEqual({});
       await s.store.setClusterToken(otherTokenHash);
       expect(await exists(1)).toBe(false);
       expect(await exists(2)).toBe(false);

@@ -25,19 +25,19 @@ export function timingRules(given: NewScenario): void {
       const cold = parseNodeId('node-4');
       const reason = { message: 'it reads \u0000', hint: 'Include it' };
       const fits: NodeFit[] = [
-        { node: node2, fit: { kind: 'warmCopy', epoch: 'e1' } },
+        { node: node2, fit: { kind: 'warmRemote', epoch: 'e1' } },
         { node: left, fit: { kind: 'left', reason }, causes: [{ kind: 'refused', topic: 'read', ...reason }] },
-        { node: cold, fit: { kind: 'coldCopy', epoch: 'e1' } },
+        { node: cold, fit: { kind: 'coldRemote', epoch: 'e1' } },
       ];
-      const saved = [{ node: left, fit: { kind: 'inPlace' } } as const, ...fits].map((one) => ({ job, ...one }));
+      const saved = [{ node: left, fit: { kind: 'local' } } as const, ...fits].map((one) => ({ job, ...one }));
       await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended: [], fits: saved });
       const loaded = await s.other.loadParts({ job, generation: 1 });
       expect(loaded.fits).toEqual([
-        { node: node1, fit: { kind: 'inPlace' }, items: 2 },
+        { node: node1, fit: { kind: 'local' }, items: 2 },
         { ...fits[0], items: 8 },
         ...fits.slice(1),
       ]);
-      expect((await s.store.getJob({ job, withAccount: true })).account).toEqual({
+      expect((await s.store.getJob({ job, withNodeStatistics: true })).nodeStatistics).toEqual({
         machines: [
           { name: node1, isSubmitter: true, items: 2 },
           { name: node2, items: 8, fetchedBytes: 2 ** 33 + 5 },
@@ -46,7 +46,7 @@ export function timingRules(given: NewScenario): void {
         ],
         causes: [{ kind: 'refused', machines: [left], ...reason }],
       });
-      expect((await s.store.getJob({ job })).account).toBeUndefined();
+      expect((await s.store.getJob({ job })).nodeStatistics).toBeUndefined();
     });
 
     it('keeps node statistics for a sandbox job that names hosts', async () => {
@@ -54,7 +54,7 @@ export function timingRules(given: NewScenario): void {
       const job = await s.create({ ...spec, options: { ...spec.options, hosts: { [node2]: null } } });
       const [part] = await s.assign(job, [0, 2], 1, node2);
       await s.commit(job, part!, { node: node2, more: { timing, sandbox: 'bwrap', hasHosts: true } });
-      const { account: nodeStatistics } = await s.store.getJob({ job, withAccount: true });
+      const { nodeStatistics } = await s.store.getJob({ job, withNodeStatistics: true });
       expect(nodeStatistics?.machines).toContainEqual({ name: node2, items: 2 });
     });
 
@@ -69,7 +69,7 @@ export function timingRules(given: NewScenario): void {
       expect((await load()).map((one) => [one.pin, one.lostOn])).toEqual([[{}, node1]]);
       await save({ ended: [{ ...ref, reason: 'returned after its adoption', pin }] });
       expect((await load()).map((one) => [one.pin, one.lostOn])).toEqual([[pin, undefined]]);
-      await save({ attempts: [{ ...ref, attempt: 2, node: node1, copy: 'final' }] });
+      await save({ attempts: [{ ...ref, attempt: 2, node: node1, remoteUse: 'final' }] });
       const more = { kept: { from: 2, to: 3 } };
       await s.commit(
         job,
@@ -84,7 +84,7 @@ export function timingRules(given: NewScenario): void {
         },
         2,
       );
-      expect((await load()).map((one) => [one.pin, one.copy, one.lostOn])).toEqual([
+      expect((await load()).map((one) => [one.pin, one.remoteUse, one.lostOn])).toEqual([
         [{}, 'final', undefined],
         [{}, undefined, undefined],
         [pin, undefined, undefined],

@@ -46,7 +46,7 @@ export const admitNode: MemoryOperation<'admitNode'> = (
   return { role };
 };
 
-export const removeNode: MemoryOperation<'removeNode'> = (context, { name, proof: tokenHash }) => {
+export const removeNode: MemoryOperation<'removeNode'> = (context, { name, tokenHash }) => {
   requireAdmin(readToken(context, { hash: tokenHash }));
   const all = [...context.data.nodes.values()];
   const node = all.findLast((one) => one.name === name);
@@ -54,7 +54,7 @@ export const removeNode: MemoryOperation<'removeNode'> = (context, { name, proof
   const wasRemoved = node!.isRemoved && !node!.temporary;
   if (role === 'authority') context.data.nodes.delete(node!.natsKey);
   else Object.assign(node!, { isRemoved: true, temporary: undefined });
-  if (node!.invitation !== undefined) revokeToken(context, { proof: tokenHash, id: node!.invitation });
+  if (node!.invitation !== undefined) revokeToken(context, { tokenHash, id: node!.invitation });
   return {
     role,
     ...(wasRemoved && { wasRemoved }),

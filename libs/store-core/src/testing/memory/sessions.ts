@@ -10,7 +10,7 @@ export const findSession: MemoryOperation<'findSession'> = (context, { hash }) =
   return token?.state === 'valid' && leftMs > 0 ? { session: { tokenId: token.id, leftMs } } : {};
 };
 
-export const startSession: MemoryOperation<'startSession'> = (context, { hash, proof: tokenHash, validMs }) => {
+export const startSession: MemoryOperation<'startSession'> = (context, { hash, tokenHash, validMs }) => {
   const { sessions } = context.data;
   const others = [...sessions].filter(([key, row]) => row.tokenHash === tokenHash && key !== hash);
   others.sort(([, a], [, b]) => b.expiresAt - a.expiresAt);

@@ -32,7 +32,7 @@ export const findToken: MemoryOperation<'findToken'> = (context, key) => {
 
 export const createToken: MemoryOperation<'createToken'> = (context, request) => {
   const { data, clock } = context;
-  const { id, hash, proof: tokenHash } = request;
+  const { id, hash, tokenHash } = request;
   const admin = requireAdmin(read(context, { hash: tokenHash }));
   if (!data.tokens.has(id) && read(context, { hash }) === undefined)
     data.tokens.set(id, { hash, token: createStoredToken(request, admin, clock.now()) });
@@ -47,7 +47,7 @@ export const listTokens: MemoryOperation<'listTokens'> = ({ data, clock }) => {
   return { tokens: all.slice(0, listedTokensMax), more: all.length > listedTokensMax };
 };
 
-export const revokeToken: MemoryOperation<'revokeToken'> = (context, { proof: tokenHash, id }) => {
+export const revokeToken: MemoryOperation<'revokeToken'> = (context, { tokenHash, id }) => {
   requireAdmin(read(context, { hash: tokenHash }));
   checkRevocable(id);
   const before = read(context, { id });

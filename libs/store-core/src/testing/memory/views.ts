@@ -107,8 +107,8 @@ export const getJob: MemoryOperation<'getJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);
   if (job === undefined) return {};
   const view = { job: toJobRecord(job, context), counts: toJobCounts(job) };
-  if (request.withAccount !== true || !hasNodeStatistics(job.spec)) return view;
-  return { ...view, account: createNodeStatistics(view.job, [...job.nodeWork.values()]) };
+  if (request.withNodeStatistics !== true || !hasNodeStatistics(job.spec)) return view;
+  return { ...view, nodeStatistics: createNodeStatistics(view.job, [...job.nodeWork.values()]) };
 };
 
 /** Lists jobs, newest first. */

@@ -65,7 +65,7 @@ export class AttemptRun {
   readonly run: string;
   #startedMs: number | undefined;
   #work: Work | undefined;
-  #copy: RemoteRun | undefined;
+  #remoteRun: RemoteRun | undefined;
   #hasFinished = false;
   #hasCommit = false;
 
@@ -92,8 +92,8 @@ export class AttemptRun {
     const begin = (recorded: Worked | undefined): void =>
       recorded === undefined ? this.#startWorker(Worker) : this.runAfter(0, () => this.#store(recorded));
     if (!runsRemotely(this)) return begin(takeOver(this));
-    this.#copy = new RemoteRun(this);
-    this.#copy.fetch(begin);
+    this.#remoteRun = new RemoteRun(this);
+    this.#remoteRun.fetch(begin);
   }
 
   #startWorker(Worker: new (run: AttemptRun) => Work): void {
@@ -112,13 +112,13 @@ export class AttemptRun {
   finishEarly(): void {
     if (this.stopped || this.#hasFinished) return;
     // A remote node cannot separate the files of the interrupted item.
-    if (this.#copy !== undefined && !isOnce(this.spec)) this.giveBack('abandoned');
+    if (this.#remoteRun !== undefined && !isOnce(this.spec)) this.giveBack('abandoned');
     else this.#work?.finishEarly?.();
   }
   /** Stops the attempt unless it has had an effect. The report follows when the worker has exited. */
   takeBack(): void {
     const isQueued = this.#startedMs === undefined;
-    const isFinal = this.#hasCommit || this.#copy?.mustStay !== false;
+    const isFinal = this.#hasCommit || this.#remoteRun?.mustStay !== false;
     if (this.stopped || (!isQueued && isFinal && this.cluster.mutation.agreesAlways !== true)) return;
     this.stop();
     const { process } = this.executor;
@@ -134,11 +134,16 @@ export class AttemptRun {
   crash(): void {
     if (!this.stopped) this.#work?.crash();
   }
-  getProgress(): Pick<NodeAttempt, 'items' | 'runningMs' | 'itemMs' | 'onCopy'> {
+  getProgress(): Pick<NodeAttempt, 'items' | 'runningMs' | 'itemMs' | 'remoteProgress'> {
     if (this.#startedMs === undefined) return { items: 0, runningMs: 0 };
     const items = this.#work?.countFinished?.() ?? 0;
     const runningMs = this.#measureBusyMs();
-    return { items, runningMs, itemMs: this.#work?.measureItemMs?.() ?? runningMs, onCopy: this.#copy?.measure() };
+    return {
+      items,
+      runningMs,
+      itemMs: this.#work?.measureItemMs?.() ?? runningMs,
+      remoteProgress: this.#remoteRun?.measure(),
+    };
   }
 
   /** Calls `run` after `ms`, unless the attempt was stopped. */
@@ -171,11 +176,11 @@ export class AttemptRun {
 
   /** Handles the result of the worker. A remote node first returns its files. */
   handleResult(worked: Worked): void {
-    if (this.#copy === undefined) this.#store(worked);
+    if (this.#remoteRun === undefined) this.#store(worked);
     else {
       // A trial frees its slot before its files return.
-      if (this.assignment.copy === 'trial') this.#reportFinished();
-      this.#copy.complete(worked, () => this.#store(worked));
+      if (this.assignment.remoteUse === 'trial') this.#reportFinished();
+      this.#remoteRun.complete(worked, () => this.#store(worked));
     }
   }
 
@@ -194,7 +199,7 @@ export class AttemptRun {
       kept: outcome.kept,
       busyMs: this.#measureBusyMs(),
       sealed,
-      ...(this.#copy && { timing: { slot: 0, phases: [0, 0, 0, 0], fetchedBytes: 0 } }),
+      ...(this.#remoteRun && { timing: { slot: 0, phases: [0, 0, 0, 0], fetchedBytes: 0 } }),
       ...(this.assignment.mayEndJob === true ? { mayEndJob: true } : {}),
     };
     const items = countDoneItems(outcome);
@@ -256,7 +261,7 @@ export class AttemptRun {
       if (request.kept !== undefined) return this.#onDivided(result);
       this.stop();
       if (reply.outcome === 'committed' || reply.outcome === 'alreadyCommitted') this.#work?.handleCommit?.(request);
-      const report = { ...toAttemptReport(result), onCopy: this.#copy?.measure() };
+      const report = { ...toAttemptReport(result), remoteProgress: this.#remoteRun?.measure() };
       this.executor.end(this.#key, this.assignment, 'committed', report);
     };
     this.ask('commitPart', request, onReply, raw);

@@ -33,8 +33,8 @@ const large = { gap: 7, factor: 25 };
 
 const refusals = {
   unable: { code: 'WORKSPACE_UNAVAILABLE', message: 'it cannot mount your files' },
-  remote: { code: 'COPY_NEEDED', message: 'it does not share your files' },
-  home: { code: 'COPY_REFUSED', message: 'an item reads a private file' },
+  remote: { code: 'REMOTE_NEEDED', message: 'it does not share your files' },
+  home: { code: 'REMOTE_REFUSED', message: 'an item reads a private file' },
 } as const;
 /** One of this many items of a command makes its part fall back. */
 const privateItemGap = 97;
@@ -43,7 +43,7 @@ const privateItemGap = 97;
 export function findRefusal({ cluster, executor, spec, assignment }: RemoteAttempt): Failure | undefined {
   const kind = cluster.site.findKind(executor.process.name);
   if (getMode(spec) === 'sandbox' || kind === 'local') return undefined;
-  return kind === 'unable' || assignment.copy === undefined ? refusals[kind] : undefined;
+  return kind === 'unable' || assignment.remoteUse === undefined ? refusals[kind] : undefined;
 }
 
 export const runsRemotely = ({ cluster, executor, spec }: RemoteAttempt): boolean =>
@@ -98,7 +98,7 @@ export class RemoteRun {
   complete(worked: Worked, commit: () => void): void {
     const { cluster, plan, assignment, executor } = this.run;
     const workspace = cluster.site.openWorkspace(plan);
-    const refusal = assignment.copy === 'trial' ? this.#findRefusal(worked) : undefined;
+    const refusal = assignment.remoteUse === 'trial' ? this.#findRefusal(worked) : undefined;
     if (refusal !== undefined) {
       workspace.bind(assignment);
       workspace.suspects.add(executor.process.name);
@@ -119,7 +119,7 @@ export class RemoteRun {
 
   #findRefusal({ outcome: { failures, done } }: Worked): Failure | undefined {
     const [failure] = failures;
-    if (failure !== undefined) return { code: 'COPY_FAILED', item: failure.item, message: failure.message };
+    if (failure !== undefined) return { code: 'REMOTE_FAILED', item: failure.item, message: failure.message };
     const isPrivate = done.some(({ from, to }) => Math.floor(to / privateItemGap) > Math.floor(from / privateItemGap));
     return isPrivate && this.run.plan.hasEffects === true ? refusals.home : undefined;
   }

@@ -49,7 +49,7 @@ export class Site {
   /** Records that the items of an assignment may start locally. The leader must assume so, unless it has asked for remote execution. */
   recordAssignment(assignment: Assignment): void {
     const plan = this.cluster.requirePlan(assignment.job);
-    if (plan.hasEffects === true && assignment.copy === undefined) this.openWorkspace(plan).bind(assignment);
+    if (plan.hasEffects === true && assignment.remoteUse === undefined) this.openWorkspace(plan).bind(assignment);
   }
 
   /** Asks the store whether an attempt still owns its part, until it replies. */

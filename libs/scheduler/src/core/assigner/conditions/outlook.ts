@@ -25,16 +25,16 @@ export const listAttemptsOn = ({ live }: TrackedNode, { record }: TrackedJob): L
   [...live.values()].filter(({ ref }) => ref.job === record.spec.job);
 
 export function listLocalNodes({ nodes }: AssignerState, { record, fits }: TrackedJob): TrackedNode[] {
-  const names = new Set<NodeId>([...(record.spec.workspace?.ownNodes ?? []), ...fits.inPlace]);
+  const names = new Set<NodeId>([...(record.spec.workspace?.ownNodes ?? []), ...fits.localNodes]);
   return [...names].flatMap((name) => nodes.get(name) ?? []).filter(({ draining, drained }) => !draining && !drained);
 }
 
 /** Records the start of an attempt, and returns its fields that concern remote nodes. */
-export function beginRemoteAttempt(job: TrackedJob, { copy }: TrackedPart, node: NodeId, now: number) {
+export function beginRemoteAttempt(job: TrackedJob, { remoteUse }: TrackedPart, node: NodeId, now: number) {
   const isFetching = job.fits.isFetching(node);
-  if (copy === undefined) job.fits.placedAt = now;
+  if (remoteUse === undefined) job.fits.placedAt = now;
   job.progress.isDue ||= isFetching;
-  return { copy, isFetching, waitsForFiles: isFetching, isQueued: false };
+  return { remoteUse, isFetching, waitsForFiles: isFetching, isQueued: false };
 }
 
 /** Returns the number of items that wait, and that a remote node may run. */
@@ -81,11 +81,12 @@ function admitsColdNode(state: AssignerState, job: TrackedJob, now: number): boo
 export function countLostSlots(state: AssignerState, job: TrackedJob): number {
   const { fits } = job;
   const usable = listRemoteNodes(state, job).filter(({ node }) =>
-    ['needsCopy', 'coldCopy', 'warmCopy'].includes(fits.get(node).kind),
+    ['needsRemote', 'coldRemote', 'warmRemote'].includes(fits.get(node).kind),
   );
   return usable.reduce(
-    (sum, copy) =>
-      sum + countJobSlots(job, copy) * (fits.isFetching(copy.node) ? 1 : 1 - (fits.scores.getPace(copy.node) ?? 1)),
+    (sum, remote) =>
+      sum +
+      countJobSlots(job, remote) * (fits.isFetching(remote.node) ? 1 : 1 - (fits.scores.getPace(remote.node) ?? 1)),
     0,
   );
 }

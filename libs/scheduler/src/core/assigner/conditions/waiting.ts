@@ -32,11 +32,12 @@ import { isHalted } from '../failed-items.js';
 function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undefined {
   const attempts = listRemoteNodes(state, job).flatMap((node) => listAttemptsOn(node, job));
   const fetching = attempts.filter(
-    ({ waitsForFiles, onCopy, node }) => waitsForFiles && ((onCopy?.bytes ?? 0) > 0 || job.fits.isFetching(node)),
+    ({ waitsForFiles, remoteProgress, node }) =>
+      waitsForFiles && ((remoteProgress?.bytes ?? 0) > 0 || job.fits.isFetching(node)),
   );
   if (fetching.length === 0) return undefined;
   const names = [...new Set(fetching.map(({ node }) => node))];
-  const bytes = fetching.reduce((sum, { onCopy }) => sum + (onCopy?.bytes ?? 0), 0);
+  const bytes = fetching.reduce((sum, { remoteProgress }) => sum + (remoteProgress?.bytes ?? 0), 0);
   const amount = bytes === 0 ? '' : ` (${formatBytes(bytes)})`;
   const text = `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} fetching your files${amount}.`;
   return { code: 'fetch', text: text.slice(0, 300), used: Math.ceil(job.attempts.slots) };
@@ -90,7 +91,7 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   if (job.reads.isReloading || job.advancing || isHalted(job)) return undefined;
   const { record, attempts } = job;
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
-  if (job.fits.inPlace.size === 0 && [...job.fits.limited.values()].some(lacksClient))
+  if (job.fits.localNodes.size === 0 && [...job.fits.limited.values()].some(lacksClient))
     return { code: 'client', text: describeMissingClient(job) };
   if (awaitsFiles(state, job)) return { code: 'files', text: describeMissingFiles(job) };
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);

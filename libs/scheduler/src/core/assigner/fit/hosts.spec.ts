@@ -9,7 +9,7 @@ import type { Plan } from '../plan.js';
 type Options = Partial<JobSpec['options']>;
 
 const defaults = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
-const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayCopy: true };
+const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayRunRemotely: true };
 
 let cluster: Scenario;
 beforeEach(() => (cluster = new Scenario().wait(5_000)));
@@ -100,7 +100,7 @@ describe('a workspace job without a slot on its own node', () => {
       report('own', slots);
       report('host', 1);
       submit({ hosts }, { workspace });
-      for (const code of ['COPY_NEEDED', 'COPY_REFUSED', 'WORKSPACE_UNAVAILABLE']) refuse('host', code);
+      for (const code of ['REMOTE_NEEDED', 'REMOTE_REFUSED', 'WORKSPACE_UNAVAILABLE']) refuse('host', code);
       return cluster.plans.map(({ attempts, notes, advances }) => ({ attempts, notes, advances }));
     };
     expect(run(4, { own: 0, host: null })).toEqual(run(0, { host: null }));

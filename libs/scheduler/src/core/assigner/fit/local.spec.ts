@@ -131,7 +131,7 @@ describe('a workspace job', () => {
     expect(findFailure()).toMatchObject(failure);
   });
 
-  const ranOnNfs = [{ node: parseNodeId('nfs'), fit: { kind: 'inPlace' as const } }];
+  const ranOnNfs = [{ node: parseNodeId('nfs'), fit: { kind: 'local' as const } }];
 
   it('waits under a new leader for a node whose attempt has only started', () => {
     report('nfs');

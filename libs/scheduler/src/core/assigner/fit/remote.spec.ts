@@ -21,10 +21,10 @@ import { awayMs } from '../config.js';
 import { listWaiting } from '../conditions/waiting.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
-const needed = { code: 'COPY_NEEDED', message: 'no manifest' };
-const failed = { code: 'COPY_FAILED', item: 6, message: 'SIGILL: illegal instruction' };
+const needed = { code: 'REMOTE_NEEDED', message: 'no manifest' };
+const failed = { code: 'REMOTE_FAILED', item: 6, message: 'SIGILL: illegal instruction' };
 const away = { code: 'FILES_UNAVAILABLE', message: 'no answer' };
-const sentHome = { code: 'COPY_REFUSED', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' };
+const sentHome = { code: 'REMOTE_REFUSED', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' };
 const refused = { code: 'WORKSPACE_UNAVAILABLE', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' };
 
 let cluster: Scenario;
@@ -35,7 +35,7 @@ beforeEach(() => {
 });
 
 function createRecord(items = 100, spec: Partial<JobSpec> = {}): JobRecord {
-  const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayCopy: true };
+  const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayRunRemotely: true };
   return createJobRecord('j', items, { spec: { options, workspace, ...spec } });
 }
 function report(name: string, more: Partial<ExecutorHeartbeat> = {}): Plan {
@@ -48,13 +48,15 @@ const reportAs = (name: string, more: Partial<NodeAttempt>): Plan =>
 const listLive = (name: string) =>
   [...(cluster.state.nodes.get(parseNodeId(name))?.live.values() ?? [])].map(({ ref, node }) => ({ ...ref, node }));
 const commit = (name: string, more: Partial<AttemptFinished> = {}): Plan =>
-  cluster.finish(listLive(name)[0]!, { busyMs: 60_000, isOnCopy: name !== 'own', ...more });
+  cluster.finish(listLive(name)[0]!, { busyMs: 60_000, isRemote: name !== 'own', ...more });
 const giveBack = (name: string, incompatible: Failure, more: Partial<AttemptFinished> = {}): Plan =>
   cluster.finish(listLive(name)[0]!, { outcome: 'abandoned', incompatible, ...more });
 const lose = (name: string): Plan => cluster.do({ kind: 'nodeLost', node: parseNodeId(name), reason: 'dead' });
 /** Returns the assignments of a plan, such as `lab map:1-2 trial`. */
 const listSent = ({ sends }: Plan): string[] =>
-  sends.flatMap(({ node, assignments }) => assignments.map(({ part, copy }) => `${node} ${part} ${copy ?? 'plain'}`));
+  sends.flatMap(({ node, assignments }) =>
+    assignments.map(({ part, remoteUse }) => `${node} ${part} ${remoteUse ?? 'plain'}`),
+  );
 const listNotes = (): string[] => cluster.plans.flatMap(({ notes }) => notes.map(({ message }) => message));
 const findSaved = (name: string) => cluster.plans.flatMap(({ fits }) => fits).findLast(({ node }) => node === name);
 const listCauses = (name = 'lab'): string[] =>
@@ -150,7 +152,7 @@ describe('a node that needs remote execution', () => {
     expect(listSent(report('lab'))).toEqual(['lab map:0-1 final']);
   });
 
-  it('gets a part without `copy` after its restart', () => {
+  it('gets a part without `remoteUse` after its restart', () => {
     startTrial();
     lose('lab');
     expect(listSent(report('lab', { epoch: 'e2' }))).toEqual(['lab map:1-2 plain']);
@@ -169,7 +171,7 @@ describe('a node that needs remote execution', () => {
   });
 
   it('gets no speculative attempt, and neither do its parts', () => {
-    start({ own: 1, lab: 2 }, createRecord(4, { options: { ...options, secondAttempts: true } }));
+    start({ own: 1, lab: 2 }, createRecord(4, { options: { ...options, speculativeAttempts: true } }));
     waitForRemoteNodes();
     commit('lab', { busyMs: 10 });
     commit('lab', { busyMs: 10 });
@@ -179,7 +181,7 @@ describe('a node that needs remote execution', () => {
   });
 
   it('passes a final part with a conflict to the node of the submitter, if that has arrived since', () => {
-    start({ lab: 1 }, createRecord(1, { workspace: { id: 'a'.repeat(64), ownNodes: [], mayCopy: true } }));
+    start({ lab: 1 }, createRecord(1, { workspace: { id: 'a'.repeat(64), ownNodes: [], mayRunRemotely: true } }));
     report('own');
     expect(listSent(giveBack('lab', sentHome))).toEqual(['own map:0-1 plain']);
   });
@@ -350,7 +352,7 @@ describe('a refusal on a remote node', () => {
 
 describe('an exit code without standard error', () => {
   const quietExit = { item: 6, exitCode: 1 };
-  const inPlace = { failed: [{ code: 'SCRIPT_ERROR', message: 'no' }] };
+  const localFailure = { failed: [{ code: 'SCRIPT_ERROR', message: 'no' }] };
 
   it.each([
     ['counts on the remote node after three confirmations', quietExit, [1]],
@@ -361,7 +363,7 @@ describe('an exit code without standard error', () => {
     const codes = Array.from({ length: 3 }, () => {
       giveBack('lab', failed, { quietExit });
       commit('own');
-      const { sends } = commit('own', { ...inPlace, quietExit: exit });
+      const { sends } = commit('own', { ...localFailure, quietExit: exit });
       return sends.find(({ node }) => node === 'lab')!.assignments[0]!.confirmedCodes;
     });
     expect(codes).toEqual([undefined, undefined, expected]);
@@ -381,7 +383,7 @@ describe('a part that falls back', () => {
   it('makes the node leave only as the third one in a row', () => {
     startTrial();
     for (const step of [sendHome, sendHome, () => commit('lab'), sendHome, sendHome]) step();
-    expect(findSaved('lab')?.fit.kind).toBe('warmCopy');
+    expect(findSaved('lab')?.fit.kind).toBe('warmRemote');
     expect(sendHome().fits).toMatchObject([{ fit: { kind: 'left' } }]);
     expect(listLive('lab')).toEqual([]);
   });
@@ -510,7 +512,7 @@ describe('the leader records', () => {
   it('that a remote node was still fetching when its part was taken back, or was lost', () => {
     start({ own: 1, lab: 1 });
     waitForRemoteNodes();
-    reportAs('lab', { onCopy: { elapsedMs: 900, waitedMs: 900, bytes: 1, requests: 1 } });
+    reportAs('lab', { remoteProgress: { elapsedMs: 900, waitedMs: 900, bytes: 1, requests: 1 } });
     cluster.finish(listLive('lab')[0]!, { outcome: 'abandoned', isTakenBack: true });
     lose('lab');
     expect(listCauses()).toEqual([

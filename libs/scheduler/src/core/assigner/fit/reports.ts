@@ -37,7 +37,7 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   const before = fits.get(node);
   const moved = moveFit(before, event, now);
   const isLocal = getMode(record.spec) === 'workspace';
-  const after = moved.kind === 'inPlace' && !isLocal ? untried : moved;
+  const after = moved.kind === 'local' && !isLocal ? untried : moved;
   if (after === before) return;
   const note = describeChange(job, node, before, after);
   if (note !== undefined) state.outbox.notify(job.record.spec.job, note);
@@ -48,7 +48,7 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   if (isNew && isExcluded(after) && !isExcluded(before)) fits.newRefusals += 1;
   const fit = toStoredFit(after);
   // The job itself names the nodes of the submitter. So a job on one machine needs no further write.
-  const isKnown = fit.kind === toStoredFit(before).kind || (fit.kind === 'inPlace' && listOwnNodes(job).includes(node));
+  const isKnown = fit.kind === toStoredFit(before).kind || (fit.kind === 'local' && listOwnNodes(job).includes(node));
   if (isLocal && !isKnown) saveFit(state, job, node);
   // Each strike has its own cause. A pause can end, so it only explains a node that does nothing.
   if (isExcluded(after) && event.kind !== 'struckOut' && !isExcluded(before) && after.reason !== unnamedRemoteNode)
@@ -86,19 +86,19 @@ export function recordArrival(state: AssignerState, node: NodeId, epoch: string,
 const provenAfterMs = { files: 120_000, storage: 60_000, client: 10_000, question: 1_000, returns: 60_000, refusal: 0 };
 
 /** Returns whether an attempt in a heartbeat shows that its node runs the job. It must be past the wait for the cause of a pause. */
-export function showsRun({ fits }: TrackedJob, { node, copy }: LiveAttempt, attempt: NodeAttempt): boolean {
+export function showsRun({ fits }: TrackedJob, { node, remoteUse }: LiveAttempt, attempt: NodeAttempt): boolean {
   const fit = fits.get(node);
   // The node has restarted since the assignment. Only the commit tells whether it has run the part remotely.
-  if (copy !== undefined && !fits.isRemote(node)) return false;
+  if (remoteUse !== undefined && !fits.isRemote(node)) return false;
   return attempt.items > 0 || attempt.runningMs > (isHeld(fit) ? provenAfterMs[fit.cause] : 0);
 }
 
-type Run = Pick<CommittedAttempt, 'node' | 'attempt' | 'isOnCopy'>;
+type Run = Pick<CommittedAttempt, 'node' | 'attempt' | 'isRemote'>;
 
 /** Records that an attempt runs or was committed. */
-export function recordRun(state: AssignerState, job: TrackedJob, { node, attempt, isOnCopy }: Run, now: number): void {
+export function recordRun(state: AssignerState, job: TrackedJob, { node, attempt, isRemote }: Run, now: number): void {
   job.fits.recordRun(now);
-  if (isOnCopy === true && mayUseRemoteNodes(job)) {
+  if (isRemote === true && mayUseRemoteNodes(job)) {
     job.fits.scores.clearStrikes(node);
     applyFit(state, job, node, { kind: 'committedRemotely', epoch: getEpoch(state, node) }, now);
   }
@@ -119,7 +119,7 @@ function addStrike(
 /** Compares the commit of an open part with its remote failure. A success is a strike, and the same exit code is a confirmation. */
 export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: CommittedAttempt, now: number): void {
   const { pin: { suspicion } = {}, tries, former } = job.parts.get(commit.attempt.part)!;
-  if (suspicion === undefined || commit.isOnCopy === true) return;
+  if (suspicion === undefined || commit.isRemote === true) return;
   const { node, item, exitCode } = suspicion;
   if (exitCode !== undefined && commit.quietExit?.item === item && commit.quietExit?.exitCode === exitCode)
     job.fits.scores.addConfirmation(node, exitCode);
@@ -137,16 +137,16 @@ export const hasOtherNode = ({ nodes }: AssignerState, job: TrackedJob, node: No
     return other.node !== node && takesWork(job, other) && (isHeld(fit) ? fit.cause === 'returns' : !isExcluded(fit));
   });
 
-/** Returns whether a node has ignored the field `copy`. Its return must count, because it could repeat without end. */
-export function ignoresRemoteUse({ copy, ref }: LiveAttempt, { code }: Failure): boolean {
-  if (code === 'COPY_NEEDED') return copy !== undefined;
+/** Returns whether a node has ignored the field `remoteUse`. Its return must count, because it could repeat without end. */
+export function ignoresRemoteUse({ remoteUse, ref }: LiveAttempt, { code }: Failure): boolean {
+  if (code === 'REMOTE_NEEDED') return remoteUse !== undefined;
   return (
-    copy === 'final' &&
-    (code === 'COPY_FAILED' || (code === 'COPY_REFUSED' && ref.attempt >= limits.conflictAttemptsMax))
+    remoteUse === 'final' &&
+    (code === 'REMOTE_FAILED' || (code === 'REMOTE_REFUSED' && ref.attempt >= limits.conflictAttemptsMax))
   );
 }
 
-const remoteCodes = ['COPY_NEEDED', 'COPY_REFUSED', 'COPY_FAILED', 'FILES_UNAVAILABLE', 'ACCESS_PENDING'];
+const remoteCodes = ['REMOTE_NEEDED', 'REMOTE_REFUSED', 'REMOTE_FAILED', 'FILES_UNAVAILABLE', 'ACCESS_PENDING'];
 const pauseCauses: Partial<Record<string, 'storage' | 'client'>> = {
   OBJECTS_UNAVAILABLE: 'storage',
   CLIENT_ABSENT: 'client',
@@ -173,14 +173,14 @@ export function recordRefusal(
   if (code === 'FILES_UNAVAILABLE') apply({ kind: 'blocked', cause: 'files', reason });
   if (code === 'ACCESS_PENDING') apply({ kind: 'blocked', cause: 'question', reason });
   // A remote node whose results are final returns only conflicts, and the job may have no other node.
-  if (code === 'COPY_REFUSED' && live.copy !== 'final') addStrike(state, job, live, reason, now);
+  if (code === 'REMOTE_REFUSED' && live.remoteUse !== 'final') addStrike(state, job, live, reason, now);
   const suspicion = { node, item, exitCode, message: message.slice(0, limits.suspicionChars) };
-  return code === 'COPY_FAILED' ? { suspicion } : code === 'COPY_REFUSED' ? {} : undefined;
+  return code === 'REMOTE_FAILED' ? { suspicion } : code === 'REMOTE_REFUSED' ? {} : undefined;
 }
 
 const mayUseRemoteNodes = ({ record: { spec } }: TrackedJob): boolean =>
-  spec.workspace?.mayCopy === true && (spec.command?.once !== true || namesNodes(spec.options.placement));
+  spec.workspace?.mayRunRemotely === true && (spec.command?.once !== true || namesNodes(spec.options.placement));
 
 /** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays local, where it finds them. */
-export const mayHaveRunLocally = (job: TrackedJob, { node, copy }: LiveAttempt): boolean =>
-  mayUseRemoteNodes(job) && copy === undefined && !job.fits.isRemote(node) && job.fits.get(node).kind !== 'unable';
+export const mayHaveRunLocally = (job: TrackedJob, { node, remoteUse }: LiveAttempt): boolean =>
+  mayUseRemoteNodes(job) && remoteUse === undefined && !job.fits.isRemote(node) && job.fits.get(node).kind !== 'unable';

@@ -14,15 +14,15 @@ import { defaultAssignerConfig } from '../config.js';
  * `UPDATE_TRANSCRIPTS=1` rewrites the outputs; review them like code. The node `own` is the submitter's. Nodes named `lab…` are remote.
  */
 
-const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayCopy: true };
+const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayRunRemotely: true };
 const { spec } = createJobRecord('j', 0, { spec: { workspace } });
 const job = spec.job;
 const noBytes = new Uint8Array();
 const toRef = ({ generation, part, attempt }: Assignment) => ({ job, generation, part, attempt });
 const refusals: Record<string, Failure> = {
   'no-manifest': { code: 'WORKSPACE_UNAVAILABLE', message: 'no manifest', hint: 'Use --sandbox' },
-  'private-file': { code: 'COPY_REFUSED', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' },
-  'item-failed': { code: 'COPY_FAILED', message: 'SIGILL: illegal instruction' },
+  'private-file': { code: 'REMOTE_REFUSED', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' },
+  'item-failed': { code: 'REMOTE_FAILED', message: 'SIGILL: illegal instruction' },
   question: { code: 'ACCESS_PENDING', message: 'it needs your permission' },
   'no-files': { code: 'FILES_UNAVAILABLE', message: 'no answer' },
 };
@@ -125,7 +125,7 @@ class Cluster {
 
   #commit(node: NodeId, itemsMax: number): void {
     const assignment = this.#nodes.get(node)!.running.shift()!;
-    const { from, to, copy } = assignment;
+    const { from, to, remoteUse } = assignment;
     const items = Math.min(itemsMax, to - from);
     const ranges = {
       done: [{ from, to: from + items }],
@@ -134,7 +134,7 @@ class Cluster {
     const request = { attempt: toRef(assignment), node, ...ranges, failures: [], rows: [], busyMs: 1_000 };
     const { outcome, children } = store.commitPart(this.#context, request, noBytes);
     this.output.push(`${node} ${assignment.part}: ${outcome}`);
-    this.#report(node, assignment, { outcome, children, items, isOnCopy: copy !== undefined });
+    this.#report(node, assignment, { outcome, children, items, isRemote: remoteUse !== undefined });
   }
 
   #report(
@@ -177,12 +177,16 @@ class Cluster {
 
   #receive(name: NodeId, assignments: readonly Assignment[]): void {
     const node = this.#nodes.get(name)!;
-    const needsCopy = name.startsWith('lab') && assignments[0]!.copy === undefined;
-    const how = needsCopy ? ', and needs remote execution' : assignments[0]!.copy ? ` (${assignments[0]!.copy})` : '';
+    const needsRemote = name.startsWith('lab') && assignments[0]!.remoteUse === undefined;
+    const how = needsRemote
+      ? ', and needs remote execution'
+      : assignments[0]!.remoteUse
+        ? ` (${assignments[0]!.remoteUse})`
+        : '';
     this.output.push(`${name} gets ${assignments.map(({ part }) => part).join(' ')}${how}`);
     if (node.isCut) return;
-    if (!needsCopy) return void node.running.push(...assignments);
-    const incompatible = { code: 'COPY_NEEDED', message: 'no manifest' };
+    if (!needsRemote) return void node.running.push(...assignments);
+    const incompatible = { code: 'REMOTE_NEEDED', message: 'no manifest' };
     for (const one of assignments) this.#report(name, one, { outcome: 'abandoned', unstarted: true, incompatible });
   }
 }

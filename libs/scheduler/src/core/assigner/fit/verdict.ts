@@ -16,7 +16,7 @@ const newRefusalsMax = 3;
 /** Pause between two checks of a job that waits (ms). No event reports that an allocator has ended or a node is drained. */
 const reviewMs = 1_000;
 /** Pause between two checks of a job with remote nodes (ms). It is short while the age of the first items decides whether a remote node starts. */
-const copyReviewMs = { first: 80, later: 400 };
+const remoteReviewMs = { first: 80, later: 400 };
 
 /** Lets a job that no available node can run wait or fail. Its clients get one note each time it begins to wait. */
 export function reviewFits(state: AssignerState, job: TrackedJob, now: number): void {
@@ -98,7 +98,7 @@ function awaitHosts(
 
 /** Returns whether the job has reason to count on the node: it is the submitter's, or has had work. */
 const isExpected = (job: TrackedJob, node: NodeId): boolean =>
-  ['inPlace', 'coldCopy', 'warmCopy'].includes(toStoredFit(job.fits.get(node)).kind)
+  ['local', 'coldRemote', 'warmRemote'].includes(toStoredFit(job.fits.get(node)).kind)
     ? !isExcluded(job.fits.get(node))
     : listOwnNodes(job).includes(node);
 
@@ -112,7 +112,7 @@ function findAwaited(state: AssignerState, job: TrackedJob, now: number) {
   const own = listOwnNodes(job).filter(
     (node) => id.length === 0 && isPermitted({ name }, toLabelledNode(node, undefined)),
   );
-  const others = [...fits.inPlace, ...fits.limited.keys()].filter((node) => isExpected(job, node));
+  const others = [...fits.localNodes, ...fits.limited.keys()].filter((node) => isExpected(job, node));
   const away = [...new Set([...own, ...others])].filter((node) => isDown(state, node, now));
   return away.length > 0 ? ({ kind: 'awaitReturn', away } as const) : undefined;
 }
@@ -156,7 +156,7 @@ export function findAbsentPlace(state: AssignerState, job: TrackedJob, now: numb
   const own = listOwnNodes(job);
   const parts = [...job.parts.values()];
   if (job.record.spec.command !== undefined && parts.some(({ pin }) => pin !== undefined))
-    return [...own, ...job.fits.inPlace].find((node) => isDown(state, node, now));
+    return [...own, ...job.fits.localNodes].find((node) => isDown(state, node, now));
   return own.find((node) => isDown(state, node, now) && parts.some(({ lostOn }) => lostOn === node));
 }
 
@@ -180,7 +180,7 @@ export function findNextFitReview(state: AssignerState, job: TrackedJob, now: nu
   if (isRestricted(job)) times.push(state.detector.graceUntil);
   const isActive = waitingSince !== undefined || job.attempts.count > 0;
   const isFirst = waitingSince !== undefined && job.times.msPerItem === undefined && !outlook.wantsColdNode;
-  if (limited.size > 0 && isActive && job.record.spec.workspace?.mayCopy === true)
-    times.push(now + copyReviewMs[isFirst ? 'first' : 'later']);
+  if (limited.size > 0 && isActive && job.record.spec.workspace?.mayRunRemotely === true)
+    times.push(now + remoteReviewMs[isFirst ? 'first' : 'later']);
   return Math.min(...times.filter((at) => at > now));
 }

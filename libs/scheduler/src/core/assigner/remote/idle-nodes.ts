@@ -8,9 +8,9 @@ import type { TrackedNode } from '../tracker/tracked-node.js';
 /** Records why a remote node has not begun, although the job has enough work for it. Must be called after the plan has assigned all work. */
 export function explainIdleRemoteNodes(state: AssignerState, job: TrackedJob): void {
   if (!job.fits.outlook.hasBacklog) return;
-  for (const copy of listRemoteNodes(state, job)) {
-    const delay = job.fits.get(copy.node).kind === 'needsCopy' ? findDelay(job, copy) : undefined;
-    if (delay !== undefined) recordCause(state, job, copy.node, toDelay(delay));
+  for (const remote of listRemoteNodes(state, job)) {
+    const delay = job.fits.get(remote.node).kind === 'needsRemote' ? findDelay(job, remote) : undefined;
+    if (delay !== undefined) recordCause(state, job, remote.node, toDelay(delay));
   }
 }
 

@@ -33,7 +33,7 @@ export function planNextParts(
 ): void {
   if (!mayQueue(state, job, now)) return;
   for (const node of listRemoteNodes(state, job)) {
-    const pace = job.fits.get(node.node).kind === 'warmCopy' ? job.fits.scores.getPace(node.node) : undefined;
+    const pace = job.fits.get(node.node).kind === 'warmRemote' ? job.fits.scores.getPace(node.node) : undefined;
     if (pace === undefined || node.draining || countFree(node) !== 0 || !canAssign(job, node, now)) continue;
     if (countHostRoom(job, node) <= 0) continue;
     const hasEnoughItems = countWaitingItems(job) * pace >= roundsMin * countUsableSlots(state, job) * countItems(node);

@@ -4,7 +4,7 @@ import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js
 import { collectProgress } from '../progress.js';
 import type { Plan } from '../plan.js';
 
-const needed = { code: 'COPY_NEEDED', message: 'no manifest' };
+const needed = { code: 'REMOTE_NEEDED', message: 'no manifest' };
 const toProgress = (elapsedMs: number, waitedMs: number, more: Partial<RemoteProgress> = {}): RemoteProgress => ({
   elapsedMs,
   waitedMs,
@@ -18,11 +18,11 @@ let cluster: Scenario;
 const listLive = (name: string) =>
   [...cluster.state.nodes.get(parseNodeId(name))!.live.values()].map(({ ref, node }) => ({ ...ref, node }));
 const finish = (name: string, more: Partial<AttemptFinished> = {}): Plan =>
-  cluster.finish(listLive(name)[0]!, { busyMs: 1_000, isOnCopy: name !== 'own', ...more });
+  cluster.finish(listLive(name)[0]!, { busyMs: 1_000, isRemote: name !== 'own', ...more });
 /** Sends a heartbeat in which the oldest attempt of the node has these measurements. */
-function report(name: string, onCopy?: RemoteProgress): Plan {
+function report(name: string, remoteProgress?: RemoteProgress): Plan {
   const toEntry = (attempt: NodeAttempt, at: number): NodeAttempt =>
-    at === 0 ? { ...attempt, onCopy } : { ...attempt, phase: 'queued' };
+    at === 0 ? { ...attempt, remoteProgress } : { ...attempt, phase: 'queued' };
   return cluster.sendHeartbeat(name, 1, cluster.listAttempts(parseNodeId(name)).map(toEntry));
 }
 const confirm = (name: string): Plan => finish(name, { outcome: 'abandoned', isTakenBack: true });
@@ -40,7 +40,7 @@ function start(
 ): void {
   cluster = new Scenario().wait(5_000);
   for (const name of ['own', ...labs]) cluster.sendHeartbeat(name, 1);
-  const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayCopy: true };
+  const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayRunRemotely: true };
   const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, ...more };
   cluster.load(createJobRecord('j', items, { spec: { workspace, options } }));
   for (const name of labs) finish(name, { outcome: 'abandoned', incompatible: needed, unstarted: true });
@@ -151,7 +151,7 @@ describe('a cold node in a job of 20 s', () => {
     expect(readProgress()).toMatchObject({ waiting, etaMs: 19_000 });
     report('lab', toProgress(2_000, 1_000));
     expect(readProgress()?.waiting?.code).toBe('slots');
-    finish('lab', { busyMs: 9_000, onCopy: toProgress(9_000, 8_000) });
+    finish('lab', { busyMs: 9_000, remoteProgress: toProgress(9_000, 8_000) });
     expect(readProgress()?.etaMs).toBe(9_000);
   });
 });
@@ -160,7 +160,7 @@ describe('a warm remote node', () => {
   function warmUp(items: number, more?: Partial<JobSpec['options']>): Plan {
     start(items, 1_000, ['lab'], { itemsPerPart: 1, ...more });
     finish('lab');
-    return finish('lab', { onCopy: toProgress(1_000, 100) });
+    return finish('lab', { remoteProgress: toProgress(1_000, 100) });
   }
 
   it('gets one part in advance, which does not count as running', () => {
@@ -185,7 +185,7 @@ describe('a remote node on a slow link', () => {
   it('does not change the time per item, and leaves the last items to local nodes', () => {
     start(12);
     finish('lab');
-    while (listLive('lab').length > 0) finish('lab', { busyMs: 5_000, onCopy: toProgress(5_000, 4_000) });
+    while (listLive('lab').length > 0) finish('lab', { busyMs: 5_000, remoteProgress: toProgress(5_000, 4_000) });
     const { times, record } = [...cluster.state.jobs.values()][0]!;
     expect(times.msPerItem).toBe(1_000);
     expect(record.items - record.cut).toBe(4);

@@ -63,17 +63,18 @@ export function recordRemoteProgress(
   live: LiveAttempt,
   reported: NodeAttempt,
 ): void {
-  const { phase, onCopy } = reported;
-  if (live.copy === undefined) return;
+  const { phase, remoteProgress } = reported;
+  if (live.remoteUse === undefined) return;
   live.isQueued = phase === 'queued';
   // A heartbeat can omit an unchanged attempt, and its old report is then compared again.
-  if (live.isQueued || (onCopy !== undefined && onCopy === live.onCopy)) return;
-  const waitsForFiles = phase === 'running' && onCopy !== undefined && hasMostlyWaited(live.onCopy, onCopy);
+  if (live.isQueued || (remoteProgress !== undefined && remoteProgress === live.remoteProgress)) return;
+  const waitsForFiles =
+    phase === 'running' && remoteProgress !== undefined && hasMostlyWaited(live.remoteProgress, remoteProgress);
   if (waitsForFiles || live.waitsForFiles) {
     job.progress.isDue = true;
     state.agenda.add(live.ref.job);
   }
-  Object.assign(live, { onCopy, waitsForFiles });
+  Object.assign(live, { remoteProgress, waitsForFiles });
 }
 
 /** Returns whether an attempt still waits for a slot on its node. The last heartbeat can be older than the end of the part before it. */
@@ -90,8 +91,8 @@ export function planTakeBacks(state: AssignerState, job: TrackedJob, now: number
 }
 
 /** Returns the measurements of an attempt that its node would probably return. */
-const findOffer = ({ copy, onCopy }: LiveAttempt): RemoteProgress | undefined =>
-  copy === 'trial' && onCopy?.mustStay !== true ? onCopy : undefined;
+const findOffer = ({ remoteUse, remoteProgress }: LiveAttempt): RemoteProgress | undefined =>
+  remoteUse === 'trial' && remoteProgress?.mustStay !== true ? remoteProgress : undefined;
 
 function estimateWorkMs({ parts, times: { msPerItem = 0 } }: TrackedJob, { ref }: LiveAttempt): number {
   const part = parts.get(ref.part);
@@ -112,7 +113,7 @@ function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): L
   for (const node of listRemoteNodes(state, job))
     for (const live of listAttemptsOn(node, job)) {
       const offer = findOffer(live);
-      if (live.copy === 'trial' && isStillQueued(node, live)) queued.push(live);
+      if (live.remoteUse === 'trial' && isStillQueued(node, live)) queued.push(live);
       else if (offer !== undefined && isSlowerThanNewRun(offer, estimateWorkMs(job, live))) slow.push(live);
     }
   const late = [...queued, ...slow];
@@ -131,7 +132,10 @@ function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttemp
   const cold = listRemoteNodes(state, job).flatMap((node) =>
     fits.isFetching(node.node) ? listAttemptsOn(node, job) : [],
   );
-  const costMs = cold.reduce((sum, { onCopy }) => sum + (onCopy ? calculateServingMs(onCopy) : 0), fits.wastedMs);
+  const costMs = cold.reduce(
+    (sum, { remoteProgress }) => sum + (remoteProgress ? calculateServingMs(remoteProgress) : 0),
+    fits.wastedMs,
+  );
   if (cold.length === 0 || (costMs < wasteMsMax && wantsColdNode)) return [];
   // Otherwise, other jobs occupy the local slots.
   if (!listLocalNodes(state, job).some(({ node }) => job.attempts.countOn(node) > 0)) return [];
@@ -144,8 +148,9 @@ function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttemp
 
 /** Ends an attempt whose node has agreed to a take-back. Its part runs locally, and the node gets no strike. */
 export function finishTakeBack(state: AssignerState, job: TrackedJob, live: LiveAttempt, now: number): void {
-  if (live.onCopy !== undefined) recordCause(state, job, live.node, slowRemote);
-  if (live.onCopy !== undefined && job.fits.isFetching(live.node)) job.fits.wastedMs += calculateServingMs(live.onCopy);
+  if (live.remoteProgress !== undefined) recordCause(state, job, live.node, slowRemote);
+  if (live.remoteProgress !== undefined && job.fits.isFetching(live.node))
+    job.fits.wastedMs += calculateServingMs(live.remoteProgress);
   job.progress.isDue = true;
   endAttempt(state, live, spareReasons.takenBack, now, { cause: 'gaveWay', pin: {} });
 }

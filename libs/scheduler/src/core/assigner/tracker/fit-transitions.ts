@@ -60,17 +60,17 @@ function hold({ cause, reason, before, probe, returns }: Omit<Held, 'kind' | 'un
 const leave = (_: Fit, { reason }: EventOf<'lackedWorkspace' | 'struckOut'>): Fit => ({ kind: 'left', reason });
 
 const usable: Rules<Usable> = {
-  committedRemotely: (_, { epoch }) => ({ kind: 'warmCopy', epoch }),
+  committedRemotely: (_, { epoch }) => ({ kind: 'warmRemote', epoch }),
   blocked: (before, { cause, reason }, now) => hold({ cause, reason, before, returns: 0 }, now),
   returned: (before, { reason }, now) => hold({ cause: 'returns', reason, before, returns: 1 }, now),
   struckOut: leave,
 };
 const direct: Rules<Usable> = {
   ...usable,
-  neededRemote: (_, { epoch }) => ({ kind: 'needsCopy', epoch }),
+  neededRemote: (_, { epoch }) => ({ kind: 'needsRemote', epoch }),
   lackedWorkspace: (_, { reason }) => ({ kind: 'unable', reason }),
 };
-const copy: Rules<Extract<Usable, { epoch: string }>> = {
+const remote: Rules<Extract<Usable, { epoch: string }>> = {
   ...usable,
   // After a restart, the node possibly has a new mount.
   arrived: (fit, { epoch }) => (epoch === fit.epoch ? fit : untried),
@@ -99,14 +99,14 @@ const held: Rules<Held> = {
 /** An event without a rule changes nothing, because reports can arrive late or twice. */
 const transitions: { readonly [Kind in Fit['kind']]: Rules<Fit & { readonly kind: Kind }> } = {
   /** The node has not answered yet. In a sandbox job, this is also the state of a node that runs the job. */
-  untried: { ...direct, ran: () => ({ kind: 'inPlace' }) },
+  untried: { ...direct, ran: () => ({ kind: 'local' }) },
   /** The node runs the job on the real files. */
-  inPlace: direct,
+  local: direct,
   /** The node can run the job only remotely, and has had no remote part yet. */
-  needsCopy: { ...copy, assigned: ({ epoch }) => ({ kind: 'coldCopy', epoch }) },
+  needsRemote: { ...remote, assigned: ({ epoch }) => ({ kind: 'coldRemote', epoch }) },
   /** The remote node has committed no part, so its items still wait for files. */
-  coldCopy: copy,
-  warmCopy: copy,
+  coldRemote: remote,
+  warmRemote: remote,
   paused: held,
   refusing: held,
   /** The node lacks the environment of the submitter. */

@@ -42,7 +42,7 @@ export interface Outlook {
 /** The states of the nodes for one job. They survive a reload of the job. */
 export class JobFits {
   /** The nodes that are local. They have their own set, so that a plan never walks them. */
-  readonly inPlace = new Set<NodeId>();
+  readonly localNodes = new Set<NodeId>();
   /** The nodes that are neither untried nor local. */
   readonly limited = new Map<NodeId, Fit>();
   /** Why each node has not run items. No decision reads this. */
@@ -66,13 +66,13 @@ export class JobFits {
   outlook: Outlook = { leftMs: 0, wasteMsMax: 0, hasBacklog: false, wantsColdNode: false, admitsColdNode: true };
 
   get(node: NodeId): Fit {
-    return this.limited.get(node) ?? (this.inPlace.has(node) ? { kind: 'inPlace' } : untried);
+    return this.limited.get(node) ?? (this.localNodes.has(node) ? { kind: 'local' } : untried);
   }
 
   set(node: NodeId, fit: Fit): void {
-    if (fit.kind === 'inPlace') this.inPlace.add(node);
-    else this.inPlace.delete(node);
-    if (fit.kind === 'inPlace' || fit.kind === 'untried') this.limited.delete(node);
+    if (fit.kind === 'local') this.localNodes.add(node);
+    else this.localNodes.delete(node);
+    if (fit.kind === 'local' || fit.kind === 'untried') this.limited.delete(node);
     else this.limited.set(node, fit);
   }
 
@@ -85,12 +85,12 @@ export class JobFits {
   /** Returns whether the node is known to have no real files. That stays true during a pause, and after it has left. */
   isRemote(node: NodeId): boolean {
     const { kind } = toStoredFit(this.get(node));
-    return kind !== 'untried' && kind !== 'inPlace';
+    return kind !== 'untried' && kind !== 'local';
   }
 
   /** Returns whether the node runs the job remotely, and has not committed a part yet. */
   isFetching(node: NodeId): boolean {
-    return this.isRemote(node) && toStoredFit(this.get(node)).kind !== 'warmCopy';
+    return this.isRemote(node) && toStoredFit(this.get(node)).kind !== 'warmRemote';
   }
 
   /** Returns the field of an assignment with the exit codes that need no local run. */
@@ -100,7 +100,7 @@ export class JobFits {
   }
 
   /** While a node is local, a remote node is on trial: whatever it cannot finish runs locally. Otherwise, its failures count. */
-  getRemoteUse(node: NodeId): Assignment['copy'] {
+  getRemoteUse(node: NodeId): Assignment['remoteUse'] {
     return this.isRemote(node) ? (this.hasLocalNode ? 'trial' : 'final') : undefined;
   }
 }

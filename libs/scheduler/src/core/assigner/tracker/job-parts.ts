@@ -16,7 +16,7 @@ export interface TrackedPart {
   returned: number;
   lastAttempt: number;
   /** The part has had a speculative attempt, so it gets no further one. */
-  hadSecond: boolean;
+  hadSpeculativeAttempt: boolean;
   /** Time before which no attempt of the part may start: the end of the pause before a retry. */
   cooldownUntil: number;
   readonly live: Map<number, LiveAttempt>;
@@ -24,8 +24,8 @@ export interface TrackedPart {
   former?: LiveAttempt | undefined;
   /** Set while the last attempt has ended with the loss of this node, and no other one has started. */
   lostOn: NodeId | undefined;
-  /** The field `copy` of the last assignment. */
-  copy: OpenPart['copy'];
+  /** The field `remoteUse` of the last assignment. */
+  remoteUse: OpenPart['remoteUse'];
   pin: Pin | undefined;
 }
 
@@ -52,12 +52,12 @@ export class JobParts extends Table<PartId, TrackedPart> {
       avoid: open.avoid,
       needsMemory: open.needsMemory === true,
       returned: open.returns ?? 0,
-      hadSecond: open.hadSecond === true,
+      hadSpeculativeAttempt: open.hadSpeculativeAttempt === true,
       lastAttempt: open.lastAttempt ?? 0,
       cooldownUntil: now + (open.cooldownMs ?? 0),
       live: new Map(),
       lostOn: open.lostOn,
-      copy: open.copy,
+      remoteUse: open.remoteUse,
       pin: open.pin,
     };
     this.rows.set(part.part, part);

@@ -29,7 +29,7 @@ export class TrackedJob {
   /** Open parts without a live attempt. Steps, retried items and pinned parts run remotely only if no node is local. */
   readonly pending: PendingParts<TrackedPart> = new PendingParts(
     ({ kind, tries, pin }) =>
-      this.record.spec.workspace?.mayCopy === true && kind === 'map' && tries === 0 && pin === undefined,
+      this.record.spec.workspace?.mayRunRemotely === true && kind === 'map' && tries === 0 && pin === undefined,
   );
   readonly attempts = new JobAttempts();
   readonly results: JobResults;

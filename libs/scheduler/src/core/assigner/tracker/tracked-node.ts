@@ -13,13 +13,13 @@ export interface LiveAttempt {
   readonly ref: AttemptRef;
   readonly node: NodeId;
   /** The attempt started while another attempt of its part was live. */
-  readonly isSecond: boolean;
-  /** The field `copy` of the assignment. */
-  readonly copy: Assignment['copy'];
+  readonly isSpeculative: boolean;
+  /** The field `remoteUse` of the assignment. */
+  readonly remoteUse: Assignment['remoteUse'];
   /** The attempt is one of the first on its remote node. It waits for files, so its duration is not typical of the items. */
   readonly isFetching: boolean;
   /** The measurements of the latest heartbeat. */
-  onCopy?: RemoteProgress | undefined;
+  remoteProgress?: RemoteProgress | undefined;
   /** The attempt has mostly waited for files since the heartbeat before. The first attempts of a remote node begin in this state. */
   waitsForFiles: boolean;
   /** The attempt is on a remote node, and had no slot at its assignment or at the latest heartbeat. */

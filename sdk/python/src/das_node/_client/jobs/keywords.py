@@ -120,7 +120,7 @@ FIELDS = {
     'max_workers': ('concurrency', 'count'),
     'items_per_slot': ('itemsPerSlot', 'count'),
     'rate': ('rate', 'rate'),
-    'speculative_attempts': ('secondAttempts', 'toggle'),
+    'speculative_attempts': ('speculativeAttempts', 'toggle'),
     'items_per_part': ('itemsPerPart', 'count'),
     'memory': ('limits.memoryBytes', 'size'),
     'cpu_time': ('limits.cpuMs', 'duration'),
