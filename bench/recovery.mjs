@@ -9,7 +9,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { service as store } from '../apps/results-store/dist/index.js';
 import { Scheduler } from '../apps/job-splitter/dist/leader/scheduler.js';
-import { MetricsService } from '../libs/api/dist/index.js';
+import { MetricsService } from '../apps/job-splitter/dist/shared/metrics.service.js';
 import { cancelJob, claimTerm, createJob, jobDefaults, loadParts, savePlan } from '../libs/contracts/dist/index.js';
 import { defaultAssignerConfig } from '../libs/scheduler/dist/index.js';
 import { formatPartId } from '../libs/contracts/dist/index.js';

@@ -106,7 +106,7 @@ const forbidden = [
     exportFrom('../../database/y.js'),
     folderRule,
   ],
-  ['a folder imports its sibling', 'apps/job-splitter/src/leader/a.ts', exportFrom('../api/y.js'), folderRule],
+  ['a folder imports its sibling', 'apps/job-splitter/src/leader/a.ts', exportFrom('../grpc/y.js'), folderRule],
   ['a core loads a module', core, "export const x = import('./y.js');", 'core-loads'],
   [
     'a core waits',

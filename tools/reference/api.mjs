@@ -1,6 +1,6 @@
 // Generates docs/reference/rest.md and the requests in docs/reference/nats.md from the table of operations.
 import { z } from 'zod';
-import { openApiDocument } from '../../libs/api/dist/index.js';
+import { openApiDocument } from '../../apps/job-splitter/dist/operations/openapi.js';
 import { api, submissionSchema } from '../../libs/contracts/dist/index.js';
 import { formatField, formatFields, formatType } from './fields.mjs';
 import { toAnchor } from '../../docs/.vitepress/anchor.mjs';

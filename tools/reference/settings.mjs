@@ -1,6 +1,6 @@
 // Generates docs/reference/settings.md from the schemas of the services.
 import { z } from 'zod';
-import { apiConfig } from '../../libs/api/dist/index.js';
+import { apiConfig } from '../../apps/job-splitter/dist/shared/config.js';
 import { policies } from '../../libs/contracts/dist/index.js';
 import { commonConfig, secretSettings, textSetting } from '../../libs/platform/dist/index.js';
 import { formatValues } from './fields.mjs';

@@ -1,6 +1,7 @@
 import type { Server } from 'node:http';
-import { apiConfig, discardRemainingBody } from '@das/api';
 import { type ServiceDefinition, commonConfig, hasRestTls, loadConfig } from '@das/platform';
+import { apiConfig } from './shared/config.js';
+import { discardRemainingBody } from './body/upload-body.js';
 import { loadGrpcConfig } from './grpc/grpc.config.js';
 import { JobSplitterModule } from './job-splitter.module.js';
 

@@ -2,13 +2,17 @@ import { once } from 'node:events';
 import { type Server, createServer, request as httpRequest } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { PassThrough } from 'node:stream';
-import { ArchiveLimiter, apiLimits, onIdleBody, readJson, readMultipart, readUpload } from '@das/api';
 import { limits } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { FakeClock } from '@das/testing';
 import type { INestApplication } from '@nestjs/common';
 import type { Request } from 'express';
+import { ArchiveLimiter } from '../body/code-part.js';
+import { apiLimits } from '../shared/config.js';
+import { onIdleBody, readUpload } from '../body/upload-body.js';
+import { readJson } from '../body/body.js';
+import { readMultipart } from '../body/multipart.js';
 import { service } from '../service.js';
 
 /**

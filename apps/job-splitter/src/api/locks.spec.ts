@@ -1,11 +1,14 @@
 import { EventEmitter } from 'node:events';
-import { type Caller, LocksService, LocksController, createHttpCall } from '@das/api';
 import { Fault, type LockView, type Problem, acquireLock, lockReleased, releaseLock, renewLock } from '@das/contracts';
 import { hashToken } from '@das/platform';
 import { MemoryResultStore } from '@das/store-core/testing';
 import type { ServiceBus } from '@das/messaging';
 import { FakeClock, natsServer, flushPromises } from '@das/testing';
 import type { Response } from 'express';
+import type { Caller } from '../shared/caller.js';
+import { LocksService } from '../locks/locks.service.js';
+import { LocksController } from '../locks/locks.controller.js';
+import { createHttpCall } from '../operations/serves.js';
 import { testApi } from '../testing/test-api.js';
 
 describe('locks by REST and NATS', () => {

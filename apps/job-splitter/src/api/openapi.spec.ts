@@ -3,8 +3,9 @@ import { METHOD_METADATA, PATH_METADATA } from '@nestjs/common/constants.js';
 import { RequestMethod } from '@nestjs/common';
 import { compileErrors, validate } from '@readme/openapi-parser';
 import type { z } from 'zod';
-import { OPERATION, openApiDocument } from '@das/api';
 import { type ApiOperation, api } from '@das/contracts';
+import { OPERATION } from '../operations/serves.js';
+import { openApiDocument } from '../operations/openapi.js';
 import { JobSplitterModule } from '../job-splitter.module.js';
 
 interface Document {

@@ -1,13 +1,13 @@
 import { connect } from 'node:net';
-import { apiLimits } from '@das/api';
 import { type JobEvent, type PartsPage, Fault, jobsWaiting } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { createPart } from '@das/store-core';
 import type { MemoryJob } from '@das/store-core/testing';
 import { sleep } from '@das/platform';
 import { natsServer, until } from '@das/testing';
+import { apiLimits } from '../shared/config.js';
+import { pageRows } from '../testing/fake-store.js';
 import { asText, restToken, testApi } from '../testing/test-api.js';
-import { pageRows } from '@das/api/testing/fake-store';
 
 const mapJob = { code: { text: 'def map(item):\n    return item\n' }, input: { range: [0, 8] } };
 const gatherJob = { ...mapJob, code: { text: 'def map(i): return i\ndef gather(results): return 1\n' } };

@@ -2,8 +2,8 @@
 import { request as httpRequest } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { natsServer } from '@das/testing';
+import { readInput } from '../testing/fake-store.js';
 import { restToken, testApi } from '../testing/test-api.js';
-import { readInput } from '@das/api/testing/fake-store';
 
 const text = 'def map(item):\n    return item\n';
 

@@ -4,8 +4,8 @@ import { TypedServiceBus } from '@das/messaging';
 import { SystemClock, createId } from '@das/platform';
 import type { MemoryJob } from '@das/store-core/testing';
 import { natsServer } from '@das/testing';
+import { readInput } from '../testing/fake-store.js';
 import { asText, testApi } from '../testing/test-api.js';
-import { readInput } from '@das/api/testing/fake-store';
 
 const text = 'def map(item):\n    return item\n';
 const mapJob = { code: { text }, input: { items: [1, { a: 'é' }, null] } };

@@ -1,6 +1,6 @@
-import { readClientCa, readOwnIdentity } from '@das/api';
 import { ConfigError, type CredentialFile } from '@das/platform';
 import { ServerCredentials, experimental } from '@grpc/grpc-js';
+import { readClientCa, readOwnIdentity } from '../cluster/tls-files.js';
 import type { GrpcConfig } from './grpc.config.js';
 
 type Listener<Update> = (update: Update) => void;

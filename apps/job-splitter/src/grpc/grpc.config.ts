@@ -1,6 +1,6 @@
-import { apiConfig } from '@das/api';
 import { ConfigError, type Env, hasRestTls, loadConfig, optionalIntegerSetting, textSetting } from '@das/platform';
 import { z } from 'zod';
+import { apiConfig } from '../shared/config.js';
 
 /** Settings of the gRPC server. */
 export const grpcConfig = z.object({

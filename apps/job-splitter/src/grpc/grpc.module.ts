@@ -1,7 +1,8 @@
-import { ApiModule, ClusterService } from '@das/api';
 import { formatAddress } from '@das/kernel';
 import { CommonSettings, CredentialFile, type ServiceContext } from '@das/platform';
 import { type INestApplication, Module } from '@nestjs/common';
+import { ApiModule } from '../api/api.module.js';
+import { ClusterService } from '../cluster/cluster.service.js';
 import { createGrpcCredentials } from './grpc-credentials.js';
 import { GrpcServer } from './grpc-server.js';
 import type { GrpcConfig } from './grpc.config.js';

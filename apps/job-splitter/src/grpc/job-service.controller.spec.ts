@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
-import type { CommandOutputService } from '@das/api';
 import { EMPTY } from 'rxjs';
+import type { CommandOutputService } from '../jobs/streams/command-output.service.js';
 import { JobServiceController } from './job-service.controller.js';
 
 const pageBytes = 1024 * 1024;

@@ -1,18 +1,16 @@
 import type { Writable } from 'node:stream';
-import {
-  CommandOutputService,
-  JobsService,
-  NodesService,
-  getCaller,
-  toJobView,
-  waitForDrain,
-  SubmitterService,
-} from '@das/api';
 import { type JobView, api, isJobEnded, parseValid } from '@das/contracts';
 import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
 import { EMPTY, type Observable } from 'rxjs';
 import { z } from 'zod';
+import { CommandOutputService } from '../jobs/streams/command-output.service.js';
+import { JobsService } from '../jobs/jobs.service.js';
+import { NodesService } from '../cluster/nodes.service.js';
+import { getCaller } from '../shared/caller.js';
+import { toJobView } from '../jobs/view.js';
+import { waitForDrain } from '../shared/streaming.js';
+import { SubmitterService } from '../submission/submitter.service.js';
 import { ServesGrpc } from './status.filter.js';
 
 /** In proto3, a missing field has an empty value. {@link Submitter} validates the fields. */

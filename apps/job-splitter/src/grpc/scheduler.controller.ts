@@ -1,8 +1,10 @@
-import { ClusterService, NodesService, getCaller } from '@das/api';
 import { type NodeView, api, parseValid } from '@das/contracts';
 import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
 import { z } from 'zod';
+import { ClusterService } from '../cluster/cluster.service.js';
+import { NodesService } from '../cluster/nodes.service.js';
+import { getCaller } from '../shared/caller.js';
 import { ServesGrpc } from './status.filter.js';
 
 const workerRef = z.object({ worker: api.drainNode.request.shape.node });

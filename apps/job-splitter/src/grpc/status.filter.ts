@@ -1,4 +1,3 @@
-import { OPERATION, createInternalFault } from '@das/api';
 import { Fault, type ApiOperation } from '@das/contracts';
 import { LOGGER, type Logger, NEW_ID } from '@das/platform';
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js';
@@ -13,6 +12,8 @@ import {
 } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import { type Observable, throwError } from 'rxjs';
+import { OPERATION } from '../operations/serves.js';
+import { createInternalFault } from '../jobs/problem.js';
 
 /** The gRPC status for each HTTP status of a fault. */
 const statuses: Readonly<Record<number, StatusObject['code']>> = {

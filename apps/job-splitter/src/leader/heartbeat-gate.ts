@@ -1,7 +1,7 @@
-import type { NodeRows } from '@das/api';
 import { type ExecutorHeartbeat, type NodeRow, limitOffer, limits, listExcess } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import type { AdmittedHeartbeat } from '@das/scheduler';
+import type { NodeRows } from '../cluster/node-views.js';
 
 /** Age at which the list is read again (ms): soon if a heartbeat differs from it, and later in a large cluster. */
 const maxAge = { usualMs: 5_000, differingMs: 250, perNodeMs: 2 };

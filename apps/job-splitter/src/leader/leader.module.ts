@@ -1,5 +1,5 @@
-import { ApiModule } from '@das/api';
 import { Module } from '@nestjs/common';
+import { ApiModule } from '../api/api.module.js';
 import { LeaderSettings } from './leader.config.js';
 import { LeaderService } from './leader.service.js';
 

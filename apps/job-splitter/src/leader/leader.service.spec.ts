@@ -1,4 +1,3 @@
-import { MetricsService } from '@das/api';
 import {
   coordinator,
   executorHeartbeat,
@@ -15,6 +14,7 @@ import { parseJobId, parseNodeId } from '@das/kernel';
 import { TypedServiceBus } from '@das/messaging';
 import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { FakeClock } from '@das/testing';
+import { MetricsService } from '../shared/metrics.service.js';
 import { LeaderSettings } from './leader.config.js';
 import { LeaderService } from './leader.service.js';
 

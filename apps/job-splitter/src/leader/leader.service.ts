@@ -1,4 +1,3 @@
-import { MetricsService, readNodeRows } from '@das/api';
 import {
   attemptFinished,
   coordinator,
@@ -38,6 +37,8 @@ import {
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { type EventLog, type ServiceBus, listen, requestPages } from '@das/messaging';
+import { MetricsService } from '../shared/metrics.service.js';
+import { readNodeRows } from '../cluster/node-views.js';
 import { HeartbeatGate } from './heartbeat-gate.js';
 import { LeaderSettings } from './leader.config.js';
 import { Scheduler } from './scheduler.js';

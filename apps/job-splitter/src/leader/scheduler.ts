@@ -1,4 +1,3 @@
-import type { MetricsService } from '@das/api';
 import {
   type Failure,
   type Operation,
@@ -28,6 +27,7 @@ import {
   assignTimeoutMs,
 } from '@das/scheduler';
 import { createJobTraceparent, withSpan, type ServiceContext } from '@das/platform';
+import type { MetricsService } from '../shared/metrics.service.js';
 import { JobLoader } from './job-loader.js';
 
 /** Maximum interval between two messages about waiting jobs (ms). */

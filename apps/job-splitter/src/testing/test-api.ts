@@ -5,8 +5,8 @@ import { StoreEventLog, type MessageBus, type NatsMessageBus, TypedServiceBus, c
 import { type RunningService, SystemClock, createId, createLogger, startService } from '@das/platform';
 import { FakeClock } from '@das/testing';
 import request from 'supertest';
+import { FakeStore } from './fake-store.js';
 import { service } from '../service.js';
-import { FakeStore } from '@das/api/testing/fake-store';
 import { FakeExecutor, startFakeCluster } from './fakes.js';
 
 interface NatsAddress {

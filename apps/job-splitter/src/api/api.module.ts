@@ -1,19 +1,19 @@
 import { type MiddlewareConsumer, Module, type NestModule, VersioningType } from '@nestjs/common';
 import { APP_FILTER, ApplicationConfig } from '@nestjs/core';
 import type { Request } from 'express';
-import { AuthModule } from './auth/auth.module.js';
-import { CorsMiddleware } from './auth/cors.middleware.js';
-import { ClusterModule } from './cluster/cluster.module.js';
-import { RendezvousModule } from './rendezvous/rendezvous.module.js';
-import { JobsModule } from './jobs/jobs.module.js';
-import { LocksModule } from './locks/locks.module.js';
-import { ObjectsModule } from './objects/objects.module.js';
-import { listSelectors } from './operations/request-parts.js';
-import { DashboardModule } from './dashboard/dashboard.module.js';
+import { AuthModule } from '../auth/auth.module.js';
+import { CorsMiddleware } from '../auth/cors.middleware.js';
+import { ClusterModule } from '../cluster/cluster.module.js';
+import { RendezvousModule } from '../rendezvous/rendezvous.module.js';
+import { JobsModule } from '../jobs/jobs.module.js';
+import { LocksModule } from '../locks/locks.module.js';
+import { ObjectsModule } from '../objects/objects.module.js';
+import { listSelectors } from '../operations/request-parts.js';
+import { DashboardModule } from '../dashboard/dashboard.module.js';
 import { ProblemFilter } from './problem.filter.js';
-import { MetricsMiddleware } from './shared/metrics.middleware.js';
-import { SharedModule } from './shared/shared.module.js';
-import { SubmissionModule } from './submission/submission.module.js';
+import { MetricsMiddleware } from '../shared/metrics.middleware.js';
+import { SharedModule } from '../shared/shared.module.js';
+import { SubmissionModule } from '../submission/submission.module.js';
 
 // The first route that matches wins. PageModule must come first, because `/v1/jobs/summary` and `/v1/jobs?view=row` also match routes of
 // JobsModule.

@@ -4,9 +4,9 @@ import { getErrorMessage } from '@das/kernel';
 import { LOGGER, type Logger, NEW_ID } from '@das/platform';
 import type { Request, Response } from 'express';
 import { type Observable, throwError } from 'rxjs';
-import { apiLimits } from './shared/config.js';
-import { LockHeldFault } from './locks/locks.service.js';
-import { createInternalFault, toProblemDocument } from './jobs/problem.js';
+import { apiLimits } from '../shared/config.js';
+import { LockHeldFault } from '../locks/locks.service.js';
+import { createInternalFault, toProblemDocument } from '../jobs/problem.js';
 
 /** Converts errors of REST handlers to problem documents. The NATS transporter converts the errors of its own handlers. */
 @Catch()
