@@ -22,16 +22,16 @@ import { countCores } from '@das/platform/basics';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { AttemptResourcesService } from './attempts/attempt-resources.service.js';
 import { ExecutorSettings, getSpoolFolder } from './config.js';
-import { RetirementWatch, SupervisorReports, describeNodeRequests } from './supervisor-link.js';
-import { EPOCH, NodeRecord } from './node-record.js';
+import { RetirementWatch, SupervisorReports, describeNodeRequests } from './node/supervisor-link.js';
+import { EPOCH, NodeRecord } from './node/node-record.js';
 import { ExecutorShell } from './attempts/executor-shell.js';
 import { PendingOutputMonitor } from './output/pending-output-monitor.js';
-import { createInspectionFault, throwObjectFault } from './inspection-error.js';
-import { MachineMonitor } from './machine-monitor.js';
+import { createInspectionFault, throwObjectFault } from './files/inspection-error.js';
+import { MachineMonitor } from './node/machine-monitor.js';
 import { Outbox } from './output/outbox.js';
-import { RunningItems } from './running-items.js';
-import { describeStartFailures, needsRestart } from './start-watch.js';
-import { TermGuard } from './term-guard.js';
+import { RunningItems } from './attempts/running-items.js';
+import { describeStartFailures, needsRestart } from './workers/start-watch.js';
+import { TermGuard } from './attempts/term-guard.js';
 
 const exitFailed = 1;
 /** Time in which the parts of a node that stops commit, after their items have ended (ms). Output that is not sent by then goes to disk. */

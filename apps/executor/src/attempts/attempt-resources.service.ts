@@ -43,13 +43,13 @@ import { SharedStorage } from '../environments/shared-storage.js';
 import { Workspaces } from '../environments/workspaces.js';
 import { InputFiles, connectForInput } from '../files/input-files.js';
 import { FileSpool } from '../files/file-spool.js';
-import { readNodeLimits } from '../node-limits.js';
+import { readNodeLimits } from '../workers/node-limits.js';
 import { OutputBudget } from '../output/output.js';
 import { StartTimes } from './start-times.js';
-import { ScriptWorkers } from '../script-workers.js';
+import { ScriptWorkers } from '../workers/script-workers.js';
 import type { AttemptContext } from './attempt-context.js';
 import { JobLogsService } from './job-logs.service.js';
-import { ScriptVariables } from '../script-variables.js';
+import { ScriptVariables } from '../workers/script-variables.js';
 
 /** Interval at which old claims of commands are deleted (ms). See {@link CommandClaims}. */
 const claimsEveryMs = 3_600_000;

@@ -13,7 +13,7 @@ import { NothingFinishedError } from './early-finish.js';
 import { ExecutorShell } from './executor-shell.js';
 import { OutputBudget, RefusedError } from '../output/output.js';
 import { AttemptRun } from './attempt-run.js';
-import { noMask } from '../script-variables.js';
+import { noMask } from '../workers/script-variables.js';
 import type { AttemptContext } from './attempt-context.js';
 import { sendCommit } from '../output/commit-sender.js';
 import { JobLogsService, endMs } from './job-logs.service.js';

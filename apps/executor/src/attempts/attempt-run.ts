@@ -4,7 +4,7 @@ import { waitUnlessStopped } from '@das/store-client';
 import { NodeIncompatibleError, type PooledWorker } from '@das/workers';
 import { withSpan } from '@das/platform';
 import type { FinishedAttempt } from '../output/pending-commit.js';
-import type { WorkingAttempt } from '../running-items.js';
+import type { WorkingAttempt } from './running-items.js';
 import type { AttemptContext } from './attempt-context.js';
 import type { RemoteAttempt } from './parts/remote-attempt.js';
 import { type Slot, throwIfStopped } from './runner.js';

@@ -22,7 +22,7 @@ import type { Cancel, JobId } from '@das/kernel';
 import { listen } from '@das/messaging';
 import type { ServiceContext } from '@das/platform';
 import type { Outbox } from '../output/outbox.js';
-import type { TermGuard } from '../term-guard.js';
+import type { TermGuard } from './term-guard.js';
 import type { AttemptContext } from './attempt-context.js';
 import { OpenAttempts } from './open-attempts.js';
 

@@ -10,7 +10,7 @@ import {
   formatDroppedNotice,
   newLogBudget,
 } from '@das/workers';
-import type { MaskedStream, SecretMask } from '../script-variables.js';
+import type { MaskedStream, SecretMask } from '../workers/script-variables.js';
 import { ItemOutputs } from '../commands/item-outputs.js';
 import { LiveOutput } from '../commands/live-output.js';
 import { Upload } from '../files/upload.js';

@@ -16,7 +16,7 @@ import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, createAttemptTraceparent, withSpan } from '@das/platform';
 import type { Outbox } from '../output/outbox.js';
 import { RefusedError } from '../output/output.js';
-import type { WorkingAttempt } from '../running-items.js';
+import type { WorkingAttempt } from './running-items.js';
 import { isJobEndedFault, toIncompatibility } from '../output/store-faults.js';
 import type { AttemptContext } from './attempt-context.js';
 import { AttemptRun } from './attempt-run.js';

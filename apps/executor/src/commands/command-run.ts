@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { CommandClaims } from './command-claims.js';
 import { sleep } from '@das/platform';
 import { RefusedError } from '../output/output.js';
-import { type MaskedStream, noMask } from '../script-variables.js';
+import { type MaskedStream, noMask } from '../workers/script-variables.js';
 import { OutputFile, type OutputPage } from './output-file.js';
 
 /** Interval at which new output is sent to the store (ms). */

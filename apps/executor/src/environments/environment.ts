@@ -2,7 +2,7 @@ import type { Assignment, JobSpec, ProcessLimits, ProcessScheduling } from '@das
 import type { RecordedPart } from '@das/executor-core';
 import type { LanguageBinding, Page, ScriptJob } from '@das/workers';
 import type { RemotePart } from '../remote/remote-part.js';
-import type { SecretMask } from '../script-variables.js';
+import type { SecretMask } from '../workers/script-variables.js';
 
 /** All that differs between sandboxed, local and remote execution on one node. */
 export interface JobEnvironment {

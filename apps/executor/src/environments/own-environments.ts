@@ -9,7 +9,7 @@ import {
   listLowerLimits,
   readProcessSettings,
 } from '@das/remote-execution';
-import { SecretMask, noMask } from '../script-variables.js';
+import { SecretMask, noMask } from '../workers/script-variables.js';
 import type { JobEnvironment } from './environment.js';
 
 export interface OwnContext {

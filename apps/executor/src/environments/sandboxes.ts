@@ -3,7 +3,7 @@ import type { JobSpec } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { createThreadEnvironment } from '@das/sandbox';
 import type { FolderAccess } from '../folders/folder-access.js';
-import type { ScriptVariables } from '../script-variables.js';
+import type { ScriptVariables } from '../workers/script-variables.js';
 import type { Environments, JobEnvironment } from './environment.js';
 
 // A process can read its umask only by setting another one.

@@ -2,7 +2,7 @@ import type { Assignment, RemoteProgress, JobSpec } from '@das/contracts';
 import type { FirstPage, JobEnvironment } from '../../environments/environment.js';
 import { WaitMeter } from '../../remote/wait-meter.js';
 import type { AttemptContext } from '../attempt-context.js';
-import { noMask } from '../../script-variables.js';
+import { noMask } from '../../workers/script-variables.js';
 
 /**
  * The steps of an attempt that concern its speed on a remote node: it fetches files before it has a slot, measures its waits, and decides whether

@@ -6,7 +6,7 @@ import { type NodeLimits, listGpuAccess } from '@das/sandbox';
 import type { ServiceContext } from '@das/platform';
 import { findGpus } from '@das/platform/basics';
 import { GpuAllocator } from '@das/workers';
-import type { ExecutorConfig } from './config.js';
+import type { ExecutorConfig } from '../config.js';
 
 const mib = 1024 * 1024;
 const gib = 1024 * mib;

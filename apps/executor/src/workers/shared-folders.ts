@@ -6,8 +6,8 @@ import { ConfigError, type InvalidSetting, type Env, secretSettings } from '@das
 import { findProgram, getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import type { SandboxMode } from '@das/contracts';
 import { isInsideFolder, listSystemSettings, systemPaths } from '@das/sandbox';
-import { type ExecutorConfig, getCodeCacheFolder, getPipSources, getScratchFolder } from './config.js';
-import { FolderAccess } from './folders/folder-access.js';
+import { type ExecutorConfig, getCodeCacheFolder, getPipSources, getScratchFolder } from '../config.js';
+import { FolderAccess } from '../folders/folder-access.js';
 
 /** A path, and the setting that names it. */
 type Setting = readonly [variable: string, path: string];

@@ -2,10 +2,10 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { SystemClock, createId, loadConfig } from '@das/platform';
 import { createTestFolder } from '@das/testing/folder';
-import { executorConfig, getScratchFolder } from './config.js';
+import { executorConfig, getScratchFolder } from '../config.js';
 import { ScriptWorkers } from './script-workers.js';
 import { openFolderAccess } from './shared-folders.js';
-import { node, quietLog } from './testing/fixtures.js';
+import { node, quietLog } from '../testing/fixtures.js';
 
 describe('the folders that scripts can read', () => {
   const root = createTestFolder();

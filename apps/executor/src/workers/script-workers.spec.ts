@@ -2,8 +2,8 @@ import { readdir, stat } from 'node:fs/promises';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { SystemClock, loadConfig, createId } from '@das/platform';
-import { type ExecutorConfig, getCodeCacheFolder, executorConfig, getScratchFolder } from './config.js';
-import { node, quietLog } from './testing/fixtures.js';
+import { type ExecutorConfig, getCodeCacheFolder, executorConfig, getScratchFolder } from '../config.js';
+import { node, quietLog } from '../testing/fixtures.js';
 import { ScriptWorkers } from './script-workers.js';
 
 let config: ExecutorConfig;

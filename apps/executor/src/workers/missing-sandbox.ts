@@ -1,6 +1,6 @@
 import { type FoundPython, InterpreterMissingError, NoSandboxError, type Sandbox, findPython } from '@das/sandbox';
 import { NodeIncompatibleError } from '@das/workers';
-import { type ExecutorConfig, isSshHost } from './config.js';
+import { type ExecutorConfig, isSshHost } from '../config.js';
 
 /** The sandbox of a node. With `refusal`, the node has none, and answers each sandbox job with that error. */
 export type NodeSandbox = Sandbox & { readonly refusal?: NodeIncompatibleError };

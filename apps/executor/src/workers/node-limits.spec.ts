@@ -1,6 +1,6 @@
 import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
-import { executorConfig } from './config.js';
+import { executorConfig } from '../config.js';
 import { type Machine, readNodeLimits, toNodeLimits } from './node-limits.js';
 
 const gib = 2 ** 30;

@@ -6,7 +6,7 @@ import { type ExecutorHeartbeat, type LocalReport, softwareVersion } from '@das/
 import { localReportChannel } from '@das/platform';
 import { type ExecutorState, decideRetirement } from '@das/executor-core';
 import type { Clock } from '@das/kernel';
-import type { ExecutorConfig } from './config.js';
+import type { ExecutorConfig } from '../config.js';
 
 /** The supervisor writes a file for each report. So a mere change of the load is reported at most this often (ms). */
 const loadEveryMs = 5_000;
