@@ -245,11 +245,11 @@ describe('das', () => {
       (await findings(env)).find(({ what }) => what === 'python') as unknown;
     expect(await python({ PATH: `${bin}:/usr/bin` })).toMatchObject({
       level: 'warning',
-      says: expect.stringMatching(/^3\.\d+\.\d+ \/usr\S+ runs scripts, not \/mine\/python3/),
+      message: expect.stringMatching(/^3\.\d+\.\d+ \/usr\S+ runs scripts, not \/mine\/python3/),
     });
     expect(await python({ DAS_PYTHON: join(bin, 'python3') })).toMatchObject({
       level: 'fault',
-      says: expect.stringMatching(/bin\/python3: (exit code 1|cannot be accessed)/),
+      message: expect.stringMatching(/bin\/python3: (exit code 1|cannot be accessed)/),
     });
   });
 

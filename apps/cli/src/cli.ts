@@ -7,7 +7,7 @@ import { shouldOutliveLogin } from './core/logout.js';
 import { UsageError } from './core/parse.js';
 import { formatOverview, getPath, takesJob } from './definitions/command-tree.js';
 import { exitCodes, toExitCode } from './errors.js';
-import { chooseForm } from './form.js';
+import { choosePresenter } from './presenter.js';
 import { type ProcessIo, getIgnoredSignals } from './process-io.js';
 import { type ChosenCommand, buildProgram } from './program.js';
 
@@ -33,7 +33,7 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
     if (thrown instanceof CommanderError && !isJson()) return exitCodes.usage;
     const error = thrown instanceof CommanderError ? toUsageError(thrown) : thrown;
     const ownFields = chosen && getPath(chosen.command) === 'job set' ? changeNames : [];
-    chooseForm({ json: isJson() }, io).reportError(error, ownFields);
+    choosePresenter({ json: isJson() }, io).reportError(error, ownFields);
     return toExitCode(error);
   }
 }
@@ -70,7 +70,7 @@ async function prepareForLogout(path: string, options: GlobalOptions, io: Proces
   if (!shouldOutliveLogin(path, options, getIgnoredSignals(io.env).includes('SIGHUP'))) return;
   const warning = await io.outliveLogin?.();
   // The output of a host's node is quoted as the cause of a failed start. The next login starts that node again anyway.
-  if (warning !== undefined && path !== 'serve-ssh') chooseForm(options, io).warn(warning);
+  if (warning !== undefined && path !== 'serve-ssh') choosePresenter(options, io).warn(warning);
 }
 
 /** The commands that show or continue jobs. */

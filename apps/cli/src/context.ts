@@ -5,7 +5,7 @@ import { SystemClock } from '@das/platform/basics';
 import type { Command } from 'commander';
 import { CliClient } from './client/cli-client.js';
 import { refreshLogin } from './client/refresh-login.js';
-import { type Form, chooseForm } from './form.js';
+import { type Presenter, choosePresenter } from './presenter.js';
 import type { ProcessIo } from './process-io.js';
 
 /** Options that every command accepts. */
@@ -14,7 +14,7 @@ export interface GlobalOptions extends EndpointOptions {
 }
 
 /** The environment, options and helpers of a command. */
-export interface Context<Options extends GlobalOptions = GlobalOptions> extends Form {
+export interface Context<Options extends GlobalOptions = GlobalOptions> extends Presenter {
   readonly io: ProcessIo;
   readonly options: Options;
   readonly clock: Clock;
@@ -24,7 +24,7 @@ export interface Context<Options extends GlobalOptions = GlobalOptions> extends 
 
 export function createContext<Options extends GlobalOptions>(io: ProcessIo, options: Options): Context<Options> {
   const clock = new SystemClock();
-  const form = chooseForm(options, io);
+  const form = choosePresenter(options, io);
   const createClient = async (): Promise<ClusterClient> =>
     new CliClient(await refreshLogin(await resolveEndpoint(options, io), io.env, clock), clock, form.note);
   return { ...form, io, options, clock, createClient };
@@ -33,7 +33,7 @@ export function createContext<Options extends GlobalOptions>(io: ProcessIo, opti
 /** Returns a context whose warnings, steps and errors begin with a prefix. Lines of JSON get none. */
 export function withPrefix<Given extends Context>(context: Given, getPrefix: () => string): Given {
   const io = { ...context.io, err: (line: string) => context.say(`${getPrefix()}${line}`) };
-  const { warn, say, report, reportError } = chooseForm(context.options, io);
+  const { warn, say, report, reportError } = choosePresenter(context.options, io);
   return { ...context, io, warn, say, ...(context.options.json !== true && { report, reportError }) };
 }
 

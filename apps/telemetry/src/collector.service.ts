@@ -20,7 +20,7 @@ import { ReporterService } from './reporter.service.js';
 import { TelemetryService } from './telemetry.service.js';
 
 /** Time without a reply of the best collector after which the next one is asked too (ms). */
-const patienceMs = 300;
+const hedgeDelayMs = 300;
 
 /**
  * Fills the {@link TelemetryView}: always with the messages of this node, and with the messages of all nodes while {@link Reporter} selects
@@ -77,7 +77,7 @@ export class CollectorService implements OnModuleInit, OnApplicationShutdown {
       ...(this.reporter.isCollector ? [async () => replyHere()] : []),
     ];
     const asked = askBest?.() ?? Promise.reject(new Error('no collector is known'));
-    return withTimeout(this.clock, patienceMs, asked, () => Promise.reject(new Error('the collector is slow')))
+    return withTimeout(this.clock, hedgeDelayMs, asked, () => Promise.reject(new Error('the collector is slow')))
       .catch(() => Promise.any([asked, ...others.map((askOther) => askOther())]))
       .catch(() =>
         Promise.reject(new Fault('SERVICE_UNAVAILABLE', 'no telemetry service that collects heartbeats replies')),

@@ -23,7 +23,7 @@ import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { Controller, Inject } from '@nestjs/common';
 import { AlertMonitorService } from './alerts/alert-monitor.service.js';
-import { ExaminerService } from './alerts/examiner.service.js';
+import { ClusterChecksService } from './alerts/cluster-checks.service.js';
 import { CollectorService } from './collector.service.js';
 import { listFindings } from './core/alerts/cluster-checks.js';
 import { withoutPrimary } from './core/alerts/survival.js';
@@ -44,7 +44,7 @@ export class TelemetryController {
     private readonly alerts: AlertMonitorService,
     private readonly reporter: ReporterService,
     private readonly collector: CollectorService,
-    private readonly examiner: ExaminerService,
+    private readonly examiner: ClusterChecksService,
   ) {}
 
   @HandlesAnnouncement(membershipMetrics)

@@ -2,7 +2,7 @@ import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';
 import { Module } from '@nestjs/common';
 import { AlertMonitorService } from './alerts/alert-monitor.service.js';
-import { ExaminerService } from './alerts/examiner.service.js';
+import { ClusterChecksService } from './alerts/cluster-checks.service.js';
 import { CollectorService } from './collector.service.js';
 import { TelemetrySettings } from './config.js';
 import { TelemetryView } from './core/view.js';
@@ -20,7 +20,7 @@ import { JobTracerService } from './traces/job-tracer.service.js';
     ReporterService,
     AlertMonitorService,
     CollectorService,
-    ExaminerService,
+    ClusterChecksService,
     JobTracerService,
   ],
 })

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type FileChange, type FileRequest, partIdSchema } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { FileService, type WorkspaceManifest, ManifestFolder, readPlace } from '@das/remote-execution';
+import { FileService, type WorkspaceManifest, ManifestFolder, readMachineFingerprint } from '@das/remote-execution';
 import { type Count, exactly } from './gate.js';
 
 const node = 'lab-2';
@@ -20,7 +20,7 @@ async function openService(home: string, folder: string, onQuestion: () => void)
     code: { language: 'command', filename: 'command', digest: 'd' },
     params: {},
     grants: { include: [], variables: [] },
-    place: await readPlace(folder),
+    place: await readMachineFingerprint(folder),
     variables: { HOME: home },
     umask: 0o022,
     limits: {},

@@ -1,5 +1,5 @@
 // @tier release
-import { spareReasons } from '@das/contracts';
+import { benignEndReasons } from '@das/contracts';
 import { until } from '../support/harness.js';
 import { saveHome } from '../workspace/differential.js';
 import { listSoftwareProcesses, throttle } from './link.js';
@@ -62,7 +62,7 @@ describe('a remote node', () => {
     expect(await run('cd ~/project; ls -A; cat ?.log')).toBe(
       `0.log\n1.log\n2.log\n3.log\ninput${'\nnode-1'.repeat(4)}`,
     );
-    expect((await site.listAttempts()).at(-1)).toMatchObject({ state: 'ended', reason: spareReasons.takenBack });
+    expect((await site.listAttempts()).at(-1)).toMatchObject({ state: 'ended', reason: benignEndReasons.takenBack });
   });
 
   it('is served in the background after --detach', async () => {

@@ -1,7 +1,7 @@
 // The places of the differential test that need a second machine: only on the remote node, and on both machines.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type PartView, api, spareReasons } from '@das/contracts';
+import { type PartView, api, benignEndReasons } from '@das/contracts';
 import { until } from '../support/harness.js';
 import { readLines } from '../support/processes.js';
 import { type Distribution, compareWithShell } from '../workspace/differential.js';
@@ -34,7 +34,7 @@ export const onBoth =
     const outcome = await ended;
     // `node-1` can become idle while the remote node still fetches.
     const hasWorked = ({ state, reason }: PartView['attempts'][number]): boolean =>
-      state === 'committed' || reason === spareReasons.takenBack;
+      state === 'committed' || reason === benignEndReasons.takenBack;
     if (outcome.code !== 0) return outcome;
     expect((await site.listAttempts()).some(hasWorked)).toBe(true);
     return outcome;

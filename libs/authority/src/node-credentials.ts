@@ -35,7 +35,7 @@ export interface Applicant {
 }
 
 /** The part of a credential that is the same for all nodes. */
-export interface Terms {
+export interface CredentialParameters {
   /** ms since 1970. */
   readonly now: number;
   readonly lifetimeMs: number;
@@ -47,7 +47,7 @@ export interface Terms {
 export async function issueNodeCredential(
   authority: Authority,
   applicant: Applicant,
-  { now, lifetimeMs, like }: Terms,
+  { now, lifetimeMs, like }: CredentialParameters,
 ): Promise<IssuedCredential> {
   const { name, role, natsKey } = applicant;
   const expiresAt = now + lifetimeMs;

@@ -5,7 +5,12 @@ import type { NodeCredential } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type { Authority } from './authority.js';
 import { checkTlsNames, isTlsName } from './names.js';
-import { type Terms, createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';
+import {
+  type CredentialParameters,
+  createNodeKeys,
+  issueNodeCredential,
+  toNodeCredential,
+} from './node-credentials.js';
 
 const interfacesMax = 32;
 /** A start uses a credential again during this share of its lifetime. A new one needs the certificate library. */
@@ -25,18 +30,21 @@ export function listOwnHosts(bind: string, given: readonly string[]): string[] {
 export async function issueOwnCredential(
   authority: Authority,
   node: { readonly name: string; readonly hosts: readonly string[]; readonly earlier: NodeCredential | undefined },
-  terms: Terms,
+  terms: CredentialParameters,
 ): Promise<NodeCredential> {
   const { name, hosts, earlier } = node;
   const kept = earlier?.ca === authority.ca.certificate && earlier.role === 'authority' ? earlier : undefined;
-  if (kept?.name === name && meetsTerms(kept, terms) && hasHosts(kept, [name, ...hosts])) return kept;
+  if (kept?.name === name && matchesCredentialParameters(kept, terms) && hasHosts(kept, [name, ...hosts])) return kept;
   const keys = await createNodeKeys(name, hosts, { natsSeed: kept?.natsSeed, tlsKey: kept?.tls?.key });
   const { natsKey, certificateRequest } = keys;
   const issued = await issueNodeCredential(authority, { name, role: 'authority', natsKey, certificateRequest }, terms);
   return toNodeCredential(issued, keys);
 }
 
-function meetsTerms(credential: NodeCredential, { now, lifetimeMs, like }: Terms): boolean {
+function matchesCredentialParameters(
+  credential: NodeCredential,
+  { now, lifetimeMs, like }: CredentialParameters,
+): boolean {
   const { issuedAt, expiresAt, variablesKey, natsJwt, busToken } = credential;
   const isRecent = expiresAt - issuedAt === lifetimeMs && now >= issuedAt && now < issuedAt + lifetimeMs * reusedShare;
   const hasSameBus = (natsJwt === undefined) === (like.natsJwt === undefined) && busToken === like.busToken;

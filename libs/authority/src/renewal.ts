@@ -10,7 +10,7 @@ import { parseNodeId } from '@das/kernel';
 import type { Authority } from './authority.js';
 import { isRenewedUser } from './nats-claims.js';
 import { createReplyKeys, sealText, signText, verifyText } from './nats-keys.js';
-import { type Terms, issueNodeCredential, toNodeCredential } from './node-credentials.js';
+import { type CredentialParameters, issueNodeCredential, toNodeCredential } from './node-credentials.js';
 
 /** A request is valid for this time before and after it was signed (ms). Clocks may differ by half of it. */
 const requestMs = 600_000;
@@ -48,7 +48,7 @@ export async function renewNodeCredential(
   authority: Authority,
   request: RenewalRequest,
   known: RegisteredNode | undefined,
-  terms: Terms,
+  terms: CredentialParameters,
 ): Promise<SealedCredential> {
   const { node, at, signature, certificate, certificateRequest } = request;
   if (known === undefined || !verifyText(known.natsKey, formatSignedText(request), signature))

@@ -27,7 +27,7 @@ const isIntact = (content: Uint8Array, { sha256 }: Archive): boolean =>
  * Returns an archive that a person has put into `folder`, or undefined if it is not there.
  * @throws StartError if the file has another checksum.
  */
-export async function readBrought(archive: Archive, folder: string): Promise<Buffer | undefined> {
+export async function readPredownloaded(archive: Archive, folder: string): Promise<Buffer | undefined> {
   const file = join(folder, getFileName(archive));
   const content = await readFile(file).catch(() => undefined);
   if (content === undefined || isIntact(content, archive)) return content;

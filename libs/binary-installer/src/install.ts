@@ -7,7 +7,7 @@ import { flushFolder, flushTree } from '@das/atomic-fs';
 import { getErrorMessage } from '@das/kernel';
 import { type Env, StartError, SystemClock } from '@das/platform/basics';
 import { type Archive, type Pin, getFileName, listArchives, sumBytes } from './core/pins.js';
-import { DownloadError, download, readBrought } from './download.js';
+import { DownloadError, download, readPredownloaded } from './download.js';
 import { unpack } from './unpack.js';
 
 export interface InstallOptions {
@@ -59,7 +59,7 @@ async function removeOldDrafts(folder: string): Promise<void> {
   }
 }
 
-const getBroughtFolder = (folder: string): string => join(folder, 'downloads');
+const getPredownloadFolder = (folder: string): string => join(folder, 'downloads');
 
 async function fillDrafts(pins: readonly Pin[], drafts: string, options: InstallOptions): Promise<void> {
   const { env, signal, onProgress } = options;
@@ -69,7 +69,7 @@ async function fillDrafts(pins: readonly Pin[], drafts: string, options: Install
     const onBytes = (bytes: number): void =>
       onProgress?.(sumBytes(archives.slice(0, index)) + bytes, sumBytes(archives));
     const content =
-      (await readBrought(archive, getBroughtFolder(dirname(drafts)))) ??
+      (await readPredownloaded(archive, getPredownloadFolder(dirname(drafts)))) ??
       (await download(archive, { env, signal, onBytes }));
     onBytes(archive.bytes);
     for (const pin of pins.filter((one) => one.archives.some(({ sha256 }) => sha256 === archive.sha256)))
@@ -108,7 +108,7 @@ async function explainFailure(thrown: unknown, pins: readonly Pin[], folder: str
     return new StartError(`cannot install programs in ${folder}: ${getErrorMessage(thrown)}`, {
       hint: 'set DAS_PROGRAMS_DIR to a folder in which you can write 400 MB',
     });
-  const brought = getBroughtFolder(folder);
+  const brought = getPredownloadFolder(folder);
   const isMissing = (archive: Archive): boolean => !existsSync(join(brought, getFileName(archive)));
   const urls = listArchives(pins).flatMap((archive) => (isMissing(archive) ? `${archive.urls[0]}\n` : []));
   const list = join(brought, 'urls.txt');

@@ -5,7 +5,7 @@ import xz from 'xz-decompress';
 import { fromBufferPromise } from 'yauzl';
 import { ZSTDDecoder } from 'zstddec/stream';
 import { readDebData } from './core/deb.js';
-import { type Cut, placeEntry } from './core/pins.js';
+import { type ExtractionRules, placeEntry } from './core/pins.js';
 
 /** A package of conda is a zip file that contains the files as `pkg-NAME.tar.zst`. */
 async function readCondaData(conda: Buffer): Promise<Buffer> {
@@ -35,7 +35,7 @@ const readDeb = (deb: Uint8Array): AsyncIterable<Uint8Array> =>
  * Writes the needed files of a package of conda or Debian into a folder. Unlike conda, it writes no path into the files, so the folder can
  * move. The caller must have checked the checksum.
  */
-export async function unpack(name: string, content: Buffer, cut: Cut, folder: string): Promise<void> {
+export async function unpack(name: string, content: Buffer, cut: ExtractionRules, folder: string): Promise<void> {
   const filter = (path: string, entry: unknown): boolean => {
     const placed = placeEntry(path, cut);
     if (placed === undefined) return false;

@@ -50,7 +50,7 @@ export * from './policy/texts.js';
 export * from './retry.js';
 export * from './failures.js';
 export * from './timeline.js';
-export * from './away.js';
+export * from './downtime.js';
 export * from './bus/attempt-lists.js';
 export {
   type NodeFilter,

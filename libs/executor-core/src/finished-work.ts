@@ -3,7 +3,7 @@ import type { Range } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { splitRecordedRows } from './core/journal/recorded-part.js';
 import { parseJournal } from './core/journal/records.js';
-import type { Findings, FoundJournal } from './core/journal/recovery.js';
+import type { JournalScan, FoundJournal } from './core/journal/recovery.js';
 import { decodeResults } from './recorded-results.js';
 
 type JournalEntry = Range & { readonly name: string };
@@ -32,7 +32,7 @@ export async function takeOverJournals(
   files: JournalFiles,
   boot: string,
   isWanted: (entry: JournalEntry) => boolean = () => true,
-): Promise<Findings> {
+): Promise<JournalScan> {
   const { journals: entries, isLost } = await files.list();
   const journals: FoundJournal[] = [];
   for (const entry of entries.filter(isWanted)) {

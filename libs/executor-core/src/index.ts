@@ -80,7 +80,7 @@ export {
   parseJournal,
 } from './core/journal/records.js';
 export {
-  type Findings,
+  type JournalScan,
   type FoundJournal,
   type Leftovers,
   type Recovery,

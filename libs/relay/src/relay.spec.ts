@@ -7,7 +7,7 @@ import { freePort } from '@das/embedded-servers';
 import { FakeClock, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { ClusterRelay } from './cluster-relay.js';
-import { newcomerLimits } from './newcomers.js';
+import { unverifiedConnectionLimits } from './unverified-connections.js';
 import { Relay, type RelayOptions } from './relay.js';
 import { relayLimits } from './uplink.js';
 
@@ -84,7 +84,7 @@ describe('a relay', () => {
     const tunnel = openTunnel(next.port, 'api');
     await tunnel.receive('API');
     tunnel.socket.write('busy');
-    await root.clock.advanceAsync(newcomerLimits.apiMs);
+    await root.clock.advanceAsync(unverifiedConnectionLimits.apiMs);
     expect(await tunnel.closed).toBe(`${ok}API`);
   });
 
@@ -95,7 +95,7 @@ describe('a relay', () => {
     for (const text of ['one', 'two']) {
       tunnel.socket.write(text);
       await tunnel.receive(text);
-      await clock.advanceAsync(newcomerLimits.apiMs);
+      await clock.advanceAsync(unverifiedConnectionLimits.apiMs);
     }
   });
 
@@ -106,7 +106,7 @@ describe('a relay', () => {
     await Promise.all([silent.receive('INFO'), used.receive('INFO')]);
     used.socket.write('one');
     await used.receive('one');
-    await clock.advanceAsync(newcomerLimits.provenMs);
+    await clock.advanceAsync(unverifiedConnectionLimits.provenMs);
     await silent.closed;
     used.socket.write('two');
     await used.receive('two');
@@ -115,7 +115,9 @@ describe('a relay', () => {
   it('limits the connections of one address that are not proven', async () => {
     const { port } = await startRoot();
     const follow = () => send(port, 'GET /v1/route HTTP/1.1\r\nHost: x\r\n\r\n');
-    await Promise.all(Array.from({ length: newcomerLimits.perAddress }, () => once(follow().socket, 'data')));
+    await Promise.all(
+      Array.from({ length: unverifiedConnectionLimits.perAddress }, () => once(follow().socket, 'data')),
+    );
     expect(await follow().closed).toBe('');
     const other = connect({ port, host, localAddress: '127.0.0.2' });
     cleanUps.push(() => other.destroy());

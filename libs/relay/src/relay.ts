@@ -7,7 +7,7 @@ import { StartError } from '@das/platform/basics';
 import { type Route, canExtend, chooseNeighbour, isRoute } from './core/routes.js';
 import { type Servers, BrokerLink } from './broker-link.js';
 import { Neighbour } from './neighbour.js';
-import { Newcomers } from './newcomers.js';
+import { UnverifiedConnections } from './unverified-connections.js';
 import { type Target, type Uplink, type Via, forward, relayLimits } from './uplink.js';
 
 export interface RelayOptions {
@@ -28,7 +28,7 @@ export class Relay {
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Duplex>();
   readonly #followers = new Set<ServerResponse>();
-  readonly #newcomers: Newcomers;
+  readonly #unverified: UnverifiedConnections;
   readonly #cancelBeats: Cancel;
   #cancelGathering: Cancel | undefined;
   #line = 'null\n';
@@ -39,7 +39,7 @@ export class Relay {
   /** Starts to look for a route. Call {@link close} at the end. */
   constructor(private readonly options: RelayOptions) {
     const { upstream, clock } = options;
-    this.#newcomers = new Newcomers(clock);
+    this.#unverified = new UnverifiedConnections(clock);
     this.#uplinks = createUplinks(upstream, clock, () => this.#updateRoute());
     this.#cancelBeats = clock.callEvery(relayLimits.beatMs, () => this.#beat());
     this.#beat();
@@ -61,7 +61,7 @@ export class Relay {
     const { lineBytes, openMs, tunnels } = relayLimits;
     const limits = { maxHeaderSize: lineBytes, requestTimeout: openMs, connectionsCheckingInterval: openMs };
     const server = createHttpServer(limits, (request, response) => this.#sendRoutes(request, response));
-    server.on('connection', (socket) => this.#newcomers.admit(socket));
+    server.on('connection', (socket) => this.#unverified.admit(socket));
     server.on('connect', (request, socket, head) => this.#acceptTunnel(request, socket as Socket, head));
     // A neighbour needs one connection for the route, and at least one tunnel.
     server.maxConnections = 2 * tunnels;
@@ -155,7 +155,7 @@ export class Relay {
     if (headers.via !== undefined && !isRoute(via)) return refuse(400);
     if (!canExtend(this.options.name, via)) return refuse(508);
     socket.unshift(head);
-    void this.#carry(socket, target, via, reply, this.#newcomers.watchTunnel(socket, target));
+    void this.#carry(socket, target, via, reply, this.#unverified.watchTunnel(socket, target));
   }
 
   /** Connects a socket with a new tunnel, or closes it. `reply` receives the outcome as an HTTP status. */

@@ -12,17 +12,17 @@ export {
   selectNeighbours,
 } from './core/remote/batches.js';
 export { hasOwnZone } from './core/remote/zones.js';
-export { comparePlaces, isSameMachine } from './core/places.js';
+export { compareMachineFingerprints, isSameMachine } from './core/machine-fingerprint.js';
 export {
   type Ending,
   type ClusterAccount,
-  type JobNote,
+  type LocalJobRecord,
   type LogStamp,
   type WorkspaceManifest,
-  type SeriesPlace,
+  type SeriesPosition,
   type TransferOptions,
   type ManifestCode,
-  findForgery,
+  findRecordMismatch,
 } from './core/manifest.js';
 export {
   type CallerAttributes,
@@ -35,7 +35,7 @@ export { credentialPlaces } from './core/remote/credentials.js';
 export { type NeededPath, selectUnresolved } from './core/remote/needed-paths.js';
 export { explainRefusal, suggestReturn } from './core/remote/refusals.js';
 export { combineVariables, isLocalVariable } from './core/variables.js';
-export { readNodePlace, readPlace } from './machine/read-place.js';
+export { readNodeFingerprint, readMachineFingerprint } from './machine/read-fingerprint.js';
 export { readProcessSettings } from './machine/read-attributes.js';
 export { ManifestFolder, createWorkspaceKey, toWorkspaceId } from './manifests/manifest-folder.js';
 export {
@@ -44,8 +44,8 @@ export {
   describeText,
   isOwnLog,
   listPlaces,
-  selectMemory,
-  selectRivals,
+  selectHistoryJobs,
+  selectConflictingJobs,
 } from './core/series.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
 export { listNamedPrograms } from './core/named-programs.js';
@@ -70,7 +70,7 @@ export { ItemPaths } from './manifests/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
 export { readSavedIncludes } from './machine/saved-includes.js';
 export { findLinkedFiles, toInodeKey } from './service/job-rules.js';
-export { Returns, endManifest } from './service/returns.js';
+export { ReturnedParts, endManifest } from './service/returned-parts.js';
 export { findLateReplay } from './service/find-late-replay.js';
 export { tidyManifests } from './service/tidy-manifests.js';
 export type { AccessAnswer, AccessQuestion, Submitter } from './service/access-questions.js';

@@ -1,3 +1,3 @@
-export { checkHomeHasNoData, checkServerMachine, foundServers, saveServerSecrets } from './found.js';
+export { checkHomeHasNoData, checkServerMachine, bootstrapServers, saveServerSecrets } from './bootstrap-servers.js';
 export { removeServer } from './remove-server.js';
 export { ServerMachine } from './server-machine.js';

@@ -57,7 +57,7 @@ export async function prepareServers(
   };
   for (const [file, text] of Object.entries(texts)) await replaceFile(file, text).then(() => handOver(file));
   await replaceFile(files.databaseUrl, formatDatabaseUrl(home, record));
-  // This is the last step of `foundServers`.
+  // This is the last step of `bootstrapServers`.
   const single = join(home, 'postgres', 'data');
   if (existsSync(single) && !existsSync(files.data)) await moveIntoPlace(single, files.data);
   return { programs, account };

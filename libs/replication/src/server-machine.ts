@@ -24,7 +24,7 @@ import { SharedAuthority } from './shared-authority.js';
  */
 const roundMs = { changing: 1_000, settled: 4_000 } as const;
 /** A problem is reported when it has lasted this long (ms). Shorter ones are part of each start. */
-const patienceMs = { noMajority: 15_000, other: 60_000 } as const;
+const reportDelayMs = { noMajority: 15_000, other: 60_000 } as const;
 /** A standby that is far behind gets this number of rounds to connect, before its database is copied again. */
 const behindRoundsMax = 30;
 
@@ -198,16 +198,16 @@ export class ServerMachine {
 
   #refuse(reason: 'removed' | 'full'): void {
     const { name } = this.record;
-    const says =
+    const message =
       reason === 'full' ? `the cluster has three servers without ${name}` : `the server ${name} was replaced`;
     const hint = `rename ${this.options.home}, which has old keys and may have a copy of the database; then \`das node invite\` on a server machine prints how to join again`;
-    this.#onRefused(new CredentialError(says, { hint }));
+    this.#onRefused(new CredentialError(message, { hint }));
   }
 
   #noteProblem(thrown: unknown): void {
     const { clock, note, onWaiting } = this.options;
     const problem = (this.#problem ??= { since: clock.monotonic(), isReported: false });
-    const limitMs = thrown instanceof NoMajorityError ? patienceMs.noMajority : patienceMs.other;
+    const limitMs = thrown instanceof NoMajorityError ? reportDelayMs.noMajority : reportDelayMs.other;
     if (problem.isReported || clock.monotonic() - problem.since < limitMs) return;
     problem.isReported = true;
     note(`this machine waits for the servers: ${getErrorMessage(thrown)}`);

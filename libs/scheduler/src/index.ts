@@ -1,4 +1,4 @@
-export { hopelessFailures } from './core/assigner/tracker/job-results.js';
+export { failFastThreshold } from './core/assigner/tracker/job-results.js';
 export { apply } from './core/assigner/events.js';
 export { plan } from './core/assigner/plan.js';
 export { defaultAssignerConfig, type AssignerConfig } from './core/assigner/config.js';
@@ -33,5 +33,5 @@ export {
 export { collectProgress } from './core/assigner/progress.js';
 export { countWantedSlots } from './core/assigner/capacity/wanted-slots.js';
 export { listWaiting } from './core/assigner/conditions/waiting.js';
-export type { Incident } from './core/assigner/incidents.js';
+export type { MetricEvent } from './core/assigner/metric-events.js';
 export type { AdmittedHeartbeat } from './core/assigner/nodes.js';

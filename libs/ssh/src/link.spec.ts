@@ -94,8 +94,8 @@ describe('a link', () => {
     await post('/report', ready);
     clock.advance(pingEveryMs);
     await post('/report', ready);
-    expect({ heardAt: uplink.heardAt, aborted: stopped.signal.aborted }).toEqual({
-      heardAt: clock.monotonic(),
+    expect({ lastReceivedAt: uplink.lastReceivedAt, aborted: stopped.signal.aborted }).toEqual({
+      lastReceivedAt: clock.monotonic(),
       aborted: false,
     });
 

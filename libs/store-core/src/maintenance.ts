@@ -1,6 +1,6 @@
 /** Backups, and other work on the database outside of the nodes. This entry point loads the driver of Postgres and `tar`. */
 export { copyObjectsIntoDatabase } from './maintenance/copy-objects.js';
-export type { Reach } from './maintenance/manifest.js';
+export type { NetworkSettings } from './maintenance/manifest.js';
 export { markRestored } from './maintenance/mark-restored.js';
 export { copyDatabase } from './maintenance/postgres-tools.js';
 export { type Reseal, replaceStoredSecrets } from './maintenance/replace-secrets.js';

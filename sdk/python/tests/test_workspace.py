@@ -77,7 +77,7 @@ def test_the_output_and_the_files_equal_those_of_local_pools(cluster, tmp_path, 
     assert others == [serial, serial]
 
 
-def test_a_call_has_the_surroundings_of_its_submission(run_python, tmp_path):
+def test_a_call_has_the_process_context_of_its_submission(run_python, tmp_path):
     (tmp_path / 'below').mkdir()
     assert run_python("""
         import os, sys, das_node

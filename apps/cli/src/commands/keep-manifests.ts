@@ -13,7 +13,7 @@ import {
   createWorkspaceKey,
   endManifest,
   manifestRequestSchema,
-  readPlace,
+  readMachineFingerprint,
   readProcessSettings,
   readSavedIncludes,
   toWorkspaceId,
@@ -135,7 +135,7 @@ class ManifestWriter {
       umask,
       limits,
       key: createWorkspaceKey(),
-      place: await readPlace(fields.folder),
+      place: await readMachineFingerprint(fields.folder),
     };
     const release = await this.#manifests.create(manifest, this.context.clock);
     const paths = new ItemPaths(manifest, this.#manifests.getGrants(toWorkspaceId(manifest.key)));

@@ -14,11 +14,11 @@ import {
   describeChanges,
   isOwn,
   readSubmission,
-  recallGnuOptions,
-  recallOutputs,
+  inheritGnuOptions,
+  inheritOutputs,
 } from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
-import { recallMode } from '../modes/choose-mode.js';
+import { inheritMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
 import { awaitAbandonedJob } from '../modes/series/abandoned-jobs.js';
 import { continueOpenJob } from '../modes/serving/background.js';
@@ -48,11 +48,11 @@ export async function retry(given: Context<JobFlags & { readonly all?: boolean }
 
 async function submitRetry(context: Context, client: ClusterClient, job: JobView, plan: RetryPlan): Promise<void> {
   const old = await readSubmission(client, job);
-  const mode = await recallMode(context, plan.mode, client, job);
+  const mode = await inheritMode(context, plan.mode, client, job);
   const { isWorkspaceJob } = mode;
   const code = await recallProgram(context.io.cwd, plan.program, old, isWorkspaceJob);
-  const downloads = await recallOutputs(context, plan.output, old.origin);
-  const output = { ...plan.output, ...downloads, gnu: await recallGnuOptions(context, old.origin) };
+  const downloads = await inheritOutputs(context, plan.output, old.origin);
+  const output = { ...plan.output, ...downloads, gnu: await inheritGnuOptions(context, old.origin) };
   const program = await resolveNewCode(context, mode, code, old);
   if (program === undefined && old.command === undefined) checkScriptArguments(job.name, [], code);
   await checkOutput(output.output, context.io);
@@ -100,8 +100,8 @@ async function awaitJob(context: Context, client: ClusterClient, job: JobView, p
   // A live pipe has its own reader, and a command of `das exec` has no items.
   if ((job.open ?? job.command) !== undefined) return deliverResults(context, job.id, plan.output);
   const { origin } = await readSubmission(client, job);
-  const output = { ...plan.output, ...(await recallOutputs(context, plan.output, origin)) };
-  const mode = await recallMode(context, plan.mode, client, job);
+  const output = { ...plan.output, ...(await inheritOutputs(context, plan.output, origin)) };
+  const mode = await inheritMode(context, plan.mode, client, job);
   const jobRun = await JobRun.open(context, mode, output, plan.machines, job.hosts);
   await jobRun.complete(Promise.resolve({ job: { ...view, notes: undefined } }));
 }

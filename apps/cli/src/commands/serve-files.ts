@@ -41,7 +41,7 @@ export async function serveFiles(context: Context, job: string, [, workspace = '
   const check = async () => (await isWanted().catch(() => false)) || stop.abort();
   const cancels = [io.onInterrupt(() => stop.abort()), clock.callEvery(checkMs, () => void check())];
   try {
-    if (manifest.isDetached === true) cancels.push(await manifests.getClientSigns(workspace).hold(clock));
+    if (manifest.isDetached === true) cancels.push(await manifests.getClientLivenessFiles(workspace).hold(clock));
     await succeeds(io.out('ready\n'));
     await succeeds(serveManifest(context, client, { ...manifest, job }, stop.signal));
     // The service stops before the job if the token lacks the scopes for remote execution.

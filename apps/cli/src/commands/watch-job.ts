@@ -13,7 +13,7 @@ import {
   pollNodeStatistics,
 } from '../output/node-statistics.js';
 import type { CommandResults } from '../output/items/command-results.js';
-import type { Opening } from '../output/opening.js';
+import type { DeferredHeader } from '../output/opening.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { createNoteFilter } from '../output/standing-notes.js';
 import { StderrGroups } from '../output/stderr-groups.js';
@@ -25,7 +25,7 @@ interface Watch {
   readonly interrupted?: AbortSignal;
   readonly bar?: boolean | undefined;
   /** Delays the progress. */
-  readonly opening?: Opening;
+  readonly opening?: DeferredHeader;
   /** The caller prints the output of a command meanwhile. */
   readonly results?: Pick<CommandResults, 'printsErrors'> | undefined;
 }

@@ -70,7 +70,7 @@ export function toArguments(variable: string, text: string): string[] | undefine
 }
 
 /** Returns the saved options and settings that the user has not given again, as the user would type them. Hides secrets. */
-export function listRecalled(saved: Start, given: Start): string[] {
+export function listRestoredSettings(saved: Start, given: Start): string[] {
   const options = startFields.filter(({ name }) => name in saved.options && !(name in given.options));
   const settings = Object.entries(saved.settings).filter(([name]) => given.settings[name] === undefined);
   return [

@@ -22,7 +22,7 @@ export function closeInput(input: ReadStream, descriptor: number): void {
 let lastTurn: Promise<unknown> = Promise.resolve();
 
 /** Runs `ask` after all earlier questions, so that none reads the answer to another one. Output waits until it ends. */
-export function takeTurn<T>(io: ProcessIo, ask: () => Promise<T>): Promise<T> {
+export function runPromptExclusively<T>(io: ProcessIo, ask: () => Promise<T>): Promise<T> {
   const turn = lastTurn.then(() => {
     const resume = io.holdOutput?.();
     return ask().finally(resume);

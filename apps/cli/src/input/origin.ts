@@ -97,7 +97,7 @@ function describeGnuOptions(options: GnuSettings, cwd: string): StoredGnuOptions
  * Returns the options of GNU parallel that a retry takes from the old job. The cluster must not choose where files are written. A joblog is
  * safe, because any other file is refused. So is a folder for results, unless placeholders lead out of it.
  */
-export async function recallGnuOptions(
+export async function inheritGnuOptions(
   { io: { cwd }, note }: Pick<Context, 'io' | 'note'>,
   origin: Origin | undefined,
 ): Promise<StoredGnuOptions> {
@@ -115,7 +115,7 @@ export async function recallGnuOptions(
  * Returns the values of `--output` and `--output-dir` that a retry takes from the old job.
  * @throws UsageError if the user must confirm a path.
  */
-export async function recallOutputs(
+export async function inheritOutputs(
   { io: { cwd }, note }: Context,
   given: Downloads,
   origin: Origin | undefined,

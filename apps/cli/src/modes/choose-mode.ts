@@ -51,7 +51,7 @@ export async function chooseMode(context: Context, plan: ModePlan, script?: stri
 }
 
 /** Returns the mode of a retry, which is that of the old job. @throws UsageError if this user cannot retry the job here. */
-export async function recallMode(
+export async function inheritMode(
   context: Context,
   plan: ModePlan,
   client: ClusterClient,

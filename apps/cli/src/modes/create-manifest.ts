@@ -6,12 +6,12 @@ import { toPlainJson } from '@das/input';
 import { findShellProgram, getUserFolder } from '@das/platform/basics';
 import {
   type ClusterAccount,
-  type JobNote,
+  type LocalJobRecord,
   type WorkspaceManifest,
   type ManifestCode,
   createWorkspaceKey,
   describeSeries,
-  readPlace,
+  readMachineFingerprint,
   readProcessSettings,
   readSavedIncludes,
 } from '@das/remote-execution';
@@ -31,14 +31,14 @@ export interface ManifestSource extends ClusterAccount {
   readonly io: ProcessIo;
   /** The values of `--include`. */
   readonly include: readonly string[];
-  readonly transfer?: JobNote['transfer'];
+  readonly transfer?: LocalJobRecord['transfer'];
   readonly isDetached?: boolean | undefined;
   /** `--yes`. */
   readonly acceptsChanges?: boolean | undefined;
   /** `das retry --in-doubt`. */
   readonly acceptsDoubts?: boolean | undefined;
   /** For a retry: the note of the old job. Nothing in a manifest comes from the cluster, which could otherwise choose what runs. */
-  readonly earlier?: (JobNote & { readonly id: string }) | undefined;
+  readonly earlier?: (LocalJobRecord & { readonly id: string }) | undefined;
 }
 
 const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };
@@ -68,13 +68,13 @@ export async function createManifest(
     folder,
     codeFolder,
     code,
-    params: { ...earlier?.params, ...toPlainJson((spec['params'] ?? {}) as JobNote['params']) },
+    params: { ...earlier?.params, ...toPlainJson((spec['params'] ?? {}) as LocalJobRecord['params']) },
     shellText,
     isDetached: source.isDetached,
     grants: { include: [...new Set(include)], variables: [...new Set(names)] },
     // The transfer options have no effect on a script with functions.
     transfer: code.language === 'command' ? transfer : transfer && { ...transfer, keepsInputs: undefined },
-    place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
+    place: await readMachineFingerprint(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),
     interpreter: findInterpreter(code.language, folder, variables),
@@ -122,8 +122,8 @@ function readShellVariables({ env, callerVariables }: ProcessIo): Variables {
 
 function describeProgram(
   program: Program | undefined,
-  earlier: JobNote | undefined,
-): Pick<JobNote, 'code' | 'codeFolder' | 'shellText'> {
+  earlier: LocalJobRecord | undefined,
+): Pick<LocalJobRecord, 'code' | 'codeFolder' | 'shellText'> {
   if (program === undefined && earlier !== undefined) return earlier;
   if (program === undefined) throw new TypeError('a new job needs a program');
   const { language } = program.spec['code'] as { readonly language: Language };

@@ -46,7 +46,7 @@ import { type Draft, type JobMode, type OldCommand, toFileInput } from './mode.j
 import { hasKeptItems, toEnding } from './series/abandoned-jobs.js';
 import type { FileNotes } from './series/file-notes.js';
 import { type Joined, joinSeries } from './series/join-series.js';
-import { endLog } from './series/log-memory.js';
+import { endLog } from './series/joblog-index.js';
 import { hasJournals } from './series/leftovers.js';
 import { startBackgroundService } from './serving/background.js';
 import { ForegroundService } from './serving/foreground.js';

@@ -1,10 +1,10 @@
 import { FakeClock } from '@das/testing';
-import { Opening } from './opening.js';
+import { DeferredHeader } from './opening.js';
 
 it('the first lines about a job appear after two seconds, with the latest progress', () => {
   const clock = new FakeClock();
   const lines: string[] = [];
-  const opening = new Opening(clock);
+  const opening = new DeferredHeader(clock);
   const add = (kind: string, line: string): void => opening.add(kind, () => void lines.push(line));
   add('job', 'job j-1');
   add('progress', '1/3');

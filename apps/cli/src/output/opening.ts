@@ -8,7 +8,7 @@ import { formatOutcome } from './job.js';
 const shortJobMs = 2_000;
 
 /** Delays the first lines about a job, so that a short job prints only its results and its outcome. */
-export class Opening {
+export class DeferredHeader {
   /** Undefined after the lines were shown. */
   #waiting: Map<string, () => void> | undefined = new Map();
   readonly #cancel: Cancel;
@@ -42,7 +42,7 @@ export class Opening {
 
 /** Prints the first lines and the last line of `das run`. */
 export class JobAnnouncer {
-  readonly opening: Opening;
+  readonly opening: DeferredHeader;
 
   /** Prints the ID and the input of a job. Unless a program reads these lines, or a pipe feeds the job, they wait until it has run for a while. */
   constructor(
@@ -50,7 +50,7 @@ export class JobAnnouncer {
     private readonly accepted: JobView,
   ) {
     const { id, input, items, open, hosts } = accepted;
-    this.opening = new Opening(context.clock);
+    this.opening = new DeferredHeader(context.clock);
     this.opening.add('job', () => {
       if (input === undefined) return context.routine.report(undefined, `job ${id}`);
       const lines = [`job ${id}`, `${formatCount(items.total, 'item')}: ${input}`];

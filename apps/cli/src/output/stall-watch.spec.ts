@@ -1,6 +1,6 @@
 import type { JobEvent, JobView } from '@das/contracts';
 import { FakeClock } from '@das/testing';
-import { chooseForm } from '../form.js';
+import { choosePresenter } from '../presenter.js';
 import { progress, view } from '../testing/stub-cluster.js';
 import { StallWatch } from './stall-watch.js';
 
@@ -15,7 +15,7 @@ function startWatch(mode: { terminal?: boolean; json?: boolean } = {}, job: obje
     err: (line: string) => void lines.push(line),
     terminal: mode.terminal === true,
   };
-  const shown = chooseForm(mode, io).openProgress({ clock });
+  const shown = choosePresenter(mode, io).openProgress({ clock });
   const readJob = async () => view('running', job) as JobView;
   return { clock, lines, watch: new StallWatch(clock, readJob, (note) => shown.showEvent(note)) };
 }

@@ -1,6 +1,6 @@
 import { FakeClock } from '@das/testing';
 import type { LogEvent } from '../core/progress.js';
-import { chooseForm } from '../form.js';
+import { choosePresenter } from '../presenter.js';
 import { StderrGroups, stderrLimits } from './stderr-groups.js';
 
 describe('the standard error of a running job', () => {
@@ -8,7 +8,7 @@ describe('the standard error of a running job', () => {
     const clock = new FakeClock();
     const shown: string[] = [];
     const err = (text: string): void => void shown.push(...text.split('\n'));
-    const view = chooseForm({}, { out: async () => undefined, err, terminal: false }).openProgress({ clock });
+    const view = choosePresenter({}, { out: async () => undefined, err, terminal: false }).openProgress({ clock });
     const groups = new StderrGroups(clock, (event) => view.showEvent(event));
     const source = { event: 'log', job: 'j-1', at: 1, node: 'n', part: 'map:0-9', stream: 'stderr' };
     const add = (lines: string[], attempt = 1): void => groups.add({ ...source, attempt, lines } as LogEvent);

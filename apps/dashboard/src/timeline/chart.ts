@@ -1,6 +1,6 @@
 import type { AttemptOutcome } from '@das/contracts';
 import { type Axis, type Period, createAxis, panView, toTime, toX, zoomView } from './axis.js';
-import { drawAway, drawAxis, drawFolds, drawMarks, drawNames } from './draw-frame.js';
+import { drawDowntime, drawAxis, drawFolds, drawMarks, drawNames } from './draw-frame.js';
 import { drawExceptions, drawRate, drawWork } from './draw-work.js';
 import { listenToGestures } from './gestures.js';
 import { readPalette, space, type Palette, type Scene, type TimelineData } from './scene.js';
@@ -252,7 +252,7 @@ export class TimelineChart {
 
 function drawScene(scene: Scene, picture: HTMLCanvasElement): void {
   drawAxis(scene);
-  drawAway(scene);
+  drawDowntime(scene);
   drawWork(scene, picture);
   drawExceptions(scene);
   drawRate(scene);

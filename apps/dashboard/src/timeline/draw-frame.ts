@@ -32,7 +32,7 @@ export function drawAxis(scene: Scene): void {
 }
 
 /** For each period in which a node was unavailable, draws a frame around its slots. */
-export function drawAway(scene: Scene): void {
+export function drawDowntime(scene: Scene): void {
   const { g, axis, data, palette } = scene;
   const { away, startedAt } = data.timeline;
   const nodes = new Map(groupByNode(scene.rows).map((rows) => [rows.node, rows]));

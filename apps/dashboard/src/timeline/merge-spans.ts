@@ -1,4 +1,4 @@
-import { type Spans, type SpansEvent, type Timeline, updateAwayPeriods } from '@das/contracts';
+import { type Spans, type SpansEvent, type Timeline, updateDowntimePeriods } from '@das/contracts';
 import { toAttempts } from './attempts.js';
 import type { Period } from './axis.js';
 import type { TimelineData } from './scene.js';
@@ -30,7 +30,7 @@ export function mergeSpans(timeline: Timeline, event: AttemptsEvent): Timeline {
     spans: concatSpans(before, added),
   };
   // `spans` contains all attempts of the job. So the periods are found again, because the node can only estimate when a period ended.
-  return { ...merged, away: updateAwayPeriods({ ...merged, away: [] }) };
+  return { ...merged, away: updateDowntimePeriods({ ...merged, away: [] }) };
 }
 
 /** Returns the slots of both lists, in order of node and number. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Timeline } from '@das/contracts';
 import { isDarkArea } from '../cluster/stack.js';
 import { createAxis } from '../timeline/axis.js';
-import { drawAway, drawAxis, drawFolds, drawMarks, drawNames } from '../timeline/draw-frame.js';
+import { drawDowntime, drawAxis, drawFolds, drawMarks, drawNames } from '../timeline/draw-frame.js';
 import { drawRate } from '../timeline/draw-work.js';
 import { prepareTimeline } from '../timeline/merge-spans.js';
 import { placeRows } from '../timeline/rows.js';
@@ -99,7 +99,7 @@ function drawTexts(): Set<string> {
     width: 916,
     expectedEnd: undefined,
   } as unknown as Scene;
-  for (const draw of [drawAxis, drawAway, drawRate, drawMarks, drawFolds, drawNames]) draw(scene);
+  for (const draw of [drawAxis, drawDowntime, drawRate, drawMarks, drawFolds, drawNames]) draw(scene);
   return texts;
 }
 

@@ -59,8 +59,8 @@ export class LoggingRunner<Result> implements Runner<Result> {
     const { worker, environment } = request;
     const logs = new AttemptLogs(this.context, environment.mask);
     worker.onPrint = (stream, text) => {
-      if (stream === 'stderr') doubtRemotePart(environment, text);
-      logs.hear(stream, text);
+      if (stream === 'stderr') requestFallbackOnLimitError(environment, text);
+      logs.addLogText(stream, text);
     };
     const outputs = (this.#outputs = openOutputs(this.context, environment, logs));
     try {
@@ -73,10 +73,10 @@ export class LoggingRunner<Result> implements Runner<Result> {
 }
 
 /** The kernel does not report that a process has reached a limit of `ulimit`, but a program usually prints it. */
-function doubtRemotePart({ remotePart, lowerLimits = [] }: JobEnvironment, errors: string): void {
+function requestFallbackOnLimitError({ remotePart, lowerLimits = [] }: JobEnvironment, errors: string): void {
   const detail = `writes to standard error, and may have reached ${lowerLimits.join(' or ')}`;
-  if (lowerLimits.length > 0) remotePart?.doubt({ kind: 'unsupported', detail });
-  remotePart?.hearErrors?.(errors);
+  if (lowerLimits.length > 0) remotePart?.requestFallback({ kind: 'unsupported', detail });
+  remotePart?.watchStderr?.(errors);
 }
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */
@@ -95,10 +95,11 @@ class AttemptLogs {
     this.#masked = { stdout: mask.createStream(), stderr: mask.createStream() };
   }
 
-  readonly hear = (stream: LogStream, text: string): void => this.#addText(stream, this.#masked[stream].add(text));
+  readonly addLogText = (stream: LogStream, text: string): void =>
+    this.#addText(stream, this.#masked[stream].add(text));
 
   /** Adds whole lines that the command of an item has written to standard error. They are masked already. */
-  hearItem(lines: string, inResults: boolean): void {
+  addItemStderr(lines: string, inResults: boolean): void {
     this.#inResults = inResults;
     this.#addText('stderr', lines);
   }
@@ -180,8 +181,8 @@ function openOutputs(context: OutputContext, environment: JobEnvironment, logs: 
     live: run === undefined ? undefined : new LiveOutput(clock, send),
     // A command that returns JSON has only a value as its result.
     log: (text) => {
-      doubtRemotePart(environment, text);
-      logs.hearItem(text, command?.results === 'text');
+      requestFallbackOnLimitError(environment, text);
+      logs.addItemStderr(text, command?.results === 'text');
     },
   });
 }

@@ -1,4 +1,4 @@
-import { type Assignment, type JobSpec, type NodeAttempt, attemptFinished, spareReasons } from '@das/contracts';
+import { type Assignment, type JobSpec, type NodeAttempt, attemptFinished, benignEndReasons } from '@das/contracts';
 import {
   type Attempt,
   type AttemptKey,
@@ -183,7 +183,7 @@ export class OpenAttempts {
     this.#runs.delete(key);
     // The worker is killed at once, so an error concerns only the cleanup.
     await stopping.catch(this.#logStopError);
-    const report = { outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
+    const report = { outcome: 'abandoned', reason: benignEndReasons.takenBack, isTakenBack: true } as const;
     this.end(key, assignment, 'returned', report);
   }
 

@@ -137,7 +137,7 @@ export class JobCode {
     try {
       return await wanted;
     } catch (error) {
-      if (error instanceof Fault && error.code === 'CODE_CORRUPT') await this.context.objects.doubt(bundle);
+      if (error instanceof Fault && error.code === 'CODE_CORRUPT') await this.context.objects.reportCorruption(bundle);
       throw error;
     }
   }

@@ -2,7 +2,12 @@ import process from 'node:process';
 import type { Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { NodeIncompatibleError } from '@das/workers';
-import { type WorkspaceManifest, type ManifestFolder, comparePlaces, readNodePlace } from '@das/remote-execution';
+import {
+  type WorkspaceManifest,
+  type ManifestFolder,
+  compareMachineFingerprints,
+  readNodeFingerprint,
+} from '@das/remote-execution';
 
 /** A workspace manifest of this node's user, for a folder that this node sees too. */
 export interface CheckedManifest {
@@ -48,7 +53,7 @@ export class ManifestChecker {
     private readonly manifests: Pick<ManifestFolder, 'readManifest'>,
     private readonly cluster: string | undefined,
     private readonly clock: Clock,
-    private readonly readPlace = readNodePlace,
+    private readonly readFingerprint = readNodeFingerprint,
   ) {}
 
   /** @throws NodeIncompatibleError with the reason; file system errors. */
@@ -70,10 +75,10 @@ export class ManifestChecker {
         'the job was submitted to another cluster, or before the secrets of this one were replaced',
         'Continue it with das retry',
       );
-    const place = await this.readPlace(manifest.folder).catch(({ code }: NodeJS.ErrnoException) => {
+    const place = await this.readFingerprint(manifest.folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new NotSharedError(`it cannot open the folder in which you have submitted the job (${code})`);
     });
-    const sharing = comparePlaces(manifest.place, place);
+    const sharing = compareMachineFingerprints(manifest.place, place);
     if ('refusal' in sharing) throw new NotSharedError(sharing.refusal);
     return { manifest, shares: sharing.shares, boot: place.boot, host: place.host };
   }

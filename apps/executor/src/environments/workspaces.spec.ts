@@ -3,7 +3,12 @@ import { parseNodeId } from '@das/kernel';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { type WorkspaceManifest, ManifestFolder, readNodePlace, readProcessSettings } from '@das/remote-execution';
+import {
+  type WorkspaceManifest,
+  ManifestFolder,
+  readNodeFingerprint,
+  readProcessSettings,
+} from '@das/remote-execution';
 import { ManifestChecker, NotSharedError } from './manifest-checker.js';
 import { SharedStorage } from './shared-storage.js';
 import { Workspaces } from './workspaces.js';
@@ -26,7 +31,7 @@ async function createNode(
   sharedStorage = new SharedStorage(undefined, async () => true),
   env: Record<string, string> = { TMPDIR: '/b', DAS_TOKEN: 'of the node' },
 ) {
-  const place = await readNodePlace('/');
+  const place = await readNodeFingerprint('/');
   const stored = new Map<string, WorkspaceManifest>().set('w', {
     ...{ key: 'k', cluster: 'c', folder: '/', place, params: {}, umask: 0o27, limits: {}, interpreter: '/bin/py' },
     code: { language: 'python', filename: 'a.py', digest: 'd' },
@@ -173,7 +178,7 @@ describe('a host that shares the folder', () => {
     ['with --host-programs', () => createSshHost({ transfer }), trusting],
     [
       'with another processor',
-      async () => createSshHost({ place: { ...(await readNodePlace('/')), arch: 'other' } }),
+      async () => createSshHost({ place: { ...(await readNodeFingerprint('/')), arch: 'other' } }),
       trusting,
     ],
     ['if the job may not run remotely', () => createSshHost(), spec],

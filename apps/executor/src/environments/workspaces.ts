@@ -8,8 +8,8 @@ import {
   type IntentFolder,
   type JournalFolder,
   type ManifestFolder,
-  Returns,
-  findForgery,
+  ReturnedParts,
+  findRecordMismatch,
 } from '@das/remote-execution';
 import type { Environments, JobEnvironment } from './environment.js';
 import { inheritAttributes } from './inherit-attributes.js';
@@ -71,7 +71,7 @@ export class Workspaces implements Environments {
 
   /** The first attempt of a part reads no file, unless it can have begun remotely. */
   async #recover({ workspace }: JobSpec, assignment: Assignment, { manifest }: CheckedManifest) {
-    const returns = new Returns(manifest, this.context.manifests);
+    const returns = new ReturnedParts(manifest, this.context.manifests);
     const mayFollowRemoteAttempt =
       workspace?.mayRunRemotely === true && (assignment.attempt > 1 || assignment.remoteUse !== undefined);
     const returned = mayFollowRemoteAttempt ? await returns.takeOver(assignment) : undefined;
@@ -94,7 +94,7 @@ export class Workspaces implements Environments {
 
   async #check(spec: JobSpec): Promise<CheckedManifest> {
     const checked = await this.context.checker.check(spec.workspace?.id ?? '');
-    const forgery = findForgery(checked.manifest, spec);
+    const forgery = findRecordMismatch(checked.manifest, spec);
     if (forgery !== undefined)
       throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
     // A host such as `-S localhost`, or one with your home on NFS, would change and delete the real files.

@@ -57,7 +57,7 @@ export class ApiRoutes {
 /** Opens streams to the file service of one job, through the API node at which that service polls. Never throws. */
 export class RendezvousDialer {
   /** Whether the service has ever been there. */
-  hasHeardService = false;
+  hasReachedService = false;
   readonly close: Cancel;
   /** A client usually stays with the node that has received its submission. */
   #rendezvous: NodeId;
@@ -75,7 +75,7 @@ export class RendezvousDialer {
       filesServed,
       ({ node }) => {
         this.#rendezvous = node;
-        this.hasHeardService = true;
+        this.hasReachedService = true;
       },
       {
         key: job,
@@ -103,7 +103,7 @@ export class RendezvousDialer {
     const secured = await key.secure(socket, offer.publicKey, 'node').catch(getErrorMessage);
     if (typeof secured === 'string')
       return { outcome: 'failed', problem: `it did not dial ${rendezvous} (${secured})` };
-    this.hasHeardService = true;
+    this.hasReachedService = true;
     this.#opened = rendezvous;
     return { outcome: 'opened', socket: secured, session: this.routes.acceptSession(secured) };
   }

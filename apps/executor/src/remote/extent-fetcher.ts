@@ -10,7 +10,7 @@ type Answer = Extract<FileReply, { readonly answer: 'read' }>['extents'][number]
 /** Has neither field if the extent is in the cache. */
 type Outcome = { readonly error?: string | undefined; readonly refusal?: RemoteRefusal | undefined };
 
-interface Wish extends WantedExtent {
+interface ExtentRequest extends WantedExtent {
   readonly key: string;
   readonly isSoftware: boolean;
   readonly isWanted?: (() => boolean) | undefined;
@@ -33,7 +33,7 @@ export class ExtentFetcher {
   readonly prefixes: readonly [software: string, others: string];
   #fetchedBytes = 0;
   readonly #pending = new Map<string, Promise<unknown>>();
-  readonly #queues = [new Map<string, Wish>(), new Map<string, Wish>()] as const;
+  readonly #queues = [new Map<string, ExtentRequest>(), new Map<string, ExtentRequest>()] as const;
   #flyingBytes = 0;
   #isClosed = false;
 
@@ -54,35 +54,36 @@ export class ExtentFetcher {
 
   /** Returns whether an extent is in the cache, or on its way. */
   has(extent: WantedExtent, isSoftware: boolean): boolean {
-    return !this.#lacks(this.#toWish(extent, isSoftware));
+    return !this.#lacks(this.#toExtentRequest(extent, isSoftware));
   }
 
   /** Sends the request before it returns. @throws the errors of the link. */
   async fetch(extent: WantedExtent, isSoftware: boolean): Promise<Extent | { readonly refusal: RemoteRefusal }> {
-    const wish = this.#toWish(extent, isSoftware);
+    const extentRequest = this.#toExtentRequest(extent, isSoftware);
     // A prefetch can have failed for a reason of its own, and the cache can have lost the file.
-    if (!this.#lacks(wish)) await this.#pending.get(wish.key);
-    const known = this.cache.has(wish.key) ? await this.cache.find(wish.key) : undefined;
+    if (!this.#lacks(extentRequest)) await this.#pending.get(extentRequest.key);
+    const known = this.cache.has(extentRequest.key) ? await this.cache.find(extentRequest.key) : undefined;
     if (known !== undefined) return { file: known };
-    const { error, refusal } = (await this.#request([wish]))[0]!;
+    const { error, refusal } = (await this.#request([extentRequest]))[0]!;
     if (refusal !== undefined) return { refusal };
-    return error === undefined ? { file: this.cache.locate(wish.key) } : { error };
+    return error === undefined ? { file: this.cache.locate(extentRequest.key) } : { error };
   }
 
   /** A failure has no effect. The requests leave after the caller's own, because a program waits for that one. */
   prefetch(extents: readonly WantedExtent[], { isSoftware, isUrgent = false, isWanted }: PrefetchOptions): void {
     const queue = this.#queues[isUrgent ? 0 : 1];
-    for (const wish of extents.map((extent) => this.#toWish(extent, isSoftware, isWanted)))
-      if (queue.size < queuedMax && measureExtent(wish) > 0 && this.#lacks(wish)) queue.set(wish.key, wish);
+    for (const extentRequest of extents.map((extent) => this.#toExtentRequest(extent, isSoftware, isWanted)))
+      if (queue.size < queuedMax && measureExtent(extentRequest) > 0 && this.#lacks(extentRequest))
+        queue.set(extentRequest.key, extentRequest);
     queueMicrotask(() => this.sendQueued());
   }
 
   /** Stores an input that has arrived with another reply. A failure has no effect. */
   adopt(extent: WantedExtent, content: Uint8Array): void {
-    const wish = this.#toWish(extent, false);
-    if (this.#isClosed || !this.#lacks(wish)) return;
-    const forget = (): boolean => this.#pending.delete(wish.key);
-    this.#pending.set(wish.key, this.#store(wish, { content }).then(forget, forget));
+    const extentRequest = this.#toExtentRequest(extent, false);
+    if (this.#isClosed || !this.#lacks(extentRequest)) return;
+    const forget = (): boolean => this.#pending.delete(extentRequest.key);
+    this.#pending.set(extentRequest.key, this.#store(extentRequest, { content }).then(forget, forget));
   }
 
   /** Deletes the extents that are no software. The next start of the node deletes those that remain after an error. */
@@ -92,7 +93,11 @@ export class ExtentFetcher {
     await this.cache.removeScope(this.prefixes[1]);
   }
 
-  #toWish({ path, entry, extent }: WantedExtent, isSoftware: boolean, isWanted?: () => boolean): Wish {
+  #toExtentRequest(
+    { path, entry, extent }: WantedExtent,
+    isSoftware: boolean,
+    isWanted?: () => boolean,
+  ): ExtentRequest {
     return {
       path,
       entry,
@@ -103,7 +108,7 @@ export class ExtentFetcher {
     };
   }
 
-  #lacks({ key }: Wish): boolean {
+  #lacks({ key }: ExtentRequest): boolean {
     return !this.#pending.has(key) && !this.cache.has(key);
   }
 
@@ -117,20 +122,21 @@ export class ExtentFetcher {
       }
   }
 
-  #takeBatch(queue: Map<string, Wish>, bytesMax: number): Wish[] {
-    const batch: Wish[] = [];
+  #takeBatch(queue: Map<string, ExtentRequest>, bytesMax: number): ExtentRequest[] {
+    const batch: ExtentRequest[] = [];
     let bytes = 0;
-    for (const wish of queue.values()) {
-      if (batch.length === fileMessagePaths || (batch.length > 0 && bytes + measureExtent(wish) > bytesMax)) break;
-      queue.delete(wish.key);
-      if (!this.#lacks(wish) || wish.isWanted?.() === false) continue;
-      bytes += measureExtent(batch[batch.push(wish) - 1]!);
+    for (const extentRequest of queue.values()) {
+      if (batch.length === fileMessagePaths || (batch.length > 0 && bytes + measureExtent(extentRequest) > bytesMax))
+        break;
+      queue.delete(extentRequest.key);
+      if (!this.#lacks(extentRequest) || extentRequest.isWanted?.() === false) continue;
+      bytes += measureExtent(batch[batch.push(extentRequest) - 1]!);
     }
     return batch;
   }
 
-  #request(batch: readonly Wish[]): Promise<Outcome[]> {
-    const bytes = batch.reduce((sum, wish) => sum + measureExtent(wish), 0);
+  #request(batch: readonly ExtentRequest[]): Promise<Outcome[]> {
+    const bytes = batch.reduce((sum, extentRequest) => sum + measureExtent(extentRequest), 0);
     this.#flyingBytes += bytes;
     const reading = this.#read(batch).finally(() => {
       for (const { key } of batch) if (this.#pending.get(key) === settled) this.#pending.delete(key);
@@ -142,26 +148,28 @@ export class ExtentFetcher {
     return reading;
   }
 
-  async #read(batch: readonly Wish[]): Promise<Outcome[]> {
+  async #read(batch: readonly ExtentRequest[]): Promise<Outcome[]> {
     const extents = batch.map(({ path, entry, extent }) => ({ path, version: entry.version, extent }));
     const mayCompress = this.link.meter.isSlow && batch.every(({ isSoftware }) => isSoftware);
     const reply = await this.link.ask({ ask: 'read', extents, mayCompress });
     if (reply.answer === 'refused') return batch.map(() => reply);
     if (reply.answer !== 'read' || reply.extents.length !== batch.length) throw createInvalidError();
-    const outcomes = await Promise.all(batch.map((wish, at) => this.#store(wish, reply.extents[at]!)));
+    const outcomes = await Promise.all(
+      batch.map((extentRequest, at) => this.#store(extentRequest, reply.extents[at]!)),
+    );
     freeMemory(reply.extents.flatMap(({ content }) => content ?? []));
     return outcomes;
   }
 
-  async #store(wish: Wish, { content, isCompressed, ...outcome }: Answer): Promise<Outcome> {
+  async #store(extentRequest: ExtentRequest, { content, isCompressed, ...outcome }: Answer): Promise<Outcome> {
     if (outcome.error !== undefined || outcome.refusal !== undefined) return outcome;
     const bytes =
       content && isCompressed
-        ? tryOr(() => brotliDecompressSync(content, { maxOutputLength: measureExtent(wish) }), undefined)
+        ? tryOr(() => brotliDecompressSync(content, { maxOutputLength: measureExtent(extentRequest) }), undefined)
         : content;
-    if (bytes?.length !== measureExtent(wish)) throw createInvalidError();
+    if (bytes?.length !== measureExtent(extentRequest)) throw createInvalidError();
     this.#fetchedBytes += bytes.length;
-    return this.cache.store(wish.key, bytes).then(
+    return this.cache.store(extentRequest.key, bytes).then(
       () => ({}),
       ({ code }: NodeJS.ErrnoException) => ({ refusal: { kind: 'nodeDisk', detail: code } }),
     );

@@ -111,7 +111,7 @@ describe('without a stream, a node', () => {
     [false, 59_000],
   ])('keeps a part that no local node can take (the service has been there: %s) for %d ms', async (hasHeard, ms) => {
     const { dialer, ask, readAfter } = createLink({ outcome: 'again' }, true);
-    dialer.hasHeardService = hasHeard;
+    dialer.hasReachedService = hasHeard;
     ask();
     expect(await readAfter(ms)).toEqual([]);
     expect(await readAfter(2_500)).toMatchObject(unavailable);

@@ -45,7 +45,7 @@ export class FileLink {
   #isClosed = false;
 
   constructor(
-    private readonly dialer: Pick<RendezvousDialer, 'dial' | 'extend' | 'close' | 'isCutOff' | 'hasHeardService'>,
+    private readonly dialer: Pick<RendezvousDialer, 'dial' | 'extend' | 'close' | 'isCutOff' | 'hasReachedService'>,
     private readonly clock: Clock,
   ) {
     this.#requests = new OpenRequests(clock);
@@ -124,9 +124,9 @@ export class FileLink {
   }
 
   async #pauseOrFail({ attempt, isFinal }: LinkUser, waitedMs: number, problem: string | undefined): Promise<void> {
-    const waitMs = isFinal && this.dialer.hasHeardService ? finalWaitMs : serviceWaitMs;
+    const waitMs = isFinal && this.dialer.hasReachedService ? finalWaitMs : serviceWaitMs;
     if (waitedMs < waitMs) return sleep(this.clock, Math.min(pauseMs.most, Math.max(pauseMs.least, waitedMs / 8)));
-    this.dialer.hasHeardService = false;
+    this.dialer.hasReachedService = false;
     const silence = `the machine of the submitter has not answered for ${waitMs / 1_000} s`;
     const [message, hint] =
       problem === undefined
@@ -138,7 +138,10 @@ export class FileLink {
   #adopt(socket: Duplex, session: Promise<Duplex | undefined> | undefined): void {
     if (this.#isClosed) return void socket.destroy();
     const timers = [
-      this.clock.callEvery(heartbeatMs, () => this.clock.monotonic() - stream.heardAt >= silenceMs && stream.close()),
+      this.clock.callEvery(
+        heartbeatMs,
+        () => this.clock.monotonic() - stream.lastReceivedAt >= silenceMs && stream.close(),
+      ),
       this.clock.callEvery(extendEveryMs, () => void this.#extendLease()),
     ];
     const onClose = (violation: string | undefined): void => {

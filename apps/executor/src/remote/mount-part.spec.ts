@@ -405,7 +405,7 @@ it('falls back after a doubt, unless the attempt is final', async () => {
   const machines = await createMachines();
   const trial = await startPart(machines);
   const final = await startPart(machines, undefined, [], 'final');
-  for (const { part } of [trial, final]) part.doubt({ kind: 'unsupported', detail: 'prints' });
+  for (const { part } of [trial, final]) part.requestFallback({ kind: 'unsupported', detail: 'prints' });
   await expect(trial.complete()).rejects.toMatchObject({ failure: 'REMOTE_REFUSED', message: 'an item prints' });
   await final.complete();
 });

@@ -1,5 +1,5 @@
 import { type FileItem, type JobSpec, fileMessageBytes, fileMessagePaths, transferRequestItems } from '@das/contracts';
-import type { ServiceLine } from './service-line.js';
+import type { AttemptFileSession } from './attempt-file-session.js';
 
 /** The items of a part, as the store has them. `from` is the number of the first one, from 0. */
 export interface PartItems {
@@ -21,7 +21,7 @@ export async function readPartItems(
 
 /** Returns those of the paths whose changes GNU parallel would leave on the host (ADR 149). @throws the failure of the line. */
 export async function findCopies(
-  line: ServiceLine,
+  line: AttemptFileSession,
   { from, texts, areFiles }: PartItems,
   changed: readonly string[],
 ): Promise<Set<string>> {

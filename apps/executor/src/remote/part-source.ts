@@ -12,12 +12,12 @@ import { type Extent, type Listing, type MountSource, listAncestors } from '@das
 import type { RemoteJob, Software } from './remote-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
 import { DerivedPathPrefetcher } from './prefetch/derived-paths.js';
-import { type Begun, EarlyAnswers, noQuestions } from './prefetch/early-answers.js';
+import { type BeginReply, PrefetchedReplies, noPrefetchPaths } from './prefetch/prefetched-replies.js';
 import { InputPrefetcher } from './prefetch/inputs.js';
-import type { Access, Prefetcher, Questions } from './prefetch/prefetcher.js';
+import type { Access, Prefetcher, PrefetchPaths } from './prefetch/prefetcher.js';
 import { ReadAhead } from './prefetch/read-ahead.js';
-import type { ServiceLine } from './service-line.js';
-import { holdsForJob } from './software-index.js';
+import type { AttemptFileSession } from './attempt-file-session.js';
+import { isCacheableForJob } from './software-index.js';
 
 /** A listing may need this much memory (bytes), which suffices for about 250,000 names. */
 const listingBytesMax = 128 * 1024 * 1024;
@@ -29,16 +29,16 @@ const listingBytesMax = 128 * 1024 * 1024;
 export class PartSource implements MountSource {
   clockOffsetMs = 0;
   readonly #own = new KnownPaths();
-  readonly #early: EarlyAnswers;
+  readonly #early: PrefetchedReplies;
   readonly #prefetchers: readonly Prefetcher[];
   #chosen: Software | undefined;
 
   constructor(
     private readonly job: RemoteJob,
-    private readonly line: ServiceLine,
+    private readonly line: AttemptFileSession,
   ) {
     const isOpen = (): boolean => line.isOpen;
-    this.#early = new EarlyAnswers(job, (path) => this.#find(path));
+    this.#early = new PrefetchedReplies(job, (path) => this.#find(path));
     this.#prefetchers = [
       new InputPrefetcher(job, this.#early, isOpen),
       new DerivedPathPrefetcher(job),
@@ -51,10 +51,10 @@ export class PartSource implements MountSource {
   }
 
   /** Must resolve before all questions. `items` are the paths that the first items name, if these are known. */
-  async begin(items?: readonly string[]): Promise<Begun> {
+  async begin(items?: readonly string[]): Promise<BeginReply> {
     const isFirst = !this.job.hasBegun;
     const questions = items && this.#predict(items);
-    const begun = await this.#early.askWithBegin(questions ?? noQuestions, (first) => this.#sendBegin(first));
+    const begun = await this.#early.askWithBegin(questions ?? noPrefetchPaths, (first) => this.#sendBegin(first));
     this.#chosen = this.job.software;
     this.job.extents.sendQueued();
     if (isFirst) this.#early.ask({ paths: listStartFolders(this.job.settings) });
@@ -76,7 +76,7 @@ export class PartSource implements MountSource {
   async list(path: string): Promise<Listing> {
     const { index } = this.#software;
     const { zone } = await this.stat(path);
-    const known = holdsForJob(zone) ? index.known : this.#own;
+    const known = isCacheableForJob(zone) ? index.known : this.#own;
     const listing =
       known.findListing(path) ??
       (await this.line.guard(index.open(path, true)))?.listing ??
@@ -114,9 +114,9 @@ export class PartSource implements MountSource {
     return (this.#chosen ??= this.job.software);
   }
 
-  #predict(items: readonly string[]): Questions {
+  #predict(items: readonly string[]): PrefetchPaths {
     const predictions = this.#prefetchers.map((one) => one.predict?.(items));
-    const collect = (kind: keyof Questions): string[] =>
+    const collect = (kind: keyof PrefetchPaths): string[] =>
       predictions
         .flatMap((one) => [...(one?.[kind] ?? []).entries()])
         // The first request has room for only a few paths. So the prefetchers take turns, and the first items get all of theirs.
@@ -126,7 +126,7 @@ export class PartSource implements MountSource {
     return { paths: [...paths], inputs: collect('inputs'), folders: collect('folders') };
   }
 
-  #start(questions: Questions): void {
+  #start(questions: PrefetchPaths): void {
     this.#early.ask(questions);
     this.#report({ kind: 'start' });
   }
@@ -136,7 +136,7 @@ export class PartSource implements MountSource {
     for (const prefetcher of this.#software.prefetchers) prefetcher.observe(access);
   }
 
-  async #sendBegin(questions: Questions): Promise<Begun> {
+  async #sendBegin(questions: PrefetchPaths): Promise<BeginReply> {
     const begun = await this.line.begin(questions);
     this.clockOffsetMs = begun.clockOffsetMs;
     return begun;
@@ -146,11 +146,11 @@ export class PartSource implements MountSource {
   #refuse(refusal: RemoteRefusal): Error {
     const { kind, path = '' } = refusal;
     const facts = this.#find(path);
-    if (kind === 'changed' && holdsForJob(facts?.zone)) this.job.forgetSoftware();
+    if (kind === 'changed' && isCacheableForJob(facts?.zone)) this.job.forgetSoftware();
     if ((kind === 'write' || kind === 'changed') && facts?.zone === 'software') {
       this.job.changing.add(path);
       // Other nodes learn it at once. The next part repeats the request, and gets the new revision.
-      this.job.link.ask({ ask: 'begin', changing: [path], committed: [], ...noQuestions }).catch(() => undefined);
+      this.job.link.ask({ ask: 'begin', changing: [path], committed: [], ...noPrefetchPaths }).catch(() => undefined);
     }
     const isListing = kind === 'read' && facts?.entry?.kind === 'folder';
     const secret = kind === 'read' || kind === 'write' ? facts?.secret : undefined;
@@ -162,7 +162,9 @@ export class PartSource implements MountSource {
   }
 
   #remember(path: string, facts: PathFacts): PathFacts {
-    return this.#find(path) ?? (holdsForJob(facts.zone) ? this.#software.index.known : this.#own).addFacts(path, facts);
+    return (
+      this.#find(path) ?? (isCacheableForJob(facts.zone) ? this.#software.index.known : this.#own).addFacts(path, facts)
+    );
   }
 
   async #learn(path: string): Promise<PathFacts> {

@@ -1,8 +1,8 @@
 import { type RecordedPart, decodeResults } from '@das/executor-core';
-import type { ServiceLine } from './service-line.js';
+import type { AttemptFileSession } from './attempt-file-session.js';
 
 /** Fences the earlier attempts of a part, and fetches the results that one of them has recorded. @throws the failure of the line; Fault. */
-export async function recoverResults(line: ServiceLine): Promise<RecordedPart | undefined> {
+export async function recoverResults(line: AttemptFileSession): Promise<RecordedPart | undefined> {
   const pages: Uint8Array[] = [];
   for (let offset = 0; ;) {
     const reply = await line.ask({ ask: 'recover', offset }, 'done', 'recover');

@@ -5,7 +5,7 @@ import {
   type JobSpec,
   nameItem,
   recordedBytesMax,
-  spareReasons,
+  benignEndReasons,
 } from '@das/contracts';
 import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/executor-core';
 import { formatBytes } from '@das/kernel';
@@ -17,7 +17,7 @@ import { WorkerFilesLostError } from '@das/remote-execution/mount';
 import type { RemoteJob } from './remote-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
 import { recoverResults } from './recorded-results.js';
-import { AccessPendingError, RemoteRefusedError, ServiceLine } from './service-line.js';
+import { AccessPendingError, RemoteRefusedError, AttemptFileSession } from './attempt-file-session.js';
 import type { WaitMeter } from './wait-meter.js';
 
 export interface RemotePartContext {
@@ -30,11 +30,11 @@ export interface RemotePartContext {
 
 /** Connects one attempt to the files of the submitter, and returns its changes before it commits (ADR 83). */
 export abstract class RemotePart {
-  protected readonly line: ServiceLine;
+  protected readonly line: AttemptFileSession;
   /** The worker that a failure of the line kills. */
   protected process: LaunchedProcess | undefined;
   #hasReturned = false;
-  #doubt: RemoteRefusal | undefined;
+  #requestFallback: RemoteRefusal | undefined;
   /** Set when the part has ended. */
   #isFinal = false;
   #requests = 0;
@@ -44,7 +44,7 @@ export abstract class RemotePart {
 
   constructor(protected readonly context: RemotePartContext) {
     const { assignment, job, signal } = context;
-    this.line = new ServiceLine(job, () => this.process?.signal('SIGKILL'), this.interpret?.bind(this));
+    this.line = new AttemptFileSession(job, () => this.process?.signal('SIGKILL'), this.interpret?.bind(this));
     this.line.attach(assignment, signal);
   }
 
@@ -81,7 +81,7 @@ export abstract class RemotePart {
 
   /** Kills the worker. No further request is sent, so the changes of the part cannot return. */
   discard(): void {
-    this.line.fail(new Error(spareReasons.takenBack));
+    this.line.fail(new Error(benignEndReasons.takenBack));
   }
 
   /** Must be called when the end of the job waits for this part. */
@@ -90,8 +90,8 @@ export abstract class RemotePart {
   }
 
   /** Makes the part fall back at its end, if the job has a local node. */
-  doubt(refusal: RemoteRefusal): void {
-    this.#doubt = refusal;
+  requestFallback(refusal: RemoteRefusal): void {
+    this.#requestFallback = refusal;
   }
 
   /** Returns the variables and the other settings of the submitter. @throws NodeIncompatibleError; StoppedError. */
@@ -109,7 +109,7 @@ export abstract class RemotePart {
   watchItems?(pages: Pages): Pages;
 
   /** Sees what the items write to standard error. */
-  hearErrors?(lines: string): void;
+  watchStderr?(lines: string): void;
 
   /** Returns the results of an earlier attempt whose changes have reached the submitter. @throws the errors of {@link recoverResults}. */
   recover(): Promise<RecordedPart | undefined> {
@@ -133,7 +133,7 @@ export abstract class RemotePart {
     if (!(failure instanceof RemoteRefusedError) || failure.topic.kind !== 'access') return undefined;
     const { kind, path = '/' } = failure.refusal;
     // The refusal has closed the line of the part.
-    const line = new ServiceLine(job, () => undefined);
+    const line = new AttemptFileSession(job, () => undefined);
     line.attach(assignment, signal);
     const request = { ask: 'explain', kind: kind === 'write' ? kind : 'read', path, revision } as const;
     const reply = await line.ask(request, 'done').catch(() => undefined);
@@ -216,6 +216,6 @@ export abstract class RemotePart {
     const { memory, processes } = await worker.readLimitHits();
     const detail = `reaches the limit of ${memory ? 'memory' : 'processes'} there`;
     if (memory || processes) throw this.line.refuse({ kind: 'unsupported', detail });
-    if (this.#doubt !== undefined) throw this.line.refuse(this.#doubt);
+    if (this.#requestFallback !== undefined) throw this.line.refuse(this.#requestFallback);
   }
 }

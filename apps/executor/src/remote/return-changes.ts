@@ -5,7 +5,7 @@ import { freeMemory } from '@das/platform/basics';
 import type { MountChange } from '@das/remote-execution';
 import { createReplayFault } from '@das/executor-core';
 import { toDescriptorPath } from '@das/kernel';
-import type { ServiceLine } from './service-line.js';
+import type { AttemptFileSession } from './attempt-file-session.js';
 
 type Step = Extract<FileRequest, { readonly ask: 'stage' | 'end' }>;
 
@@ -30,7 +30,7 @@ const smallBytesMax = 32 * 1024;
  * cannot be read.
  */
 export async function returnChanges(
-  line: ServiceLine,
+  line: AttemptFileSession,
   changes: readonly MountChange[],
   results: Buffer,
 ): Promise<void> {
@@ -39,7 +39,11 @@ export async function returnChanges(
 }
 
 /** The service answers the steps of an attempt in order, and `end` fails if one is missing. So they can overlap. */
-async function tryToReturn(line: ServiceLine, changes: readonly MountChange[], results: Buffer): Promise<boolean> {
+async function tryToReturn(
+  line: AttemptFileSession,
+  changes: readonly MountChange[],
+  results: Buffer,
+): Promise<boolean> {
   const sent: Promise<Extract<FileReply, { answer: 'done' | 'restart' }>>[] = [];
   const ranges = changes.flatMap(({ content }) => content?.ranges ?? []);
   const isSmall = ranges.reduce((sum, [start, end]) => sum + end - start, results.length) <= smallBytesMax;

@@ -7,7 +7,7 @@ import type { FileLink } from './file-link.js';
 import { KnownPaths } from './known-paths.js';
 
 /** Returns whether the answers of a zone hold for the whole job. */
-export const holdsForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'cache';
+export const isCacheableForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'cache';
 
 /** Facts cost the submitter much more than names. So they come along only for a small folder, or for one that is used often. */
 const factsMax = { first: 64, later: 2 * fileMessagePaths };
@@ -40,7 +40,7 @@ export class SoftwareIndex {
 
   /** Keeps an answer if it holds for the job. The first one counts. */
   learn(path: string, facts: PathFacts): void {
-    if (holdsForJob(facts.zone) && path.length <= filePathCharsMax) this.known.addFacts(path, facts);
+    if (isCacheableForJob(facts.zone) && path.length <= filePathCharsMax) this.known.addFacts(path, facts);
   }
 
   /** Returns whether a known path is software, or its bytecode. */
@@ -107,7 +107,7 @@ export class SoftwareIndex {
     const described = facts?.length === names.length ? names.map((name, at) => [name, facts[at]!] as const) : undefined;
     for (const [name, one] of described ?? []) this.learn(join(path, name), one);
     // The facts of other zones hold for one part, so a listing with them must be asked for again.
-    const isLasting = described?.every(([, { zone }]) => holdsForJob(zone)) === true;
+    const isLasting = described?.every(([, { zone }]) => isCacheableForJob(zone)) === true;
     const present = described?.map(([name, one]) => [name, this.known.findFacts(join(path, name)) ?? one] as const);
     const listing = isLasting ? { names: new Map(present?.filter(([, { error }]) => error !== 'ENOENT')) } : undefined;
     this.#folders.set(path, { names: new Set(names), missing, listing, uses: this.#folders.get(path)?.uses ?? 0 });

@@ -7,7 +7,7 @@ import {
   FileService,
   type WorkspaceManifest,
   ManifestFolder,
-  readPlace,
+  readMachineFingerprint,
 } from '@das/remote-execution';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
@@ -40,7 +40,7 @@ export async function createMachines(
     code: { language: 'command', filename: 'command', digest: 'd' },
     params: {},
     grants: { include: [], variables: [] },
-    place: await readPlace(folder),
+    place: await readMachineFingerprint(folder),
     umask: 0o022,
     limits: {},
     ...job,

@@ -25,7 +25,7 @@ export function createSocketPair(canPass = (): boolean => true): [Duplex, Duplex
 /** A rendezvous in memory. Each stream leads to `answer`, unless `outcome` is set. */
 export class FakeDialer {
   isCutOff = false;
-  hasHeardService = false;
+  hasReachedService = false;
   /** While it is false, no byte of the open streams arrives. */
   canPass = true;
   outcome: Dialing | undefined;

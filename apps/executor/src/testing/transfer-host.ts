@@ -81,7 +81,7 @@ export async function createTransferHost(
     await part.announce();
     await part.begin(worker as unknown as PooledWorker, toTexts(items));
     const { stdout, stderr } = loop(items, copy);
-    part.hearErrors(stderr);
+    part.watchStderr(stderr);
     return {
       part,
       complete: () => part.complete(succeeded, worker as unknown as PooledWorker, async () => []).then(() => stdout),

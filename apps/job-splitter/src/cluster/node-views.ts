@@ -28,7 +28,7 @@ export async function readNodeRows(bus: Pick<ServiceBus, 'request'>): Promise<No
 
 const memoryStepBytes = 100_000_000;
 /** A heartbeat outweighs gossip for this time (ms). By default, the leader gives work to the node for just as long. */
-const heardMs = 3_000;
+const heartbeatTrustMs = 3_000;
 
 type KnownNode = Omit<Member, 'incarnation' | 'sinceMs'>;
 
@@ -67,10 +67,10 @@ function viewNodes(nodes: readonly KnownNode[], { self, loads, leader }: Observa
 }
 
 const isWorking = (load: NodeStatus | undefined): boolean =>
-  load !== undefined && load.agoMs <= heardMs && (!load.draining || load.running > 0);
+  load !== undefined && load.agoMs <= heartbeatTrustMs && (!load.draining || load.running > 0);
 
 /** Returns the state and the services of a node: from gossip, or for a node without a membership service from the reports of its services. */
-function judgeNode(
+function deriveNodeState(
   { report, instances = [] }: NodeRow,
   member: Member | undefined,
 ): Pick<Member, 'state' | 'services'> {
@@ -90,7 +90,7 @@ function toKnownNode(row: NodeRow, member: Member | undefined): KnownNode {
     ...member,
     node: name,
     role,
-    ...judgeNode(row, member),
+    ...deriveNodeState(row, member),
     address: report?.address ?? 'bus',
     version: report?.version,
     // Clients send their tokens to this address.

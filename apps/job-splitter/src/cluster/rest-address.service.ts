@@ -19,14 +19,14 @@ import {
 } from '@das/platform';
 import { ApiSettings } from '../shared/config.js';
 import { readOwnIdentity } from './tls-files.js';
-import { TlsFront } from './tls-front.js';
+import { TlsTerminator } from './tls-terminator.js';
 
 /** Gives this API its TLS, and publishes its address to the cluster. */
 @Injectable()
 export class RestAddressService implements OnApplicationBootstrap, BeforeApplicationShutdown {
   /** The base URL that this API has announced. */
   url: string | undefined;
-  #front: TlsFront | undefined;
+  #front: TlsTerminator | undefined;
   #onLoopback: ReturnType<typeof createServer> | undefined;
 
   constructor(
@@ -60,12 +60,17 @@ export class RestAddressService implements OnApplicationBootstrap, BeforeApplica
   }
 
   /** @throws ConfigError if the user's certificate is not usable; StartError if the node has no certificate. */
-  private startTls(server: Server): TlsFront {
+  private startTls(server: Server): TlsTerminator {
     if (this.credential.current?.tls === undefined)
       throw new StartError('the credential of this node has no certificate, so it cannot serve the API', {
         hint: 'join with an invitation from `das node invite --role control`',
       });
-    const front = new TlsFront(server, this.clock, readOwnIdentity(this.settings, this.clock.now()), this.#isLoopback);
+    const front = new TlsTerminator(
+      server,
+      this.clock,
+      readOwnIdentity(this.settings, this.clock.now()),
+      this.#isLoopback,
+    );
     const renew = (): void => {
       const { current } = this.credential;
       if (current?.tls !== undefined) front.renew({ cert: current.tls.certificate, key: current.tls.key }, current.ca);

@@ -138,7 +138,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
     this.log.info({ term }, 'leader: became leader');
     this.#termCancels = this.#feed(scheduler);
     scheduler.handle({ kind: 'poll' });
-    void this.#tellGone(scheduler);
+    void this.#reportDepartedNodes(scheduler);
   }
 
   /** Starts the subscriptions and timers of a term. The broker gets the subscriptions before the roll call, so no reply is missed. */
@@ -172,7 +172,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
    * membership service does not reply, the scheduler detects lost nodes later, when their heartbeats are missing.
    * The reply can be outdated, so recent heartbeats outweigh it.
    */
-  async #tellGone(scheduler: Scheduler): Promise<void> {
+  async #reportDepartedNodes(scheduler: Scheduler): Promise<void> {
     const asked = requestPages(this.bus, listMembers, { node: this.node, timeoutMs: membersMs });
     const members = await asked.then(
       (pages) => pages.flatMap((page) => page.members),

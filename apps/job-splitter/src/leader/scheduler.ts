@@ -13,7 +13,7 @@ import {
 import { type Cancel, assertNever, getErrorMessage } from '@das/kernel';
 import {
   type AssignerConfig,
-  type Incident,
+  type MetricEvent,
   type SchedulerEffect,
   type SchedulerEvent,
   type SchedulerState,
@@ -37,7 +37,7 @@ const counterNames = {
   attemptEnded: 'das_leader_attempts_ended_total',
   jobRead: 'das_leader_job_reads_total',
   rangeRead: 'das_leader_range_reads_total',
-} as const satisfies Record<Incident['kind'], string>;
+} as const satisfies Record<MetricEvent['kind'], string>;
 
 /** A review that is due within this time gets its own tick (ms). */
 const soonMs = 100;
@@ -108,7 +108,7 @@ export class Scheduler {
 
   /** Adds a tick for a review that is due soon, such as the start of remote execution. The next regular tick would be too late. */
   #awaitReview(): void {
-    const dueMs = this.#state.assigner.agenda.nextReviewAt - this.context.clock.monotonic();
+    const dueMs = this.#state.assigner.dirtyJobs.nextReviewAt - this.context.clock.monotonic();
     if (this.#awaitsReview || dueMs <= 0 || dueMs > soonMs) return;
     this.#awaitsReview = true;
     this.context.clock.callAfter(Math.ceil(dueMs), () => {

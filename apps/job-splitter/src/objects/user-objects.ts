@@ -17,6 +17,6 @@ export class UserObjects {
   async *readOfJob(job: JobId, object: OutputObject): AsyncGenerator<Uint8Array, void> {
     const { sha256 } = object;
     if (!(await this.all.isHeld(sha256, job))) throw createObjectNotFoundFault(sha256);
-    yield* checkOutput(this.all.read(sha256), object, () => this.all.doubt(sha256));
+    yield* checkOutput(this.all.read(sha256), object, () => this.all.reportCorruption(sha256));
   }
 }

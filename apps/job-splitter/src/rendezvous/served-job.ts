@@ -1,12 +1,12 @@
 import { type FilePoll, type FilePollReply, rendezvousLimits } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
-import type { Junction } from './junction.js';
+import type { ConnectionPair } from './connection-pair.js';
 
 type Offer = FilePollReply['offers'][number];
 
 /** The file service of one job, as its rendezvous knows it, and its streams. A node has at most one stream. */
 export class ServedJob {
-  readonly streams = new Map<NodeId, Junction>();
+  readonly streams = new Map<NodeId, ConnectionPair>();
   /** The body of the latest poll. */
   service: FilePoll = {};
   /** The monotonic time of the latest poll (ms). */

@@ -8,7 +8,7 @@ import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@ne
 import { HttpAdapterHost } from '@nestjs/core';
 import { ClusterService } from '../cluster/cluster.service.js';
 import { serveUpgrades } from '../cluster/serve-upgrades.js';
-import { Junction, joinSockets } from './junction.js';
+import { ConnectionPair, joinSockets } from './connection-pair.js';
 
 /** Anyone can ask for an upgrade, so only this number of them wait for another API node. */
 const forwardingMax = 64;
@@ -18,7 +18,7 @@ const forwardedMark = '?forwarded';
 /** Admits the connections of streams by their tickets. A tunnel or a load balancer leads to any API node, so each passes them on to their rendezvous. */
 @Injectable()
 export class StreamGateService implements OnModuleInit, OnModuleDestroy {
-  readonly #junctions = new Map<string, Junction>();
+  readonly #junctions = new Map<string, ConnectionPair>();
   readonly #forwarded = new Set<Socket>();
   #forwarding = 0;
 
@@ -39,8 +39,8 @@ export class StreamGateService implements OnModuleInit, OnModuleDestroy {
   }
 
   /** Returns a new junction, and the target that each of its ends must dial. */
-  createJunction(onClosed: () => void): { readonly junction: Junction; readonly targets: readonly string[] } {
-    const junction = new Junction(this.clock, () => {
+  createJunction(onClosed: () => void): { readonly junction: ConnectionPair; readonly targets: readonly string[] } {
+    const junction = new ConnectionPair(this.clock, () => {
       for (const ticket of junction.tickets) this.#junctions.delete(ticket);
       onClosed();
     });

@@ -85,7 +85,7 @@ export class CodeBundlesService {
     } catch (error) {
       if (!(error instanceof InvalidBundleError || (error instanceof Fault && error.code === 'OBJECT_NOT_FOUND')))
         throw error;
-      await this.objects.open(caller).doubt(digest);
+      await this.objects.open(caller).reportCorruption(digest);
       return undefined;
     }
   }

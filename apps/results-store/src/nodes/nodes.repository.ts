@@ -19,7 +19,7 @@ import {
   checkRemoval,
   decideAdmission,
   isTemporary,
-  judgeInstances,
+  deriveInstanceStates,
   requireAdmin,
   toInvitation,
 } from '@das/store-core';
@@ -130,7 +130,7 @@ export class NodesRepository {
     where removed_at is null and name collate "C" > ${after} order by name collate "C" limit ${inline(pageRows + 1)}`);
     const nodes = rows.map(({ report, now, ...row }) => ({
       ...(Object.fromEntries(Object.entries(row).filter(([, value]) => value !== null)) as NodeRow),
-      ...judgeInstances(report ?? undefined, now),
+      ...deriveInstanceStates(report ?? undefined, now),
     }));
     const { entries, ...position } = takePage(nodes, ({ name }) => name, { limit: pageRows });
     return { nodes: entries, ...position };

@@ -16,7 +16,7 @@ const methods = {
   'objects.put': 'putObjectPage',
   'objects.hash': 'hashObject',
   'objects.seal': 'sealObject',
-  'objects.doubt': 'reportCorruptObject',
+  'objects.report-corruption': 'reportCorruptObject',
 } as const;
 const describeBytes = (bytes: Buffer) => ({
   sha256: createHash('sha256').update(bytes).digest('hex'),

@@ -34,12 +34,12 @@ export async function endJobs(
  * deadlocks.
  */
 export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
-  const news = new Map<string, { readonly job: FactsRow; readonly layer: WeakSandbox }>();
+  const firstUses = new Map<string, { readonly job: FactsRow; readonly layer: WeakSandbox }>();
   for (const { job, task } of accepted) {
     const layer = task.request.sandbox;
-    if (isWeak(layer) && !toWeakSandboxes(job).includes(layer)) news.set(`${job.no} ${layer}`, { job, layer });
+    if (isWeak(layer) && !toWeakSandboxes(job).includes(layer)) firstUses.set(`${job.no} ${layer}`, { job, layer });
   }
-  for (const { job, layer } of [...news.values()].sort((a, b) => a.job.no - b.job.no))
+  for (const { job, layer } of [...firstUses.values()].sort((a, b) => a.job.no - b.job.no))
     recordSandbox(writeAtCommit, job, layer);
 }
 

@@ -11,13 +11,13 @@ import { type Cancel, type Clock, type NodeId, type JobId, toEpochMs } from '@da
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { AlertBook, type Problem } from '../core/alerts/alert-book.js';
+import { AlertRegistry, type Problem } from '../core/alerts/alert-registry.js';
 import { checkCodes, findCheckProblems } from '../core/alerts/cluster-checks.js';
 import { findProblems } from '../core/alerts/find-problems.js';
 import { TelemetryView } from '../core/view.js';
 import { ReporterService } from '../reporter.service.js';
 import { AlertExchange } from './alert-exchange.js';
-import { ExaminerService } from './examiner.service.js';
+import { ClusterChecksService } from './cluster-checks.service.js';
 import { StoreWatch, storeCodes } from './store-watch.js';
 import { Webhook } from './webhook.js';
 
@@ -43,7 +43,7 @@ const clusterCodes = alertCodes.filter((code) => ![...ownCodes, ...checkCodes, .
  */
 @Injectable()
 export class AlertMonitorService implements OnApplicationBootstrap, OnApplicationShutdown {
-  readonly #book = new AlertBook();
+  readonly #book = new AlertRegistry();
   readonly #exchange: AlertExchange;
   readonly #store: StoreWatch;
   readonly #stops: Cancel[] = [];
@@ -60,7 +60,7 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
     @Inject(LOGGER) private readonly log: Logger,
     private readonly view: TelemetryView,
     private readonly reporter: ReporterService,
-    private readonly examiner: ExaminerService,
+    private readonly examiner: ClusterChecksService,
   ) {
     this.#store = new StoreWatch(bus);
     this.#exchange = new AlertExchange(bus, events, {

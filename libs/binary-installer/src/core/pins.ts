@@ -7,7 +7,7 @@ export interface Archive {
 }
 
 /** The rules that cut a program out of its packages. A path stands for a file, or for a folder with everything in it. */
-export interface Cut {
+export interface ExtractionRules {
   /** New names for paths of the packages. The other rules use the new names. */
   readonly move?: Readonly<Record<string, string>>;
   readonly keep: readonly string[];
@@ -16,7 +16,7 @@ export interface Cut {
 }
 
 /** One build of a program in lock.json. */
-export interface Pin extends Cut {
+export interface Pin extends ExtractionRules {
   /** The name of its folder: program, version, architecture, and a digest of everything that determines its content. */
   readonly id: string;
   /** The file that shows, with `--version`, that the program runs. A library has none. */
@@ -58,7 +58,7 @@ export const sumBytes = (archives: readonly Archive[]): number => archives.reduc
 const isWithin = (path: string, outer: string): boolean => path === outer || path.startsWith(`${outer}/`);
 
 /** Returns the path that an entry of a package has in the folder of the program, or undefined if the program does not need it. */
-export function placeEntry(entry: string, { move = {}, keep, drop = [] }: Cut): string | undefined {
+export function placeEntry(entry: string, { move = {}, keep, drop = [] }: ExtractionRules): string | undefined {
   const old = entry.replace(/^\.\//, '');
   const [from = '', to = ''] = Object.entries(move).find(([outer]) => isWithin(old, outer)) ?? [];
   const path = to + old.slice(from.length);

@@ -19,7 +19,7 @@ export interface EndpointOptions {
 }
 
 /** The environment and the working directory of a process. */
-interface Surroundings {
+interface ProcessContext {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
 }
@@ -57,7 +57,7 @@ export type Homes = Readonly<Record<'up' | 'join', string>>;
  * to the folder. Such a user could obtain the token, or make a command stop the wrong process.
  * @throws HomeAccessError if another user owns the home or can write to it.
  */
-export function resolveHomes(options: EndpointOptions, io: Surroundings): Homes {
+export function resolveHomes(options: EndpointOptions, io: ProcessContext): Homes {
   const up = findHome(options, io);
   const homes = { up, join: getJoinHome(up) };
   checkHome(homes.up);
@@ -69,7 +69,7 @@ export function resolveHomes(options: EndpointOptions, io: Surroundings): Homes 
  * Returns the home in which a client finds its cluster: the home of `das join` if its node runs here, otherwise the home of `das up`.
  * @throws HomeAccessError.
  */
-export function resolveHome(options: EndpointOptions, io: Surroundings): string {
+export function resolveHome(options: EndpointOptions, io: ProcessContext): string {
   const homes = resolveHomes(options, io);
   return existsSync(getStateFile(homes.join)) ? homes.join : homes.up;
 }
@@ -78,7 +78,7 @@ export function resolveHome(options: EndpointOptions, io: Surroundings): string 
  * Like {@link resolveHome}, but returns undefined if another user owns the home or can write to it. Commands that can work without a home
  * call this function.
  */
-export function resolveOwnHome(options: EndpointOptions, io: Surroundings): string | undefined {
+export function resolveOwnHome(options: EndpointOptions, io: ProcessContext): string | undefined {
   try {
     return resolveHome(options, io);
   } catch (thrown) {
@@ -88,13 +88,13 @@ export function resolveOwnHome(options: EndpointOptions, io: Surroundings): stri
 }
 
 /** Never searches the current folder, because a download could then choose the cluster, its token and its settings (ADR 101). */
-function findHome(options: EndpointOptions, { env, cwd }: Surroundings): string {
+function findHome(options: EndpointOptions, { env, cwd }: ProcessContext): string {
   const given = options.home ?? env['DAS_HOME'];
   return given ? resolve(cwd, given) : getDefaultHome(env);
 }
 
 /** The folder follows the XDG Base Directory Specification. Each host has its own, because machines often share the folder of a user. */
-function getDefaultHome({ XDG_STATE_HOME: state = '', HOME: user }: Surroundings['env']): string {
+function getDefaultHome({ XDG_STATE_HOME: state = '', HOME: user }: ProcessContext['env']): string {
   const base = isAbsolute(state) ? state : join(user || homedir(), '.local', 'state');
   return findHostFolder(join(base, 'das'));
 }
@@ -117,11 +117,11 @@ export function parseUrls(text: string): string[] {
  * `das env` repeats the address of the home's own cluster in `DAS_LOCAL_URL`. That address means the home, whose cluster may have stopped
  * or changed its ports since then.
  */
-const isUrlOfHome = ({ DAS_URL: url, DAS_LOCAL_URL: local }: Surroundings['env']): boolean =>
+const isUrlOfHome = ({ DAS_URL: url, DAS_LOCAL_URL: local }: ProcessContext['env']): boolean =>
   Boolean(url) && url === local;
 
 /** Returns the addresses that the user has chosen with `--url` or `DAS_URL`, unless they mean the home. */
-export const findGivenUrl = ({ url }: EndpointOptions, env: Surroundings['env']): string | undefined =>
+export const findGivenUrl = ({ url }: EndpointOptions, env: ProcessContext['env']): string | undefined =>
   (url ?? (isUrlOfHome(env) ? undefined : env['DAS_URL'])) || undefined;
 
 /**
@@ -130,7 +130,7 @@ export const findGivenUrl = ({ url }: EndpointOptions, env: Surroundings['env'])
  * addresses.
  * @throws UsageError, HomeAccessError, PinMismatchError; HomeInUseError if the cluster of the home runs on another machine.
  */
-export async function resolveEndpoint(options: EndpointOptions, io: Surroundings): Promise<Endpoint> {
+export async function resolveEndpoint(options: EndpointOptions, io: ProcessContext): Promise<Endpoint> {
   const given = findGivenUrl(options, io.env);
   const found = given ? await locateGiven(parseUrls(given), options, io) : await locateDefault(options, io);
   return addTrust(found, io.env);
@@ -140,7 +140,7 @@ export async function resolveEndpoint(options: EndpointOptions, io: Surroundings
  * Separates the token from its pin, and selects the CA. Reads no home.
  * @throws UsageError, PinMismatchError.
  */
-export async function addTrust(found: Endpoint, env: Surroundings['env']): Promise<Endpoint> {
+export async function addTrust(found: Endpoint, env: ProcessContext['env']): Promise<Endpoint> {
   const ca = (await readCaFile(env)) ?? found.ca;
   const { token, pin } = splitPin(found.token ?? '');
   if (pin === undefined || found.urls.length === 0) return { ...found, ca };
@@ -153,7 +153,7 @@ export async function addTrust(found: Endpoint, env: Surroundings['env']): Promi
 }
 
 /** Returns the login if a command without an address uses it: the home has no running cluster with a token. */
-export async function findUsedLogin(options: EndpointOptions, io: Surroundings): Promise<Login | undefined> {
+export async function findUsedLogin(options: EndpointOptions, io: ProcessContext): Promise<Login | undefined> {
   // `das env` has also set the token of the home, which the cluster of a login must not get.
   if (isUrlOfHome(io.env)) return undefined;
   const login = options.home === undefined ? await readLogin(io.env) : await findLoginOfJoined(options, io);
@@ -163,7 +163,7 @@ export async function findUsedLogin(options: EndpointOptions, io: Surroundings):
 }
 
 /** `--home` names a cluster. A home that has joined has no token, so it uses a login, but only one at that cluster. */
-async function findLoginOfJoined(options: EndpointOptions, io: Surroundings): Promise<Login | undefined> {
+async function findLoginOfJoined(options: EndpointOptions, io: ProcessContext): Promise<Login | undefined> {
   const home = resolveOwnHome(options, io);
   if (home === undefined || resolveToken(home, {}) !== undefined) return undefined;
   const ca = await readHomeCa(getJoinHome(findHome(options, io)));
@@ -172,7 +172,7 @@ async function findLoginOfJoined(options: EndpointOptions, io: Surroundings): Pr
   return login?.ca !== undefined && computePin(login.ca) === computePin(ca) ? login : undefined;
 }
 
-async function locateGiven(urls: string[], options: EndpointOptions, io: Surroundings): Promise<Endpoint> {
+async function locateGiven(urls: string[], options: EndpointOptions, io: ProcessContext): Promise<Endpoint> {
   const { env } = io;
   const login = await readLogin(env);
   if (login && urls.every((url) => login.urls.includes(url))) return { ...toEndpoint(login, env), urls };
@@ -185,7 +185,7 @@ async function locateGiven(urls: string[], options: EndpointOptions, io: Surroun
   return { urls, ...key, ca: urls.some((url) => ports.includes(getPort(url))) ? await readHomeCa(home) : undefined };
 }
 
-async function locateDefault(options: EndpointOptions, io: Surroundings): Promise<Endpoint> {
+async function locateDefault(options: EndpointOptions, io: ProcessContext): Promise<Endpoint> {
   const { env } = io;
   const login = await findUsedLogin(options, io);
   if (login) return toEndpoint(login, env);
@@ -214,9 +214,9 @@ export const readHomeCa = (home: string): Promise<string | undefined> =>
 
 const getPort = (url: string): string | undefined => /:(\d+)$/.exec(url)?.[1];
 
-const hasToken = (env: Surroundings['env']): boolean => Boolean(env['DAS_TOKEN'] || env['DAS_TOKEN_FILE']);
+const hasToken = (env: ProcessContext['env']): boolean => Boolean(env['DAS_TOKEN'] || env['DAS_TOKEN_FILE']);
 
-const toEndpoint = (login: Login, env: Surroundings['env']): Endpoint => ({
+const toEndpoint = (login: Login, env: ProcessContext['env']): Endpoint => ({
   ...login,
   isLogin: true,
   ...(hasToken(env) ? readKey('', env) : { tokenFrom: getLoginFile(env) }),
@@ -227,14 +227,14 @@ async function findSavedStart(homes: Homes): Promise<Home['startedBy']> {
   return (await readHomeRecord(homes.up)).up === undefined ? undefined : 'up';
 }
 
-const readKey = (home: string, env: Surroundings['env']): Pick<Endpoint, 'token' | 'tokenFrom'> => ({
+const readKey = (home: string, env: ProcessContext['env']): Pick<Endpoint, 'token' | 'tokenFrom'> => ({
   token: resolveToken(home, env),
   tokenFrom: getTokenSource(home, env),
 });
 
-const getTokenPath = (home: string, env: Surroundings['env']): string => env['DAS_TOKEN_FILE'] || join(home, 'token');
+const getTokenPath = (home: string, env: ProcessContext['env']): string => env['DAS_TOKEN_FILE'] || join(home, 'token');
 
-function getTokenSource(home: string, env: Surroundings['env']): string {
+function getTokenSource(home: string, env: ProcessContext['env']): string {
   return env['DAS_TOKEN'] ? 'DAS_TOKEN' : getTokenPath(home, env);
 }
 
@@ -242,7 +242,7 @@ function getTokenSource(home: string, env: Surroundings['env']): string {
  * Returns the token from `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or `<home>/token`. @throws UsageError if the file `DAS_TOKEN_FILE` cannot
  * be read.
  */
-export function resolveToken(home: string, env: Surroundings['env']): string | undefined {
+export function resolveToken(home: string, env: ProcessContext['env']): string | undefined {
   if (env['DAS_TOKEN']) return env['DAS_TOKEN'];
   const file = getTokenPath(home, env);
   try {

@@ -7,7 +7,7 @@ import { nodeIdSchema } from '../values/ids.js';
 const findingSchema = z.object({
   level: z.enum(['ok', 'warning', 'fault']).describe('fault: does not work; warning: works, but may fail later'),
   what: z.string(),
-  says: z.string().describe('the finding, and how to correct it'),
+  message: z.string().describe('the finding, and how to correct it'),
 });
 export type Finding = z.infer<typeof findingSchema>;
 

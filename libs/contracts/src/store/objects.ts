@@ -117,10 +117,15 @@ export const readObjectPage = defineOperation(
  * finds the damage too. If the copy is an unfinished upload, clients can no longer continue it, and one
  * without a digest is deleted. A wrong report only causes one unnecessary upload.
  */
-export const reportCorruptObject = defineOperation('objects.doubt', z.object({ key: storageKeySchema }), z.object({}), {
-  from: 'worker',
-  unchecked: 'a key is its own permission',
-});
+export const reportCorruptObject = defineOperation(
+  'objects.report-corruption',
+  z.object({ key: storageKeySchema }),
+  z.object({}),
+  {
+    from: 'worker',
+    unchecked: 'a key is its own permission',
+  },
+);
 
 /** Maximum number of addresses of one page server. */
 export const pageHostsMax = 8;

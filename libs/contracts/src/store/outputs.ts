@@ -120,7 +120,7 @@ export const keepResults = defineOperation(
 );
 
 /** The request of a script for a failed item: no retry (`das.Fail`), or a pause before the retry (`das.Retry`). */
-export const retryWishSchema = z
+export const retryDirectiveSchema = z
   .union([z.literal([false, 'memory']), z.int().min(0).max(limits.retryAfterMsMax)])
   .describe(
     'false: the item is not tried again; a number: pause before the next try (ms); memory: it needs more slots, because it was stopped for memory',
@@ -130,7 +130,7 @@ const commitNumber = count('position of a commit among the commits of its job th
 
 const itemFailureSchema = failureSchema.extend({
   item: count('number of the item'),
-  retry: retryWishSchema.optional(),
+  retry: retryDirectiveSchema.optional(),
   output: itemOutputSchema.optional().describe('for a command; it is stored only if the item is not tried again'),
 });
 export type ItemFailure = z.infer<typeof itemFailureSchema>;

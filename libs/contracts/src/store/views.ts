@@ -47,7 +47,7 @@ export const listJobs = defineOperation(
 );
 
 /** Reasons for the end of an attempt that are not errors: the attempt was no longer needed. */
-export const spareReasons = {
+export const benignEndReasons = {
   takenBack: 'it was taken back, because it ends sooner locally',
   outrun: 'another attempt committed',
   jobEnded: 'the job ended',

@@ -74,7 +74,7 @@ export interface ElectorState {
   readonly splitter: { readonly epoch: string; readonly at: Mono } | undefined;
   readonly replacedEpochs: readonly string[];
   /** Last time at which another process led with the name of this node. */
-  readonly namesakeAt: Mono | undefined;
+  readonly nameConflictAt: Mono | undefined;
   /**
    * `score` is the health score that the membership service reports (0: healthy). `slowHeartbeats` counts consecutive heartbeats with a
    * slow event loop. Until `busyUntil`, a recent delay of the event loop can be the cause of a bad score. `peakLagMs` is the largest

@@ -5,7 +5,7 @@ import {
   type SpoolState,
   type SpoolTarget,
   retryPauseMs,
-  asksMax,
+  concurrentSendsMax,
   diskPauseMs,
   isSpooled,
   createSpool,
@@ -121,7 +121,7 @@ describe('the spool', () => {
   it('sends several of the outputs that it found, and the others after the replies', () => {
     const names = ['a', 'b', 'c', 'd', 'e', 'f'];
     const { state, did } = run(empty, ...names.map((name) => createFoundEvent(name)));
-    expect(did).toEqual(names.slice(0, asksMax).map((name) => `send ${name}`));
+    expect(did).toEqual(names.slice(0, concurrentSendsMax).map((name) => `send ${name}`));
     expect(run(state, about('committed', 'b')).did).toEqual(['remove b', 'send e']);
   });
 

@@ -79,7 +79,7 @@ export interface SpoolStep {
 }
 
 /** Maximum number of outputs that are sent to a target at the same time. Each of them is in memory while it is sent. */
-export const asksMax = 4;
+export const concurrentSendsMax = 4;
 /** Pauses after a request without a reply (ms). They double from `first` to `longest`. */
 export const retryPauseMs = { first: 50, longest: 2_000 } as const;
 /** Pauses after a failed write to the disk (ms). They double from `first` to `longest`. */
@@ -198,7 +198,7 @@ function chooseSent({ entries, away }: SpoolState, target: SpoolTarget, now: num
   const own = [...entries].filter(([, entry]) => entry.target === target);
   const sending = own.filter(([, { state }]) => state === 'sending').length;
   const stored = own.filter(([, { state }]) => state === 'stored').map(([key]) => key);
-  return stored.slice(0, Math.max(0, (pause === undefined ? asksMax : 1) - sending));
+  return stored.slice(0, Math.max(0, (pause === undefined ? concurrentSendsMax : 1) - sending));
 }
 
 /**

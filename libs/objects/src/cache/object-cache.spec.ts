@@ -33,7 +33,7 @@ describe('ObjectCache', () => {
         reads += 1;
         yield Buffer.from(stored.get(object.sha256) ?? '');
       },
-      doubt: async (name: string) => void doubted.push(name),
+      reportCorruption: async (name: string) => void doubted.push(name),
     } as unknown as ObjectClient;
     const options = {
       folder: join(folder, 'cache'),

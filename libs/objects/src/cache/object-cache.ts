@@ -95,7 +95,7 @@ export class ObjectCache {
           return { path: folder, bytes: object.bytes, facts: { bytes: object.bytes, checkedMs: mtimeMs } };
         }
         if (tries < triesMax) continue;
-        await this.options.objects.doubt(sha256);
+        await this.options.objects.reportCorruption(sha256);
         throw new Fault('OBJECT_DAMAGED', `the stored object ${sha256.slice(0, 12)}… is damaged`, {
           hint: 'submit the job again; damaged files are then sent again',
         });

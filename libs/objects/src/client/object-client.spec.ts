@@ -35,7 +35,7 @@ describe('ObjectClient', () => {
           return store.readObjectPage(body);
         case 'objects.find':
           return { body: await store.findObjects(body), raw };
-        case 'objects.doubt':
+        case 'objects.report-corruption':
           return { body: await store.reportCorruptObject(body), raw };
         default:
           return { body: await store.sealObject(body), raw };
@@ -86,7 +86,7 @@ describe('ObjectClient', () => {
   it('reports an unknown object, and allows a new upload of a damaged one', async () => {
     await expect(collect(objects.read('0'.repeat(64)))).rejects.toBeInstanceOf(Fault);
     const stored = await objects.store([Buffer.from('x')]);
-    await objects.doubt(stored.sha256);
+    await objects.reportCorruption(stored.sha256);
     expect(await objects.find([stored.sha256])).toMatchObject([{ doubted: true }]);
     await objects.store([Buffer.from('x')]);
     expect((await objects.find([stored.sha256]))[0]?.doubted).toBeUndefined();

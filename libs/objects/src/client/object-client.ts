@@ -154,7 +154,7 @@ export class ObjectClient {
   }
 
   /** Reports that an object is damaged, so that clients can upload it again. */
-  async doubt(damaged: string | StoredObject): Promise<void> {
+  async reportCorruption(damaged: string | StoredObject): Promise<void> {
     const [object] = typeof damaged === 'string' ? await this.find([damaged]) : [damaged];
     if (object !== undefined && object.doubted !== true) await this.ask(reportCorruptObject, { key: object.key });
   }

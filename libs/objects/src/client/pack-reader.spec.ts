@@ -8,7 +8,7 @@ function openReader(stored: string, bytes = stored.length, files?: number) {
   const calls: string[] = [];
   const reader = new PackReader({
     get: async () => ({ sha256: object, key: 'k', bytes, files }),
-    doubt: async () => void calls.push('doubt'),
+    reportCorruption: async () => void calls.push('reportCorruption'),
     async *read() {
       calls.push('read');
       yield Buffer.from(stored);
@@ -28,7 +28,7 @@ describe('PackReader', () => {
   it('reports a damaged pack', async () => {
     const { reader, calls } = openReader('onetwX');
     await expect(reader.read(toFile('two', 3))).rejects.toMatchObject({ code: 'OBJECT_MISMATCH' });
-    expect(calls).toEqual(['read', 'doubt']);
+    expect(calls).toEqual(['read', 'reportCorruption']);
   });
 
   it('does not let a reader report a code bundle as damaged', async () => {

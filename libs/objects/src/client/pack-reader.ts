@@ -9,7 +9,7 @@ const packsKept = 8;
 export class PackReader {
   readonly #packs = new Map<string, Uint8Array>();
 
-  constructor(private readonly objects: Pick<ObjectClient, 'get' | 'read' | 'doubt'>) {}
+  constructor(private readonly objects: Pick<ObjectClient, 'get' | 'read' | 'reportCorruption'>) {}
 
   /**
    * Returns the checked bytes of a file. A file without a pack is empty.
@@ -22,7 +22,7 @@ export class PackReader {
       return cutFromPack(content, { ...file, pack });
     } catch (error) {
       // After this report, a part that writes the same files replaces the damaged pack.
-      if (sha256(content) !== pack.object) await this.objects.doubt(pack.object);
+      if (sha256(content) !== pack.object) await this.objects.reportCorruption(pack.object);
       throw error;
     }
   }

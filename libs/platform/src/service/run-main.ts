@@ -19,14 +19,14 @@ export const exitCodes = { ended: 0, failed: 1, config: 2 } as const;
 export interface ProcessHost {
   readonly env: Env;
   exit(code: number): void;
-  complain(line: string): void;
+  printError(line: string): void;
   onSignal(listener: () => void): void;
 }
 
 const createProcessHost = (): ProcessHost => ({
   env: withNodeName(readEnvironment()),
   exit: (code) => process.exit(code),
-  complain: (line) => void process.stderr.write(`${line}\n`),
+  printError: (line) => void process.stderr.write(`${line}\n`),
   onSignal: (listener) => {
     process.on('SIGTERM', listener);
     process.on('SIGINT', listener);
@@ -45,7 +45,7 @@ export async function runMain(definition: ServiceDefinition, host: ProcessHost =
   try {
     shutdown.onStarted(await startService(definition, host.env));
   } catch (error) {
-    host.complain(describeStartFailure(definition.name, error));
+    host.printError(describeStartFailure(definition.name, error));
     host.exit(error instanceof ConfigError ? exitCodes.config : exitCodes.failed);
   }
 }

@@ -291,7 +291,7 @@ async function main(
     const host: ProcessHost = {
       env,
       exit: resolve,
-      complain: (line) => void lines.push(line),
+      printError: (line) => void lines.push(line),
       onSignal: (listener) => {
         signal = listener;
         for (let n = 0; n < (signals.during ?? 0); n += 1) listener();

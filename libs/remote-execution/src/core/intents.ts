@@ -6,7 +6,7 @@
  */
 import { type Range, type Ranges, includesItem, mergeRanges, subtractRanges, toItemRanges } from '@das/contracts';
 import { tryOr } from '@das/kernel';
-import type { Place } from './places.js';
+import type { MachineFingerprint } from './machine-fingerprint.js';
 
 /** An existing file that an item names, and its state before the item has started. Without `stamp`, the file may change. */
 export type InputFile = readonly [item: number, path: string, stamp?: string];
@@ -51,7 +51,7 @@ export function parseIntent(text: string): Intent | undefined {
 }
 
 /** Returns the items whose files a power cut can have lost, because their machine has booted again before the flush. */
-export function findUnflushed(intents: readonly Intent[], reader: Pick<Place, 'boot' | 'host'>): Ranges {
+export function findUnflushed(intents: readonly Intent[], reader: Pick<MachineFingerprint, 'boot' | 'host'>): Ranges {
   const hasRebooted = ({ boot, host = reader.host }: Intent): boolean => host === reader.host && boot !== reader.boot;
   return mergeRanges(intents.filter(hasRebooted).flatMap(({ pending }) => pending));
 }

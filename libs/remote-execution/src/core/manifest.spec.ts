@@ -1,6 +1,6 @@
 import { commandSchema } from '@das/contracts';
 import { createManifest } from '../testing/manifests.js';
-import { type ManifestJob, findForgery } from './manifest.js';
+import { type ManifestJob, findRecordMismatch } from './manifest.js';
 
 const script: ManifestJob = { job: 'j-1', language: 'python', filename: 'a.py', code: 'd', params: {} };
 
@@ -12,8 +12,8 @@ function createCommand(fields: object) {
 
 describe('a script', () => {
   it('is accepted as it was submitted, also before the client knows the ID of its job', () => {
-    expect(findForgery(createManifest(), script)).toBeUndefined();
-    expect(findForgery(createManifest({ job: undefined }), script)).toBeUndefined();
+    expect(findRecordMismatch(createManifest(), script)).toBeUndefined();
+    expect(findRecordMismatch(createManifest({ job: undefined }), script)).toBeUndefined();
   });
 
   it.each<[Partial<ManifestJob>, string]>([
@@ -23,7 +23,7 @@ describe('a script', () => {
     [{ language: 'javascript' }, 'code'],
     [{ command: commandSchema.parse({}) }, 'code'],
   ])('is refused with %j', (changes, what) =>
-    expect(findForgery(createManifest(), { ...script, ...changes })).toBe(what),
+    expect(findRecordMismatch(createManifest(), { ...script, ...changes })).toBe(what),
   );
 
   it.each([
@@ -39,7 +39,10 @@ describe('a script', () => {
     [[1], [1, 2], false],
     [1, undefined, false],
   ])('with the parameter %j may get %j from its declaration: %s', (given, actual, isAccepted) => {
-    const found = findForgery(createManifest({ params: { x: given } }), { ...script, params: { x: actual, added: 1 } });
+    const found = findRecordMismatch(createManifest({ params: { x: given } }), {
+      ...script,
+      params: { x: actual, added: 1 },
+    });
     expect(found).toBe(isAccepted ? undefined : 'parameters');
   });
 
@@ -48,7 +51,7 @@ describe('a script', () => {
     ['{"x":2}', 'parameters'],
     ['{', 'parameters'],
   ])('has the exact text %s of its parameters checked too', (exactParams, expected) =>
-    expect(findForgery(createManifest({ params: { x: 1 } }), { ...script, params: { x: 1 }, exactParams })).toBe(
+    expect(findRecordMismatch(createManifest({ params: { x: 1 } }), { ...script, params: { x: 1 }, exactParams })).toBe(
       expected,
     ),
   );
@@ -59,10 +62,10 @@ describe('a command', () => {
     'is refused with %j',
     (changes) => {
       const { manifest, job } = createCommand({ run: 'words', words: ['ls'] });
-      expect(findForgery(manifest, job)).toBeUndefined();
-      expect(findForgery(manifest, { ...job, command: commandSchema.parse({ ...job.command, ...changes }) })).toBe(
-        'code',
-      );
+      expect(findRecordMismatch(manifest, job)).toBeUndefined();
+      expect(
+        findRecordMismatch(manifest, { ...job, command: commandSchema.parse({ ...job.command, ...changes }) }),
+      ).toBe('code');
     },
   );
 
@@ -72,13 +75,13 @@ describe('a command', () => {
     ['words', undefined, undefined],
   ])('that runs as %s is identified by what runs', (run, withOtherText, withOtherName) => {
     const { manifest, job } = createCommand({ run });
-    expect(findForgery(manifest, { ...job, code: 'e' })).toBe(withOtherText);
-    expect(findForgery(manifest, { ...job, filename: 'b.sh' })).toBe(withOtherName);
+    expect(findRecordMismatch(manifest, { ...job, code: 'e' })).toBe(withOtherText);
+    expect(findRecordMismatch(manifest, { ...job, filename: 'b.sh' })).toBe(withOtherName);
   });
 
   it('gets neither a bundle nor further parameters', () => {
     const { manifest, job } = createCommand({ run: 'file' });
-    expect(findForgery(manifest, { ...job, bundle: { files: 1, bytes: 1 } })).toBe('code');
-    expect(findForgery(manifest, { ...job, params: { added: 1 } })).toBe('parameters');
+    expect(findRecordMismatch(manifest, { ...job, bundle: { files: 1, bytes: 1 } })).toBe('code');
+    expect(findRecordMismatch(manifest, { ...job, params: { added: 1 } })).toBe('parameters');
   });
 });

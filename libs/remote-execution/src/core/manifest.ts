@@ -1,6 +1,6 @@
 import type { CommandSpec, HostPrograms, JobSpec, Language, ProcessLimits, Variables } from '@das/contracts';
 import { tryOr } from '@das/kernel';
-import type { Place } from './places.js';
+import type { MachineFingerprint } from './machine-fingerprint.js';
 import type { ProcessAttributes } from './process-attributes.js';
 
 /** The code that a person has submitted. */
@@ -21,7 +21,7 @@ export interface LogStamp {
 }
 
 /** The place of a job in its series (ADR 121). */
-export interface SeriesPlace {
+export interface SeriesPosition {
   readonly key: string;
   /** Added with the ID of the job. */
   readonly number?: number | undefined;
@@ -74,7 +74,7 @@ export interface TransferOptions extends Pick<HostPrograms, 'when'> {
 }
 
 /** What the client remembers of a job, also after its end. It contains no value of a variable, and no key. */
-export interface JobNote {
+export interface LocalJobRecord {
   /** The identity of the cluster, from `GET /v1/job-defaults`. */
   readonly cluster: string;
   /** The identity of its database. A restored cluster has another one, and lacks the newer jobs. */
@@ -93,7 +93,7 @@ export interface JobNote {
   /** Omitted unless the code is shell text. */
   readonly shellText?: string | undefined;
   /** Omitted for `das exec` and for Python. */
-  readonly series?: SeriesPlace | undefined;
+  readonly series?: SeriesPosition | undefined;
   /** The job waits instead of ending if its client has exited. */
   readonly isDetached?: boolean | undefined;
   readonly ending?: Ending | undefined;
@@ -105,9 +105,9 @@ export interface JobNote {
 }
 
 /** A private file of the submitter. Only the submitter can have written it, so it proves to a node of the same user who wants the job. */
-export interface WorkspaceManifest extends JobNote {
+export interface WorkspaceManifest extends LocalJobRecord {
   readonly key: string;
-  readonly place: Place;
+  readonly place: MachineFingerprint;
   /** The programs that another host must have before it runs the command directly on shared files. */
   readonly programs?: readonly string[] | undefined;
   /** The program that runs a script. Omitted for a command. */
@@ -133,7 +133,7 @@ export type ManifestJob = Pick<
 };
 
 /** Returns what differs between a job and the note of its submitter, or undefined if the submitter has asked for exactly this job. */
-export function findForgery(note: JobNote, job: ManifestJob): 'ID' | 'code' | 'parameters' | undefined {
+export function findRecordMismatch(note: LocalJobRecord, job: ManifestJob): 'ID' | 'code' | 'parameters' | undefined {
   if ((note.job ?? job.job) !== job.job) return 'ID';
   if (describeCode(note.code) !== describeCode({ ...job, digest: job.code })) return 'code';
   // No digest covers the files of a command.
@@ -156,12 +156,12 @@ const listRules = ({ spellings = [], ...rest }: NonNullable<CommandSpec['values'
   JSON.stringify(rest, Object.keys(rest).toSorted()),
 ];
 
-function parseParams(text: string): JobNote['params'] | undefined {
+function parseParams(text: string): LocalJobRecord['params'] | undefined {
   return tryOr(() => ({ ...(JSON.parse(text) as object) }), undefined);
 }
 
 /** The constant PARAMS of a script can add defaults and change the type of a value. A command has no such declaration. */
-function hasGivenParams({ params: given, code }: JobNote, params: JobNote['params']): boolean {
+function hasGivenParams({ params: given, code }: LocalJobRecord, params: LocalJobRecord['params']): boolean {
   const names = Object.keys(code.command === undefined ? given : { ...given, ...params });
   return names.every((name) => isSameValue(given[name], params[name]));
 }
@@ -190,15 +190,15 @@ const unnamedMs = dayMs;
 const unreachableMs = 90 * dayMs;
 
 /** The cluster and the account that have a job. */
-export type ClusterAccount = Pick<JobNote, 'cluster' | 'database' | 'user'>;
+export type ClusterAccount = Pick<LocalJobRecord, 'cluster' | 'database' | 'user'>;
 
 /** Returns whether a client can ask for the job of a note. Another cluster, database or user would take the job for deleted. */
-export const canAskFor = (note: JobNote, client: ClusterAccount): note is JobNote & { job: string } =>
+export const canAskFor = (note: LocalJobRecord, client: ClusterAccount): note is LocalJobRecord & { job: string } =>
   note.job !== undefined &&
   note.cluster === client.cluster &&
   note.database === client.database &&
   (note.user ?? client.user) === client.user;
 
 /** Returns whether a file that no client has confirmed for `ageMs` is deleted. `note` is undefined if the file is damaged. */
-export const isAbandoned = (note: JobNote | undefined, ageMs: number): boolean =>
+export const isAbandoned = (note: LocalJobRecord | undefined, ageMs: number): boolean =>
   ageMs > (note?.job === undefined ? unnamedMs : unreachableMs);

@@ -1,5 +1,5 @@
 import type { Variables } from '@das/contracts';
-import type { JobNote } from './manifest.js';
+import type { LocalJobRecord } from './manifest.js';
 
 /** Each shell sets these variables itself, so an item never gets the value of its submitter. */
 export const shellVariables: ReadonlySet<string> = new Set(['_', 'OLDPWD', 'PWD', 'SHLVL']);
@@ -22,7 +22,7 @@ const findRead = (text: string): string[] => [
     .flatMap((rest) => rest.split('))', 1)[0]!.split(/\W+/)),
 ];
 
-type Command = Pick<JobNote, 'shellText' | 'code'> & { readonly variables: Variables };
+type Command = Pick<LocalJobRecord, 'shellText' | 'code'> & { readonly variables: Variables };
 
 /** Returns the variables that the command of a job names, also through exported functions, whether they are set or not. */
 export function listNamedVariables({ shellText = '', code, variables }: Command, find = findRead): Set<string> {

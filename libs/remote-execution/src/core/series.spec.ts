@@ -1,6 +1,6 @@
 import { createManifest } from '../testing/manifests.js';
 import type { WorkspaceManifest } from './manifest.js';
-import { type Member, describeSeries, isOwnLog, selectMemory, selectRivals } from './series.js';
+import { type Member, describeSeries, isOwnLog, selectHistoryJobs, selectConflictingJobs } from './series.js';
 
 type Command = NonNullable<WorkspaceManifest['code']['command']>;
 
@@ -59,14 +59,14 @@ const toMembers = (...all: Partial<Member>[]): Member[] =>
 const listJobs = (members: Member[]): string => members.map(({ job }) => job).join(' ');
 
 it('remembers the jobs since the beginning of the log, and all open ones', () => {
-  expect(listJobs(selectMemory(toMembers({}, {})))).toBe('j-0 j-1');
-  expect(listJobs(selectMemory(toMembers({}, { isFirst: true }, { isFirst: true }, { isOpen: true })))).toBe(
+  expect(listJobs(selectHistoryJobs(toMembers({}, {})))).toBe('j-0 j-1');
+  expect(listJobs(selectHistoryJobs(toMembers({}, { isFirst: true }, { isFirst: true }, { isOpen: true })))).toBe(
     'j-0 j-1 j-3',
   );
 });
 
 it('takes a job for a rival if it is open, or has run when the new one was started', () =>
-  expect(listJobs(selectRivals(toMembers({ hasJustRun: true }, {}, { isOpen: true })))).toBe('j-0 j-2'));
+  expect(listJobs(selectConflictingJobs(toMembers({ hasJustRun: true }, {}, { isOpen: true })))).toBe('j-0 j-2'));
 
 describe('a job log', () => {
   const log = { bytes: 100, head: 'abc' };

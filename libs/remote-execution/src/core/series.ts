@@ -1,20 +1,20 @@
 /* Decides which jobs form a series, and which of them the cluster must compare with a new one (ADR 121). */
 import type { Variables } from '@das/contracts';
 import { findExpanded, listNamedVariables } from './named-variables.js';
-import { type JobNote, type LogStamp, type SeriesPlace, toSortedJson } from './manifest.js';
+import { type LocalJobRecord, type LogStamp, type SeriesPosition, toSortedJson } from './manifest.js';
 
 /** A program runs from its own file, so a correction keeps its series. The options that cut and group the items do not count either. */
-function describeCommand({ folder, codeFolder, code }: JobNote): unknown[] {
+function describeCommand({ folder, codeFolder, code }: LocalJobRecord): unknown[] {
   const { run, words = [] } = code.command ?? {};
   const program = run === 'file' ? [codeFolder, code.filename] : run === 'words' ? [] : [code.language, code.digest];
   return [folder, program, words];
 }
 
 /** Returns a text that is equal for the jobs with the same folder and command, whatever their parameters are. */
-export const describeText = (job: JobNote): string => JSON.stringify(describeCommand(job));
+export const describeText = (job: LocalJobRecord): string => JSON.stringify(describeCommand(job));
 
 /** Returns a text that is equal for the jobs of one series. It contains secrets, so only its digest is stored. `log` is the path of a job log. */
-export function describeSeries(job: JobNote & { readonly variables: Variables }, log?: string): string {
+export function describeSeries(job: LocalJobRecord & { readonly variables: Variables }, log?: string): string {
   const { folder, params, grants, variables } = job;
   if (log !== undefined) return JSON.stringify([folder, log]);
   // Further names would separate a job from the series that an older version has stored.
@@ -24,11 +24,11 @@ export function describeSeries(job: JobNote & { readonly variables: Variables },
 }
 
 /** Returns the places of a job in all series that list it. */
-export const listPlaces = ({ series }: Pick<JobNote, 'series'>): Pick<SeriesPlace, 'key' | 'number'>[] =>
+export const listPlaces = ({ series }: Pick<LocalJobRecord, 'series'>): Pick<SeriesPosition, 'key' | 'number'>[] =>
   series === undefined ? [] : [series, ...(series.others ?? [])];
 
 /** An earlier job of the series. */
-export interface Member extends Pick<SeriesPlace, 'isFirst'> {
+export interface Member extends Pick<SeriesPosition, 'isFirst'> {
   readonly job: string;
   readonly isOpen: boolean;
   /** The job has ended, but its items still ran when the person started the new one. */
@@ -38,7 +38,7 @@ export interface Member extends Pick<SeriesPlace, 'isFirst'> {
 }
 
 /** Returns the jobs that remember finished items. All lists have the newest job first. */
-export function selectMemory<M extends Member>(members: readonly M[]): M[] {
+export function selectHistoryJobs<M extends Member>(members: readonly M[]): M[] {
   const first = members.findIndex(({ isFirst }) => isFirst);
   return members.filter(({ isOpen }, at) => first < 0 || at <= first || isOpen);
 }
@@ -47,7 +47,7 @@ export function selectMemory<M extends Member>(members: readonly M[]): M[] {
  * Returns the jobs that must share no item with a job that runs all its items. The shell has expanded the line of that job at its start. So
  * it can name a file that a job has changed or deleted since.
  */
-export const selectRivals = <M extends Member>(members: readonly M[]): M[] =>
+export const selectConflictingJobs = <M extends Member>(members: readonly M[]): M[] =>
   members.filter(({ isOpen, hasJustRun }) => isOpen || hasJustRun);
 
 /** Returns whether only these jobs have written a job log. A crash can shorten it, but only another program adds lines. */

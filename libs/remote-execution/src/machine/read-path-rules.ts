@@ -10,16 +10,16 @@ import { findProject } from '../core/project.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
 import { findCredentials, locateInHome } from './find-credentials.js';
 import { findEnvironments } from './find-environments.js';
-import { readUser } from './read-place.js';
+import { readUser } from './read-fingerprint.js';
 import { LinkResolver, resolveLinks } from './resolve-links.js';
 import { readSavedAnswers, readSavedIncludes } from './saved-includes.js';
 import { tryRead } from './try-read.js';
 
 /** Some places of a job, by their roles. */
-export type Places = Partial<Record<Role, readonly string[]>>;
+export type PathsByRole = Partial<Record<Role, readonly string[]>>;
 
 /** The places that do not depend on items. `root` is the project. */
-export type FixedPlaces = Places & { readonly root?: string | undefined };
+export type FixedPathsByRole = PathsByRole & { readonly root?: string | undefined };
 
 /** Only `--include` grants a home, a folder above it, or a folder that all programs share. */
 function createNarrowTest(homes: readonly string[]): (path: string) => boolean {
@@ -39,7 +39,7 @@ export function readProject({
 }
 
 /** `ownHome` belongs to this process, so `--env` cannot change it. */
-export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): Promise<FixedPlaces> {
+export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): Promise<FixedPathsByRole> {
   const { variables, folder, codeFolder, code } = manifest;
   const own = [...new Set([getUserFolder(variables), ownHome].map(resolveLinks))];
   const home = [...own, ...listOtherHomes()];
@@ -95,7 +95,7 @@ function listOtherHomes(): string[] {
 }
 
 /** Returns the places that words grant. Only a path outside the project grants something. */
-export function findWordPlaces(words: readonly Words[], folder: string, { root, home = [] }: FixedPlaces) {
+export function findWordPlaces(words: readonly Words[], folder: string, { root, home = [] }: FixedPathsByRole) {
   const isNarrow = createNarrowTest(home);
   const links = new LinkResolver(root);
   const isOutside = (path: string): boolean => root === undefined || !contains(root, path);

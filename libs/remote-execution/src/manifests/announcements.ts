@@ -20,12 +20,12 @@ export const markAnnounced = (manifests: ManifestFolder, { cluster, nodes, folde
 
 /** Records that the person gets a note about these facts, which are values of JSON. Returns whether one is new. An error only repeats the note. */
 export function markShown(manifests: ManifestFolder, facts: readonly unknown[]): boolean {
-  const shelf = join(manifests.path, 'announced');
+  const manifestState = join(manifests.path, 'announced');
   const toFile = (fact: unknown): string =>
-    join(shelf, createHash('sha256').update(JSON.stringify(fact)).digest('hex'));
+    join(manifestState, createHash('sha256').update(JSON.stringify(fact)).digest('hex'));
   const missing = facts.map(toFile).filter((file) => !existsSync(file));
   tryOr(() => {
-    mkdirSync(shelf, { recursive: true, mode: 0o700 });
+    mkdirSync(manifestState, { recursive: true, mode: 0o700 });
     for (const file of missing) writeFileSync(file, '', { mode: 0o600 });
   }, undefined);
   return missing.length > 0;

@@ -2,7 +2,7 @@ import { access, mkdir, readFile, readdir, rm, stat, statfs, unlink, writeFile }
 import { join } from 'node:path';
 import { flushFolder, replaceFile } from '@das/atomic-fs';
 import { ignoreMissing, shareRuns } from '@das/kernel';
-import { isNetworkFileSystem } from '../machine/read-place.js';
+import { isNetworkFileSystem } from '../machine/read-fingerprint.js';
 
 /** A journal, as its name describes it: `FROM-TO.RUN`. */
 export interface JournalEntry {

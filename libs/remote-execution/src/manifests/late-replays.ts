@@ -4,12 +4,12 @@ import { replaceContendedFile } from '@das/atomic-fs';
 import { type Clock, ignoreMissing, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { contains, getParent } from '../core/path-names.js';
-import type { JobNote } from '../core/manifest.js';
+import type { LocalJobRecord } from '../core/manifest.js';
 import type { ReplayPlan } from '../core/replay/steps.js';
 import type { ManifestFolder } from './manifest-folder.js';
 
 /** A replay that was completed after the death of the process that had recorded it. */
-export interface LateReplay extends Pick<JobNote, 'job' | 'folder'> {
+export interface LateReplay extends Pick<LocalJobRecord, 'job' | 'folder'> {
   /** The folders of the changed files. */
   readonly changed: readonly string[];
   /** Ms since 1970. Missing while the replay runs, and if its process was killed. */
@@ -35,7 +35,7 @@ export class LateReplays {
   }
 
   /** Runs a replay, and logs it. A full disk does not prevent the replay. @throws the errors of `replay`. */
-  async run<T>({ job, folder }: JobNote, { batches }: ReplayPlan, replay: () => Promise<T>): Promise<T> {
+  async run<T>({ job, folder }: LocalJobRecord, { batches }: ReplayPlan, replay: () => Promise<T>): Promise<T> {
     const paths = batches.flat().flatMap((step) => (step.kind === 'rename' ? [step.from, step.path] : step.path));
     if (paths.length === 0) return replay();
     const name = createId() + suffix;

@@ -8,14 +8,14 @@ import { type Cancel, type Clock, tryOr } from '@das/kernel';
 import { type Env, createId, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import { describeEnvironment } from '../core/environment/environment.js';
-import type { Ending, Environment, JobNote, WorkspaceManifest } from '../core/manifest.js';
+import type { Ending, Environment, LocalJobRecord, WorkspaceManifest } from '../core/manifest.js';
 import { listPlaces } from '../core/series.js';
-import { ClientSigns } from './client-signs.js';
+import { ClientLivenessFiles } from './client-liveness-files.js';
 import { GrantFolder } from './grant-folder.js';
 import { IntentFolder } from './intent-folder.js';
 import { JournalFolder, recordsFolder } from './journal-folder.js';
 import { PartRecords } from './part-record.js';
-import { jobNoteSchema, manifestSchema } from './schema.js';
+import { localJobRecordSchema, manifestSchema } from './schema.js';
 import { SeriesFolder } from './series-folder.js';
 
 /** Draws the secret of a new workspace. */
@@ -25,10 +25,10 @@ export const createWorkspaceKey = (): string => Buffer.from(createRandomKey(32))
 export const toWorkspaceId = (key: string): string => createHash('sha256').update(key).digest('hex');
 
 /** `open`: the workspace manifests of jobs that may still run. `ended`: the notes that remain of them. */
-export type Shelf = 'open' | 'ended';
+export type ManifestState = 'open' | 'ended';
 
 /** A file of a shelf, and the time at which it was last written or checked (ms since 1970). */
-export interface ShelfEntry {
+export interface ManifestEntry {
   readonly id: string;
   readonly touchedAt: number;
 }
@@ -65,7 +65,7 @@ export class ManifestFolder {
     // The parents can also contain the homes of clusters, which the workers of root must reach.
     await mkdir(join(this.path, '..'), { recursive: true, mode: 0o711 });
     await mkdir(this.#getFolder('ended'), { recursive: true, mode: 0o700 });
-    const release = await this.getClientSigns(id).hold(clock);
+    const release = await this.getClientLivenessFiles(id).hold(clock);
     await createFile(this.#getFile('open', id), JSON.stringify(manifest));
     return release;
   }
@@ -82,8 +82,8 @@ export class ManifestFolder {
   }
 
   /** Returns the note of a job, whether it has ended or not. Returns undefined if this user has not submitted the job. */
-  async readNote(id: string): Promise<JobNote | undefined> {
-    return (await this.#read('open', id, jobNoteSchema)) ?? this.#read('ended', id, jobNoteSchema);
+  async readNote(id: string): Promise<LocalJobRecord | undefined> {
+    return (await this.#read('open', id, localJobRecordSchema)) ?? this.#read('ended', id, localJobRecordSchema);
   }
 
   /** Describes the environment of a job with the salt of this user. */
@@ -103,7 +103,7 @@ export class ManifestFolder {
 
   /** Erases the key and the variables of a job that has ended, and keeps its note. Several processes may do this at once. */
   async end(id: string, ending?: Ending): Promise<void> {
-    const note = await (ending?.log === undefined ? this.#read('open', id, jobNoteSchema) : this.readNote(id));
+    const note = await (ending?.log === undefined ? this.#read('open', id, localJobRecordSchema) : this.readNote(id));
     const environment = note && (await this.readEnvironment(id));
     if (note !== undefined)
       await replaceContendedFile(
@@ -112,11 +112,11 @@ export class ManifestFolder {
         createId(),
       );
     await this.#delete('open', id);
-    await this.getClientSigns(id).remove();
+    await this.getClientLivenessFiles(id).remove();
   }
 
-  getClientSigns(id: string): ClientSigns {
-    return new ClientSigns(this.#getFile('open', id));
+  getClientLivenessFiles(id: string): ClientLivenessFiles {
+    return new ClientLivenessFiles(this.#getFile('open', id));
   }
 
   getSeries(key: string): SeriesFolder {
@@ -150,48 +150,48 @@ export class ManifestFolder {
       if (job !== undefined && number !== undefined) await this.getSeries(key).mark(number, job);
     await Promise.all([this.getJournals(id).remove(), this.getIntents(id).remove(), this.getGrants(id).remove()]);
     await Promise.all([this.#delete('open', id), this.#delete('ended', id)]);
-    await this.getClientSigns(id).remove();
+    await this.getClientLivenessFiles(id).remove();
   }
 
   /** Lists a shelf, the least recently touched file first. Of more than `max` files, it lists a random sample. */
-  async list(shelf: Shelf, max = Infinity): Promise<ShelfEntry[]> {
-    const all = (await readdir(this.#getFolder(shelf)).catch(() => [])).filter(isId);
+  async list(manifestState: ManifestState, max = Infinity): Promise<ManifestEntry[]> {
+    const all = (await readdir(this.#getFolder(manifestState)).catch(() => [])).filter(isId);
     const from = all.length > max ? Buffer.from(createRandomKey(4)).readUInt32LE() % all.length : 0;
     const ids = [...all.slice(from), ...all.slice(0, from)].slice(0, max);
-    const times = await Promise.all(ids.map((id) => stat(this.#getFile(shelf, id)).catch(() => undefined)));
+    const times = await Promise.all(ids.map((id) => stat(this.#getFile(manifestState, id)).catch(() => undefined)));
     return ids
       .flatMap((id, at) => (times[at] === undefined ? [] : { id, touchedAt: times[at].mtimeMs }))
       .sort((one, other) => one.touchedAt - other.touchedAt);
   }
 
   /** Records that the job still existed at `now` (ms since 1970). */
-  async touch(shelf: Shelf, id: string, now: number): Promise<void> {
-    await utimes(this.#getFile(shelf, id), now / 1_000, now / 1_000);
+  async touch(manifestState: ManifestState, id: string, now: number): Promise<void> {
+    await utimes(this.#getFile(manifestState, id), now / 1_000, now / 1_000);
   }
 
-  #getFolder(shelf: Shelf): string {
-    return shelf === 'open' ? this.path : join(this.path, shelf);
+  #getFolder(manifestState: ManifestState): string {
+    return manifestState === 'open' ? this.path : join(this.path, manifestState);
   }
 
-  #getFile(shelf: Shelf, id: string, suffix = ''): string {
+  #getFile(manifestState: ManifestState, id: string, suffix = ''): string {
     if (!isId(id)) throw new RangeError(`${JSON.stringify(id)} is not the ID of a workspace`);
-    return join(this.#getFolder(shelf), id + suffix);
+    return join(this.#getFolder(manifestState), id + suffix);
   }
 
   /** Also deletes the temporary file of a client that was killed in {@link replace}. */
-  async #delete(shelf: Shelf, id: string): Promise<void> {
-    const file = this.#getFile(shelf, id);
+  async #delete(manifestState: ManifestState, id: string): Promise<void> {
+    const file = this.#getFile(manifestState, id);
     await Promise.all([file, `${file}.new`].map((path) => rm(path, { force: true })));
   }
 
-  async #read<T>(shelf: Shelf, id: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  async #read<T>(manifestState: ManifestState, id: string, schema: z.ZodType<T>): Promise<T | undefined> {
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-    const file = await open(this.#getFile(shelf, id), flags).catch((error: NodeJS.ErrnoException) => {
+    const file = await open(this.#getFile(manifestState, id), flags).catch((error: NodeJS.ErrnoException) => {
       if (!['ENOENT', 'EACCES', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error;
     });
     if (file === undefined) return undefined;
     try {
-      const [stats, folder] = await Promise.all([file.stat(), stat(this.#getFolder(shelf))]);
+      const [stats, folder] = await Promise.all([file.stat(), stat(this.#getFolder(manifestState))]);
       if (!stats.isFile() || !isOwn(stats, 0o077) || !isOwn(folder, 0o022)) return undefined;
       const text = await file.readFile('utf8');
       // The message of a syntax error would quote the text, which contains secrets.

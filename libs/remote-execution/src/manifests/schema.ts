@@ -1,6 +1,6 @@
 import { commandSchema, digestSchema, hostProgramsSchema, languageSchema } from '@das/contracts';
 import { z } from 'zod';
-import type { JobNote, WorkspaceManifest } from '../core/manifest.js';
+import type { LocalJobRecord, WorkspaceManifest } from '../core/manifest.js';
 
 const path = z.string().startsWith('/');
 const inode = z.object({ device: z.string(), inode: z.string() });
@@ -8,7 +8,7 @@ const limit = z.number().min(0).nullable();
 const { run, words, once, stdin, values } = commandSchema.shape;
 
 /** Parsing a manifest with this schema removes its key and its variables. */
-export const jobNoteSchema = z.object({
+export const localJobRecordSchema = z.object({
   cluster: z.string(),
   database: z.string().optional(),
   user: z.string().optional(),
@@ -59,9 +59,9 @@ export const jobNoteSchema = z.object({
       folderInode: z.string(),
     })
     .optional(),
-}) satisfies z.ZodType<JobNote>;
+}) satisfies z.ZodType<LocalJobRecord>;
 
-export const manifestSchema = jobNoteSchema.extend({
+export const manifestSchema = localJobRecordSchema.extend({
   key: z.string(),
   place: z.object({
     boot: z.string(),

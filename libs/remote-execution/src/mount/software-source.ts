@@ -15,7 +15,7 @@ export interface SoftwareUsers {
   retire(): void;
 }
 
-const holdsForJob = ({ zone, entry }: PathFacts): boolean =>
+const isCacheableForJob = ({ zone, entry }: PathFacts): boolean =>
   zone === 'software' || zone === 'cache' || (zone === 'private' && entry?.kind === 'folder');
 
 /** Passes each question of a software mount to one of the parts that use it. If that part ends, the next one is asked. */
@@ -42,7 +42,7 @@ export class SoftwareSource implements MountSource {
       // No worker sees the folders above the shared ones, and their versions change all the time.
       if (!this.folders.some((folder) => contains(folder, path))) return facts;
       this.answers.addFacts(path, facts);
-      if (!holdsForJob(facts)) this.users.retire();
+      if (!isCacheableForJob(facts)) this.users.retire();
       return facts;
     });
   }
@@ -52,7 +52,7 @@ export class SoftwareSource implements MountSource {
       const [facts, listing] = await Promise.all([part.stat(path), part.list(path)]);
       this.answers.addFacts(path, facts);
       this.answers.addListing(path, listing);
-      if ('names' in listing && ![...listing.names.values()].every(holdsForJob)) this.users.retire();
+      if ('names' in listing && ![...listing.names.values()].every(isCacheableForJob)) this.users.retire();
       return listing;
     });
   }

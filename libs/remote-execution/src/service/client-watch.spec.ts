@@ -7,7 +7,7 @@ import type { Cancel } from '@das/kernel';
 import { FakeClock, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { WorkspaceManifest } from '../core/manifest.js';
-import { readPlace } from '../machine/read-place.js';
+import { readMachineFingerprint } from '../machine/read-fingerprint.js';
 import { ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
 import { createManifest, place as otherHost } from '../testing/manifests.js';
 import { ClientWatch } from './client-watch.js';
@@ -27,7 +27,7 @@ beforeEach(async () => {
   manifests = new ManifestFolder({ HOME: join(createTestFolder(), 'long'.repeat(30)) });
   ofClient = new FakeClock();
   clock = new FakeClock();
-  manifest = createManifest({ place: await readPlace('/') });
+  manifest = createManifest({ place: await readMachineFingerprint('/') });
   watch = new ClientWatch(manifests, clock);
   release = await manifests.create(manifest, ofClient);
 });
@@ -44,7 +44,7 @@ describe('a client on this machine', () => {
 
   it('is present after another process has taken over', async () => {
     const releaseFirst = release;
-    release = await manifests.getClientSigns(id).hold(ofClient);
+    release = await manifests.getClientLivenessFiles(id).hold(ofClient);
     releaseFirst();
     expect(await observeAfter(hourMs)).toBe('present');
   });
@@ -89,7 +89,7 @@ describe('a client on another host', () => {
   it('is present while its heartbeat changes, even if its clock is wrong', async () => {
     expect(await observeAfter(hourMs)).toBe('silent');
     ofClient.advance(2_000);
-    await until(async () => (await manifests.getClientSigns(id).readHeartbeat()) === ofClient.now());
+    await until(async () => (await manifests.getClientLivenessFiles(id).readHeartbeat()) === ofClient.now());
     expect(await observeAfter(3_000)).toBe('present');
     expect(await observeAfter(15_000)).toBe('silent');
   });

@@ -1,8 +1,8 @@
 import type { Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
-import { type Place, isSameMachine } from '../core/places.js';
+import { type MachineFingerprint, isSameMachine } from '../core/machine-fingerprint.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
-import { readPlace } from '../machine/read-place.js';
+import { readMachineFingerprint } from '../machine/read-fingerprint.js';
 import { type ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
 
 /** `gone`: the client has certainly ended. `silent`: this machine cannot observe it, and it gives no sign. */
@@ -24,10 +24,10 @@ interface Observation {
 export class ClientWatch {
   readonly #last = new LRUCache<string, Observation>({ max: jobsMax });
   readonly #running = new Map<string, Promise<Presence>>();
-  #place: Promise<Place> | undefined;
+  #place: Promise<MachineFingerprint> | undefined;
 
   constructor(
-    private readonly manifests: Pick<ManifestFolder, 'getClientSigns'>,
+    private readonly manifests: Pick<ManifestFolder, 'getClientLivenessFiles'>,
     private readonly clock: Clock,
   ) {}
 
@@ -43,14 +43,15 @@ export class ClientWatch {
     const last = this.#last.get(key);
     const atMs = this.clock.monotonic();
     if (last?.presence === 'present' && atMs - last.atMs < trustMs) return 'present';
-    const signs = this.manifests.getClientSigns(toWorkspaceId(key));
-    const isHere = isSameMachine(place, await (this.#place ??= readPlace('/')));
+    const signs = this.manifests.getClientLivenessFiles(toWorkspaceId(key));
+    const isHere = isSameMachine(place, await (this.#place ??= readMachineFingerprint('/')));
     const isListening = isHere ? await signs.isListening() : undefined;
     const heartbeat = isListening === undefined ? await signs.readHeartbeat() : undefined;
     // The clocks of two hosts can differ. A change of the heartbeat then shows the client.
     const hasChanged = last !== undefined && last.heartbeat !== heartbeat && atMs - last.atMs < contactMs;
-    const isHeard = heartbeat === undefined || hasChanged || Math.abs(this.clock.now() - heartbeat) < contactMs;
-    const presence = isListening === false ? 'gone' : isHeard ? 'present' : 'silent';
+    const hasRecentHeartbeat =
+      heartbeat === undefined || hasChanged || Math.abs(this.clock.now() - heartbeat) < contactMs;
+    const presence = isListening === false ? 'gone' : hasRecentHeartbeat ? 'present' : 'silent';
     this.#last.set(key, { atMs, heartbeat, presence });
     return presence;
   }

@@ -6,7 +6,7 @@ import type { ReplayPlan } from '../core/replay/steps.js';
 import { crashReplay } from '../testing/local-replay.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';
 import { Helper, HelperEndedError } from './helper.js';
-import { Returns } from './returns.js';
+import { ReturnedParts } from './returned-parts.js';
 
 let home: ServedHome;
 let items: number;
@@ -99,7 +99,7 @@ describe('the other parts of a group succeed if one', () => {
   it('fails in its replay', async () => {
     beforeReplay = () => home.write({ 'p/b': 'mine' });
     await expectAlone(create('b'), 'failed');
-    const returned = await new Returns(home.manifest, home.manifests).takeOver(ofItem(1, 2).attempt);
+    const returned = await new ReturnedParts(home.manifest, home.manifests).takeOver(ofItem(1, 2).attempt);
     expect({ failure: returned?.failure, b: readAll()['b'] }).toEqual({
       failure: expect.stringContaining('only 0 of their 1'),
       b: 'mine',
@@ -124,7 +124,7 @@ it('lets another process complete each part once, after a crash at each call of 
       beforeReplay = () => undefined;
       await helper.close();
       hasCrashed = crashReplay(plans, calls);
-      await new Returns(home.manifest, home.manifests).completeAll();
+      await new ReturnedParts(home.manifest, home.manifests).completeAll();
       found = readAll();
     };
     const outcomes = await endTogether(create('a'), append('log'));

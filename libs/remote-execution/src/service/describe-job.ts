@@ -11,7 +11,7 @@ import { listMentionedVariables, listNamedVariables } from '../core/named-variab
 import { contains } from '../core/path-names.js';
 import { classifyVariables } from '../core/transfer/host-variables.js';
 import { tryRead } from '../machine/try-read.js';
-import { readUser } from '../machine/read-place.js';
+import { readUser } from '../machine/read-fingerprint.js';
 import { openOwnDisk } from './inputs/own-disk.js';
 import { findSentProject } from './inputs/project-sender.js';
 import type { Inspector } from './inspector.js';

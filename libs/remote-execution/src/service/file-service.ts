@@ -23,7 +23,7 @@ import { type FindNodes, LiveAttempts, toCaller } from './live-attempts.js';
 import { OldVersions } from './old-versions.js';
 import { ReadLog, Reader } from './reader.js';
 import { RefusalError, toRefusedReply } from './refusal.js';
-import { Returns } from './returns.js';
+import { ReturnedParts } from './returned-parts.js';
 import { Snapshots } from './snapshots.js';
 import { Writer } from './writer.js';
 import { withWalker } from './walker.js';
@@ -83,7 +83,7 @@ export class FileService {
   private constructor(
     private readonly manifest: WorkspaceManifest,
     private readonly options: FileServiceOptions,
-    private readonly returns: Returns,
+    private readonly returns: ReturnedParts,
     private readonly rules: JobRules,
   ) {
     const { manifests, findNodes, tokens, note, submitter, clock = new SystemClock() } = options;
@@ -111,7 +111,7 @@ export class FileService {
 
   /** Completes or deletes what killed services have left, and resolves the places of the job. @throws file system errors. */
   static async open(manifest: WorkspaceManifest, options: FileServiceOptions): Promise<FileService> {
-    const returns = new Returns(manifest, options.manifests);
+    const returns = new ReturnedParts(manifest, options.manifests);
     await returns.completeAll();
     removeStagedLeftovers(options.manifests);
     return new FileService(manifest, options, returns, await JobRules.open(manifest, options.manifests));

@@ -6,7 +6,7 @@ import { ServedHome, ofItem } from '../testing/served-home.js';
 import { ClientWatch } from './client-watch.js';
 import { findLateReplay } from './find-late-replay.js';
 import { Helper } from './helper.js';
-import { Returns, endManifest } from './returns.js';
+import { ReturnedParts, endManifest } from './returned-parts.js';
 
 const clock = new SystemClock();
 let home: ServedHome;
@@ -47,7 +47,7 @@ async function runAfterCrash(act: () => Promise<unknown>): Promise<unknown> {
 it.each<[string, () => unknown]>([
   ['the caller', () => undefined],
   ['the supervisor', () => endManifest(home.manifests, toWorkspaceId(home.manifest.key))],
-  ['a node', () => new Returns(home.manifest, home.manifests).takeOver(ofItem(0, 2).attempt)],
+  ['a node', () => new ReturnedParts(home.manifest, home.manifests).takeOver(ofItem(0, 2).attempt)],
 ])('finds a replay that %s completes, but neither for a later start nor for another folder', async (_, complete) => {
   const startedAt = clock.now();
   const found = await runAfterCrash(async () => {

@@ -5,7 +5,7 @@ import { type LateReplay, LateReplays } from '../manifests/late-replays.js';
 import type { ManifestFolder } from '../manifests/manifest-folder.js';
 import { ClientWatch } from './client-watch.js';
 import { getReplayLock } from './replay.js';
-import { Returns } from './returns.js';
+import { ReturnedParts } from './returned-parts.js';
 
 /**
  * Returns a replay of an interrupted job that has changed the files of a folder after `since` (ms since 1970). First completes the replays
@@ -29,6 +29,6 @@ async function completeAbandonedReplays(manifests: ManifestFolder, clock: Clock)
   for (const { id } of await manifests.list('open')) {
     const manifest = await manifests.readManifest(id);
     if (manifest !== undefined && (await watch.observe(manifest)) === 'gone')
-      await new Returns(manifest, manifests).completeAll();
+      await new ReturnedParts(manifest, manifests).completeAll();
   }
 }

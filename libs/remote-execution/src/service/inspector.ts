@@ -6,16 +6,16 @@ import { secretBackupMark } from '@das/kernel';
 import { searchedBytesMax } from '../core/remote/credentials.js';
 import { decideAccess } from '../core/remote/zones.js';
 import { listJournalPaths, pageBytesMin } from '../core/replay/databases.js';
-import { readUser } from '../machine/read-place.js';
+import { readUser } from '../machine/read-fingerprint.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
-import { type Finding, type Walker, pathErrors, withWalker } from './walker.js';
+import { type WalkResult, type Walker, pathErrors, withWalker } from './walker.js';
 
 /** A walk keeps one descriptor open for each name of a path. */
 const namesMax = 128;
 
 /** The state and the zone of a path. A hidden path has only its zone. */
-export type Inspection = Omit<Finding, 'barriers'> & Pick<PathFacts, 'zone' | 'secret'>;
+export type Inspection = Omit<WalkResult, 'barriers'> & Pick<PathFacts, 'zone' | 'secret'>;
 
 /** Returns the kind of a directory entry. */
 export function getKind(stats: BigIntStats): FileEntry['kind'] {

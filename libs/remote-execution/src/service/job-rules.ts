@@ -7,13 +7,13 @@ import type { AllowedPlace } from '../core/remote/needed-paths.js';
 import { type PathRules, type Role, roles } from '../core/remote/zones.js';
 import { getParent, listAncestors, listNamesBelow } from '../core/path-names.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
-import { type FixedPlaces, type Places, findPlaces, findWordPlaces } from '../machine/read-path-rules.js';
+import { type FixedPathsByRole, type PathsByRole, findPlaces, findWordPlaces } from '../machine/read-path-rules.js';
 import { tryRead } from '../machine/try-read.js';
 import type { GrantFolder, StoredItem } from '../manifests/grant-folder.js';
 import { type ManifestFolder, toWorkspaceId } from '../manifests/manifest-folder.js';
 
 /** A line of the files `granted` and `places`. */
-type Granted = Places & {
+type Granted = PathsByRole & {
   readonly changing?: string;
   /** A new name outside the work folders, which is work from now on, or no longer. */
   readonly claimed?: string;
@@ -49,7 +49,7 @@ export class JobRules {
   private constructor(
     private readonly manifest: WorkspaceManifest,
     readonly grants: GrantFolder,
-    private readonly fixed: FixedPlaces,
+    private readonly fixed: FixedPathsByRole,
     granted: readonly Granted[],
     revisions: readonly Granted[],
   ) {
@@ -62,7 +62,7 @@ export class JobRules {
   static async open(manifest: WorkspaceManifest, manifests: ManifestFolder): Promise<JobRules> {
     const grants = manifests.getGrants(toWorkspaceId(manifest.key));
     const granted = grants.read<Granted>('granted').values;
-    const [stored, ...revisions] = grants.read<Places>('places').values;
+    const [stored, ...revisions] = grants.read<PathsByRole>('places').values;
     const fixed = stored ?? (await findPlaces(manifest, manifests.home));
     if (stored === undefined) grants.append('places', [fixed], true);
     const rules = new JobRules(manifest, grants, fixed, granted, revisions);

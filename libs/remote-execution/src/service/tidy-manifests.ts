@@ -1,7 +1,7 @@
 import { type Ending, type ClusterAccount, canAskFor, isAbandoned } from '../core/manifest.js';
-import type { ManifestFolder, Shelf } from '../manifests/manifest-folder.js';
+import type { ManifestFolder, ManifestState } from '../manifests/manifest-folder.js';
 import { removeStagedLeftovers } from '../manifests/staging-journal.js';
-import { endManifest } from './returns.js';
+import { endManifest } from './returned-parts.js';
 
 /** The cluster with which a client works. */
 export interface JobSource extends ClusterAccount {
@@ -12,7 +12,7 @@ export interface JobSource extends ClusterAccount {
  * One call looks at `filesMax` files, skips those that were touched within `restMs`, and asks for `questionsMax` jobs. A run adds one note and
  * checks several, so the notes of deleted jobs cannot pile up. An open manifest contains variables, so it never rests.
  */
-const efforts: Readonly<Record<Shelf, { filesMax: number; restMs: number; questionsMax: number }>> = {
+const efforts: Readonly<Record<ManifestState, { filesMax: number; restMs: number; questionsMax: number }>> = {
   open: { filesMax: Infinity, restMs: -Infinity, questionsMax: 32 },
   ended: { filesMax: 8, restMs: 3_600_000, questionsMax: 3 },
 };
@@ -29,10 +29,10 @@ export async function tidyManifests(
   except?: string,
 ): Promise<void> {
   removeStagedLeftovers(manifests);
-  for (const shelf of ['ended', 'open'] as const) {
-    const { filesMax, restMs, questionsMax } = efforts[shelf];
+  for (const manifestState of ['ended', 'open'] as const) {
+    const { filesMax, restMs, questionsMax } = efforts[manifestState];
     let questions = questionsMax;
-    for (const { id, touchedAt } of await manifests.list(shelf, filesMax)) {
+    for (const { id, touchedAt } of await manifests.list(manifestState, filesMax)) {
       if (id === except || questions === 0 || now - touchedAt < restMs) continue;
       const note = await manifests.readNote(id);
       if (note !== undefined && canAskFor(note, source)) {
@@ -40,9 +40,9 @@ export async function tidyManifests(
         const state = await source.findState(note.job);
         if (state === 'deleted') await manifests.remove(id);
         else
-          await (state !== 'open' && shelf === 'open'
+          await (state !== 'open' && manifestState === 'open'
             ? endManifest(manifests, id, state)
-            : manifests.touch(shelf, id, now));
+            : manifests.touch(manifestState, id, now));
       } else if (isAbandoned(note, now - touchedAt)) await manifests.remove(id);
     }
   }

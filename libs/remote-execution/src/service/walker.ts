@@ -26,7 +26,7 @@ interface OpenFolder {
 }
 
 /** The result of a walk. It has either `stats` or `error`. */
-export interface Finding {
+export interface WalkResult {
   readonly stats?: BigIntStats | undefined;
   readonly error?: string | undefined;
   /** For a missing path: the innermost folder above it that exists. */
@@ -61,7 +61,7 @@ export class Walker {
   }
 
   /** @throws file system errors other than {@link pathErrors}. */
-  find(path: string): Finding {
+  find(path: string): WalkResult {
     try {
       const stats = lstatSync(this.locate(path), { bigint: true, throwIfNoEntry: false });
       return stats === undefined
@@ -116,7 +116,7 @@ export class Walker {
     return folder;
   }
 
-  #describeError(error: string): Finding {
+  #describeError(error: string): WalkResult {
     return { error, freeIn: error === 'ENOENT' ? this.#reached?.path : undefined, barriers: this.#barriers };
   }
 }

@@ -7,7 +7,7 @@ import { StagingJournal } from '../manifests/staging-journal.js';
 import { Committer } from './committer.js';
 import { type LiveAttempts, toCaller } from './live-attempts.js';
 import { toRefusedReply } from './refusal.js';
-import type { Returns } from './returns.js';
+import type { ReturnedParts } from './returned-parts.js';
 import { StagedPart, type StagingContext } from './staged-part.js';
 import { withWalker } from './walker.js';
 
@@ -50,7 +50,7 @@ export class Writer {
     shared: Pick<StagingContext, 'inspector' | 'oldVersions'>,
     manifests: ManifestFolder,
     private readonly clock: Clock,
-    private readonly returns: Returns,
+    private readonly returns: ReturnedParts,
     private readonly live: LiveAttempts,
   ) {
     const journal = new StagingJournal(manifests, returns.records.places.folder);

@@ -23,7 +23,7 @@ export interface FrameListener {
 /** One end of a stream. */
 export class FrameSocket {
   /** The monotonic time at which the last byte arrived (ms). */
-  heardAt: number;
+  lastReceivedAt: number;
   readonly #reader = new FrameReader();
   #begunAt = 0;
   #isClosed = false;
@@ -36,7 +36,7 @@ export class FrameSocket {
     private readonly clock: Clock,
     private readonly listener: FrameListener,
   ) {
-    this.heardAt = clock.monotonic();
+    this.lastReceivedAt = clock.monotonic();
     this.#watch(socket);
   }
 
@@ -126,8 +126,8 @@ export class FrameSocket {
   #receive(socket: Duplex, chunk: Buffer): void {
     if (this.#isClosed) return;
     if (socket !== this.#input) return this.#refuse('bytes follow the last frame of a connection');
-    this.heardAt = this.clock.monotonic();
-    if (!this.#reader.isInFrame) this.#begunAt = this.heardAt;
+    this.lastReceivedAt = this.clock.monotonic();
+    if (!this.#reader.isInFrame) this.#begunAt = this.lastReceivedAt;
     this.#reader.push(chunk);
     this.read();
   }
@@ -138,8 +138,8 @@ export class FrameSocket {
     const { violation, hasMoved } = frame.message;
     if (typeof violation === 'string') this.close(violation.slice(0, 200).replace(/[^ -~]/g, '?'));
     else if (hasMoved === true) this.#hasPeerMoved = true;
-    else this.listener.onFrame(frame, this.heardAt - this.#begunAt);
-    this.#begunAt = this.heardAt;
+    else this.listener.onFrame(frame, this.lastReceivedAt - this.#begunAt);
+    this.#begunAt = this.lastReceivedAt;
     return true;
   }
 

@@ -1,7 +1,7 @@
-import type { Place } from '../core/places.js';
+import type { MachineFingerprint } from '../core/machine-fingerprint.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
 
-export const place: Place = {
+export const place: MachineFingerprint = {
   boot: 'boot-1',
   host: 'laptop 1234',
   root: { device: '1', inode: '2' },

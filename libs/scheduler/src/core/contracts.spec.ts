@@ -102,7 +102,7 @@ class CheckedScheduler {
     const {
       jobs,
       ready,
-      agenda: { changed },
+      dirtyJobs: { changed },
     } = this.state.assigner;
     return [...jobs.keys()].flatMap((id) =>
       changed.has(id) || ready.has(id) === hasWork(jobs.get(id)!, this.now) ? [] : [id as string],

@@ -25,8 +25,8 @@ describe('the event of a message', () => {
 
   it('lets heartbeats outweigh every report of a loss, except a current report that the node has left', () => {
     const node = parseNodeId('a');
-    expect(toNodeLostEvent({ node, state: 'dead' })).toMatchObject({ unlessHeard: true });
-    expect(toNodeLostEvent({ node, state: 'left' }, true)).toMatchObject({ unlessHeard: true });
-    expect(toNodeLostEvent({ node, state: 'left' })).toMatchObject({ unlessHeard: false });
+    expect(toNodeLostEvent({ node, state: 'dead' })).toMatchObject({ isUnconfirmed: true });
+    expect(toNodeLostEvent({ node, state: 'left' }, true)).toMatchObject({ isUnconfirmed: true });
+    expect(toNodeLostEvent({ node, state: 'left' })).toMatchObject({ isUnconfirmed: false });
   });
 });

@@ -28,6 +28,6 @@ export function toNodeLostEvent(
   { node, state }: Pick<Member, 'node' | 'state'>,
   mayBeOutdated = false,
 ): SchedulerEvent {
-  const unlessHeard = mayBeOutdated || state === 'dead';
-  return { kind: 'nodeLost', node, reason: state === 'dead' ? 'it does not respond' : 'it has stopped', unlessHeard };
+  const isUnconfirmed = mayBeOutdated || state === 'dead';
+  return { kind: 'nodeLost', node, reason: state === 'dead' ? 'it does not respond' : 'it has stopped', isUnconfirmed };
 }

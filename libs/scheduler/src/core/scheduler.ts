@@ -120,10 +120,11 @@ function makePlans(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   const { assigner } = scheduler;
   const hasWork = (): boolean => !scheduler.isInterrupted && (scheduler.queue.length > 0 || assigner.outbox.isPlanFull);
   while (hasWork() && scheduler.saving === undefined && !scheduler.closed && now < scheduler.trustedUntil) {
-    const hasNews = scheduler.queue.some(({ kind }) => kind !== 'heartbeat');
+    const hasNonHeartbeatEvent = scheduler.queue.some(({ kind }) => kind !== 'heartbeat');
     scheduler.isInterrupted = !applyQueue(scheduler, now);
     if (scheduler.isInterrupted) effects.push({ kind: 'planAgain' });
-    else if (hasNews || needsPlan(assigner, now)) effects.push(...saveNext(scheduler, [plan(assigner, now)], now));
+    else if (hasNonHeartbeatEvent || needsPlan(assigner, now))
+      effects.push(...saveNext(scheduler, [plan(assigner, now)], now));
   }
   return effects;
 }

@@ -2,7 +2,7 @@
 import type { ObstacleKind } from './obstacles.js';
 
 /** What a command wants from one host. */
-export interface Wish {
+export interface HostDemand {
   /** The person has named the host. Otherwise it is saved, or an earlier job names it. */
   readonly isNamed: boolean;
   /** The command continues a job that names the host, as `das retry` does. */
@@ -15,7 +15,7 @@ export interface Wish {
 }
 
 /** Returns whether a command starts a new login after this obstacle. Repeated refusals get an address banned. */
-export const mayLogIn = (last: ObstacleKind | undefined, { isNamed, canAsk }: Wish): boolean =>
+export const mayLogIn = (last: ObstacleKind | undefined, { isNamed, canAsk }: HostDemand): boolean =>
   isNamed || (last !== 'refused' && (last !== 'needsLogin' || canAsk));
 
 /** Without a link, a node waits for this time if it is idle, and for the longer time if it has unfinished parts (ms). */
@@ -34,7 +34,7 @@ interface Slots {
 /** Returns the slots with which the node must run. A job that needs fewer slots limits itself, so the node need not restart. */
 export function chooseSlots(
   { planned, running, saved, isSaved }: Slots,
-  { isNamed, saves, slots }: Wish,
+  { isNamed, saves, slots }: HostDemand,
 ): number | undefined {
   if (saves) return slots;
   if (slots === undefined) return isNamed || isSaved ? saved : planned;
@@ -58,9 +58,9 @@ export type HostState = (typeof hostStates)[number];
  */
 export function planConnection(
   host: { readonly state: HostState; readonly obstacle: ObstacleKind | undefined; readonly hasOtherPlan: boolean },
-  wish: Wish,
+  demand: HostDemand,
 ): 'keep' | 'start' | 'startIfIdle' | 'refuse' {
-  if (host.state === 'off' || host.state === 'failed') return mayLogIn(host.obstacle, wish) ? 'start' : 'keep';
+  if (host.state === 'off' || host.state === 'failed') return mayLogIn(host.obstacle, demand) ? 'start' : 'keep';
   if (!host.hasOtherPlan) return 'keep';
   if (host.state === 'lost') return 'refuse';
   return host.state === 'ready' ? 'startIfIdle' : 'start';

@@ -149,7 +149,7 @@ async function startNode(options: NodeOptions, { uplink, home, plan }: Place, sl
 
 /** The results of an unfinished part exist only here, so such a node waits longer. */
 async function stopIfAbandoned(options: NodeOptions, uplink: SshUplink, home: string, plan: Plan): Promise<void> {
-  const getSilenceMs = (): number => options.clock.monotonic() - uplink.heardAt;
+  const getSilenceMs = (): number => options.clock.monotonic() - uplink.lastReceivedAt;
   if (getSilenceMs() < plan.idleMs) return;
   const state = await readState(home).catch(() => undefined);
   const isBusy = (state?.nodes[0]?.report?.attempts ?? 0) > 0;

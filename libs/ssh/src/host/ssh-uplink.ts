@@ -10,7 +10,7 @@ import { type LinkPath, type Order, linkSettings, orderSchema, readBody, widenWi
  */
 export class SshUplink {
   /** Monotonic time of the last sign from the supervisor (ms). */
-  heardAt: number;
+  lastReceivedAt: number;
   #session: ClientHttp2Session | undefined;
   readonly #listeners = new Set<() => void>();
 
@@ -18,7 +18,7 @@ export class SshUplink {
     private readonly clock: Clock,
     private readonly orders: Readonly<Record<Order['kind'], () => void>>,
   ) {
-    this.heardAt = clock.monotonic();
+    this.lastReceivedAt = clock.monotonic();
   }
 
   /** Uses a new connection. sshd can keep a dead one for hours, so the newest one wins. */
@@ -26,9 +26,9 @@ export class SshUplink {
     this.#session?.destroy();
     const session = connect('http://supervisor', { createConnection: () => socket, settings: linkSettings });
     this.#session = session;
-    this.heardAt = this.clock.monotonic();
+    this.lastReceivedAt = this.clock.monotonic();
     session.on('error', () => undefined).once('connect', () => widenWindow(session));
-    session.on('ping', () => (this.heardAt = this.clock.monotonic()));
+    session.on('ping', () => (this.lastReceivedAt = this.clock.monotonic()));
     // The request fails if the connection ends without an order.
     this.#awaitOrder().catch(() => undefined);
     session.once('close', () => this.#notify());

@@ -96,7 +96,7 @@ export class HostLink {
       const onStep = (step?: string): void => void this.#apply({ ...progress, state: 'preparing', step });
       onStep();
       const setupDigest = createHash('sha256').update(record.setup).digest('hex');
-      const delivery = { dialogue: login.dialogue, uploads, env, onStep };
+      const delivery = { session: login.session, uploads, env, onStep };
       const preparing = prepareHost(delivery, plan.uploads, { name: record.name, slots, idleMs, setupDigest });
       // A download or an archive may serve other hosts, so it continues.
       const folder = await unlessAborted(this.#stopped.signal, preparing, () => new Error('it was stopped'));
@@ -106,7 +106,7 @@ export class HostLink {
     } catch (thrown) {
       // The person may choose another folder next, or never use this host again.
       const isUseless = toObstacle(thrown).kind === 'unfit' && !record.enrolment && !this.#isStopping;
-      if (isUseless) await login.dialogue.ask('remove').catch(() => undefined);
+      if (isUseless) await login.session.ask('remove').catch(() => undefined);
       throw thrown;
     } finally {
       this.#server?.close();
@@ -132,11 +132,11 @@ export class HostLink {
       this.#cancelNote = clock.callAfter(slowStepMs, () => onState({ ...shown, step, isSlow: true }));
   }
 
-  async #serve({ ssh, dialogue }: Login, known: MountObstacle | undefined): Promise<Obstacle> {
+  async #serve({ ssh, session }: Login, known: MountObstacle | undefined): Promise<Obstacle> {
     const { record, clock } = this.options;
     const target = parseLogin(record.login, 'HOST');
     const fail = (obstacle: Obstacle): void => {
-      dialogue.fail(obstacle);
+      session.fail(obstacle);
       void ssh.close();
     };
     const cancelLimit = clock.callAfter(nodeMs.start, () => fail(explainSilence(target, nodeMs.start)));
@@ -153,7 +153,7 @@ export class HostLink {
     await Promise.race([ssh.ended, this.#server.closed]).finally(cancelLimit);
     await withTimeout(clock, reasonMs, ssh.ended, () => undefined);
     if (ssh.hasSucceeded && this.#connection.readyAt !== undefined && !this.#isStopping) this.options.onDeath();
-    return dialogue.explainEnd();
+    return session.explainEnd();
   }
 }
 

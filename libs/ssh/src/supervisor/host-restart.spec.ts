@@ -1,8 +1,8 @@
 // @isolated it replaces the link, whose real form needs a host
 import { api } from '@das/contracts';
 import { FakeClock, flushPromises } from '@das/testing';
-import type { Wish } from '../core/host-rules.js';
-import { Host, type Surroundings } from './host.js';
+import type { HostDemand } from '../core/host-rules.js';
+import { Host, type HostDependencies } from './host.js';
 import type { LinkOptions } from './host-link.js';
 
 const mockStarts: object[] = [];
@@ -31,8 +31,11 @@ async function start() {
       : { rows: cluster.jobs, nodes: [{ name: 'm2', running: cluster.running }] };
   const clock = new FakeClock();
   const parts = { clock, client: { call }, save: async () => undefined, onChange: () => undefined };
-  const host = new Host({ name: 'm2', login: 'm2', cwd: '/', folder: '', setup: '' }, parts as unknown as Surroundings);
-  const connect = (wish: Wish, env = {}) => host.connect(wish, { env, cwd: '/' });
+  const host = new Host(
+    { name: 'm2', login: 'm2', cwd: '/', folder: '', setup: '' },
+    parts as unknown as HostDependencies,
+  );
+  const connect = (demand: HostDemand, env = {}) => host.connect(demand, { env, cwd: '/' });
   await connect(named);
   mockStarts.length = 0;
   return { host, cluster, clock, connect };

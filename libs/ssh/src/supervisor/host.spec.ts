@@ -1,6 +1,6 @@
 import { FakeClock, flushPromises } from '@das/testing';
 import { Obstacle } from '../core/obstacles.js';
-import { Host, type Surroundings } from './host.js';
+import { Host, type HostDependencies } from './host.js';
 import type { HostRecord } from './host-records.js';
 
 const unnamed = { isNamed: false, saves: false, canAsk: true };
@@ -33,11 +33,11 @@ function start(record: HostRecord, obstacle: Obstacle) {
     save: async () => undefined,
     onChange: ({ view }: Host) => view.state === 'failed' && onFailure(),
   };
-  const host = new Host(record, parts as unknown as Surroundings);
+  const host = new Host(record, parts as unknown as HostDependencies);
   /** Resolves with the number of logins so far. */
-  const connect = async (wish: typeof named): Promise<number> => {
+  const connect = async (demand: typeof named): Promise<number> => {
     const failed = new Promise<void>((resolve) => (onFailure = resolve));
-    await host.connect(wish, { env: {}, cwd: '/' });
+    await host.connect(demand, { env: {}, cwd: '/' });
     if (host.view.state !== 'failed') await failed;
     return logins;
   };

@@ -7,7 +7,7 @@ import type { Caller, HostView, Master } from '../control-socket.js';
 import type { LinkState } from '../core/connection.js';
 import {
   type StartSettings,
-  type Wish,
+  type HostDemand,
   chooseSlots,
   listChangedSettings,
   planConnection,
@@ -22,7 +22,7 @@ import { HostReporter } from './host-reporter.js';
 import { isBusy, listJobsOf } from './host-use.js';
 
 /** The parts that all hosts of a supervisor share. */
-export interface Surroundings extends Pick<LinkOptions, 'logins' | 'uploads' | 'clock' | 'openTunnel'> {
+export interface HostDependencies extends Pick<LinkOptions, 'logins' | 'uploads' | 'clock' | 'openTunnel'> {
   readonly client: ClusterClient;
   /** Writes the records of all hosts. */
   readonly save: () => Promise<void>;
@@ -48,7 +48,7 @@ export class Host {
 
   constructor(
     readonly record: HostRecord,
-    private readonly parts: Surroundings,
+    private readonly parts: HostDependencies,
   ) {
     this.#reporter = new HostReporter(parts.client, record.name);
     const { cause, hint } = record.refusal ?? {};
@@ -70,7 +70,7 @@ export class Host {
    * Starts a login if the wish needs one. Returns warnings for the command.
    * @throws Error if the command changes a setting that cannot take effect; the errors of the client and of the file system.
    */
-  connect(wish: Wish, caller: Pick<Caller, 'cwd'> & { readonly env: Env }): Promise<string[]> {
+  connect(demand: HostDemand, caller: Pick<Caller, 'cwd'> & { readonly env: Env }): Promise<string[]> {
     return this.#enqueue(async () => {
       const { record } = this;
       this.#env = caller.env;
@@ -78,11 +78,11 @@ export class Host {
       if (!this.#isConnected) this.#idleMs = caller.env['DAS_SSH_IDLE_MS'] ?? '';
       const changed = listChangedSettings(this.#settings, caller.env);
       // A variable that the person has exported for one host must not change all saved ones.
-      const mayChange = wish.isNamed || wish.isOfJob === true;
+      const mayChange = demand.isNamed || demand.isOfJob === true;
       const changes = mayChange && changed.length > 0;
       if (changes) await this.#changeSettings(changed, caller.env);
-      if (wish.isNamed) await this.#record(wish, caller.cwd);
-      const warnings = await this.#startIfNeeded(wish, changes);
+      if (demand.isNamed) await this.#record(demand, caller.cwd);
+      const warnings = await this.#startIfNeeded(demand, changes);
       if (mayChange || changed.length === 0) return warnings;
       return [
         ...warnings,
@@ -115,8 +115,8 @@ export class Host {
   }
 
   async #deleteFiles(env: Env, signal: AbortSignal): Promise<undefined> {
-    const { ssh, dialogue } = await this.parts.logins.open(this.record, env, signal);
-    await dialogue.ask('remove').finally(() => ssh.close());
+    const { ssh, session } = await this.parts.logins.open(this.record, env, signal);
+    await session.ask('remove').finally(() => ssh.close());
     this.record.hasFiles = false;
   }
 
@@ -135,22 +135,22 @@ export class Host {
   }
 
   /** With `hasOtherSettings`, no job uses the host. Returns warnings. */
-  async #startIfNeeded(wish: Wish, hasOtherSettings: boolean): Promise<string[]> {
+  async #startIfNeeded(demand: HostDemand, hasOtherSettings: boolean): Promise<string[]> {
     const { record, parts } = this;
     const { state, obstacle, slots: running } = this.#state;
     const planned = record.slots;
     const slots = chooseSlots(
       { planned, running, saved: record.saved?.slots, isSaved: record.saved !== undefined },
-      wish,
+      demand,
     );
     const hasOtherPlan = hasOtherSettings || slots !== planned;
-    const plan = planConnection({ state, obstacle: obstacle?.kind, hasOtherPlan }, wish);
+    const plan = planConnection({ state, obstacle: obstacle?.kind, hasOtherPlan }, demand);
     if (plan === 'keep') return [];
     if (!hasOtherSettings && (plan === 'refuse' || (plan === 'startIfIdle' && (await isBusy(parts, record)))))
-      return wish.isNamed ? ['it keeps its number of slots, because it has unfinished items'] : [];
+      return demand.isNamed ? ['it keeps its number of slots, because it has unfinished items'] : [];
     await this.#link?.stop();
     record.slots = slots;
-    this.#mayJoin = wish.isNamed || record.enrolment === undefined;
+    this.#mayJoin = demand.isNamed || record.enrolment === undefined;
     await this.#start(slots);
     return [];
   }
@@ -181,7 +181,7 @@ export class Host {
   }
 
   /** Keeps the wish of a command that names the host. */
-  async #record({ saves, slots }: Wish, cwd: string): Promise<void> {
+  async #record({ saves, slots }: HostDemand, cwd: string): Promise<void> {
     const { record } = this;
     const before = JSON.stringify(record);
     const becomesSaved = saves && record.saved === undefined;
@@ -232,14 +232,15 @@ export class Host {
   }
 
   #setState(state: LinkState): void {
-    const isNews = JSON.stringify(state) !== JSON.stringify(this.#state) || state.obstacle !== this.#state.obstacle;
+    const isStateChange =
+      JSON.stringify(state) !== JSON.stringify(this.#state) || state.obstacle !== this.#state.obstacle;
     this.#state = state;
     if (state.state === 'ready') {
       this.#mayJoin = false;
       this.#isStarting = false;
     }
     if (state.state === 'failed' && state.obstacle) this.#recordFailure(state.obstacle);
-    if (isNews) this.parts.onChange(this);
+    if (isStateChange) this.parts.onChange(this);
   }
 
   #recordFailure({ kind, message: cause, hint }: Obstacle): void {

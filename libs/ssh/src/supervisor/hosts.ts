@@ -1,9 +1,9 @@
 import type { Env } from '@das/platform/basics';
 import pLimit from 'p-limit';
 import type { Request } from '../control-socket.js';
-import type { Wish } from '../core/host-rules.js';
+import type { HostDemand } from '../core/host-rules.js';
 import { chooseName, parseLogin } from '../core/targets.js';
-import { type Surroundings, Host } from './host.js';
+import { type HostDependencies, Host } from './host.js';
 import { type HostRecords, writeHostRecords } from './host-records.js';
 import { listOpenJobs } from './host-use.js';
 
@@ -12,13 +12,13 @@ type Connect = Extract<Request, { kind: 'connect' }>;
 /** All hosts of a home. */
 export class Hosts {
   readonly #byName = new Map<string, Host>();
-  readonly #parts: Surroundings;
+  readonly #parts: HostDependencies;
   readonly #enqueue = pLimit(1);
 
   constructor(
     private readonly home: string,
     private readonly records: HostRecords,
-    parts: Omit<Surroundings, 'save'>,
+    parts: Omit<HostDependencies, 'save'>,
   ) {
     this.#parts = { ...parts, save: () => this.#save() };
     for (const record of records.hosts) this.#byName.set(record.name, new Host(record, this.#parts));
@@ -33,14 +33,14 @@ export class Hosts {
   }
 
   /** Returns the hosts that a request concerns, its targets first. Adds a host for each new target. */
-  select({ targets, names, saves, caller: { canAsk } }: Connect): Map<Host, Wish> {
-    const wishes = new Map<Host, Wish>();
+  select({ targets, names, saves, caller: { canAsk } }: Connect): Map<Host, HostDemand> {
+    const demands = new Map<Host, HostDemand>();
     for (const { login, slots } of targets)
-      wishes.set(this.#findOrAdd(login, wishes), { isNamed: true, saves, canAsk, slots });
+      demands.set(this.#findOrAdd(login, demands), { isNamed: true, saves, canAsk, slots });
     const others = saves ? [] : this.all.filter(({ record }) => record.saved ?? names.includes(record.name));
-    for (const host of others.filter((one) => !wishes.has(one)))
-      wishes.set(host, { isNamed: false, isOfJob: names.includes(host.record.name), saves, canAsk });
-    return wishes;
+    for (const host of others.filter((one) => !demands.has(one)))
+      demands.set(host, { isNamed: false, isOfJob: names.includes(host.record.name), saves, canAsk });
+    return demands;
   }
 
   /** Connects the hosts of the open jobs after a start of the cluster, and with `connectsSaved` all saved hosts. */
@@ -61,7 +61,7 @@ export class Hosts {
     await this.#save();
   }
 
-  #findOrAdd(login: string, chosen: ReadonlyMap<Host, Wish>): Host {
+  #findOrAdd(login: string, chosen: ReadonlyMap<Host, HostDemand>): Host {
     const known = this.all.find(({ record }) => record.login === login);
     if (known) return known;
     // A login that has never succeeded may have had a mistake, which this one corrects.

@@ -7,7 +7,7 @@ import pLimit from 'p-limit';
 import type { Master, Prompt } from '../control-socket.js';
 import { explainPrompt } from '../core/obstacles.js';
 import { parseLogin } from '../core/targets.js';
-import { Dialogue } from './dialogue.js';
+import { BootScriptSession } from './boot-script-session.js';
 import type { HostRecord } from './host-records.js';
 import { SshProcess } from './ssh-process.js';
 import { isMasterFault, tuneLogin } from './tune-login.js';
@@ -31,7 +31,7 @@ interface Options {
 /** A shell on a host, which runs scripts/boot.sh. */
 export interface Login {
   readonly ssh: SshProcess;
-  readonly dialogue: Dialogue;
+  readonly session: BootScriptSession;
   /** The facts that the script has found. */
   readonly hello: string;
   readonly master: Omit<Master, 'folder'> | undefined;
@@ -40,7 +40,7 @@ export interface Login {
 /** Starts ssh, and passes its prompts on. */
 export class Logins {
   readonly #limit = pLimit(loginsMax);
-  readonly #byTicket = new Map<string, Pick<Login, 'ssh' | 'dialogue'> & { readonly name: string }>();
+  readonly #byTicket = new Map<string, Pick<Login, 'ssh' | 'session'> & { readonly name: string }>();
   #canBeMaster = true;
 
   constructor(private readonly options: Options) {}
@@ -53,10 +53,10 @@ export class Logins {
   /** Returns the answer to a prompt of the ssh with this ticket. The signal means that ssh has withdrawn the prompt. */
   async answer(ticket: string, question: Question, signal: AbortSignal): Promise<string | undefined> {
     const login = this.#byTicket.get(ticket);
-    const answer = await login?.dialogue.waitForPerson(this.options.ask(login.name, question, signal));
+    const answer = await login?.session.waitForPerson(this.options.ask(login.name, question, signal));
     if (login === undefined || answer !== undefined || signal.aborted || question.style === 'none') return answer;
     // Without an answer, ssh would try an empty password, which counts as a refused login.
-    login.dialogue.fail(explainPrompt(question.text));
+    login.session.fail(explainPrompt(question.text));
     await login.ssh.close();
     return undefined;
   }
@@ -70,16 +70,16 @@ export class Logins {
     const { controlPath: path, ...tuned } = await tuneLogin(target, { env, cwd }, ownPath);
     signal.throwIfAborted();
     const ssh = new SshProcess(tuned, { env: this.#addAskpass(env, ticket), cwd }, clock);
-    const dialogue = new Dialogue(ssh, target, clock);
+    const session = new BootScriptSession(ssh, target, clock);
     const close = (): void => void ssh.close();
     signal.addEventListener('abort', close);
     void ssh.ended.then(() => signal.removeEventListener('abort', close));
     if (ownPath !== undefined) void ssh.ended.then(() => succeeds(rm(ownPath)));
-    this.#byTicket.set(ticket, { ssh, dialogue, name: record.name });
+    this.#byTicket.set(ticket, { ssh, session, name: record.name });
     try {
       const variables = { NODE: `${cluster}-${record.name}`, FOLDER: record.folder, SETUP: record.setup };
       const master = path === undefined ? undefined : { program: target.command[0]!, path };
-      return { ssh, dialogue, master, hello: await dialogue.greet(variables) };
+      return { ssh, session, master, hello: await session.sendBootScript(variables) };
     } catch (thrown) {
       await ssh.close();
       if (ownPath === undefined || !isMasterFault(ssh.errors)) throw thrown;

@@ -3,12 +3,12 @@ import type { Env } from '@das/platform/basics';
 import { explainBrokenProgram } from '../core/obstacles.js';
 import { type Runtime, runtimes } from '../core/probe.js';
 import type { Plan } from '../link.js';
-import type { Dialogue } from './dialogue.js';
+import type { BootScriptSession } from './boot-script-session.js';
 import type { Program, Uploads } from './uploads.js';
 
 /** The parts that bring programs to one host. */
 export interface Delivery {
-  readonly dialogue: Dialogue;
+  readonly session: BootScriptSession;
   readonly uploads: Uploads;
   readonly env: Env;
   /** Receives the description of a slow step. */
@@ -24,14 +24,14 @@ export async function prepareHost(
   missing: readonly Runtime[],
   plan: Omit<Plan, 'programs'>,
 ): Promise<string> {
-  const { dialogue, uploads } = delivery;
+  const { session, uploads } = delivery;
   const build = await uploads.findBuild();
   await deliver(delivery, build, 'das', () => packAhead(delivery, missing));
   const programs = [build.id];
   for (const runtime of missing) programs.push(await deliverRuntime(delivery, runtime));
   const encoded = Buffer.from(JSON.stringify({ ...plan, programs })).toString('base64url');
-  const reply = await dialogue.ask(`start ${build.id} ${encoded}`);
-  dialogue.finish();
+  const reply = await session.ask(`start ${build.id} ${encoded}`);
+  session.finish();
   return reply.replace(/^linked /, '');
 }
 
@@ -46,24 +46,24 @@ function packAhead({ uploads, env }: Delivery, missing: readonly Runtime[]): voi
 
 /** Only a start on the host proves that a build runs there. Returns the ID of the first build that does. */
 async function deliverRuntime(delivery: Delivery, runtime: Runtime): Promise<string> {
-  const { dialogue, uploads, env, onStep } = delivery;
+  const { session, uploads, env, onStep } = delivery;
   const title = runtimes[runtime];
   let reply = '';
   for await (const program of uploads.findRuntimes(runtime, env, () => onStep(`downloading ${title} for it`))) {
     await deliver(delivery, program, title);
-    reply = await dialogue.ask(`check ${runtime}`);
+    reply = await session.ask(`check ${runtime}`);
     if (reply === 'works') return program.id;
   }
   throw explainBrokenProgram(title, reply.replace(/^broken /, ''));
 }
 
 async function deliver(delivery: Delivery, program: Program, title: string, onMissing?: () => void): Promise<void> {
-  const { dialogue, uploads, onStep } = delivery;
-  if ((await dialogue.ask(`use ${program.id}`)) === 'present') return;
+  const { session, uploads, onStep } = delivery;
+  if ((await session.ask(`use ${program.id}`)) === 'present') return;
   const packing = uploads.pack(program);
   onMissing?.();
   const { file, bytes, digest } = await packing;
   onStep(`uploading ${title} (${formatBytes(bytes)}), which stays there`);
-  await dialogue.ask(`put ${program.id} ${bytes} ${digest}`);
-  await dialogue.send(file);
+  await session.ask(`put ${program.id} ${bytes} ${digest}`);
+  await session.send(file);
 }

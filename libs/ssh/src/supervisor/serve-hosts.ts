@@ -12,15 +12,15 @@ import {
   openSocketPath,
   requestSchema,
 } from '../control-socket.js';
-import { Attendants } from './attendants.js';
-import type { Host, Surroundings } from './host.js';
+import { WaitingClients } from './waiting-clients.js';
+import type { Host, HostDependencies } from './host.js';
 import { type HostRecords, readHostRecords } from './host-records.js';
 import { Hosts } from './hosts.js';
 import { Logins } from './logins.js';
 import { Uploads } from './uploads.js';
 
 /** The cluster whose supervisor connects to hosts. */
-export interface HostsOptions extends Pick<Surroundings, 'client' | 'clock' | 'openTunnel'> {
+export interface HostsOptions extends Pick<HostDependencies, 'client' | 'clock' | 'openTunnel'> {
   readonly home: string;
   readonly env: Env;
   /** Whether the saved hosts connect at the start. Otherwise they connect with the first job. */
@@ -65,7 +65,7 @@ export async function serveHosts(options: HostsOptions, stop: AbortSignal): Prom
 
 class HostService {
   readonly hosts: Hosts;
-  readonly #attendants: Attendants;
+  readonly #waitingClients: WaitingClients;
   readonly #logins: Logins;
   readonly #sockets = new Set<Socket>();
   readonly #listeners = new Set<(host: Host) => void>();
@@ -77,8 +77,8 @@ class HostService {
   ) {
     const { home, clock, masterFolder } = options;
     const folder = getSshFolder(home);
-    const attendants = (this.#attendants = new Attendants(clock));
-    const ask = attendants.ask.bind(attendants);
+    const waitingClients = (this.#waitingClients = new WaitingClients(clock));
+    const ask = waitingClients.ask.bind(waitingClients);
     this.#logins = new Logins({ cluster: records.cluster, folder, masterFolder, clock, ask });
     const onChange = (host: Host): void => {
       const { name, state, obstacle, step } = host.view;
@@ -111,7 +111,7 @@ class HostService {
     if (this.stopped.aborted && request.kind !== 'ask') throw new Error('the cluster is stopping');
     if (request.kind === 'connect') return this.#connect(request, session);
     if (request.kind === 'remove') return this.#remove(request, session);
-    if (request.kind === 'answer') return this.#attendants.answer(request.id, request.text);
+    if (request.kind === 'answer') return this.#waitingClients.answer(request.id, request.text);
     if (request.kind === 'list') return send({ kind: 'hosts', hosts: this.hosts.all.map(({ view }) => view) });
     if (request.kind === 'master') return send({ kind: 'master', master: this.hosts.find(request.name)?.master });
     const text = await this.#logins.answer(request.ticket, { text: request.text, style: request.style }, signal);
@@ -120,17 +120,17 @@ class HostService {
   }
 
   async #connect(request: Extract<Request, { kind: 'connect' }>, session: Session): Promise<void> {
-    const wishes = this.hosts.select(request);
-    this.#attend([...wishes.keys()], request.caller.canAsk, session);
-    const notes = await Promise.all([...wishes].map(([host, wish]) => host.connect(wish, request.caller)));
+    const demands = this.hosts.select(request);
+    this.#attend([...demands.keys()], request.caller.canAsk, session);
+    const notes = await Promise.all([...demands].map(([host, demand]) => host.connect(demand, request.caller)));
     const sendHosts = (): void => {
-      const hosts = [...wishes.keys()].map(({ view }, at) => ({
+      const hosts = [...demands.keys()].map(({ view }, at) => ({
         ...view,
         warnings: notes[at]!,
       }));
       session.send({ kind: 'hosts', hosts });
     };
-    const listener = (host: Host): void => void (wishes.has(host) && sendHosts());
+    const listener = (host: Host): void => void (demands.has(host) && sendHosts());
     if (!session.signal.aborted) this.#listeners.add(listener);
     session.signal.addEventListener('abort', () => this.#listeners.delete(listener));
     sendHosts();
@@ -147,6 +147,6 @@ class HostService {
 
   #attend(hosts: readonly Host[], canAsk: boolean, { send, signal }: Session): void {
     const names = new Set(hosts.map(({ record }) => record.name));
-    signal.addEventListener('abort', this.#attendants.add({ names, canAsk, send }));
+    signal.addEventListener('abort', this.#waitingClients.add({ names, canAsk, send }));
   }
 }

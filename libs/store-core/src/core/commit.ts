@@ -97,7 +97,8 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   if (request.usesLocks === true && attempt.state !== 'live') return { outcome: 'staleAttempt' };
   checkCommit(part, request);
   if (mustGiveWay(part, request)) return { outcome: 'staleAttempt' };
-  if (request.sealed && request.sealed.items !== job.items) return judgeItems(job.items, request.sealed.items);
+  if (request.sealed && request.sealed.items !== job.items)
+    return decideItemCountMismatch(job.items, request.sealed.items);
   const endedAt = findEnd(attempt, request, now);
   const committed = settle(job, part, endAttempts(part, number, endedAt, now), request, now);
   if (request.kept === undefined) return committed;
@@ -146,7 +147,7 @@ function countFlawless({ state, from, to, attempts }: StoredPart): number | unde
   return attempts.find(({ division }) => division?.outcome === 'done')?.division?.items;
 }
 
-function judgeItems(stored: number, yielded: number): CommitDecision {
+function decideItemCountMismatch(stored: number, yielded: number): CommitDecision {
   if (yielded > stored) throw createRequestError('sealed', `${yielded} items to be stored, but there are ${stored}`);
   return {
     outcome: 'itemsDiffer',

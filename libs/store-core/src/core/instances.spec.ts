@@ -1,4 +1,4 @@
-import { addInstanceReport, judgeInstances } from './instances.js';
+import { addInstanceReport, deriveInstanceStates } from './instances.js';
 
 it.each([
   [false, 10_000, 'alive'],
@@ -7,7 +7,7 @@ it.each([
   [true, 10_001, 'left'],
 ])('an instance (has left: %s) that was silent for %i ms is %s', (hasLeft, silentMs, state) => {
   const stored = addInstanceReport(undefined, 'executor', { version: '1', hasLeft }, 500);
-  expect(judgeInstances(stored, 500 + silentMs)).toEqual({
+  expect(deriveInstanceStates(stored, 500 + silentMs)).toEqual({
     report: { version: '1' },
     instances: [{ service: 'executor', state }],
   });

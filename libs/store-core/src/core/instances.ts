@@ -19,7 +19,10 @@ export function addInstanceReport(
 }
 
 /** Converts a stored report to the fields of a listed node, with the state that each instance has at `now`. */
-export function judgeInstances(stored: StoredReport | undefined, now: number): Pick<NodeRow, 'report' | 'instances'> {
+export function deriveInstanceStates(
+  stored: StoredReport | undefined,
+  now: number,
+): Pick<NodeRow, 'report' | 'instances'> {
   if (stored === undefined) return {};
   const { instances, ...report } = stored;
   if (instances === undefined) return { report };

@@ -11,7 +11,7 @@ import {
   type PartState,
   formatPartId,
   mayOverlap,
-  spareReasons,
+  benignEndReasons,
   type JobSpec,
   getOpenInput,
 } from '@das/contracts';
@@ -35,7 +35,7 @@ export interface StoredAttempt {
 }
 
 /** The `reason` of an attempt that was live when another attempt of its part committed. */
-export const outrunReason = spareReasons.outrun;
+export const outrunReason = benignEndReasons.outrun;
 
 /** The result of an attempt whose commit divided its part. */
 export interface Division {
@@ -182,7 +182,7 @@ export function listAttempts(part: StoredPart, { finishedAt }: JobEnd): readonly
   if (isPartOpen(part)) return part.attempts;
   return part.attempts.map((a) => {
     if (a.state !== 'live') return a;
-    return { ...a, state: 'ended', reason: spareReasons.jobEnded, endedAt: Math.max(a.startedAt, finishedAt ?? 0) };
+    return { ...a, state: 'ended', reason: benignEndReasons.jobEnded, endedAt: Math.max(a.startedAt, finishedAt ?? 0) };
   });
 }
 

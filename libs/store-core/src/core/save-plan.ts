@@ -1,4 +1,11 @@
-import { type NewPart, type ReplyOf, type RequestOf, type savePlan, isJobEnded, spareReasons } from '@das/contracts';
+import {
+  type NewPart,
+  type ReplyOf,
+  type RequestOf,
+  type savePlan,
+  isJobEnded,
+  benignEndReasons,
+} from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { type JobFacts, type StoredPart, toStoredPart, getLastAttempt, isPartOpen, withAttempts } from './parts.js';
 
@@ -128,7 +135,7 @@ function endAttempt(
   const ended = { ...known, state: 'ended' as const, reason, endedAt: now, slot, end };
   const returns = (part.returns ?? 0) + (act.isReturn === true ? 1 : 0);
   // A speculative attempt that gave its slot to other work can be repeated.
-  const hadSpeculativeAttempt = part.hadSpeculativeAttempt === true && reason !== spareReasons.displaced;
+  const hadSpeculativeAttempt = part.hadSpeculativeAttempt === true && reason !== benignEndReasons.displaced;
   return withAttempts(
     { ...part, returns, hadSpeculativeAttempt, pin },
     part.attempts.map((a) => (a === known ? ended : a)),

@@ -22,7 +22,7 @@ const reachSchema = z.object({
   settings: z.object({ DAS_TLS: z.string().max(20), DAS_TLS_NAMES: z.string() }).partial(),
   omitted: z.array(z.string().regex(/^\w+$/)).describe('names of the other settings'),
 });
-export type Reach = z.infer<typeof reachSchema>;
+export type NetworkSettings = z.infer<typeof reachSchema>;
 
 /** The first file of a backup. */
 export const manifestSchema = z.object({

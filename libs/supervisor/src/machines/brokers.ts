@@ -18,7 +18,7 @@ import type { JoinedNode } from '../joined/joined-node.js';
 import { Resource } from '../lifecycle.js';
 import { chooseNatsPort } from './kept-ports.js';
 import type { Broker, MachineContext, OwnBroker } from './machine.js';
-import { TokenFront } from './token-front.js';
+import { TokenAuthProxy } from './token-auth-proxy.js';
 
 /** Returns the authority of the home. The first call creates it. */
 export const loadAuthority = ({ home, options, watch }: MachineContext) =>
@@ -101,7 +101,7 @@ async function startOwnBroker(
   }
   const last = record.brokerPort;
   const server = await start({ port: last && last !== port && (await isPortFree(last, host)) ? last : undefined });
-  const front = new TokenFront({ host, brokerPort: server.port, token, authority, clock });
+  const front = new TokenAuthProxy({ host, brokerPort: server.port, token, authority, clock });
   await front.listen(port ?? (await findStablePort(host))).catch(async (thrown: unknown) => {
     await server.stop();
     throw thrown;

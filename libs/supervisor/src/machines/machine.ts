@@ -5,7 +5,7 @@ import type { ClusterOptions } from '../cluster-options.js';
 import type { AddressFollower } from '../follow-address.js';
 import type { JoinedNode } from '../joined/joined-node.js';
 import type { Component } from '../lifecycle.js';
-import type { TokenFront } from './token-front.js';
+import type { TokenAuthProxy } from './token-auth-proxy.js';
 
 /** All that the components of a machine share. The token and the record are known when the first server starts. */
 export interface MachineContext {
@@ -23,7 +23,7 @@ export interface MachineContext {
 export interface OwnBroker {
   readonly server: WatchedServer;
   /** Only a loopback cluster has one. */
-  readonly front?: TokenFront;
+  readonly front?: TokenAuthProxy;
   /** The ports that the next start should use. */
   readonly ports: Pick<HomeRecord, 'natsPort' | 'brokerPort'>;
 }

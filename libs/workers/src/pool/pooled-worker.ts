@@ -5,7 +5,7 @@ import type { Clock } from '@das/kernel';
 import type { Exit, GroupLimits, LaunchContext, LaunchedProcess, LimitHits } from '@das/sandbox';
 import type { LimitKind } from '../core/effective-limits.js';
 import type { RuntimeWorker } from '../ports/runtime.js';
-import type { WorkerQuestions } from './worker-questions.js';
+import type { WorkerStatusQueries } from './worker-status-queries.js';
 
 export type LogStream = 'stdout' | 'stderr';
 export type LogListener = (stream: LogStream, text: string) => void;
@@ -80,7 +80,7 @@ export class PooledWorker {
     readonly network: boolean,
     /** The worker's private folder on disk, and its user. */
     readonly place: Pick<LaunchContext, 'folder' | 'account'>,
-    readonly questions: WorkerQuestions,
+    readonly questions: WorkerStatusQueries,
   ) {
     void process.exited.then(() => (this.#alive = false));
     this.#listen('stdout', process);

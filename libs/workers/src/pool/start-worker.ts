@@ -13,7 +13,7 @@ import {
 } from '@das/sandbox';
 import type { ProcessLimits, ProcessScheduling } from '@das/contracts';
 import type { WorkerStateFile, Runtime } from '../ports/runtime.js';
-import { WorkerQuestions } from './worker-questions.js';
+import { WorkerStatusQueries } from './worker-status-queries.js';
 import { openStateFile } from '../protocol/state-file.js';
 import { PooledWorker } from './pooled-worker.js';
 
@@ -104,7 +104,7 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
     ended,
   };
   const worker = runtime.attach(process, place, stateFile);
-  const questions = new WorkerQuestions(stateFile.mailbox, clock);
+  const questions = new WorkerStatusQueries(stateFile.mailbox, clock);
   return new PooledWorker(process, worker, gone, clock, group, place.network, place, questions);
 }
 

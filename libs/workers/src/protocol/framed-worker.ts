@@ -218,7 +218,7 @@ export class FramedWorker implements RuntimeWorker {
 
   #dispatch(next: Frame): void {
     if (next.letter === workerMessages.helperRequest.letter) return this.#sendHelper(next.payload);
-    if (this.#receiver !== undefined) return this.#receiver.hear(next);
+    if (this.#receiver !== undefined) return this.#receiver.handleFrame(next);
     const expect = this.#expect;
     this.#expect = undefined;
     expect?.resolve(next);

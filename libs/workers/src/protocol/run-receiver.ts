@@ -58,7 +58,7 @@ export class RunReceiver {
   }
 
   /** Handles a frame of the worker. @throws if the frame is invalid. */
-  hear(frame: Frame): void {
+  handleFrame(frame: Frame): void {
     if (this.#isCut && this.#ended) return;
     const { type, body } = decodeMessage(frame);
     switch (type) {

@@ -8,7 +8,7 @@ import {
   lockLimits,
   lockNameSchema,
   outputStreams,
-  retryWishSchema,
+  retryDirectiveSchema,
 } from '@das/contracts';
 import { z } from 'zod';
 import { scriptFailureCodes } from '../core/failures.js';
@@ -26,7 +26,7 @@ const scriptFailureSchema = z.object({
   hint: text(1_000).optional(),
   itemText: text(1_000).optional(),
   unexplained: z.boolean().optional(),
-  retry: retryWishSchema.optional(),
+  retry: retryDirectiveSchema.optional(),
 });
 const itemFailedSchema = scriptFailureSchema.extend({ item: count, ending: itemEndingSchema.optional() });
 const loadedSchema = z.object({ failure: scriptFailureSchema.nullable() });

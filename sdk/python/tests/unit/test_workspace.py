@@ -18,7 +18,7 @@ from support import ClientTest, Handler
 
 from das_node import Cluster, DasWarning, Refused, WorkspaceUnavailable
 from das_node._client.jobs.manifests import _writers
-from das_node._client.jobs.surroundings import read_surroundings
+from das_node._client.jobs.process_context import read_process_context
 
 PATIENCE = 30
 SECRET = os.urandom(8).hex()
@@ -243,15 +243,15 @@ class WorkspaceMode(ClientTest):
             with self.assertRaisesRegex(ValueError, f'{name}= needs sandbox=True'):
                 Cluster(self.url, **{name: value})
 
-    def test_each_change_of_the_surroundings_is_noticed(self):
-        known = read_surroundings()
-        self.assertIs(read_surroundings(known), known)
+    def test_each_change_of_the_process_context_is_noticed(self):
+        known = read_process_context()
+        self.assertIs(read_process_context(known), known)
         changes = [mock.patch.dict(os.environ, TOKEN='other'), mock.patch.object(sys, 'executable', '/other')]
         for change in changes:
             with change:
-                self.assertNotEqual(read_surroundings(known), known)
+                self.assertNotEqual(read_process_context(known), known)
         sys.path.append('more')
         self.addCleanup(sys.path.remove, 'more')
-        self.assertNotEqual(before := read_surroundings(known), known)
+        self.assertNotEqual(before := read_process_context(known), known)
         os.chdir(self.folder)
-        self.assertNotEqual(read_surroundings(before), before)
+        self.assertNotEqual(read_process_context(before), before)

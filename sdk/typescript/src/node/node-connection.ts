@@ -11,7 +11,7 @@ import { type Env, findCluster } from './discovery.js';
 import { KeepAlive } from './keep-alive.js';
 import { NodeLauncher } from './node-launcher.js';
 import { OpenPools } from './open-pools.js';
-import { readSurroundings } from './surroundings.js';
+import { readProcessContext } from './process-context.js';
 
 /** Finds a cluster, and connects to it. @throws NoClusterError, ProblemError; TypeError for an invalid option. */
 export async function openConnection(options: ConnectOptions): Promise<Connection> {
@@ -67,7 +67,7 @@ class NodeConnection extends Connection {
   }
 
   override launch(launch: Launch, signal: AbortSignal): Promise<StartedJob> {
-    return this.#launcher.launch(launch, readSurroundings(), signal);
+    return this.#launcher.launch(launch, readProcessContext(), signal);
   }
 
   override openPool(source: PoolSource | URL | string, options: PoolOptions): Caller {

@@ -7,7 +7,7 @@ import type { ConnectOptions } from '../types.js';
 import { watchJob } from './job-watcher.js';
 import { listPrivateVariables } from './private-variables.js';
 import { createSandboxSubmission } from './sandbox-submission.js';
-import { type Surroundings, resolveIncludes, selectVariables } from './surroundings.js';
+import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
 import { Warnings } from './warnings.js';
 import { type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
 
@@ -54,7 +54,7 @@ export class NodeLauncher {
   }
 
   /** @throws TypeError if the code cannot be sent; WorkspaceError, ProblemError, NoClusterError. */
-  async launch(given: Launch, surroundings: Surroundings, signal: AbortSignal): Promise<StartedJob> {
+  async launch(given: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
     const hosts = await this.connectHosts();
     const launch = { ...given, options: { ...(hosts && { hosts }), ...given.options } };
     // The job of a pool serves many callers, so it belongs to the trace of none of them.
@@ -64,11 +64,11 @@ export class NodeLauncher {
       job.notes?.forEach(this.#warnings.warn);
       return job;
     };
-    this.#checkVariables(launch, surroundings);
-    const packing = { connection: this.connection, surroundings, warn: this.#warnings.warn, signal };
+    this.#checkVariables(launch, processContext);
+    const packing = { connection: this.connection, processContext, warn: this.#warnings.warn, signal };
     const job = (await this.#needsSandbox(launch, signal))
       ? toStartedJob(await submit(await createSandboxSubmission(launch, packing)), describeCode(launch.code, true))
-      : await this.#workspaceJobs.start(launch, surroundings, submit, signal);
+      : await this.#workspaceJobs.start(launch, processContext, submit, signal);
     if (launch.lifetime === 'detached') return job;
     // A text can come from a stranger, whose output does not belong into the log of this program.
     const showsOutput = launch.isQuiet !== true && !isText(launch.code);
@@ -80,12 +80,12 @@ export class NodeLauncher {
   }
 
   /** A variable that the code lacks can silently give way to a default, so each of them is named once. */
-  #checkVariables({ options }: Launch, surroundings: Surroundings): void {
+  #checkVariables({ options }: Launch, processContext: ProcessContext): void {
     if (options.env === undefined) return;
-    const { values, missing } = selectVariables(options.env, surroundings);
+    const { values, missing } = selectVariables(options.env, processContext);
     for (const name of missing)
       this.#warnings.warn(`the option env names ${name}, but this program has no such environment variable`);
-    const withheld = listPrivateVariables(surroundings, resolveIncludes(options, surroundings)).filter(
+    const withheld = listPrivateVariables(processContext, resolveIncludes(options, processContext)).filter(
       (name) => !Object.hasOwn(values, name),
     );
     if (withheld.length > 0)

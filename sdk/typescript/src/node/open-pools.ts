@@ -8,7 +8,7 @@ import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
 import { findModuleFile } from './module-file.js';
 import type { NodeLauncher } from './node-launcher.js';
-import { readSurroundings } from './surroundings.js';
+import { readProcessContext } from './process-context.js';
 
 /** The pools of one client. */
 export class OpenPools {
@@ -25,10 +25,10 @@ export class OpenPools {
     if (this.#isClosed) throw new DOMException('the client is closed', 'AbortError');
     const source = typeof given === 'object' && !isUrl(given) ? given : { file: findModuleFile(given) };
     const launch = describeSession(source, options);
-    const surroundings = readSurroundings();
+    const processContext = readProcessContext();
     const pool = new Dispatcher(
       this.connection,
-      (signal) => this.launcher.launch(launch, surroundings, signal),
+      (signal) => this.launcher.launch(launch, processContext, signal),
       options,
     );
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);

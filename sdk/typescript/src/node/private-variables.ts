@@ -7,10 +7,10 @@ import { join, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { tryOr } from '@das/kernel';
 import { isCredentialFile, listAncestors } from '@das/remote-execution';
-import type { Surroundings } from './surroundings.js';
+import type { ProcessContext } from './process-context.js';
 
 /** Returns the names of the variables that this program has from private `.env` files. `included` files are not private. */
-export function listPrivateVariables({ folder, variables }: Surroundings, included: readonly string[]): string[] {
+export function listPrivateVariables({ folder, variables }: ProcessContext, included: readonly string[]): string[] {
   const files = listEnvFiles(folder).filter((file) => !included.includes(file));
   const entries = files.flatMap((file) =>
     tryOr(() => (isCredentialFile(file) ? Object.entries(parseEnv(readFileSync(file, 'utf8'))) : []), []),

@@ -19,12 +19,12 @@ import { storeObject } from '../pool/objects.js';
 import { type PackedCode, assembleSubmission, createSubmission } from '../submission.js';
 import type { Script } from '../types.js';
 import { findModuleFile } from './module-file.js';
-import { type Surroundings, resolveIncludes, selectVariables } from './surroundings.js';
+import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
 
 /** The context in which the code of one job is packed. */
 export interface Packing {
   readonly connection: Connection;
-  readonly surroundings: Surroundings;
+  readonly processContext: ProcessContext;
   readonly warn: (message: string) => void;
   readonly signal: AbortSignal;
 }
@@ -35,7 +35,7 @@ export async function createSandboxSubmission(
   packing: Packing,
 ): Promise<object> {
   const { sandbox: _, include = [], env, ...others } = given;
-  const options = { ...others, ...(env && { env: selectVariables(env, packing.surroundings).values }) };
+  const options = { ...others, ...(env && { env: selectVariables(env, packing.processContext).values }) };
   if (!isText(code)) return assembleSubmission(options, await packOwnCode(code, include, packing), lines);
   // A text can come from a stranger, so its imports select no file of this machine.
   if (include.length > 0)
@@ -48,13 +48,13 @@ async function packOwnCode(
   include: readonly string[],
   packing: Packing,
 ): Promise<PackedCode> {
-  const { folder, variables } = packing.surroundings;
+  const { folder, variables } = packing.processContext;
   const code = isUrl(given) ? findModuleFile(given) : toGenerated(given);
   const file = typeof code === 'string' ? code : code.module?.file;
   const graph = typeof code === 'string' ? followImports(code) : followGenerated(code, folder);
   if (typeof code !== 'string' && graph.modules.length + graph.packages.length + include.length === 0)
     return { fields: { language: 'javascript', filename: functionFile, text: code.createText('') } };
-  const paths = resolveIncludes({ include }, packing.surroundings);
+  const paths = resolveIncludes({ include }, packing.processContext);
   const placed = placeModules(graph, folder, await findIncludedFiles(folder, paths, packing.warn));
   const named = [folder, ...(file === undefined ? [] : [file]), ...paths];
   const files = await addPackageFiles(placed, { env: variables, named, field: 'include' });

@@ -9,7 +9,7 @@ import { functionFile, toSubmittedCode } from '../code.js';
 import { WorkspaceError } from '../errors.js';
 import { type Launch, isGenerated, isUrl } from '../launcher.js';
 import { findModuleFile } from './module-file.js';
-import type { Surroundings } from './surroundings.js';
+import type { ProcessContext } from './process-context.js';
 
 interface WorkspaceCode {
   /** The field `code` of the submission. */
@@ -18,11 +18,14 @@ interface WorkspaceCode {
 }
 
 /** A function and a text have no file, so they find their packages from the current folder. @throws TypeError, WorkspaceError. */
-export async function describeWorkspaceCode(code: Launch['code'], surroundings: Surroundings): Promise<WorkspaceCode> {
+export async function describeWorkspaceCode(
+  code: Launch['code'],
+  processContext: ProcessContext,
+): Promise<WorkspaceCode> {
   if (isUrl(code)) {
     const file = findModuleFile(code);
     const text = await readFile(file, 'utf8');
-    return describeScript({ language: 'javascript', filename: basename(file), text }, dirname(file), surroundings);
+    return describeScript({ language: 'javascript', filename: basename(file), text }, dirname(file), processContext);
   }
   if (typeof code === 'object' && !isGenerated(code) && code.files !== undefined)
     throw new TypeError('`files` needs a sandbox; without one, the script reads the files of the current folder');
@@ -31,13 +34,13 @@ export async function describeWorkspaceCode(code: Launch['code'], surroundings: 
     : toSubmittedCode(code);
   return submitted.language === 'command'
     ? describeCommand(submitted)
-    : describeScript(submitted, surroundings.folder, surroundings);
+    : describeScript(submitted, processContext.folder, processContext);
 }
 
 function describeScript(
   submitted: WorkspaceCode['submitted'],
   codeFolder: string,
-  { folder, variables }: Surroundings,
+  { folder, variables }: ProcessContext,
 ): WorkspaceCode {
   const language = submitted.language === 'python' ? 'python' : 'javascript';
   const interpreter = language === 'python' ? findShellProgram('python3', folder, variables['PATH']) : process.execPath;

@@ -8,7 +8,7 @@ import { assembleSubmission } from '../submission.js';
 import type { Env } from './discovery.js';
 import { ManifestWriter } from './manifest-writer.js';
 import { listPrivateVariables } from './private-variables.js';
-import { type Surroundings, resolveIncludes, selectVariables } from './surroundings.js';
+import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
 import { describeWorkspaceCode } from './workspace-code.js';
 
 /** A cluster, and the environment variables with which `das` finds it. */
@@ -32,14 +32,25 @@ export class WorkspaceJobs {
   ) {}
 
   /** The environment variables go only into the manifest, and never into a request. @throws WorkspaceError; the errors of `submit`. */
-  async start(launch: Launch, surroundings: Surroundings, submit: Submit, signal: AbortSignal): Promise<StartedJob> {
+  async start(
+    launch: Launch,
+    processContext: ProcessContext,
+    submit: Submit,
+    signal: AbortSignal,
+  ): Promise<StartedJob> {
     if (process.platform !== 'linux') throw new WorkspaceError('this machine does not run Linux');
-    const privateNames = listPrivateVariables(surroundings, resolveIncludes(launch.options, surroundings));
+    const privateNames = listPrivateVariables(processContext, resolveIncludes(launch.options, processContext));
     const spec = await this.#describeJob(launch, privateNames, signal);
     const writer = this.#findWriter();
-    const { submitted, manifest } = await describeWorkspaceCode(launch.code, surroundings);
+    const { submitted, manifest } = await describeWorkspaceCode(launch.code, processContext);
     const { cluster, database, user } = await this.connection.call(api.getJobDefaults, {}, { signal });
-    const fields = { ...manifest, ...describeInheritance(launch, surroundings, privateNames), cluster, database, user };
+    const fields = {
+      ...manifest,
+      ...describeInheritance(launch, processContext, privateNames),
+      cluster,
+      database,
+      user,
+    };
     const { key = '' } = await writer.ask({ action: 'create', fields, isSession: launch.lifetime === 'session' });
     const headers = { [workspaceKeyHeader]: key };
     const grant = (given: Grant) => grantPaths(writer, key, given);
@@ -96,18 +107,18 @@ async function grantPaths(writer: ManifestWriter, key: string, given: Grant): Pr
 /** With the option `env`, the job has only the private variables that it names, so that it has the same ones on all machines. */
 function describeInheritance(
   { options, lifetime }: Launch,
-  surroundings: Surroundings,
+  processContext: ProcessContext,
   privateNames: readonly string[],
 ) {
-  const { values } = selectVariables(options.env, surroundings);
-  const inherited = Object.entries(surroundings.variables).filter(
+  const { values } = selectVariables(options.env, processContext);
+  const inherited = Object.entries(processContext.variables).filter(
     ([name]) => options.env === undefined || !privateNames.includes(name),
   );
   return {
-    folder: surroundings.folder,
+    folder: processContext.folder,
     variables: { ...(Object.fromEntries(inherited) as Record<string, string>), ...values },
     params: (options.params ?? {}) as Record<string, unknown>,
-    grants: { include: resolveIncludes(options, surroundings), variables: Object.keys(values) },
+    grants: { include: resolveIncludes(options, processContext), variables: Object.keys(values) },
     isDetached: lifetime === 'detached',
   };
 }

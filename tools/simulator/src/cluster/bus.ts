@@ -48,7 +48,7 @@ export class Bus {
 
   /** Sends a message to machines. The processes that run on a machine at the time of arrival receive it. */
   tell(from: string, to: Iterable<Machine>, act: (machine: Machine) => void): void {
-    for (const machine of to) this.carry(from, machine.name, () => machine.hear(() => act(machine)));
+    for (const machine of to) this.carry(from, machine.name, () => machine.receive(() => act(machine)));
   }
 
   /**

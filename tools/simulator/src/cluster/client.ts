@@ -198,7 +198,7 @@ export class Client {
       done(outcome);
     };
     cluster.runAfter(timeoutMs, retry);
-    node.machine.hear(() => {
+    node.machine.receive(() => {
       const api = node.splitter?.process;
       if (api !== undefined) cluster.store.ask(api, op, request, { raw }, onOutcome);
     });

@@ -1,7 +1,7 @@
 import { type JobState, isJobEnded } from '@das/contracts';
 import { type StoredPart, isPartOpen } from '@das/store-core';
 import type { MemoryJob } from '@das/store-core/testing';
-import { hopelessFailures } from '@das/scheduler';
+import { failFastThreshold } from '@das/scheduler';
 import type { Act } from './operations.js';
 
 const enum Item {
@@ -182,7 +182,7 @@ export class ExpectedJobs {
     if (failure?.code === 'JOB_TIME_LIMIT' && spec.options.deadlineMs !== undefined) return;
     if (spec.options.halt !== undefined || [...parts.values()].some(({ fatal }) => fatal === true)) return;
     const ran = this.#items.filter((item) => item !== Item.open);
-    this.isHopeless = !ran.includes(Item.committed) && ran.length >= hopelessFailures;
+    this.isHopeless = !ran.includes(Item.committed) && ran.length >= failFastThreshold;
     if (this.isHopeless) return;
     if (!sealed || ran.length < items)
       this.fail('failed items do not end a job early', `${this.job}: ${ran.length} of ${items} items have run`);

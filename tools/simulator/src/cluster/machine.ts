@@ -24,7 +24,7 @@ export class Machine {
   /** True if the machine is connected to the bus. */
   onBus = true;
   /** Time since which the machine has been running and connected to the bus (ms). */
-  hearsSinceMs = 0;
+  connectedSinceMs = 0;
   /** The end of the last long pause. */
   resumedAtMs: number | undefined;
   /** Maximum delay of everything that runs on the machine (ms). */
@@ -52,7 +52,7 @@ export class Machine {
 
   start(): void {
     this.up = true;
-    this.hearsSinceMs = this.time.now;
+    this.connectedSinceMs = this.time.now;
     this.#main = this.spawn();
   }
 
@@ -78,7 +78,7 @@ export class Machine {
   }
 
   /** Delivers a message to the machine, if it is running. */
-  hear(run: () => void): void {
+  receive(run: () => void): void {
     if (this.up) this.#main.deliver(run);
   }
 
@@ -93,7 +93,7 @@ export class Machine {
    */
   resume(): void {
     this.paused = false;
-    if (this.time.now - this.#pausedAtMs > longPauseMs) this.hearsSinceMs = this.resumedAtMs = this.time.now;
+    if (this.time.now - this.#pausedAtMs > longPauseMs) this.connectedSinceMs = this.resumedAtMs = this.time.now;
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const { process, run } of inbox.filter(({ timer }) => timer)) this.take(process, run, true);

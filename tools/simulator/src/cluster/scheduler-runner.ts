@@ -89,7 +89,7 @@ export class SchedulerRunner {
     const attempts = request.assignments;
     const serve = (answer: (reply: Extract<SchedulerEvent, { kind: 'sent' }>['reply']) => void): void => {
       const machine = this.cluster.machines.get(node);
-      machine?.hear(() => {
+      machine?.receive(() => {
         const executor = this.cluster.getNode(machine.name).executor;
         if (executor !== undefined) answer(executor.assign(request));
       });

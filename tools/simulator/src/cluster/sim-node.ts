@@ -144,9 +144,9 @@ export class SimNode {
 
   noticeBus(): void {
     const { machine, cluster } = this;
-    if (machine.onBus && !cluster.bus.away) machine.hearsSinceMs = cluster.time.now;
+    if (machine.onBus && !cluster.bus.away) machine.connectedSinceMs = cluster.time.now;
     cluster.time.callAfter(cluster.rng() * noticeMs, () =>
-      machine.hear(() => {
+      machine.receive(() => {
         const up = machine.onBus && !cluster.bus.away;
         this.election?.handle({ kind: up ? 'connected' : 'disconnected' });
         if (up) this.readMembers();

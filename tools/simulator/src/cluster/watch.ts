@@ -1,4 +1,4 @@
-import { type Assignment, type JobSpec, countNeededSlots, spareReasons, toAttemptKey } from '@das/contracts';
+import { type Assignment, type JobSpec, countNeededSlots, benignEndReasons, toAttemptKey } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
 import type { MemoryData } from '@das/store-core/testing';
 import type { VirtualTime } from '@das/memberlist';
@@ -78,20 +78,20 @@ export class Watch {
   /** Checks that a leader frees a part in a take-back only after its worker has exited. */
   #checkTakeBacks(effect: SchedulerEffect): void {
     for (const ended of effect.kind === 'save' ? effect.request.ended : [])
-      if (ended.reason === spareReasons.takenBack && !this.#exited.has(toAttemptKey(ended)))
+      if (ended.reason === benignEndReasons.takenBack && !this.#exited.has(toAttemptKey(ended)))
         this.checker.fail('a part that is taken back never runs at two places', toAttemptKey(ended));
   }
 
   /** Checks that a leader considers no node lost right after a reconnect or a pause, because the leader may have missed heartbeats. */
   checkEffects(machine: Machine, effects: readonly SchedulerEffect[], followsSave: boolean): void {
     // Ticks wait while a plan is saved, and keep their time. So a tick from before a pause can take effect after it.
-    const hasEarlierTicks = followsSave && machine.hearsSinceMs === machine.resumedAtMs;
+    const hasEarlierTicks = followsSave && machine.connectedSinceMs === machine.resumedAtMs;
     for (const effect of effects) {
       this.#checkTakeBacks(effect);
       const hasLostNodes =
         effect.kind === 'save' && effect.request.ended.some(({ reason }) => reason.startsWith('no heartbeat'));
       if (!hasLostNodes || hasEarlierTicks) continue;
-      const connectedMs = this.time.now - machine.hearsSinceMs;
+      const connectedMs = this.time.now - machine.connectedSinceMs;
       if (connectedMs < defaultAssignerConfig.lostMs * clockMargin)
         this.checker.fail(
           'a disconnected leader considers no node lost',

@@ -138,7 +138,7 @@ export const leaderIsDisconnected: DirectedScenario = (mutation) => {
   }
 };
 
-export const newsIsLost: DirectedScenario = (mutation) => {
+export const notificationIsLost: DirectedScenario = (mutation) => {
   const harness = new SchedulerHarness(mutation);
   harness.do({ kind: 'poll' });
   harness.do({ kind: 'jobsRead', epoch: 0, jobs: [] });

@@ -1,4 +1,4 @@
-import type { Findings, Recovery } from '@das/executor-core';
+import type { JournalScan, Recovery } from '@das/executor-core';
 import type { Mutation } from '../cluster/mutation.js';
 import {
   remoteNodeDiesBeforeCommit,
@@ -9,7 +9,7 @@ import {
 } from './directed-default-mode.js';
 import type { Mutant } from './mutant.js';
 
-const changeFindings = (change: (findings: Findings) => Partial<Findings>): Mutation => ({
+const changeFindings = (change: (findings: JournalScan) => Partial<JournalScan>): Mutation => ({
   wrapRecovery: (real) => (part, findings) => real(part, { ...findings, ...change(findings) }),
 });
 const changeRecovery = (change: Partial<Recovery>): Mutation => ({

@@ -103,7 +103,7 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
       wrapScheduler: (real) => (scheduler, event, now) =>
         event.kind === 'poll' && scheduler.assigner.jobs.allLoaded ? [] : real(scheduler, event, now),
     },
-    directed: directed.newsIsLost,
+    directed: directed.notificationIsLost,
   },
   'a failed advance is not repeated': {
     mutation: {

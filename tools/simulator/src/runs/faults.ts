@@ -107,7 +107,7 @@ const faults: Readonly<Record<string, Fault>> = {
     cluster.site.cutPower();
   },
   'false report of a lost node': (cluster, node, other) =>
-    node.splitter?.handle({ kind: 'nodeLost', node: other.name, reason: 'false report', unlessHeard: false }),
+    node.splitter?.handle({ kind: 'nodeLost', node: other.name, reason: 'false report', isUnconfirmed: false }),
 };
 const kinds = Object.keys(faults);
 

@@ -19,7 +19,7 @@ it('finds a stale postmaster.pid and the spool of a former node', async () => {
   writeFileSync(join(home, 'postgres/data/postmaster.pid'), `${process.pid}\n`);
   const state = { state: 'ready', nodes: [{ name: 'new' }] } as ClusterState;
   const findings = await findLeftovers(home, state).finally(() => rmSync(home, { recursive: true }));
-  expect(findings.map(({ says }) => says)).toEqual([
+  expect(findings.map(({ message }) => message)).toEqual([
     expect.stringContaining('names no running Postgres'),
     expect.stringContaining('spool/old has output'),
   ]);

@@ -12,13 +12,13 @@ import { findExisting } from '../../output/destination/output-folder.js';
 
 const openFilesMin = 4_096;
 
-const warn = (what: string, says: string): Finding => ({ level: 'warning', what, says });
+const warn = (what: string, message: string): Finding => ({ level: 'warning', what, message });
 
 /** Checks the text of /proc/self/limits. Node.js raises the limit of open files to the hard limit. */
 export function checkOpenFiles(limits: string): Finding[] {
   const most = Number(/^Max open files +\S+ +(\d+)/m.exec(limits)?.[1] ?? Infinity);
-  const says = `a process can open only ${most} files; raise nofile to ${openFilesMin} in /etc/security/limits.conf`;
-  return most < openFilesMin ? [warn('limits', says)] : [];
+  const message = `a process can open only ${most} files; raise nofile to ${openFilesMin} in /etc/security/limits.conf`;
+  return most < openFilesMin ? [warn('limits', message)] : [];
 }
 
 /** Warns if programs such as curl would send the token of a local cluster to a proxy. */
@@ -44,7 +44,7 @@ export async function findLeftovers(home: string, state: ClusterState | undefine
     texts.push(
       `${join(home, 'spool', name)} has output of a former node; start that node again, or delete the folder; its items then run again`,
     );
-  return texts.map((says) => warn('leftovers', says));
+  return texts.map((message) => warn('leftovers', message));
 }
 
 /** Checks the disk space for the home folder of a cluster. The folder does not have to exist yet. */
@@ -53,10 +53,10 @@ export async function checkDisk(home: string): Promise<Finding[]> {
   const free = await freeDiskBytes(folder);
   if (free === undefined) return [];
   const full = await checkDiskSpace(folder);
-  if (full !== undefined) return [{ level: 'fault', what: 'disk', says: full }];
-  const says = `${formatBytes(free)} free for ${home}`;
-  if (free >= diskNeededBytes) return [{ level: 'ok', what: 'disk', says }];
-  return [{ level: 'warning', what: 'disk', says: `${says}; a cluster needs ${formatBytes(diskNeededBytes)}` }];
+  if (full !== undefined) return [{ level: 'fault', what: 'disk', message: full }];
+  const message = `${formatBytes(free)} free for ${home}`;
+  if (free >= diskNeededBytes) return [{ level: 'ok', what: 'disk', message }];
+  return [{ level: 'warning', what: 'disk', message: `${message}; a cluster needs ${formatBytes(diskNeededBytes)}` }];
 }
 
 const clientFolder = locateFile('sdk/python');
@@ -69,6 +69,6 @@ export async function describePythonClient(folder = clientFolder): Promise<Findi
   if (wheel === undefined && !names.includes('pyproject.toml')) return [];
   // Debian and others refuse pip outside a virtual environment (PEP 668). The package has no dependencies that could conflict.
   const outside = 'outside a virtual environment, add --user --break-system-packages';
-  const says = `to use the cluster from Python, run this (${outside}): python3 -m pip install ${formatShellWords([join(folder, wheel ?? '')])}`;
-  return [{ level: 'ok', what: 'client', says }];
+  const message = `to use the cluster from Python, run this (${outside}): python3 -m pip install ${formatShellWords([join(folder, wheel ?? '')])}`;
+  return [{ level: 'ok', what: 'client', message }];
 }

@@ -1,13 +1,13 @@
-import { judgeRequestTime } from './doctor-mqtt.js';
+import { checkRequestLatency } from './doctor-mqtt.js';
 
 it('recommends set_tcp_nodelay only if a request takes as long as a delayed acknowledgement', () => {
-  expect(judgeRequestTime('mqtt://b', 0.42)).toMatchObject({
+  expect(checkRequestLatency('mqtt://b', 0.42)).toMatchObject({
     level: 'ok',
-    says: 'a request through mqtt://b takes 0.4 ms',
+    message: 'a request through mqtt://b takes 0.4 ms',
   });
-  const slow = judgeRequestTime('mqtt://b', 43);
-  expect({ level: slow.level, says: slow.says }).toEqual({
+  const slow = checkRequestLatency('mqtt://b', 43);
+  expect({ level: slow.level, message: slow.message }).toEqual({
     level: 'warning',
-    says: expect.stringContaining('set_tcp_nodelay true'),
+    message: expect.stringContaining('set_tcp_nodelay true'),
   });
 });

@@ -15,17 +15,18 @@ export async function checkMqtt({ io, options, clock }: Context, url: string): P
     const home = resolveOwnHome(options, io);
     const record = home === undefined ? undefined : await readHomeRecord(home);
     const via = record?.join?.options.via;
-    if (via) return { level: 'ok', what: 'mqtt', says: `not checked: this machine reaches ${url} only through ${via}` };
+    if (via)
+      return { level: 'ok', what: 'mqtt', message: `not checked: this machine reaches ${url} only through ${via}` };
     const token = home === undefined ? io.env['DAS_TOKEN'] : resolveToken(home, io.env);
     const own = { DAS_NODE: 'doctor', DAS_MQTT_URL: url, DAS_TOKEN: token, DAS_CONNECT_TIMEOUT_MS: '100' };
     const config = { ...loadCommonConfig({ ...io.env, ...own }), DAS_MQTT_URL: url };
     const credential = home && record?.joined ? await readCredential(home, record.joined.name) : undefined;
-    return judgeRequestTime(url, await measureMqttRequest(config, clock, credential?.busToken));
+    return checkRequestLatency(url, await measureMqttRequest(config, clock, credential?.busToken));
   } catch (thrown) {
     return {
       level: 'fault',
       what: 'mqtt',
-      says: formatErrorAsText(thrown)
+      message: formatErrorAsText(thrown)
         .map((line) => line.trim())
         .join('; ')
         .replace(/^error: /, ''),
@@ -34,9 +35,9 @@ export async function checkMqtt({ io, options, clock }: Context, url: string): P
 }
 
 /** Returns the finding for a broker at which a request takes `ms`. */
-export function judgeRequestTime(url: string, ms: number): Finding {
-  const says = `a request through ${url} takes ${ms.toFixed(1)} ms`;
-  if (ms < slowRequestMs) return { level: 'ok', what: 'mqtt', says };
+export function checkRequestLatency(url: string, ms: number): Finding {
+  const message = `a request through ${url} takes ${ms.toFixed(1)} ms`;
+  if (ms < slowRequestMs) return { level: 'ok', what: 'mqtt', message };
   const advice = 'unless the broker is far away, add `set_tcp_nodelay true` to mosquitto.conf and restart it';
-  return { level: 'warning', what: 'mqtt', says: `${says}, which slows down every job; ${advice}` };
+  return { level: 'warning', what: 'mqtt', message: `${message}, which slows down every job; ${advice}` };
 }

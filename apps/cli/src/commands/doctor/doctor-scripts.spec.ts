@@ -14,35 +14,32 @@ describe('das doctor', () => {
       node('old', {}),
       node('gone', { cgroupLimits: [], state: 'dead' }),
     ]);
-    expect(found.map(({ level, says }) => [level, /nodes: (.*)\)$/.exec(says)?.[1]])).toEqual([
+    expect(found.map(({ level, message }) => [level, /nodes: (.*)\)$/.exec(message)?.[1]])).toEqual([
       ['ok', 'a'],
       ['warning', 'c'],
       ['warning', 'd'],
       ['warning', 'b'],
     ]);
     const memory = 'the node measures memory at intervals';
-    expect(found.map(({ says }) => says.includes(memory))).toEqual([false, false, true, true]);
-    expect(found.map(({ says }) => says.includes('the process limit counts all processes of the same user'))).toEqual([
-      false,
-      true,
-      false,
-      true,
-    ]);
+    expect(found.map(({ message }) => message.includes(memory))).toEqual([false, false, true, true]);
+    expect(
+      found.map(({ message }) => message.includes('the process limit counts all processes of the same user')),
+    ).toEqual([false, true, false, true]);
   });
 
   it('warns of a sandbox without /proc', () => {
     const limited = node('b', { sandbox: 'bwrap', sandboxWarning: 'the sandbox has no /proc' });
     expect(checkSandboxes([node('a', { sandbox: 'bwrap' }), limited])).toMatchObject([
-      { level: 'ok', says: 'bwrap on a' },
-      { level: 'warning', says: 'on b, the sandbox has no /proc' },
+      { level: 'ok', message: 'bwrap on a' },
+      { level: 'warning', message: 'on b, the sandbox has no /proc' },
     ]);
   });
 
   it('names the nodes without the full sandbox', () => {
     const found = checkSandboxes([node('a', { sandbox: 'bwrap' }), node('b', { sandbox: 'none' })]);
     expect(found).toMatchObject([
-      { level: 'ok', says: 'bwrap on a' },
-      { level: 'warning', says: expect.stringMatching(/DAS_SANDBOX=none.* on b$/) },
+      { level: 'ok', message: 'bwrap on a' },
+      { level: 'warning', message: expect.stringMatching(/DAS_SANDBOX=none.* on b$/) },
     ]);
   });
 });

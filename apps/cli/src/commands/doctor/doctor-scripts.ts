@@ -27,8 +27,8 @@ export async function checkScriptTools(context: Context): Promise<Finding[]> {
 
 async function checkRemoteExecution({ io, clock }: Context): Promise<Finding> {
   const warning = (await findMountWarning(io.env, clock)) ?? (await findSocketWarning(io.env, clock));
-  const says = warning ?? 'this machine can run the jobs of other machines with their files and programs';
-  return { level: warning === undefined ? 'ok' : 'warning', what: 'remote execution', says };
+  const message = warning ?? 'this machine can run the jobs of other machines with their files and programs';
+  return { level: warning === undefined ? 'ok' : 'warning', what: 'remote execution', message };
 }
 
 /** Reports which Python interpreter runs scripts. @throws InterpreterMissingError, with the message of the executor. */
@@ -43,9 +43,9 @@ async function checkPython({ io, clock }: Context, asRoot: boolean): Promise<Fin
   const found = `${jobs.version} ${jobs.path} runs scripts`;
   const shell = await findShellPython(env);
   if (chosen !== undefined || shell === undefined || shell === jobs.path)
-    return { level: 'ok', what: 'python', says: found };
-  const says = `${found}, not ${shell}, which is first on your PATH. Scripts cannot use packages of that interpreter (set DAS_PYTHON to change this)`;
-  return { level: 'warning', what: 'python', says };
+    return { level: 'ok', what: 'python', message: found };
+  const message = `${found}, not ${shell}, which is first on your PATH. Scripts cannot use packages of that interpreter (set DAS_PYTHON to change this)`;
+  return { level: 'warning', what: 'python', message };
 }
 
 async function findShellPython(env: NodeJS.ProcessEnv): Promise<string | undefined> {
@@ -63,11 +63,11 @@ async function checkBubblewrap({ io: { env } }: Context): Promise<Finding> {
     timeout: startLimitMs,
     env,
   }).then(
-    ({ stdout }): Finding => ({ level: 'ok', what, says: stdout.trim() }),
+    ({ stdout }): Finding => ({ level: 'ok', what, message: stdout.trim() }),
     (): Finding => ({
       level: 'warning',
       what,
-      says: 'not found: nodes on this machine use Landlock, which is a weaker sandbox, or refuse sandbox jobs',
+      message: 'not found: nodes on this machine use Landlock, which is a weaker sandbox, or refuse sandbox jobs',
     }),
   );
 }
@@ -82,8 +82,8 @@ export function checkSandboxes(nodes: readonly NodeView[]): Finding[] {
   const strong = findNodes('bwrap').filter((name) => !names.includes(name));
   const weak = findNodes('landlock');
   const open = findNodes('none');
-  const toFindings = (level: Finding['level'], found: readonly string[], says: string): Finding[] =>
-    found.length === 0 ? [] : [{ level, what: 'sandbox', says: `${says} on ${formatNames(found)}` }];
+  const toFindings = (level: Finding['level'], found: readonly string[], message: string): Finding[] =>
+    found.length === 0 ? [] : [{ level, what: 'sandbox', message: `${message} on ${formatNames(found)}` }];
   return [
     ...toFindings('ok', strong, 'bwrap'),
     ...quoteWarning(limited),
@@ -106,7 +106,7 @@ const quoteWarning = (nodes: readonly NodeView[]): Finding[] =>
   nodes.slice(0, 1).map(({ sandboxWarning }) => ({
     level: 'warning',
     what: 'sandbox',
-    says: `on ${formatNames(nodes.map(({ name }) => name))}, ${sandboxWarning}`,
+    message: `on ${formatNames(nodes.map(({ name }) => name))}, ${sandboxWarning}`,
   }));
 
 const formatNames = (names: readonly string[]): string => shortenList(names).join(', ');
@@ -125,8 +125,8 @@ export function checkLimits(nodes: readonly NodeView[]): Finding[] {
         )
         .map(({ name }) => name),
     );
-  const toFindings = (level: Finding['level'], names: string, says: string): Finding[] =>
-    names === '' ? [] : [{ level, what: 'limits', says: `${says} (nodes: ${names})` }];
+  const toFindings = (level: Finding['level'], names: string, message: string): Finding[] =>
+    names === '' ? [] : [{ level, what: 'limits', message: `${message} (nodes: ${names})` }];
   return [
     ...toFindings(
       'ok',

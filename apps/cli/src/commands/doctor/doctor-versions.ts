@@ -19,10 +19,15 @@ const isBefore = (version: string, other: string): boolean => version.localeComp
 /** Checks the version of Node.js at the time `now` (ms since 1970). */
 export function checkNodeVersion(version: string, now: number): Finding {
   const [what, line = ''] = ['node', ...version.split('.')];
-  if (isBefore(version, nodeMin)) return { level: 'fault', what, says: `${version}; ${nodeMin} or newer is required` };
+  if (isBefore(version, nodeMin))
+    return { level: 'fault', what, message: `${version}; ${nodeMin} or newer is required` };
   if (!shortLines.includes(line) && toIsoString(now).slice(0, 10) <= (nodeEnds[line] ?? '9999'))
-    return { level: 'ok', what, says: version };
-  return { level: 'warning', what, says: `${version} no longer gets security fixes; install the current LTS release` };
+    return { level: 'ok', what, message: version };
+  return {
+    level: 'warning',
+    what,
+    message: `${version} no longer gets security fixes; install the current LTS release`,
+  };
 }
 
 /**
@@ -31,8 +36,8 @@ export function checkNodeVersion(version: string, now: number): Finding {
  */
 export function checkNatsVersion(version: string): Finding[] {
   if (!isBefore(version, isBefore(version, '2.13') ? '2.12.10' : '2.14.2')) return [];
-  const says = `a stranger can crash nats-server ${version} if it has accounts (https://advisories.nats.io/CVE/secnote-2026-23.txt); install 2.14.2 or newer`;
-  return [{ level: 'warning', what: 'advisory', says }];
+  const message = `a stranger can crash nats-server ${version} if it has accounts (https://advisories.nats.io/CVE/secnote-2026-23.txt); install 2.14.2 or newer`;
+  return [{ level: 'warning', what: 'advisory', message }];
 }
 
 /** Checks the NATS servers that other machines can reach. `urls` are separated by commas. */

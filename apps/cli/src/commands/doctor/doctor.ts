@@ -12,7 +12,7 @@ import { findServerPrograms } from '@das/replication/check';
 import { findHomePostgres, findNatsServer } from '@das/embedded-servers';
 import { isMqttUrl } from '@das/supervisor';
 import type { Context, GlobalOptions } from '../../context.js';
-import type { Trouble } from '../../core/status/facts.js';
+import type { Diagnosis } from '../../core/status/facts.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { findNoexecWarning } from '../../output/cluster/start-warnings.js';
 import { examine, hasFault } from '../status/examine.js';
@@ -50,7 +50,7 @@ export async function runDoctor(given: Context<GlobalOptions & { readonly instal
   const marks = { ok: 'ok     ', warning: 'warning', fault: 'fault  ' } as const;
   await context.print(
     findings,
-    findings.map(({ level, what, says }) => `${marks[level]}  ${what}: ${says}`).join('\n'),
+    findings.map(({ level, what, message }) => `${marks[level]}  ${what}: ${message}`).join('\n'),
   );
   if (findings.some(({ level }) => level === 'fault')) throw new ExitError(exitCodes.failed);
 }
@@ -73,7 +73,7 @@ async function installPrograms(context: Context): Promise<void> {
 async function checkMachine(context: Context, usesNats: boolean): Promise<Finding[]> {
   const { options, io } = context;
   const unsupported = describeUnsupportedSystem();
-  if (unsupported) return [{ level: 'ok', what: 'system', says: unsupported.says }];
+  if (unsupported) return [{ level: 'ok', what: 'system', message: unsupported.message }];
   const home = resolveOwnHome(options, io);
   const command = await findStartCommand(home);
   const isServer = command === 'server';
@@ -87,19 +87,19 @@ async function checkMachine(context: Context, usesNats: boolean): Promise<Findin
   const missing = (await listMissingPrograms(io.env, command, home)).filter(
     (name) => usesNats || name !== 'nats-server',
   );
-  const says = `\`${installCommand}\` downloads ${formatPrograms(missing)}`;
-  if (missing.length > 0) findings.push({ level: 'warning', what: 'install', says });
+  const message = `\`${installCommand}\` downloads ${formatPrograms(missing)}`;
+  if (missing.length > 0) findings.push({ level: 'warning', what: 'install', message });
   return findings;
 }
 
 async function checkRestrictions({ io }: Context, home: string | undefined): Promise<Finding[]> {
   checkAddressSpace();
-  const says = home && (await findNoexecWarning(home, io.env));
-  return says ? [{ level: 'warning', what: 'disk', says }] : [];
+  const message = home && (await findNoexecWarning(home, io.env));
+  return message ? [{ level: 'warning', what: 'disk', message }] : [];
 }
 
 async function checkServerPrograms({ io }: Context): Promise<Finding[]> {
-  return [{ level: 'ok', what: 'servers', says: Object.values(await findServerPrograms(io.env)).join(', ') }];
+  return [{ level: 'ok', what: 'servers', message: Object.values(await findServerPrograms(io.env)).join(', ') }];
 }
 
 /** Checks the servers that `das up` starts. */
@@ -107,8 +107,8 @@ function checkServers({ options, io }: Context, usesNats: boolean): Promise<Find
   const { env } = io;
   const check = (what: string, setting: string, find: () => Promise<string>): Promise<Finding[]> =>
     runCheck(what, async () => {
-      const says = env[setting] || env[`${setting}_FILE`] ? `not needed: ${setting} is set` : await find();
-      return [{ level: 'ok', what, says }];
+      const message = env[setting] || env[`${setting}_FILE`] ? `not needed: ${setting} is set` : await find();
+      return [{ level: 'ok', what, message }];
     });
   return [
     ...(usesNats
@@ -125,8 +125,8 @@ function checkServers({ options, io }: Context, usesNats: boolean): Promise<Find
 /** Returns the findings of a check. If the check throws, the finding is the first line of the error. */
 function runCheck(what: string, check: () => Promise<Finding[]>): Promise<Finding[]> {
   return check().catch((thrown: unknown): Finding[] => {
-    const [says = ''] = getErrorMessage(thrown).split('\n');
-    return [{ level: 'fault', what, says }];
+    const [message = ''] = getErrorMessage(thrown).split('\n');
+    return [{ level: 'fault', what, message }];
   });
 }
 
@@ -154,12 +154,12 @@ async function examineHome({ io, options }: Context): Promise<{ findings: Findin
     const findings = [...(await checkDisk(home)), ...(await findLeftovers(home, state))];
     if (state && !(await readHomeRecord(home)).joined) findings.push(...(await checkTokenFile(state.tokenFile)));
     if ((await findSupervisor(home)) === undefined && state) {
-      const says = `${home} belongs to a cluster that did not stop properly; the next \`das up\` cleans it up`;
-      findings.push({ level: 'warning', what: 'home', says });
+      const message = `${home} belongs to a cluster that did not stop properly; the next \`das up\` cleans it up`;
+      findings.push({ level: 'warning', what: 'home', message });
     }
     return { findings, state };
   } catch (thrown) {
-    return { findings: [{ level: 'fault', what: 'home', says: getErrorMessage(thrown) }] };
+    return { findings: [{ level: 'fault', what: 'home', message: getErrorMessage(thrown) }] };
   }
 }
 
@@ -168,13 +168,13 @@ async function checkCluster(context: Context): Promise<Finding[]> {
     const client = await context.createClient();
     const { machine, cluster, troubles } = await examine(context);
     // A cluster that only this machine uses is often stopped, and that is no fault of the machine.
-    const isUnused = ({ code }: Trouble): boolean => code === 'stopped' && machine?.role === 'first';
+    const isUnused = ({ code }: Diagnosis): boolean => code === 'stopped' && machine?.role === 'first';
     const findings = troubles
       .filter(({ code }) => code !== 'disk')
       .map((one): Finding => ({
         level: isUnused(one) ? 'warning' : one.level,
         what: 'cluster',
-        says: `${one.cause}; ${one.next}`,
+        message: `${one.cause}; ${one.next}`,
       }));
     if (cluster) findings.push(...describeCluster(cluster));
     if (hasFault(troubles)) return findings;
@@ -183,13 +183,13 @@ async function checkCluster(context: Context): Promise<Finding[]> {
     const own = machine ? describeOwnNodes(machine) : [];
     return [
       ...findings,
-      ...own.map((line): Finding => ({ level: 'ok', what: 'cluster', says: `${line}; ${loginStep}` })),
+      ...own.map((line): Finding => ({ level: 'ok', what: 'cluster', message: `${line}; ${loginStep}` })),
     ];
   } catch (thrown) {
     const isUnknown = thrown instanceof NoClusterError && (await context.createClient()).urls.length === 0;
     if (isUnknown)
-      return [{ level: 'warning', what: 'cluster', says: 'none found; start one with `das up`, or set DAS_URL' }];
-    return [{ level: 'fault', what: 'cluster', says: getErrorMessage(thrown) }];
+      return [{ level: 'warning', what: 'cluster', message: 'none found; start one with `das up`, or set DAS_URL' }];
+    return [{ level: 'fault', what: 'cluster', message: getErrorMessage(thrown) }];
   }
 }
 
@@ -199,26 +199,26 @@ function describeCluster({ nodes, leader, survival }: ClusterView): Finding[] {
     {
       level: survival.survives ? 'ok' : survival.commitsWait ? 'fault' : 'warning',
       what: 'servers',
-      says: describeSurvival(survival).join('; '),
+      message: describeSurvival(survival).join('; '),
     },
     {
       level: alive === nodes.length ? 'ok' : 'warning',
       what: 'cluster',
-      says: `${alive} of ${nodes.length} nodes alive, leader ${leader.leader ?? 'none'}`,
+      message: `${alive} of ${nodes.length} nodes alive, leader ${leader.leader ?? 'none'}`,
     },
     ...checkSandboxes(nodes),
     ...checkLimits(nodes),
-    ...listLeaderProblems(leader).map((says): Finding => ({ level: 'fault', what: 'election', says })),
+    ...listLeaderProblems(leader).map((message): Finding => ({ level: 'fault', what: 'election', message })),
   ];
 }
 
 const describeSkippedChecks = (thrown: unknown): { findings: Finding[] } => ({
-  findings: [{ level: 'warning', what: 'checks', says: `the cluster was not checked: ${getErrorMessage(thrown)}` }],
+  findings: [{ level: 'warning', what: 'checks', message: `the cluster was not checked: ${getErrorMessage(thrown)}` }],
 });
 
 async function checkTokenFile(file: string): Promise<Finding[]> {
   return access(file).then(
     () => [],
-    () => [{ level: 'fault' as const, what: 'token', says: `${file} cannot be read` }],
+    () => [{ level: 'fault' as const, what: 'token', message: `${file} cannot be read` }],
   );
 }

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import type { Caller, Listeners, Prompt } from '@das/ssh';
 import type { Context } from '../../context.js';
 import { toTerminalText } from '../../core/format.js';
-import { askOnTerminal, openTerminal, takeTurn } from '../../input/ask-terminal.js';
+import { askOnTerminal, openTerminal, runPromptExclusively } from '../../input/ask-terminal.js';
 import type { ProcessIo } from '../../process-io.js';
 
 /** Returns the command as the supervisor must know it, and the function that asks its person. */
@@ -28,7 +28,7 @@ function chooseWay({ io, say }: Context): Listeners['ask'] {
   if (terminal === undefined) return undefined;
   return async (prompt, signal) => {
     if (prompt.style === 'none') return void say(`${prompt.host}: ${prompt.text}`);
-    return takeTurn(io, async () => (signal.aborted ? undefined : showPrompt(prompt, signal)));
+    return runPromptExclusively(io, async () => (signal.aborted ? undefined : showPrompt(prompt, signal)));
   };
 }
 

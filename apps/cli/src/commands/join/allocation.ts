@@ -37,7 +37,7 @@ export async function withAllocationHome(
 }
 
 /** The end of a node, and the settings that belong only to this start. */
-export interface Stay {
+export interface NodeLifetimePlan {
   readonly isAllocated: boolean;
   readonly env: Readonly<Record<string, string>>;
   /** Time at which the supervisor stops the node, although parts still run (ms since 1970). */
@@ -45,7 +45,7 @@ export interface Stay {
 }
 
 /** Returns how long the node stays. In an allocation, the default time limit is the one of Slurm. @throws UsageError. */
-export async function planStay(context: Context<StartOptions>): Promise<Stay> {
+export async function planNodeLifetime(context: Context<StartOptions>): Promise<NodeLifetimePlan> {
   const { options, io, clock } = context;
   const job = readSlurmJob(io.env);
   const now = clock.now();

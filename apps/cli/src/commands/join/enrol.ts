@@ -43,7 +43,7 @@ export const readCredential = (home: string, name: string): Promise<NodeCredenti
   readJson(getFile(home, name), nodeCredentialSchema);
 
 /** Returns the cluster that the home has joined. @throws UsageError if it has joined no cluster; CredentialError if the credential is missing. */
-export async function recallCluster({ options }: Context<StartOptions>, home: string): Promise<JoinedCluster> {
+export async function readJoinedCluster({ options }: Context<StartOptions>, home: string): Promise<JoinedCluster> {
   const { joined } = await readHomeRecord(home);
   if (joined === undefined) throw new UsageError('this machine has not joined a cluster', { hint: inviteHint });
   if (options.name !== undefined && options.name !== joined.name)
@@ -58,7 +58,7 @@ export async function recallCluster({ options }: Context<StartOptions>, home: st
  * Joins with the invitation. A container reads its file at each start, when the invitation in it may have expired. So if the cluster
  * refuses the invitation of a file, a home that is already a member keeps its credential.
  */
-export async function enrolOrRecall(
+export async function enrolOrReuseCredential(
   context: Context<StartOptions>,
   home: string,
   invitation: Invitation,
@@ -70,7 +70,7 @@ export async function enrolOrRecall(
     const isRefused = hasCode(thrown, 'INVITATION_INVALID') && context.options.invitationFile !== undefined;
     if (!isRefused || !(await hasCa(home, invitation))) throw thrown;
     context.note(`${getErrorMessage(thrown)}, so this machine uses its earlier credential`);
-    return recallCluster(context, home);
+    return readJoinedCluster(context, home);
   }
 }
 

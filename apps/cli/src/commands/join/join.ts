@@ -16,13 +16,13 @@ import { hasSlots } from '../../output/cluster/start-warnings.js';
 import { checkNotOwnCluster, confirmOtherCluster } from '../up/confirm-start.js';
 import { planPermit, withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
-import { recallStart } from '../up/saved-start.js';
+import { applySavedStart } from '../up/saved-start.js';
 import { listWantedPorts, serve, toNodeOptions } from '../up/up.js';
 import { checkSavedBind, checkStart } from '../up/up-checks.js';
 import { joinDetached, runSupervised } from '../up/up-detached.js';
 import { type StartOptions, parseRelayOptions } from '../up/up-options.js';
-import { type Stay, planStay, withAllocationHome } from './allocation.js';
-import { enrolOrRecall, recallCluster } from './enrol.js';
+import { type NodeLifetimePlan, planNodeLifetime, withAllocationHome } from './allocation.js';
+import { enrolOrReuseCredential, readJoinedCluster } from './enrol.js';
 import { parseJoinUrl, readInvitation } from './invitation.js';
 import { joinAsServer } from './join-server.js';
 
@@ -38,22 +38,22 @@ async function joinInHome(given: Context<StartOptions>, url: string, all: readon
   const invitation = url && !hasMoved ? await readInvitation(given, url, all[1]) : undefined;
   if (given.options.server || (!invitation && (await readServerRecord(homes.up))))
     return joinAsServer(given, homes, invitation);
-  const context = await recallStart(withNodeSettings(given), 'join', home);
+  const context = await applySavedStart(withNodeSettings(given), 'join', home);
   const { options, io } = context;
   // An invalid value is refused before anything is installed or started, and before the invitation is used up.
   parseRelayOptions(options);
   if (given.options.bind === undefined) await checkSavedBind(options.bind);
   if (hasMoved && (await followCluster(context, home, parseJoinUrl(url)))) return;
-  const stay = await planStay(context);
+  const stay = await planNodeLifetime(context);
   const permit = planPermit({ ...io.env, ...stay.env });
   await checkStart(home, options.bind, listWantedPorts(context));
   if (invitation) await checkNotOwnCluster(homes, invitation.pin);
   if (invitation) await confirmOtherCluster(context, home, invitation);
   const run = <T>(work: (own: Context<StartOptions>) => Promise<T>): Promise<T> =>
     options.supervised === true ? runSupervised(context, work) : work(context);
-  const recalled = invitation ? undefined : await run((own) => recallCluster(own, home));
+  const recalled = invitation ? undefined : await run((own) => readJoinedCluster(own, home));
   if (options.supervised !== true) await prepareMachine(context, 'join');
-  const joined = recalled ?? (await enrolOrRecall(context, home, invitation!, permit));
+  const joined = recalled ?? (await enrolOrReuseCredential(context, home, invitation!, permit));
   warnOfUnusedSettings(context, joined);
   if (options.supervised !== true) await warnOfMissingMount(context);
   if (options.detach === true) return joinDetached(context, homes);
@@ -78,7 +78,7 @@ async function serveJoinedNode(
   context: Context<StartOptions>,
   home: string,
   joined: JoinedCluster,
-  stay: Stay,
+  stay: NodeLifetimePlan,
 ): Promise<void> {
   const { io } = context;
   const start = (signal: AbortSignal) =>
@@ -105,7 +105,7 @@ async function serveJoinedNode(
 async function followCluster(context: Context<StartOptions>, home: string, url: string): Promise<boolean> {
   const { options, io, clock } = context;
   const access = { home, clock, env: io.env, ...parseRelayOptions(options) };
-  await new JoinedNode(await recallCluster(context, home), access).move(url);
+  await new JoinedNode(await readJoinedCluster(context, home), access).move(url);
   if (!(await findSupervisor(home))) return false;
   for (const { process } of (await readState(home))?.nodes ?? [])
     if (process && (await isAlive(process))) signalProcess(process.pid, 'SIGTERM');

@@ -1,12 +1,12 @@
 import { createContext } from '../../context.js';
 import { describeNewAddress } from '../../core/saved-start.js';
 import type { ProcessIo } from '../../process-io.js';
-import { selectReach, suggestStart } from './backup.js';
+import { selectNetworkSettings, suggestStart } from './backup.js';
 
 async function suggest(bind: string) {
   const notes: string[] = [];
   const context = { ...createContext({} as ProcessIo, { home: '/h' }), note: (text: string) => void notes.push(text) };
-  const reach = selectReach({ options: { bind }, settings: { DAS_TLS: 'on', DAS_NATS_TOKEN: 'hidden' } });
+  const reach = selectNetworkSettings({ options: { bind }, settings: { DAS_TLS: 'on', DAS_NATS_TOKEN: 'hidden' } });
   expect(JSON.stringify(reach)).not.toContain('hidden');
   return { step: await suggestStart(context, '/h', reach), notes };
 }

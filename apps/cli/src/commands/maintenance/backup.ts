@@ -14,7 +14,7 @@ import {
 import { formatBytes, formatShellWords, ignoreMissing, toIsoString } from '@das/kernel';
 import { createHomeDatabase, createToolFinder, readServerRecord } from '@das/embedded-servers';
 import {
-  type Reach,
+  type NetworkSettings,
   checkBackup,
   checkClusterIsStopped,
   countStoredJobs,
@@ -51,7 +51,7 @@ export async function backUp(given: Context<GlobalOptions & { secrets?: boolean 
   const file = resolve(context.io.cwd, path);
   const secrets = given.options.secrets === false ? new Map<string, Buffer>() : await readSecrets(home, context);
   const { natsPort, restPorts, up } = await readHomeRecord(home);
-  const wanted = { file, storage, secrets, address: { natsPort, restPorts, reach: up && selectReach(up) } };
+  const wanted = { file, storage, secrets, address: { natsPort, restPorts, reach: up && selectNetworkSettings(up) } };
   const [objects, jobs] = await runOnDatabase(context, (urls, signal) =>
     useDatabase(urls, async (db, url) => {
       const counts = await writeBackup(db, url, { ...wanted, findTool: createToolFinder(context.io.env), signal });
@@ -173,14 +173,18 @@ function checkStorage(old: string, storage: string): void {
 const placeSettings = /^DAS_(DATABASE_URL|DATABASE_URL_FILE|OBJECTS|PG_BIN)$/;
 
 /** Returns the part of a start that a backup keeps. Other settings can contain passwords and paths, so it keeps only their names. */
-export function selectReach({ options: { bind, relayPort }, settings }: SavedStart): Reach {
+export function selectNetworkSettings({ options: { bind, relayPort }, settings }: SavedStart): NetworkSettings {
   const { DAS_TLS, DAS_TLS_NAMES, ...others } = settings;
   const omitted = Object.keys(others).filter((name) => /^\w+$/.test(name) && !placeSettings.test(name));
   return { options: { bind, relayPort }, settings: { DAS_TLS, DAS_TLS_NAMES }, omitted };
 }
 
 /** Returns the step that starts a restored cluster so that its machines find it. Prints notes about what the backup lacks for that. */
-export async function suggestStart(context: Context, home: string, reach: Reach | undefined): Promise<string> {
+export async function suggestStart(
+  context: Context,
+  home: string,
+  reach: NetworkSettings | undefined,
+): Promise<string> {
   if (reach === undefined)
     context.note('the backup has no address; if machines have joined, give das up the old --bind and DAS_TLS');
   else if (reach.omitted.length > 0)

@@ -2,7 +2,7 @@ import { readHomeCa, readHomeRecord } from '@das/cluster-home';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { diagnoseCluster, diagnoseMachine } from '../../core/status/diagnose.js';
-import type { ClusterFacts, MachineFacts, Trouble } from '../../core/status/facts.js';
+import type { ClusterFacts, MachineFacts, Diagnosis } from '../../core/status/facts.js';
 import { createClusterUnknownError } from '../../errors.js';
 import { type ClusterView, checkReadiness, isOutage, readCluster } from './examine-cluster.js';
 import { examineMachine } from './examine-machine.js';
@@ -15,11 +15,11 @@ export interface Examination {
   readonly machine?: MachineFacts | undefined;
   /** Undefined during an outage, and on a machine without a token. */
   readonly cluster?: ClusterView | undefined;
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly Diagnosis[];
 }
 
 /** Returns whether one of the troubles stops jobs. */
-export const hasFault = (troubles: readonly Trouble[]): boolean => troubles.some(({ level }) => level === 'fault');
+export const hasFault = (troubles: readonly Diagnosis[]): boolean => troubles.some(({ level }) => level === 'fault');
 
 /**
  * Asks this machine first, and then the cluster. An outage is a result, and no error.
@@ -31,7 +31,8 @@ export async function examine(context: Context): Promise<Examination> {
   const machine = await findMachine(context, client);
   if (machine === undefined && client.urls.length === 0) throw createClusterUnknownError(home);
   // The user of a login may have stopped the node of this machine on purpose.
-  const excuse = (one: Trouble): Trouble => (isLogin && one.code === 'stopped' ? { ...one, level: 'warning' } : one);
+  const excuse = (one: Diagnosis): Diagnosis =>
+    isLogin && one.code === 'stopped' ? { ...one, level: 'warning' } : one;
   const local = machine ? diagnoseMachine(machine).map(excuse) : [];
   if (machine && !isLogin && (client.urls.length === 0 || machine.phase === 'stopped'))
     return { machine, troubles: hasFault(local) ? local : [...local, ...(await askAdmittingNode(context, machine))] };
@@ -72,7 +73,7 @@ async function askCluster(
 }
 
 /** A worker has no API, so it asks the node that has admitted it. It does not need that node, so silence is no trouble. */
-async function askAdmittingNode({ clock }: Context, { home }: MachineFacts): Promise<Trouble[]> {
+async function askAdmittingNode({ clock }: Context, { home }: MachineFacts): Promise<Diagnosis[]> {
   const { joined } = await readHomeRecord(home);
   if (joined === undefined) return [];
   const client = new CliClient({ urls: [joined.url], token: undefined, ca: await readHomeCa(home) }, clock);

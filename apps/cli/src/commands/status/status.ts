@@ -3,7 +3,7 @@ import { type ClusterState, isAlive, readState, resolveOwnHome } from '@das/clus
 import { hasHosts } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { formatCount, toTerminalText } from '../../core/format.js';
-import type { MachineFacts, Trouble } from '../../core/status/facts.js';
+import type { MachineFacts, Diagnosis } from '../../core/status/facts.js';
 import { describeHost } from '../../core/status/host-lines.js';
 import { describeJobs } from '../../core/status/job-lines.js';
 import { ExitError, exitCodes } from '../../errors.js';
@@ -58,7 +58,7 @@ export async function printStatus(context: Context): Promise<void> {
   if (!isHealthy) throw new ExitError(exitCodes.failed);
 }
 
-const formatTrouble = ({ level, cause, next }: Trouble): string[] => [
+const formatTrouble = ({ level, cause, next }: Diagnosis): string[] => [
   ...label(level, [cause]),
   ...label('next', [next]),
 ];

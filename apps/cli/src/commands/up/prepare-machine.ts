@@ -26,11 +26,11 @@ declare const WebAssembly: { readonly Memory: new (pages: { initial: number }) =
 type Command = keyof Homes | 'server';
 
 /** Why this system cannot run a node, and what the user can do. Undefined on Linux, which includes WSL 2. */
-export function describeUnsupportedSystem(): { says: string; hint: string } | undefined {
+export function describeUnsupportedSystem(): { message: string; hint: string } | undefined {
   if (process.platform === 'linux') return undefined;
   const local = process.platform === 'win32' ? 'in WSL 2' : 'in a Linux virtual machine or container';
   return {
-    says: 'a node runs only on Linux; on this system, das is a client of a cluster elsewhere',
+    message: 'a node runs only on Linux; on this system, das is a client of a cluster elsewhere',
     hint: `run \`das up --bind ADDR\` on a Linux machine, and set DAS_URL and DAS_TOKEN here; or run das ${local}`,
   };
 }
@@ -52,7 +52,7 @@ export function checkAddressSpace(): void {
  */
 export async function prepareMachine(context: Context, command: Command, home?: string): Promise<void> {
   const unsupported = describeUnsupportedSystem();
-  if (unsupported) throw new StartError(unsupported.says, { hint: unsupported.hint });
+  if (unsupported) throw new StartError(unsupported.message, { hint: unsupported.hint });
   checkAddressSpace();
   const missing = await listMissingPrograms(context.io.env, command, home);
   // Without bubblewrap, a node uses Landlock.

@@ -66,8 +66,8 @@ export async function convertHome(context: Context<StartOptions>, home: string):
     const copied = await useDatabase(url, (db) => copyObjectsIntoDatabase(db, folder));
     context.note(`copied ${formatCount(copied, 'object')} from ${folder} into Postgres, which stores them from now on`);
   };
-  const { foundServers } = await import('@das/replication');
+  const { bootstrapServers } = await import('@das/replication');
   context.note(`preparing this machine as the first of ${limits.serverMachines} servers …`);
   const natsPort = parsePort(options.natsPort, '--nats-port');
-  return foundServers({ home, env: io.env, clock, name: 'node-1', address, natsPort, copyObjects });
+  return bootstrapServers({ home, env: io.env, clock, name: 'node-1', address, natsPort, copyObjects });
 }

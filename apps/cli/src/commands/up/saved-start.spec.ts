@@ -2,7 +2,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { createContext } from '../../context.js';
 import type { ProcessIo } from '../../process-io.js';
 import { withNodeSettings } from './node-settings.js';
-import { recallStart, saveStart } from './saved-start.js';
+import { applySavedStart, saveStart } from './saved-start.js';
 import type { StartOptions } from './up-options.js';
 
 describe('the options and settings of a start', () => {
@@ -17,7 +17,7 @@ describe('the options and settings of a start', () => {
 
   async function start(options: StartOptions, env: ProcessIo['env'] = {}): Promise<[StartOptions, ProcessIo['env']]> {
     const io = { env, err: (line: string) => void notes.push(line) } as ProcessIo;
-    const context = await recallStart(withNodeSettings(createContext(io, options)), 'up', home);
+    const context = await applySavedStart(withNodeSettings(createContext(io, options)), 'up', home);
     await saveStart(context, 'up', home);
     return [context.options, context.io.env];
   }

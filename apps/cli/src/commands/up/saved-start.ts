@@ -7,7 +7,7 @@ import {
   describeIgnoredBind,
   describeNewAddress,
   describeUnknownSettings,
-  listRecalled,
+  listRestoredSettings,
   selectSettings,
 } from '../../core/saved-start.js';
 import { isReachable } from '../../output/cluster/command-lines.js';
@@ -26,7 +26,7 @@ const withSettings = <Given extends Context>(context: Given, settings: SavedStar
  * Warns of settings that have no effect.
  * @throws UsageError if `--reset` would forget where the data is, and the user does not confirm this.
  */
-export async function recallStart<Options extends StartOptions>(
+export async function applySavedStart<Options extends StartOptions>(
   context: Context<Options>,
   command: Command,
   home: string,
@@ -38,7 +38,7 @@ export async function recallStart<Options extends StartOptions>(
   for (const warning of [...describeUnknownSettings({ ...saved?.settings, ...io.env }), ...ignored])
     context.warn(warning);
   if (saved === undefined) return context;
-  const recalled = listRecalled(saved, { options, settings: io.env });
+  const recalled = listRestoredSettings(saved, { options, settings: io.env });
   if (recalled.length > 0)
     context.note(
       `as at the last start: ${recalled.join(' ')} (give other values to change them, or --reset to forget them)`,

@@ -17,7 +17,7 @@ import { withNodeSettings } from './node-settings.js';
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
 import { convertHome, withServerOptions } from './replicas.js';
 import { recordInheritance } from './restart-reason.js';
-import { noteNewAddress, recallStart, saveStart } from './saved-start.js';
+import { noteNewAddress, applySavedStart, saveStart } from './saved-start.js';
 import { takeOverCluster } from './take-over.js';
 import { type WantedPort, checkStart, checkValues, findBindWarning, parsePort, selectRestPorts } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
@@ -35,7 +35,7 @@ export async function runCluster(typed: Context<StartOptions>): Promise<void> {
   // A supervised process also gets the saved address, which may be missing.
   await checkValues(given.options.supervised === true ? undefined : given.options.bind, listWantedPorts(given));
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
-  const recalled = await recallStart(given, 'up', home);
+  const recalled = await applySavedStart(given, 'up', home);
   const known = await readServerRecord(home);
   const context = known ? await withServerOptions(recalled, home, known) : recalled;
   const { options } = context;

@@ -6,7 +6,7 @@ import type { Batches } from './lines.js';
 export type Row = readonly string[];
 
 /** What determines how many rows a command can get. */
-export interface Room {
+export interface CommandSizeLimits {
   /** The size that a value adds to the text of the command, without the value itself (bytes). */
   readonly bytesPerValue: number;
   /** The number of places in which the command has each value. */
@@ -37,7 +37,11 @@ export const isGrouped = ({ groupSize, lineCount, grouping }: ItemOptions): bool
   (groupSize ?? lineCount ?? (grouping === undefined ? 1 : Infinity)) !== 1;
 
 /** Yields the values of each item. */
-export async function* groupRows(batches: Batches<Row>, options: ItemOptions, room: Room): AsyncGenerator<Row[], void> {
+export async function* groupRows(
+  batches: Batches<Row>,
+  options: ItemOptions,
+  room: CommandSizeLimits,
+): AsyncGenerator<Row[], void> {
   const { groupSize, lineCount, grouping } = options;
   const rowsMax = Math.max(groupSize ?? lineCount ?? Infinity, 1);
   let group: Row[] = [];

@@ -3,7 +3,7 @@ import type { ValueRules } from '@das/contracts';
 import { type List, combineLists } from '../syntax/lists.js';
 import type { ItemOptions } from '../gnu-options/item-options.js';
 import { UsageError } from '../parse.js';
-import { type Room, type Row, groupRows, isGrouped } from './groups.js';
+import { type CommandSizeLimits, type Row, groupRows, isGrouped } from './groups.js';
 import { type Batches, parseColumnSeparator, selectLines, trimValue } from './lines.js';
 
 export interface ValueOptions extends ItemOptions {
@@ -83,7 +83,7 @@ export async function collectLists(sources: readonly Source[], options: ItemOpti
 }
 
 /** Yields the values of each item. @throws UsageError. */
-export function readValues(sources: readonly Source[], options: ValueOptions, room: Room): Batches<Row> {
+export function readValues(sources: readonly Source[], options: ValueOptions, room: CommandSizeLimits): Batches<Row> {
   const rows = readRows(sources, options);
   return isGrouped(options) ? groupRows(rows, options, room) : rows;
 }

@@ -1,5 +1,5 @@
 import { diagnoseCluster, diagnoseMachine } from './diagnose.js';
-import type { ClusterFacts, LocalNode, MachineFacts, Reach, Trouble } from './facts.js';
+import type { ClusterFacts, LocalNode, MachineFacts, Reachability, Diagnosis } from './facts.js';
 
 const node: LocalNode = { name: 'n1', isReady: true, logFile: '/h/log/n1.log' };
 const report = { version: '1', isConnected: true, slots: 1, attempts: 0 };
@@ -13,13 +13,13 @@ const healthy: MachineFacts = {
   downServers: [],
   brokers: [],
 };
-const probes = (...reaches: Reach[]) => reaches.map((reach, index) => ({ name: `m${index + 2}`, reach }));
-const server = (hasMajority: boolean, hasPrimary: boolean, ...others: Reach[]): Partial<MachineFacts> => ({
+const probes = (...reaches: Reachability[]) => reaches.map((reach, index) => ({ name: `m${index + 2}`, reach }));
+const server = (hasMajority: boolean, hasPrimary: boolean, ...others: Reachability[]): Partial<MachineFacts> => ({
   role: 'server',
   servers: { hasMajority, primary: hasPrimary ? 'm2' : undefined, others: probes(...others) },
 });
-const worker = (...brokers: Reach[]): Partial<MachineFacts> => ({ role: 'worker', brokers: probes(...brokers) });
-const format = (troubles: Trouble[]): string =>
+const worker = (...brokers: Reachability[]): Partial<MachineFacts> => ({ role: 'worker', brokers: probes(...brokers) });
+const format = (troubles: Diagnosis[]): string =>
   troubles.map(({ level, code, cause, next }) => `${level} ${code}: ${cause} → ${next}`).join('\n');
 
 describe('the diagnosis of a machine', () => {

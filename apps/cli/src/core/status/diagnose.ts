@@ -1,17 +1,17 @@
 import { formatList, limits } from '@das/contracts';
 import { isLoopbackUrl, restoreTunnel } from '../cli-errors.js';
 import { formatCount } from '../format.js';
-import type { ClusterFacts, LocalNode, MachineFacts, Probe, Trouble } from './facts.js';
+import type { ClusterFacts, LocalNode, MachineFacts, Probe, Diagnosis } from './facts.js';
 
 /* Turns the facts of an outage into causes and next steps. A cause hides its consequences, so that the first step is the right one. */
 
-const createFault = (code: Trouble['code'], cause: string, next: string): Trouble => ({
+const createFault = (code: Diagnosis['code'], cause: string, next: string): Diagnosis => ({
   level: 'fault',
   code,
   cause,
   next,
 });
-const toWarning = (trouble: Trouble): Trouble => ({ ...trouble, level: 'warning' });
+const toWarning = (trouble: Diagnosis): Diagnosis => ({ ...trouble, level: 'warning' });
 const listAbsent = (probes: readonly Probe[]): Probe[] => probes.filter(({ reach }) => reach !== 'open');
 
 const symptoms = {
@@ -34,7 +34,7 @@ function suggestReturn(absent: readonly Probe[]): string {
 }
 
 /** Returns the troubles that this machine sees by itself, the most basic one first. */
-export function diagnoseMachine(machine: MachineFacts): Trouble[] {
+export function diagnoseMachine(machine: MachineFacts): Diagnosis[] {
   const { home, phase, refusal } = machine;
   if (phase === 'stopped' && refusal) return [createFault('refused', refusal.cause, refusal.next)];
   const disk = machine.isDiskFull
@@ -52,7 +52,7 @@ export function diagnoseMachine(machine: MachineFacts): Trouble[] {
   return causes.some(({ level }) => level === 'fault') ? causes : [...causes, ...diagnoseNodes(machine)];
 }
 
-function diagnoseStop({ das, role, phase }: MachineFacts): Trouble {
+function diagnoseStop({ das, role, phase }: MachineFacts): Diagnosis {
   const start = `run \`${das} ${role === 'first' || role === 'server' ? 'up' : 'join'} --detach\``;
   if (phase === 'stopping')
     return createFault('stopped', 'DAS is stopping on this machine', `when it has stopped, ${start}`);
@@ -63,7 +63,7 @@ function diagnoseStop({ das, role, phase }: MachineFacts): Trouble {
   );
 }
 
-function diagnoseBrokers({ brokers }: MachineFacts): Trouble[] {
+function diagnoseBrokers({ brokers }: MachineFacts): Diagnosis[] {
   const absent = listAbsent(brokers);
   if (absent.length > 0 && absent.length === brokers.length) {
     const next = `${suggestReturn(absent)}. If the cluster has a new address, run \`das join NEW_URL --detach\` here`;
@@ -82,7 +82,7 @@ function diagnoseBrokers({ brokers }: MachineFacts): Trouble[] {
   ];
 }
 
-const diagnoseOwnServers = ({ downServers }: MachineFacts): Trouble[] =>
+const diagnoseOwnServers = ({ downServers }: MachineFacts): Diagnosis[] =>
   downServers.map(({ name, logFile }) =>
     createFault(
       'server',
@@ -91,7 +91,7 @@ const diagnoseOwnServers = ({ downServers }: MachineFacts): Trouble[] =>
     ),
   );
 
-function diagnoseServerMachines({ servers, home }: MachineFacts): Trouble[] {
+function diagnoseServerMachines({ servers, home }: MachineFacts): Diagnosis[] {
   if (servers === undefined) return [];
   if (servers.hasMajority && servers.primary !== undefined)
     return diagnoseVacancies(limits.serverMachines - 1 - servers.others.length);
@@ -114,20 +114,20 @@ function diagnoseServerMachines({ servers, home }: MachineFacts): Trouble[] {
   return [createFault('primary', cause, `${suggestReturn(absent)}. ${lost}`)];
 }
 
-function diagnoseVacancies(missing: number): Trouble[] {
+function diagnoseVacancies(missing: number): Diagnosis[] {
   const cause = `this machine waits for ${formatCount(missing, 'more server machine')} to join`;
   const next = 'run `das node invite --role server`, and the printed line on a further machine';
   return missing > 0 ? [{ level: 'warning', code: 'majority', cause, next }] : [];
 }
 
-function diagnoseNodes({ nodes, das }: MachineFacts): Trouble[] {
+function diagnoseNodes({ nodes, das }: MachineFacts): Diagnosis[] {
   if (nodes.length === 0)
     return [createFault('starting', 'DAS is starting on this machine', `wait 30 s, and repeat \`${das} status\``)];
   const troubles = nodes.flatMap((node) => diagnoseNode(node) ?? []);
   return troubles.length < nodes.length ? troubles.map(toWarning) : troubles;
 }
 
-function diagnoseNode({ name, isReady, fault, report, logFile }: LocalNode): Trouble | undefined {
+function diagnoseNode({ name, isReady, fault, report, logFile }: LocalNode): Diagnosis | undefined {
   const wait = `wait 30 s; if this lasts, remove the cause that ${logFile} shows`;
   if (!isReady && fault !== undefined)
     return createFault(
@@ -151,7 +151,7 @@ function suggestPrimary(machine: MachineFacts | undefined): string | undefined {
 export function diagnoseCluster(
   { unreachable, reasons = [], survival }: ClusterFacts,
   machine?: MachineFacts,
-): Trouble[] {
+): Diagnosis[] {
   const hasServers = machine?.role === 'first' || machine?.role === 'server';
   const readLogs = `wait 30 s; if this lasts, remove the cause that the logs in ${machine?.home ?? ''}/log show`;
   if (unreachable)

@@ -1,12 +1,12 @@
 import type { LocalReport, Survival } from '@das/contracts';
 
 /** `refused`: the machine runs, but nothing listens. `silent`: the machine is off, or the network is cut. `unknown`: its name has no address. */
-export type Reach = 'open' | 'refused' | 'silent' | 'unknown';
+export type Reachability = 'open' | 'refused' | 'silent' | 'unknown';
 
 /** The result of an attempt to connect. `name` is an address, or the name and the address of a machine. */
 export interface Probe {
   readonly name: string;
-  readonly reach: Reach;
+  readonly reach: Reachability;
 }
 
 /** A node of this machine. `fault` is the reason why its last start has failed. */
@@ -48,7 +48,7 @@ export interface ClusterFacts {
 }
 
 /** A cause and its remedy. A `fault` stops the jobs of this machine or of the cluster. */
-export interface Trouble {
+export interface Diagnosis {
   readonly level: 'fault' | 'warning';
   readonly code:
     | 'disk'

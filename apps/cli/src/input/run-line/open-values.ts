@@ -2,7 +2,7 @@
 import { findPlaceholders } from '@das/contracts';
 import { standardInputName } from '@das/input';
 import { countCores } from '@das/platform/basics';
-import { type Room, countCommands } from '../../core/items/groups.js';
+import { type CommandSizeLimits, countCommands } from '../../core/items/groups.js';
 import { cutLines } from '../../core/items/lines.js';
 import {
   type ValueOptions,
@@ -78,7 +78,7 @@ export async function openValues(
   return { program, upload: isPiped ? { ...upload, close: () => closeInput(io) } : upload };
 }
 
-function measureCommand(program: Program): Pick<Room, 'bytesPerValue' | 'uses' | 'commandBytes'> {
+function measureCommand(program: Program): Pick<CommandSizeLimits, 'bytesPerValue' | 'uses' | 'commandBytes'> {
   const { text, words = [], values } = describeCommand(program);
   const source = [text, ...words].join(' ');
   const countUses = (part: string): number =>

@@ -2,7 +2,7 @@ import { type ClusterClient, ProblemError } from '@das/api-client';
 import { api } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { type WorkspaceManifest, ManifestFolder, readPlace, toWorkspaceId } from '@das/remote-execution';
+import { type WorkspaceManifest, ManifestFolder, readMachineFingerprint, toWorkspaceId } from '@das/remote-execution';
 import { view } from '../../testing/stub-cluster.js';
 import { tidyOpenJobs } from '../tidy.js';
 import { awaitAbandonedJob, stopAbandonedJobs } from './abandoned-jobs.js';
@@ -45,7 +45,15 @@ async function submit(given: Case) {
   const manifests = new ManifestFolder({ HOME: createTestFolder() });
   const { client, changes } = createCluster(given);
   const manifest: WorkspaceManifest = {
-    ...{ key, cluster: 'c', database: 'd', user: 'ann', job: 'j-1', folder: '/', place: await readPlace('/') },
+    ...{
+      key,
+      cluster: 'c',
+      database: 'd',
+      user: 'ann',
+      job: 'j-1',
+      folder: '/',
+      place: await readMachineFingerprint('/'),
+    },
     ...{ params: {}, variables: {}, umask: 0, limits: {}, grants: { include: [], variables: [] } },
     code: { language: 'python', filename: 'a.py', digest: 'd' },
     ...given.manifest,

@@ -13,7 +13,7 @@ import {
 import { UsageError } from '../../core/parse.js';
 import type { Draft } from '../mode.js';
 import type { FoundMember, MemberContext } from './members.js';
-import type { NotedJob } from './other-series.js';
+import type { RecordedJob } from './other-series.js';
 
 export interface CheckContext extends Pick<MemberContext, 'manifests' | 'note'> {
   /** `--yes`. */
@@ -62,7 +62,7 @@ export class EnvironmentCheck {
    * Another value of a named variable begins another series, in which all items run. So `--resume` also checks the newest job with the
    * same text. A complete job counts too, because its inputs are as easily emptied.
    */
-  async checkSameText(jobs: AsyncIterator<NotedJob, void>, isNewSeries: boolean): Promise<void> {
+  async checkSameText(jobs: AsyncIterator<RecordedJob, void>, isNewSeries: boolean): Promise<void> {
     const newest = await jobs.next();
     if (newest.done === true) return;
     const { workspace, note } = newest.value;

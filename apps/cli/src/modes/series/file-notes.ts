@@ -5,7 +5,7 @@ import { parseTime } from '@das/kernel';
 import { type NamedFile, NamedFiles } from '@das/remote-execution';
 import { formatCount } from '../../core/format.js';
 import { hasKeptItems } from './abandoned-jobs.js';
-import { type Doubt, type DoubtContext, mayRepeat, readDoubts } from './doubts.js';
+import { type InDoubtItem, type InDoubtContext, mayRepeat, readInDoubtItems } from './in-doubt-items.js';
 import { formatRerunLine } from './rerun-line.js';
 import { type EarlierRun, readItems, readResultTimes, readRuns } from './result-times.js';
 
@@ -13,7 +13,7 @@ import { type EarlierRun, readItems, readResultTimes, readRuns } from './result-
 const compared = { itemsMax: 100_000, jobsMax: 200 };
 const namedMax = 10;
 
-export interface FileNotesContext extends DoubtContext {
+export interface FileNotesContext extends InDoubtContext {
   /** The folder of the person. */
   readonly cwd: string;
 }
@@ -85,24 +85,24 @@ export class FileNotes {
   /** Names the items of the ended job that have failed without a run, with their files and the command that runs them. */
   async listInDoubt(): Promise<string[]> {
     const { id } = this.job;
-    const { doubts, total } = await readDoubts(this.context, this.job);
+    const { doubts, total } = await readInDoubtItems(this.context, this.job);
     const repeatable = doubts.filter(mayRepeat);
     const others = doubts.filter((doubt) => !mayRepeat(doubt)).slice(0, namedMax);
     const unnamed = total - repeatable.length - others.length;
     const rest = `${formatCount(unnamed, 'more item')} may have finished; to list all: das failures ${id} --json`;
     return [
-      ...others.map((doubt) => this.#describeDoubt(doubt)),
+      ...others.map((doubt) => this.#describeInDoubtItem(doubt)),
       ...(unnamed > 0 ? [rest] : []),
       ...(repeatable.length > 0 ? this.#describeRepeatable(repeatable) : []),
     ];
   }
 
-  #describeDoubt({ number, item, missing }: Doubt): string {
+  #describeInDoubtItem({ number, item, missing }: InDoubtItem): string {
     const required = missing.map((path) => path.replace(`${this.context.manifest.folder}/`, './'));
     return `check item ${number + 1}, ${showItem(item)}. If it has not finished, restore its input and ${this.#formatAdvice([item], required)}`;
   }
 
-  #describeRepeatable(doubts: readonly Doubt[]): string[] {
+  #describeRepeatable(doubts: readonly InDoubtItem[]): string[] {
     const paths = new Set(doubts.flatMap(({ changed }) => changed));
     const names = [...paths].map((path) => showItem(relative(this.context.cwd, path)));
     return [

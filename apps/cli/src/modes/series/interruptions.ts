@@ -1,10 +1,10 @@
 /* Decides what an ended job has left besides its stored results (ADR 131). */
 import { type Ranges, includesItem, mergeRanges, subtractRanges, toItemRanges } from '@das/contracts';
-import { type EndRecord, type Findings, findLeftovers } from '@das/executor-core';
+import { type EndRecord, type JournalScan, findLeftovers } from '@das/executor-core';
 import { type Intent, findInDoubt, findUnflushed } from '@das/remote-execution';
 
-export interface JobRemains {
-  readonly findings: Findings;
+export interface JobRecoveryData {
+  readonly findings: JournalScan;
   readonly intents: readonly Intent[];
   /** The machine of the reader. */
   readonly place: Parameters<typeof findUnflushed>[1];
@@ -22,7 +22,7 @@ export interface Interruptions {
 }
 
 /** A journal that was flushed after its attempt has lost no record in a reboot. */
-function trustFlushedJournals({ findings, intents }: JobRemains): Findings {
+function trustFlushedJournals({ findings, intents }: JobRecoveryData): JournalScan {
   const flushed = intents.filter(({ pending }) => pending.length === 0);
   const names = new Set(flushed.map(({ journal }) => journal?.split('/').at(-1)));
   const journals = findings.journals.map((journal) =>
@@ -32,7 +32,10 @@ function trustFlushedJournals({ findings, intents }: JobRemains): Findings {
 }
 
 /** `readStamp` returns the present state of an input file. */
-export function findInterruptions(remains: JobRemains, readStamp: (path: string) => string | undefined): Interruptions {
+export function findInterruptions(
+  remains: JobRecoveryData,
+  readStamp: (path: string) => string | undefined,
+): Interruptions {
   const unflushed = findUnflushed(remains.intents, remains.place);
   const found = findLeftovers(trustFlushedJournals(remains), remains.items);
   const finished = found.finished.filter(({ end }) => !includesItem(unflushed, end));

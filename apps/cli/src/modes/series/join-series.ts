@@ -2,9 +2,9 @@
 import { type Series, type SeriesJob, isOutdated, jobIdSchema } from '@das/contracts';
 import {
   type WorkspaceManifest,
-  type SeriesPlace,
-  selectMemory,
-  selectRivals,
+  type SeriesPosition,
+  selectHistoryJobs,
+  selectConflictingJobs,
   toWorkspaceId,
 } from '@das/remote-execution';
 import pMap from 'p-map';
@@ -14,7 +14,13 @@ import type { Draft } from '../mode.js';
 import { findJob } from './abandoned-jobs.js';
 import { type CheckContext, EnvironmentCheck } from './environment-check.js';
 import { describeChangedInputs, listInterrupted, sendLeftovers } from './leftovers.js';
-import { type KnownLog, countLostJobs, countsByValue, recallLog, sendRemovedRuns } from './log-memory.js';
+import {
+  type KnownLog,
+  countLostJobs,
+  countsByValue,
+  compareJoblogWithIndex,
+  sendRemovedRuns,
+} from './joblog-index.js';
 import { type FoundMember, type MemberContext, SeriesMembers } from './members.js';
 import { type OtherSeries, addLaterJobs, joinOtherSeries } from './other-series.js';
 
@@ -27,7 +33,7 @@ interface JoinContext extends MemberContext, CheckContext {
 
 /** The place of the job, and the fields of its submission. */
 export interface Joined {
-  readonly place: SeriesPlace;
+  readonly place: SeriesPosition;
   readonly fields: { readonly series?: Series; readonly resume?: true | undefined };
 }
 
@@ -35,7 +41,7 @@ export interface Joined {
 export async function joinSeries(
   context: JoinContext,
   manifest: WorkspaceManifest,
-  given: SeriesPlace,
+  given: SeriesPosition,
   draft: Draft,
   retried?: string,
 ): Promise<Joined> {
@@ -44,7 +50,7 @@ export async function joinSeries(
   const members = new SeriesMembers(context, given.key, earlier);
   const place = { ...given, number, others: others.places };
   const { spec } = draft;
-  const joblog = await recallLog(context.manifests, given, draft.joblog);
+  const joblog = await compareJoblogWithIndex(context.manifests, given, draft.joblog);
   const check = new EnvironmentCheck(context, manifest, draft);
   if (retried !== undefined) await check.checkJob(draft.retryOf!, retried);
   if (retried !== undefined && spec['items'] !== 'all') {
@@ -59,7 +65,7 @@ export async function joinSeries(
   if (isResumed && !isNewLog) return resume(context, check, place, found, joblog);
   if (isResumed) context.note('the joblog is missing or empty, so all items run');
   if (retried === undefined) await noteUnfinished(context, found[0]);
-  const jobs = selectRivals(found).map((member) => toRival(member, draft));
+  const jobs = selectConflictingJobs(found).map((member) => toConflictingJob(member, draft));
   return { place: { ...place, isFirst: isNewLog }, fields: jobs.length === 0 ? {} : { series: { jobs } } };
 }
 
@@ -70,8 +76,8 @@ async function applyInDoubtFlag(
   retried: string,
 ): Promise<SeriesJob[]> {
   if (!context.acceptsDoubts) return earlier;
-  const { acceptDoubts } = await import('./doubts.js');
-  const jobs = await acceptDoubts({ ...context, manifest, earlier }, retried);
+  const { acceptInDoubtItems } = await import('./in-doubt-items.js');
+  const jobs = await acceptInDoubtItems({ ...context, manifest, earlier }, retried);
   if (!jobs.some(({ acceptedDoubts = [] }) => acceptedDoubts.length > 0))
     context.note(`--in-doubt has no effect, because job ${retried} has reported no item whose files have only changed`);
   return jobs;
@@ -82,7 +88,7 @@ const isNew = ({ stamp }: JoblogStart, [newest]: readonly FoundMember[]): boolea
   stamp === undefined || (stamp.bytes === 0 && (newest === undefined || (newest.log?.bytes ?? 0) > 0));
 
 /** A job can feed the next one of its series through a pipe. It has then succeeded before that input ends. */
-function toRival({ job, isOpen, note }: FoundMember, { close }: Draft): SeriesJob {
+function toConflictingJob({ job, isOpen, note }: FoundMember, { close }: Draft): SeriesJob {
   const mayFeedPipe = close !== undefined && (isOpen || note?.ending?.isComplete === true);
   return { job: jobIdSchema.parse(job), isOpen: !mayFeedPipe };
 }
@@ -90,11 +96,11 @@ function toRival({ job, isOpen, note }: FoundMember, { close }: Draft): SeriesJo
 async function resume(
   context: JoinContext,
   check: EnvironmentCheck,
-  place: SeriesPlace,
+  place: SeriesPosition,
   found: readonly FoundMember[],
   joblog?: KnownLog,
 ): Promise<Joined> {
-  const memory = selectMemory(found);
+  const memory = selectHistoryJobs(found);
   const keepsFailed = joblog?.keepsFailed;
   if (memory[0]?.workspace !== undefined) await check.checkJob(memory[0].job, memory[0].workspace);
   if (joblog === undefined || countsByValue(joblog, memory)) {
@@ -117,7 +123,7 @@ async function resume(
 
 /** The retried job is missing in the series if Python has submitted it, or if its log has begun again. */
 async function readRetryMemory(members: SeriesMembers, retried: string, others: OtherSeries): Promise<FoundMember[]> {
-  const memory = selectMemory(await members.readAll());
+  const memory = selectHistoryJobs(await members.readAll());
   const own = memory.some(({ workspace }) => workspace === retried) ? undefined : await members.read(retried);
   return addLaterJobs(own ? [...memory, own] : memory, retried, others.ofNewCommand, members);
 }

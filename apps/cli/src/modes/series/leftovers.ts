@@ -14,7 +14,13 @@ import {
   seriesEntriesMax,
 } from '@das/contracts';
 import { type EndRecord, readRecordedItems, takeOverJournals } from '@das/executor-core';
-import { type JobNote, type ManifestFolder, findChangedInputs, readInputStamp, readPlace } from '@das/remote-execution';
+import {
+  type LocalJobRecord,
+  type ManifestFolder,
+  findChangedInputs,
+  readInputStamp,
+  readMachineFingerprint,
+} from '@das/remote-execution';
 import { uploadObject } from '../../client/upload-object.js';
 import { type OwnJobs, findJob } from './abandoned-jobs.js';
 import { findInterruptions } from './interruptions.js';
@@ -23,12 +29,13 @@ import { completeFlush, readUnflushed } from './unflushed.js';
 const shownPathsMax = 20;
 
 /** Returns whether the nodes write journals for a job. */
-export const hasJournals = ({ code }: JobNote): boolean => code.command !== undefined && code.command.once !== true;
+export const hasJournals = ({ code }: LocalJobRecord): boolean =>
+  code.command !== undefined && code.command.once !== true;
 
 /** Reads what the journals and the intents of an ended job add to its stored results. */
-async function readLeftovers(manifests: ManifestFolder, id: string, note: JobNote, items: number) {
+async function readLeftovers(manifests: ManifestFolder, id: string, note: LocalJobRecord, items: number) {
   const intents = await manifests.getIntents(id).readAll();
-  const place = await readPlace('/');
+  const place = await readMachineFingerprint('/');
   const isNeeded = hasJournals(note) && note.ending?.isComplete !== true;
   const none = { journals: [], boot: place.boot, isLost: false };
   const findings = isNeeded ? await takeOverJournals(manifests.getJournals(id), place.boot) : none;
@@ -68,7 +75,7 @@ export async function describeChangedInputs(manifests: ManifestFolder, id: strin
 export async function sendLeftovers(
   own: OwnJobs,
   id: string,
-  note: JobNote & { readonly job: string },
+  note: LocalJobRecord & { readonly job: string },
 ): Promise<Omit<SeriesJob, 'job'> & { readonly lines: readonly string[] }> {
   await completeFlush(own, id);
   if (note.ending?.isComplete === true && (await readUnflushed(own.manifests, id)).length === 0) return { lines: [] };

@@ -3,7 +3,7 @@ import { isJobEnded, isOutdated, seriesEntriesMax } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import {
   ClientWatch,
-  type JobNote,
+  type LocalJobRecord,
   type Member,
   type WorkspaceManifest,
   endManifest,
@@ -24,7 +24,7 @@ const membersMax = seriesEntriesMax - 1;
 /** `workspace` and `note` are missing for a job that this cluster does not know. */
 export interface FoundMember extends Member {
   readonly workspace?: string;
-  readonly note?: JobNote & { readonly job: string };
+  readonly note?: LocalJobRecord & { readonly job: string };
 }
 
 export interface MemberContext extends OwnJobs {

@@ -1,10 +1,10 @@
 /* Besides its own series, a job is listed under the text of its command, and a retry in the series of its new command (ADR 121). */
 import { createHash } from 'node:crypto';
 import {
-  type JobNote,
+  type LocalJobRecord,
   type WorkspaceManifest,
   type ManifestFolder,
-  type SeriesPlace,
+  type SeriesPosition,
   describeSeries,
   describeText,
   toWorkspaceId,
@@ -12,16 +12,16 @@ import {
 import type { FoundMember, SeriesMembers } from './members.js';
 
 /** A job that the cluster has accepted. */
-export interface NotedJob {
+export interface RecordedJob {
   readonly workspace: string;
-  readonly note: JobNote & { readonly job: string };
+  readonly note: LocalJobRecord & { readonly job: string };
 }
 
 /** The earlier jobs are read on demand, newest first. */
 export interface OtherSeries {
-  readonly places: NonNullable<SeriesPlace['others']>;
-  readonly withSameText: AsyncIterator<NotedJob, void>;
-  readonly ofNewCommand: AsyncIterable<NotedJob>;
+  readonly places: NonNullable<SeriesPosition['others']>;
+  readonly withSameText: AsyncIterator<RecordedJob, void>;
+  readonly ofNewCommand: AsyncIterable<RecordedJob>;
 }
 
 export const toSeriesKey = (description: string): string => createHash('sha256').update(description).digest('hex');
@@ -30,10 +30,10 @@ export const toSeriesKey = (description: string): string => createHash('sha256')
 export async function joinOtherSeries(
   manifests: ManifestFolder,
   manifest: WorkspaceManifest,
-  own: SeriesPlace,
+  own: SeriesPosition,
 ): Promise<OtherSeries> {
   const places: OtherSeries['places'][number][] = [];
-  const join = async (key: string, isWanted: boolean): Promise<AsyncGenerator<NotedJob, void>> => {
+  const join = async (key: string, isWanted: boolean): Promise<AsyncGenerator<RecordedJob, void>> => {
     if (!isWanted) return readJobs(manifests, key, []);
     const { number, earlier } = await manifests.getSeries(key).add(toWorkspaceId(manifest.key));
     places.push({ key, number });
@@ -50,7 +50,7 @@ async function* readJobs(
   manifests: ManifestFolder,
   key: string,
   numbers: readonly number[],
-): AsyncGenerator<NotedJob, void> {
+): AsyncGenerator<RecordedJob, void> {
   for (const number of numbers) {
     const entry = await manifests.getSeries(key).read(number);
     if (entry === undefined || !('workspace' in entry)) continue;
@@ -69,7 +69,7 @@ const getEnd = ({ note, isOpen }: FoundMember): number => (isOpen ? Infinity : (
 export async function addLaterJobs(
   memory: readonly FoundMember[],
   retried: string,
-  others: AsyncIterable<NotedJob>,
+  others: AsyncIterable<RecordedJob>,
   members: Pick<SeriesMembers, 'read'>,
 ): Promise<FoundMember[]> {
   const all = [...memory];

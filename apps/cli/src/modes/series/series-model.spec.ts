@@ -2,8 +2,14 @@
 /* Plays random sequences of what people do against the pure rules of a series, and compares them with a plain set of finished items. */
 import { type JobState, type Variables, includesItem, listRangeItems } from '@das/contracts';
 import { type JournalRecord, formatJournal, parseJournal } from '@das/executor-core';
-import { type EarlierFacts, SeriesMatch, decideSearch, isRival } from '@das/store-core';
-import { type Intent, type Member, compareEnvironments, selectMemory, selectRivals } from '@das/remote-execution';
+import { type EarlierFacts, SeriesMatch, decideSearch, isConflictingJob } from '@das/store-core';
+import {
+  type Intent,
+  type Member,
+  compareEnvironments,
+  selectHistoryJobs,
+  selectConflictingJobs,
+} from '@das/remote-execution';
 import fc from 'fast-check';
 import { findInterruptions } from './interruptions.js';
 
@@ -108,7 +114,9 @@ class World {
 
   run(items: readonly string[], isDetached: boolean): void {
     this.look();
-    const isRefused = selectRivals(this.jobs).some((job) => isRival(toFacts(job)) && createMatch(items, job).hasClaims);
+    const isRefused = selectConflictingJobs(this.jobs).some(
+      (job) => isConflictingJob(toFacts(job)) && createMatch(items, job).hasClaims,
+    );
     expect(isRefused).toBe(this.jobs.some((job) => job.isOpen && job.items.some((item) => items.includes(item))));
     if (isRefused) return;
     // The person has asked for these items, and a missing log forgets all others.
@@ -155,14 +163,14 @@ class World {
     const match = createMatch(items);
     const kept = new Map<number, number>();
     let search = { hasSource: false, awaitsRetried: retried !== undefined };
-    for (const job of selectMemory(this.jobs)) {
+    for (const job of selectHistoryJobs(this.jobs)) {
       const step = decideSearch(job.isDeleted ? undefined : toFacts(job), search);
       if (step === 'refuse') return 'deleted';
       if (step === 'stop') return { kept, inDoubt: match.listInDoubt(), isStopped: true };
       const before = kept.size;
       if (step === 'read') this.#read(createMatch(items, job, match), job, kept);
       if (kept.size > before && differs(job, this.variables)) return 'changed';
-      if (step === 'read' && isRival(toFacts(job)) && match.findUnfinished() !== undefined) return 'rival';
+      if (step === 'read' && isConflictingJob(toFacts(job)) && match.findUnfinished() !== undefined) return 'rival';
       search = {
         hasSource: search.hasSource || step === 'read',
         awaitsRetried: search.awaitsRetried && job !== retried,
@@ -179,7 +187,7 @@ class World {
       const item = match.finish(at);
       if (item !== undefined) kept.set(item, result);
     }
-    for (const at of [...job.inDoubt, ...listRangeItems(inDoubt, Infinity)]) if (!valid.has(at)) match.doubt(at);
+    for (const at of [...job.inDoubt, ...listRangeItems(inDoubt, Infinity)]) if (!valid.has(at)) match.markInDoubt(at);
     for (const at of [...interrupted.map(({ item }) => item), ...listRangeItems(unflushed, Infinity)])
       if (match.findRepeat(at) !== undefined) this.unnamed.delete(job.items[at]!);
   }
@@ -282,7 +290,7 @@ const withGlob = (name: string, act: (world: World, items: string[]) => void) =>
   glob.map((items) => [`${name} ${items.join('')}`, (world: World) => act(world, items)] as const);
 const always = (name: string, act: (world: World) => void) => fc.constant([name, act] as const);
 const isRemembered = (world: World, job: Job): boolean =>
-  world.hasLog && !job.isDeleted && selectMemory(world.jobs).includes(job);
+  world.hasLog && !job.isDeleted && selectHistoryJobs(world.jobs).includes(job);
 
 const action = fc.oneof(
   { weight: 12, arbitrary: withJob('step', (world, job) => world.advance(job, true)) },

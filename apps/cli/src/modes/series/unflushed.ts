@@ -1,7 +1,7 @@
 /* A result counts after a reboot only if the files of its item have reached the disk (ADR 131). */
 import type { ClusterClient } from '@das/api-client';
 import type { Ranges } from '@das/contracts';
-import { Flusher, type ManifestFolder, findUnflushed, readPlace } from '@das/remote-execution';
+import { Flusher, type ManifestFolder, findUnflushed, readMachineFingerprint } from '@das/remote-execution';
 
 /** Time after which the person learns the reason of a wait (ms). */
 const explainAfterMs = 10_000;
@@ -9,7 +9,7 @@ const explainAfterMs = 10_000;
 /** Returns the items of a workspace whose files a power cut can have lost. @throws file system errors. */
 export async function readUnflushed(manifests: ManifestFolder, id: string): Promise<Ranges> {
   const intents = await manifests.getIntents(id).readAll();
-  return intents.length === 0 ? [] : findUnflushed(intents, await readPlace('/'));
+  return intents.length === 0 ? [] : findUnflushed(intents, await readMachineFingerprint('/'));
 }
 
 /**
@@ -22,7 +22,7 @@ export async function completeFlush(
 ): Promise<void> {
   const pending = (await manifests.getIntents(id).readAll()).filter((intent) => intent.pending.length > 0);
   if (pending.length === 0) return;
-  const { boot } = await readPlace('/');
+  const { boot } = await readMachineFingerprint('/');
   const flusher = new Flusher((error) =>
     client.note(`the files of finished items are possibly not on the disk: ${error}`),
   );

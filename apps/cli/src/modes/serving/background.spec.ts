@@ -93,7 +93,7 @@ describe('the file service in the background', () => {
   it('stays the client of its job after another refusal, until a signal', async () => {
     await submit();
     refusePolls(403, 'WORKSPACE_KEY_MISSING');
-    const signs = new ManifestFolder(getEnv()).getClientSigns(toWorkspaceId(key));
+    const signs = new ManifestFolder(getEnv()).getClientLivenessFiles(toWorkspaceId(key));
     const serving = serve();
     const hasAskedSince = (at: number) => at >= 0 && stub.requests.includes('/v1/jobs/j-1', at);
     await until(() => hasAskedSince(stub.requests.indexOf('/v1/jobs/j-1/workspace')));

@@ -8,8 +8,8 @@ import { formatProcessTitle } from '@das/platform/basics';
 import {
   type WorkspaceManifest,
   ManifestFolder,
-  comparePlaces,
-  readNodePlace,
+  compareMachineFingerprints,
+  readNodeFingerprint,
   toWorkspaceId,
 } from '@das/remote-execution';
 import type { Context } from '../../context.js';
@@ -87,7 +87,7 @@ export async function findOwnManifest(
 ): Promise<WorkspaceManifest | undefined> {
   const manifest = await manifests.readManifest(workspace);
   if (manifest === undefined || (manifest.job ?? job) !== job) return undefined;
-  const sharing = comparePlaces(manifest.place, await readNodePlace(manifest.folder));
+  const sharing = compareMachineFingerprints(manifest.place, await readNodeFingerprint(manifest.folder));
   return 'shares' in sharing && sharing.shares === 'machine' ? manifest : undefined;
 }
 

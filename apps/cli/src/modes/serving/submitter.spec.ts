@@ -11,7 +11,7 @@ jest.mock('../../input/foreground-terminal.js', () => ({
   discardKeys: jest.fn(),
 }));
 jest.mock('../../input/ask-terminal.js', () => ({
-  takeTurn: (_: unknown, ask: () => unknown) => ask(),
+  runPromptExclusively: (_: unknown, ask: () => unknown) => ask(),
   askOnTerminal: jest.fn(
     (_question: string, _isShown: boolean, signal: AbortSignal) =>
       new Promise((resolve) => signal.addEventListener('abort', () => resolve(undefined))),

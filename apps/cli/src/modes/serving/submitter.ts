@@ -6,7 +6,7 @@ import { sleep } from '@das/platform/basics';
 import type { AccessAnswer, AccessQuestion, Submitter } from '@das/remote-execution';
 import { accessPrompt, answerWaitMs, formatAccessQuestion, parseAccessAnswer } from '../../core/access-question.js';
 import { formatAccessHint } from '../../core/status/cause-lines.js';
-import { askOnTerminal, takeTurn } from '../../input/ask-terminal.js';
+import { askOnTerminal, runPromptExclusively } from '../../input/ask-terminal.js';
 import { discardKeys, findForegroundSession, printLegibly } from '../../input/foreground-terminal.js';
 import type { ProcessIo } from '../../process-io.js';
 import { type QuestionTerminal, type ServedJob, takeLock } from './served-job.js';
@@ -39,7 +39,7 @@ async function askAccess(
   process.on('SIGCONT', abort);
   try {
     const mayAsk = await hasWholeInput(served, signal);
-    const line = mayAsk ? await takeTurn(io, () => readAnswer(io, clock, question, signal)) : undefined;
+    const line = mayAsk ? await runPromptExclusively(io, () => readAnswer(io, clock, question, signal)) : undefined;
     return line === undefined && withdrawn.aborted ? 'withdrawn' : parseAccessAnswer(line);
   } finally {
     process.off('SIGCONT', abort);

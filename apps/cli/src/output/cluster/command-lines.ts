@@ -2,10 +2,10 @@ import { hostname, networkInterfaces } from 'node:os';
 import type { ClusterClient } from '@das/api-client';
 import { formatAddress, formatShellWords, toLocalHost } from '@das/kernel';
 import type { Context } from '../../context.js';
-import type { Form } from '../../form.js';
+import type { Presenter } from '../../presenter.js';
 
 /** The options and settings of a start that decide how other machines reach its nodes. */
-export interface Reach {
+export interface NetworkSettings {
   readonly bind?: string | undefined;
   readonly relayPort?: string | undefined;
   readonly settings: Readonly<Record<string, string | undefined>>;
@@ -21,14 +21,18 @@ export function findOutsideUrl({ current, urls }: Pick<ClusterClient, 'current' 
 }
 
 /** Returns whether other machines can reach the API, directly or through the relay. */
-export const isReachable = ({ bind, relayPort }: Omit<Reach, 'settings'>): boolean =>
+export const isReachable = ({ bind, relayPort }: Omit<NetworkSettings, 'settings'>): boolean =>
   bind === undefined ? relayPort !== undefined : !isLoopback(bind);
 
 /**
  * Returns the command with which another machine joins. `rest` is the URL of a node that was started as `reach` describes. Without
  * `invitation`, the caller provides the standard input.
  */
-export function formatJoinCommand({ bind, relayPort, settings }: Reach, rest: string, invitation?: string): string {
+export function formatJoinCommand(
+  { bind, relayPort, settings }: NetworkSettings,
+  rest: string,
+  invitation?: string,
+): string {
   const host = toOutsideHost(bind ?? '0.0.0.0');
   // The port of a loopback cluster also accepts TLS.
   const url =
@@ -64,7 +68,7 @@ export const formatWithSecret = (secret: string, command: string): string =>
   `echo ${formatShellWords([secret])} | ${command}`;
 
 /** Warns that a secret was an argument. A refusal would come too late to protect it. */
-export function warnOfSecretArgument({ warn }: Form, what: string, command: string): void {
+export function warnOfSecretArgument({ warn }: Presenter, what: string, command: string): void {
   const better = formatWithSecret(what.toUpperCase(), command);
   warn(`other users of this machine can read the ${what} in the list of processes; use \`${better}\``);
 }

@@ -6,11 +6,17 @@ import { isPortFree, readServerRecord } from '@das/embedded-servers';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import { trustLines } from './access-lines.js';
-import { type Reach, findOutsideUrl, formatJoinCommand, formatServerCommand, isReachable } from './command-lines.js';
+import {
+  type NetworkSettings,
+  findOutsideUrl,
+  formatJoinCommand,
+  formatServerCommand,
+  isReachable,
+} from './command-lines.js';
 import { noteOmittedServices } from './omitted-services.js';
 import { warnOfNoexec, warnOfSandboxes } from './start-warnings.js';
 
-type StartOptions = GlobalOptions & Omit<Reach, 'settings'> & { readonly supervised?: boolean };
+type StartOptions = GlobalOptions & Omit<NetworkSettings, 'settings'> & { readonly supervised?: boolean };
 
 /** The facts about a running cluster that `das up` and `das join` print. */
 export interface RunningCluster {

@@ -36,7 +36,7 @@ export class PartRecall {
     return end;
   }
 
-  #onBlocked(worker: PooledWorker, blockage: Blockage, onDivided: DivisionListener): void {
+  #onBlocked(worker: PooledWorker, blockage: BlockedWorker, onDivided: DivisionListener): void {
     const { part, locks, beganMs } = this.current;
     // The locks of an attempt end with its commit, although the item that holds them would continue.
     if (this.#dividing !== undefined || locks.isUsed) return;
@@ -84,7 +84,7 @@ export class PartRecall {
 const chooseCheckMs = (runMs: number): number => (runMs > 2_000 ? 500 : 100);
 
 /** A worker whose time slice has ended, and which has not moved for {@link blockedMs}. It starts no further item of its part. */
-export interface Blockage {
+export interface BlockedWorker {
   /** The end of the items that the worker has begun. */
   readonly begunUpTo: number;
   /** The time of the last check before the worker's last move. So no time of the blocking item counts for the items before it. */
@@ -99,7 +99,7 @@ export function watchSlice(
   worker: Pick<RuntimeWorker, 'readPosition' | 'waitsForUs'>,
   clock: Clock,
   runMs: number,
-  onBlocked: (blockage: Blockage) => void,
+  onBlocked: (blockage: BlockedWorker) => void,
 ): Cancel {
   const checkMs = chooseCheckMs(runMs);
   const before = worker.readPosition().counter;

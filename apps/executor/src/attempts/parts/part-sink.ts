@@ -34,7 +34,7 @@ import {
 import { toLostOutputFailure } from '../../commands/command-failures.js';
 import { FilesKeptError } from '../../remote/files-kept-error.js';
 import { suggestOwnMachine } from '../../remote/own-machine-hint.js';
-import { RemoteRefusedError } from '../../remote/service-line.js';
+import { RemoteRefusedError } from '../../remote/attempt-file-session.js';
 import { isPermanent } from '../../output/store-faults.js';
 import { Output, RefusedError } from '../../output/output.js';
 import { PartCommits, startedItemsMax } from './part-commits.js';

@@ -1,6 +1,6 @@
 import type { RemoteJob } from '../remote-job.js';
 import { isWork } from './inputs.js';
-import type { Access, Prefetcher, Questions } from './prefetcher.js';
+import type { Access, Prefetcher, PrefetchPaths } from './prefetcher.js';
 
 const outputFoldersMax = 2;
 
@@ -10,7 +10,7 @@ export class DerivedPathPrefetcher implements Prefetcher {
 
   constructor(private readonly job: Pick<RemoteJob, 'profile'>) {}
 
-  predict(items: readonly string[]): Partial<Questions> {
+  predict(items: readonly string[]): Partial<PrefetchPaths> {
     const { patterns, outputFolders } = this.job.profile;
     this.#learn = patterns.watch(items);
     return { paths: patterns.predict(items), folders: [...outputFolders] };

@@ -1,8 +1,8 @@
 import { type PathFacts, fileExtentBytes, fileMessageBytes } from '@das/contracts';
 import { type WantedExtent, listExtents } from '@das/remote-execution';
 import type { RemoteJob } from '../remote-job.js';
-import type { EarlyAnswers } from './early-answers.js';
-import type { Access, Prefetcher, Questions, Read } from './prefetcher.js';
+import type { PrefetchedReplies } from './prefetched-replies.js';
+import type { Access, Prefetcher, PrefetchPaths, Read } from './prefetcher.js';
 
 /** A part fetches up to this number of extents of its inputs in advance. */
 const extentsMax = (64 * 1024 * 1024) / fileExtentBytes;
@@ -18,11 +18,11 @@ export class InputPrefetcher implements Prefetcher {
 
   constructor(
     private readonly job: InputJob,
-    private readonly answers: Pick<EarlyAnswers, 'peekFacts'>,
+    private readonly answers: Pick<PrefetchedReplies, 'peekFacts'>,
     private readonly isWanted: () => boolean,
   ) {}
 
-  predict(items: readonly string[]): Partial<Questions> {
+  predict(items: readonly string[]): Partial<PrefetchPaths> {
     const { profile, inputs } = this.job;
     this.#items = new Set(items);
     const paths = profile.namesFiles || items.length <= pathsMax.unknown ? items.slice(0, pathsMax.files) : [];

@@ -4,7 +4,7 @@ import type { FileLink } from '../file-link.js';
 import type { SoftwareIndex } from '../software-index.js';
 
 /** Paths of the work whose facts (`paths`), content (`inputs`) or attributes (`folders`) a part will probably need. */
-export type Questions = Pick<Extract<FileRequest, { ask: 'begin' }>, 'paths' | 'inputs' | 'folders'>;
+export type PrefetchPaths = Pick<Extract<FileRequest, { ask: 'begin' }>, 'paths' | 'inputs' | 'folders'>;
 
 /** `isInSequence`: the node has the extent before `wanted`. */
 export interface Read {
@@ -28,7 +28,7 @@ export type Access =
  */
 export interface Prefetcher {
   /** Is called at most once for a part, with the paths that its first items name. */
-  predict?(items: readonly string[]): Partial<Questions>;
+  predict?(items: readonly string[]): Partial<PrefetchPaths>;
   /** Is called for each access of the part. A read is reported before its own request is sent. */
   observe(access: Access): void;
 }

@@ -6,7 +6,7 @@ import { readSpareBytes } from '@das/platform/basics';
 import { RefusalError, type WantedExtent, listAncestors, listExtents } from '@das/remote-execution';
 import { type PartItems, listBatches, omitContent } from '../part-items.js';
 import type { RemoteJob } from '../remote-job.js';
-import type { ServiceLine } from '../service-line.js';
+import type { AttemptFileSession } from '../attempt-file-session.js';
 import type { TransferFolder } from './transfer-folder.js';
 
 /** Local items can change a named folder while it travels. It is listed again this many times. */
@@ -21,7 +21,7 @@ export class InputFetch {
 
   constructor(
     private readonly job: RemoteJob,
-    private readonly line: ServiceLine,
+    private readonly line: AttemptFileSession,
     private readonly folder: TransferFolder,
   ) {}
 

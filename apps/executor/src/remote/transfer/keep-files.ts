@@ -2,10 +2,10 @@ import type { ItemFailure } from '@das/contracts';
 import { type Commit, encodeResults, toFailedOnlyOutcome } from '@das/executor-core';
 import { type FolderStates, listKeptChanges, suggestReturn } from '@das/remote-execution';
 import { FilesKeptError } from '../files-kept-error.js';
-import { noQuestions } from '../prefetch/early-answers.js';
+import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import type { RemotePartContext } from '../remote-part.js';
 import { returnChanges } from '../return-changes.js';
-import { type RemoteRefusedError, ServiceLine } from '../service-line.js';
+import { type RemoteRefusedError, AttemptFileSession } from '../attempt-file-session.js';
 import type { TransferFolder } from './transfer-folder.js';
 
 /** A part whose items have succeeded, and whose changes were refused. */
@@ -35,10 +35,10 @@ export async function keepFiles(
   const request = { ...commit.request, done: [], failures: [failure], unfinished: [...unfinished] };
   const results = encodeResults({ ...commit, request, keepsOutput: false }, []);
   // The refusal has closed the line of the part, and `begin` lets the service forget it.
-  const line = new ServiceLine(job, () => undefined);
+  const line = new AttemptFileSession(job, () => undefined);
   line.attach(assignment, signal);
   try {
-    await line.begin(noQuestions);
+    await line.begin(noPrefetchPaths);
     await returnChanges(
       line,
       kept.map(({ change, source }) => folder.addContent(change, source)),

@@ -16,9 +16,9 @@ import { WorkerFilesLostError, findLeftover } from '@das/remote-execution/mount'
 import type { PooledWorker } from '@das/workers';
 import type { FilesKeptError } from '../files-kept-error.js';
 import { type PartItems, findCopies, readPartItems } from '../part-items.js';
-import { noQuestions } from '../prefetch/early-answers.js';
+import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import { RemotePart } from '../remote-part.js';
-import { RemoteRefusedError } from '../service-line.js';
+import { RemoteRefusedError } from '../attempt-file-session.js';
 import { InputFetch } from './input-fetch.js';
 import { keepFiles } from './keep-files.js';
 import { TransferFolder, getTempFolder, getTransferRoot } from './transfer-folder.js';
@@ -61,7 +61,7 @@ export class TransferPart extends RemotePart {
 
   /** Announces the part to the file service. @throws like {@link readSettings}. */
   async announce(): Promise<void> {
-    const { mustRecover, clockOffsetMs } = await this.line.begin(noQuestions);
+    const { mustRecover, clockOffsetMs } = await this.line.begin(noPrefetchPaths);
     this.#clockOffsetMs = clockOffsetMs;
     if (!mustRecover) this.skipRecovery();
   }
@@ -80,7 +80,7 @@ export class TransferPart extends RemotePart {
   }
 
   /** A pipeline can succeed although one of its programs has failed. A wrong match only costs time. */
-  override hearErrors(lines: string): void {
+  override watchStderr(lines: string): void {
     const missing = lines.split('\n').find((line) => missingFile.test(line));
     this.#trouble ??= missing;
     if (missing !== undefined) this.#reportMissing(missing.slice(0, 200));
@@ -130,7 +130,7 @@ export class TransferPart extends RemotePart {
   }
 
   #reportMissing(error: string): void {
-    this.doubt({ kind: 'missing', detail: error });
+    this.requestFallback({ kind: 'missing', detail: error });
     if (this.context.job.settings?.transfer?.sendsProject === true)
       this.#reporting ??= this.line.ask({ ask: 'missing', error }, 'done').catch(() => undefined);
   }

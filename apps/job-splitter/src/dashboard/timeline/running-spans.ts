@@ -1,4 +1,4 @@
-import { type Spans, type SpansEvent, parsePartId, timelineLimits, updateAwayPeriods } from '@das/contracts';
+import { type Spans, type SpansEvent, parsePartId, timelineLimits, updateDowntimePeriods } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { createEmptyUse, type StoredTimeline } from '@das/store-core';
 import type { RunningAttempts } from '../../shared/heartbeats.service.js';
@@ -73,7 +73,7 @@ export function addRunning(timeline: StoredTimeline, job: JobId, known: RunningA
       running += 1;
     }
   }
-  const away = updateAwayPeriods({ ...timeline, slots, spans });
+  const away = updateDowntimePeriods({ ...timeline, slots, spans });
   return { ...timeline, slots, spans, away, counts: { ...timeline.counts, running } };
 }
 

@@ -53,11 +53,13 @@ export class SeriesPlannerService {
       job,
       series,
     );
-    const checkRivals = (items: number) => search.checkRivals({ spec, generation: 1, items });
+    const checkConflictingJobs = (items: number) => search.checkConflictingJobs({ spec, generation: 1, items });
     if (!(await this.#keepsResults(spec, series, search))) {
       const notes = [...(spec.options.resume === true ? [noEarlierJob] : []), ...(spec.notes ?? [])];
       const prepare =
-        hasItemsAtStart(spec) && series.jobs.some(({ job: id }) => id !== spec.retry?.of) ? checkRivals : undefined;
+        hasItemsAtStart(spec) && series.jobs.some(({ job: id }) => id !== spec.retry?.of)
+          ? checkConflictingJobs
+          : undefined;
       return create({ ...job, spec: { ...spec, notes }, prepare }, blocks);
     }
     const kept = new SeriesResults({ earlier, clock, events, search }, spec, series);

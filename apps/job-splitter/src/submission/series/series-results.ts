@@ -72,7 +72,7 @@ export class SeriesResults {
   }
 
   async #keepLogged(own: StoredItems, logged: NonNullable<Series['logged']>): Promise<ItemMatch> {
-    await this.context.search.checkRivals(own);
+    await this.context.search.checkConflictingJobs(own);
     const match = new NumberMatch(own.items);
     const skip = async (ranges: Ranges, exitCode?: number): Promise<void> => {
       const isLogged = new Uint8Array(own.items);

@@ -18,7 +18,7 @@ import { createReuseFault } from '../reuse/reuse-rules.js';
 export const numberedItemsMax = 100_000_000;
 
 /** The error for a job that would run an item of `rival`. */
-export function createRivalFault({ spec: { job }, state }: JobRecord): Fault {
+export function createJobConflictFault({ spec: { job }, state }: JobRecord): Fault {
   if (!isJobEnded(state))
     return new Fault('JOB_UNFINISHED', `job ${job} runs the same command for some of these items, and has not ended`, {
       hint: `das retry ${job} continues it and prints its result; das cancel ${job} ends it`,

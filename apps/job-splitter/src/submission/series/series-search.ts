@@ -13,7 +13,7 @@ import {
 } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
-import { type EarlierFacts, type ItemMatch, SeriesMatch, decideSearch, isRival } from '@das/store-core';
+import { type EarlierFacts, type ItemMatch, SeriesMatch, decideSearch, isConflictingJob } from '@das/store-core';
 import type { StoreClient } from '@das/store-client';
 import type { StoredItems } from '../../jobs/item-texts.js';
 import {
@@ -30,7 +30,7 @@ import {
   createDeletedFault,
   createDifferenceFault,
   createMovedFault,
-  createRivalFault,
+  createJobConflictFault,
   hasOpaqueItems,
   isOfRuns,
   numberedItemsMax,
@@ -143,11 +143,11 @@ export class SeriesSearch {
       if (kept.length > 0 && difference !== undefined) throw createDifferenceFault(this.#spec, job, difference);
       yield kept;
     }
-    for (const item of inDoubt) match.doubt(item);
-    const mayFinishMore = isRival(source) || isOutdated(source.record);
+    for (const item of inDoubt) match.markInDoubt(item);
+    const mayFinishMore = isConflictingJob(source) || isOutdated(source.record);
     if (!mayFinishMore || !(match instanceof SeriesMatch) || match.findUnfinished() === undefined) return;
     checkUpToDate(source.record);
-    throw createRivalFault(source.record);
+    throw createJobConflictFault(source.record);
   }
 
   async *#readResults({ record, entry: { finished } }: Source): AsyncGenerator<ItemResult[], void> {
@@ -174,11 +174,11 @@ export class SeriesSearch {
   }
 
   /** For a job that runs all its items. @throws Fault JOB_UNFINISHED if an open job has one of them. */
-  async checkRivals(own: StoredItems): Promise<void> {
+  async checkConflictingJobs(own: StoredItems): Promise<void> {
     for (const entry of this.series.jobs) {
       const source = await this.read(entry);
-      if (source !== undefined && isRival(source) && (await this.sharesItem(own, source.record)))
-        throw createRivalFault(source.record);
+      if (source !== undefined && isConflictingJob(source) && (await this.sharesItem(own, source.record)))
+        throw createJobConflictFault(source.record);
     }
   }
 

@@ -48,7 +48,9 @@ it.each<[Change, string, string | undefined]>([
   [{ connectionsMax: 15 }, 'warning safety: the nodes can open 16', 'DATA_AT_RISK'],
 ])('reports %j as "%s", with the alert %s', (change, line, code) => {
   const flaws = listFindings(createFacts(change)).filter(({ level }) => level !== 'ok');
-  expect(flaws.map(({ level, what, says }) => `${level} ${what}: ${says}`)).toEqual([expect.stringContaining(line)]);
+  expect(flaws.map(({ level, what, message }) => `${level} ${what}: ${message}`)).toEqual([
+    expect.stringContaining(line),
+  ]);
   expect(findCheckProblems(createFacts(change))[0]?.code).toBe(code);
 });
 
@@ -65,9 +67,9 @@ it('lists ten findings of a check, counts the others, and reports a cluster with
   });
   const findings = listFindings({ nodes: Array.from({ length: 4_097 }, (_, i) => create(i)), database: healthy });
   expect(findings.filter(({ what }) => what === 'clock').slice(10)).toEqual([
-    { level: 'fault', what: 'clock', says: '4087 more findings of this check' },
+    { level: 'fault', what: 'clock', message: '4087 more findings of this check' },
   ]);
-  expect(findings.at(-1)?.says).toContain('has 4097 nodes, but supports 4096');
+  expect(findings.at(-1)?.message).toContain('has 4097 nodes, but supports 4096');
 });
 
 it('reports that many nodes did not reply, without an alert', () => {
@@ -76,6 +78,6 @@ it('reports that many nodes did not reply, without an alert', () => {
     services: ['telemetry'],
     node: parseNodeId(`n-${i}`),
   }));
-  expect(listFindings({ nodes, database: healthy })[1]?.says).toMatch(/^11 nodes did not reply/);
+  expect(listFindings({ nodes, database: healthy })[1]?.message).toMatch(/^11 nodes did not reply/);
   expect(findCheckProblems({ nodes, database: healthy })).toEqual([]);
 });

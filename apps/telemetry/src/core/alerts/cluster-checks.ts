@@ -9,7 +9,7 @@ import {
   limits,
 } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
-import type { Problem } from './alert-book.js';
+import type { Problem } from './alert-registry.js';
 
 /** An alive node. The optional fields are missing if the node has not replied. */
 export interface CheckedNode extends Pick<Member, 'node' | 'address' | 'version' | 'restUrl' | 'services'> {
@@ -30,7 +30,7 @@ export interface CheckedFacts {
 }
 
 /** A result of a check. `isChoice`: the state is often intended, so it causes no alert. */
-type Flaw = { readonly says: string; readonly isFault?: boolean; readonly isChoice?: boolean } | false;
+type Flaw = { readonly message: string; readonly isFault?: boolean; readonly isChoice?: boolean } | false;
 
 /** Maximum number of findings that one check lists. A further finding counts the others. */
 const findingsMax = 10;
@@ -47,7 +47,7 @@ const checkClocks = ({ nodes }: CheckedFacts): Flaw[] =>
     ({ node, clockErrorMs: ms = 0 }) =>
       ms > clockErrorMs.warning && {
         isFault: ms > clockErrorMs.fault,
-        says: `the clocks of ${node} and of the database differ by ${Math.round(ms / 1_000)} s; run \`timedatectl set-ntp true\` on both machines`,
+        message: `the clocks of ${node} and of the database differ by ${Math.round(ms / 1_000)} s; run \`timedatectl set-ntp true\` on both machines`,
       },
   );
 
@@ -56,16 +56,16 @@ function checkNetwork({ nodes }: CheckedFacts): Flaw[] {
   return nodes.flatMap(({ node, address, unreachable = [], silent = [], hasNamesake = false }) => [
     hasNamesake && {
       isFault: true,
-      says: `two nodes have the name ${node}; stop one, and start it with another --name`,
+      message: `two nodes have the name ${node}; stop one, and start it with another --name`,
     },
     silent.length > 0 && {
-      says: `${node} gets no reply over UDP from ${silent.join(', ')}; open their gossip ports for UDP`,
+      message: `${node} gets no reply over UDP from ${silent.join(', ')}; open their gossip ports for UDP`,
     },
     unreachable.length > 0 && {
-      says: `${node} cannot connect to ${unreachable.join(', ')}; open these ports, or join with --outbound-only`,
+      message: `${node} cannot connect to ${unreachable.join(', ')}; open these ports, or join with --outbound-only`,
     },
     hasNetwork &&
-      isLoopback(address) && { says: `${node} announces ${address} to other machines; start it with --bind ADDR` },
+      isLoopback(address) && { message: `${node} announces ${address} to other machines; start it with --bind ADDR` },
   ]);
 }
 
@@ -75,23 +75,24 @@ const checkAccess = ({ nodes, database }: CheckedFacts): Flaw[] => [
       restUrl.startsWith('http:') &&
       !isLoopback(restUrl) && {
         isChoice: true,
-        says: `${node} accepts tokens without TLS; unset DAS_TLS, unless only a proxy with TLS can reach it`,
+        message: `${node} accepts tokens without TLS; unset DAS_TLS, unless only a proxy with TLS can reach it`,
       },
   ),
   nodes.some(({ credential }) => credential?.isBusShared) && {
     isChoice: true,
-    says: 'the broker has no permissions, so each node can act as any other; use the NATS server that `das up` starts',
+    message:
+      'the broker has no permissions, so each node can act as any other; use the NATS server that `das up` starts',
   },
   ...database.unusedTokens.map((id) => ({
-    says: `the token ${id} never expires, and was unused for 90 days; run \`das token revoke ${id}\``,
+    message: `the token ${id} never expires, and was unused for 90 days; run \`das token revoke ${id}\``,
   })),
   database.isSuperuser && {
-    says: 'the nodes are a superuser of Postgres; set DAS_DATABASE_URL to a user that only owns the database',
+    message: 'the nodes are a superuser of Postgres; set DAS_DATABASE_URL to a user that only owns the database',
   },
   !database.isLocal &&
     !database.hasTls && {
       isChoice: true,
-      says: 'the connection to Postgres has no TLS; add ?sslmode=verify-full to DAS_DATABASE_URL',
+      message: 'the connection to Postgres has no TLS; add ?sslmode=verify-full to DAS_DATABASE_URL',
     },
 ];
 
@@ -102,22 +103,22 @@ const checkExpiry = ({ nodes, database: { now } }: CheckedFacts): Flaw[] =>
       credential !== undefined &&
       credential.expiresAt - now < 0.3 * (credential.expiresAt - credential.issuedAt) && {
         isFault: credential.expiresAt <= now,
-        says: `the credential of ${node} has ${Math.max(0, Math.floor((credential.expiresAt - now) / hourMs))} hours left; start a node that has authority.json, which renews it`,
+        message: `the credential of ${node} has ${Math.max(0, Math.floor((credential.expiresAt - now) / hourMs))} hours left; start a node that has authority.json, which renews it`,
       },
   );
 
 function checkCaExpiry({ nodes, database: { now } }: CheckedFacts): Flaw {
   const leftMs = Math.min(...nodes.map(({ credential }) => credential?.caExpiresAt ?? Infinity)) - now;
   const days = Math.max(0, Math.floor(leftMs / (24 * hourMs)));
-  const says = `the CA has ${days} days left; run \`das down\` and \`das cluster rotate-keys all\`, and let the machines join again`;
-  return days < caNoticeDays && { isFault: leftMs <= 0, says };
+  const message = `the CA has ${days} days left; run \`das down\` and \`das cluster rotate-keys all\`, and let the machines join again`;
+  return days < caNoticeDays && { isFault: leftMs <= 0, message };
 }
 
 function checkVersions({ nodes }: CheckedFacts): Flaw[] {
   const versions = [...new Set(nodes.flatMap(({ version }) => version ?? []))].sort();
   const isFault = versions.some((one) => versions.some((other) => !areVersionsCompatible(one, other)));
-  const says = `the nodes run ${versions.join(', ')}; install one version on all machines, and run \`das cluster restart --rolling\``;
-  return [versions.length > 1 && { isFault, says }];
+  const message = `the nodes run ${versions.join(', ')}; install one version on all machines, and run \`das cluster restart --rolling\``;
+  return [versions.length > 1 && { isFault, message }];
 }
 
 function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
@@ -132,16 +133,16 @@ function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
   return [
     isOverdue && {
       isChoice: backupAt === null,
-      says: 'no backup was taken in the last 7 days; run `das cluster backup FILE`',
+      message: 'no backup was taken in the last 7 days; run `das cluster backup FILE`',
     },
     nodes.length > limits.nodesMax && {
-      says: `the cluster has ${nodes.length} nodes, but supports ${limits.nodesMax}, so the load of some nodes is unknown; stop the others`,
+      message: `the cluster has ${nodes.length} nodes, but supports ${limits.nodesMax}, so the load of some nodes is unknown; stop the others`,
     },
     growth > free && {
-      says: `at the present rate, the database grows by ${formatBytes(growth)}, but ${formatBytes(free)} are free; lower job-retention with das config set`,
+      message: `at the present rate, the database grows by ${formatBytes(growth)}, but ${formatBytes(free)} are free; lower job-retention with das config set`,
     },
     stores.length * poolSize > connectionsMax && {
-      says: `the nodes can open ${stores.length * poolSize} connections, but Postgres accepts ${connectionsMax}; raise max_connections`,
+      message: `the nodes can open ${stores.length * poolSize} connections, but Postgres accepts ${connectionsMax}; raise max_connections`,
     },
   ];
 }
@@ -151,8 +152,8 @@ function checkReplies({ nodes }: CheckedFacts): Flaw {
   const silent = nodes.filter(
     ({ services, clockErrorMs }) => services.includes('telemetry') && clockErrorMs === undefined,
   );
-  const says = `${silent.length} nodes did not reply in time, so they were not checked; run \`das doctor\` again`;
-  return silent.length > findingsMax && { isChoice: true, says };
+  const message = `${silent.length} nodes did not reply in time, so they were not checked; run \`das doctor\` again`;
+  return silent.length > findingsMax && { isChoice: true, message };
 }
 
 /** The checks of the cluster. `das doctor` prints their findings, and the alerts report their changes. */
@@ -182,17 +183,20 @@ export const checkCodes = checks.map(({ code }) => code);
 export const listFindings = (facts: CheckedFacts): Finding[] =>
   checks.flatMap(({ what, ok, find }): Finding[] => {
     const flaws = find(facts).filter((flaw) => flaw !== false);
-    if (flaws.length === 0) return [{ level: 'ok', what, says: ok }];
+    if (flaws.length === 0) return [{ level: 'ok', what, message: ok }];
     const rest = flaws.splice(findingsMax);
-    const more = { says: `${rest.length} more findings of this check`, isFault: rest.some(({ isFault }) => isFault) };
+    const more = {
+      message: `${rest.length} more findings of this check`,
+      isFault: rest.some(({ isFault }) => isFault),
+    };
     const shown = rest.length === 0 ? flaws : [...flaws, more];
-    return shown.map(({ says, isFault }) => ({ level: isFault === true ? 'fault' : 'warning', what, says }));
+    return shown.map(({ message, isFault }) => ({ level: isFault === true ? 'fault' : 'warning', what, message }));
   });
 
 /** Returns at most one problem for each check. */
 export const findCheckProblems = (facts: CheckedFacts): Problem[] =>
   checks.flatMap(({ code, find }) => {
-    const [first, ...more] = find(facts).flatMap((flaw) => (flaw && flaw.isChoice !== true ? flaw.says : []));
+    const [first, ...more] = find(facts).flatMap((flaw) => (flaw && flaw.isChoice !== true ? flaw.message : []));
     const rest = more.length > 0 ? ` (\`das doctor\` lists ${more.length} more)` : '';
     return first === undefined ? [] : { code, text: `${first.slice(0, 900)}${rest}` };
   });

@@ -1,6 +1,6 @@
 import type { NodeStatus } from '@das/contracts';
 import { type EpochMs, type JobId, type NodeId, formatBytes } from '@das/kernel';
-import type { Problem } from './alert-book.js';
+import type { Problem } from './alert-registry.js';
 import type { EndCounts } from './end-counts.js';
 
 /** The data in which {@link findProblems} looks for problems of the cluster. */

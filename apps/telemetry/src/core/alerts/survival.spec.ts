@@ -1,7 +1,7 @@
 import { parseNodeId } from '@das/kernel';
-import { judgeSurvival } from './survival.js';
+import { assessFaultTolerance } from './survival.js';
 
-type Servers = Parameters<typeof judgeSurvival>[0];
+type Servers = Parameters<typeof assessFaultTolerance>[0];
 
 const services = ['results-store', 'job-splitter'];
 const nodes = [1, 2, 3].map((no) => ({ node: parseNodeId(`m${no}`), address: `10.0.0.${no}:7946`, services }));
@@ -17,10 +17,10 @@ const three: Servers = {
 };
 const operator = { primary: '10.9.0.1', databaseHosts: 1, synchronousNames: 'ANY 1 ("Db-2","db-3","db-1")' };
 
-describe('judgeSurvival', () => {
+describe('assessFaultTolerance', () => {
   it('names the node of the primary, and the standbys', () => {
     const survival = { survives: true, commitsWait: false, reasons: [], primary: 'm1', standbys: ['m2', 'm3'] };
-    expect(judgeSurvival(three, nodes)).toEqual({ survival, losses: [] });
+    expect(assessFaultTolerance(three, nodes)).toEqual({ survival, losses: [] });
   });
 
   it.each<Partial<Servers>>([
@@ -30,7 +30,7 @@ describe('judgeSurvival', () => {
     { synchronousNames: 'FIRST 2 (m2, m3, m4)', standbys: [standby(2), standby(3), standby(4)] },
     { busServers: ['[fd00::1]:4222', '[fd00::2]:4222'] },
   ])('accepts %j', (change) => {
-    expect(judgeSurvival({ ...three, ...change }, nodes).survival).toMatchObject({ survives: true });
+    expect(assessFaultTolerance({ ...three, ...change }, nodes).survival).toMatchObject({ survives: true });
   });
 
   it.each<[Partial<Servers>, string, boolean]>([
@@ -49,7 +49,7 @@ describe('judgeSurvival', () => {
     [{ busServers: ['10.0.0.1:4222', '10.0.0.1:4223'] }, 'NATS runs only on 10.0.0.1', false],
     [{ hasObjectFolder: true }, 'objects are in a folder', false],
   ])('%j: %s (alert: %s)', (change, reason, isLoss) => {
-    const { survival, losses } = judgeSurvival({ ...three, ...change }, nodes);
+    const { survival, losses } = assessFaultTolerance({ ...three, ...change }, nodes);
     expect(survival).toMatchObject({ survives: false, reasons: [expect.stringContaining(reason)] });
     expect(survival.commitsWait).toBe(/is ready|of 2 standbys/.test(reason));
     expect(losses).toEqual(isLoss ? survival.reasons : []);
@@ -57,12 +57,12 @@ describe('judgeSurvival', () => {
 
   it('counts the machines of the nodes, not the nodes', () => {
     const together = nodes.map((node) => ({ ...node, address: '10.0.0.2:7946' }));
-    expect(judgeSurvival(three, together)).toMatchObject({
+    expect(assessFaultTolerance(three, together)).toMatchObject({
       survival: { primary: '10.0.0.1' },
       losses: ['only one machine runs a node with results-store and job-splitter'],
     });
     expect(
-      judgeSurvival(
+      assessFaultTolerance(
         three,
         nodes.map((node) => ({ ...node, address: 'bus' })),
       ).losses,

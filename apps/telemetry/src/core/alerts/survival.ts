@@ -4,10 +4,10 @@ type Servers = ReplyOf<typeof examineReplication>;
 type AliveNode = Pick<Member, 'node' | 'address' | 'services'>;
 
 /** A reason why the cluster does not survive. `isLoss`: the cluster was set up to survive, so the reason causes an alert. */
-type Weakness = { readonly says: string; readonly isLoss: boolean; readonly stopsCommits?: true } | false;
+type Weakness = { readonly message: string; readonly isLoss: boolean; readonly stopsCommits?: true } | false;
 
 /** The verdict, and the reasons that cause an alert. */
-export interface JudgedSurvival {
+export interface FaultToleranceAssessment {
   readonly survival: Survival;
   readonly losses: readonly string[];
 }
@@ -23,10 +23,10 @@ function parseSynchronous(text: string): { needed: number; names: string[] } {
   return { needed: Number(count), names };
 }
 
-function judgeDatabase({ primary, synchronousNames, standbys, databaseHosts }: Servers): Weakness {
+function findDatabaseWeakness({ primary, synchronousNames, standbys, databaseHosts }: Servers): Weakness {
   if (synchronousNames === '') {
-    const says = 'commits wait for no standby, so a failover can lose them; set synchronous_standby_names';
-    return { says: standbys.length === 0 ? 'the database runs on one machine' : says, isLoss: false };
+    const message = 'commits wait for no standby, so a failover can lose them; set synchronous_standby_names';
+    return { message: standbys.length === 0 ? 'the database runs on one machine' : message, isLoss: false };
   }
   const { needed, names } = parseSynchronous(synchronousNames);
   const ready = standbys.filter(
@@ -36,7 +36,7 @@ function judgeDatabase({ primary, synchronousNames, standbys, databaseHosts }: S
   if (ready.length < needed) {
     const what = ready.length === 0 ? 'no standby is ready' : `only ${ready.length} of ${needed} standbys are ready`;
     return {
-      says: `${what}, so commits wait; if the primary fails now, the cluster waits until it returns`,
+      message: `${what}, so commits wait; if the primary fails now, the cluster waits until it returns`,
       isLoss: true,
       stopsCommits: true,
     };
@@ -45,25 +45,25 @@ function judgeDatabase({ primary, synchronousNames, standbys, databaseHosts }: S
   if (ready.length === needed) {
     const listed = formatList(ready.map(({ name }) => name));
     return {
-      says: `the database has no spare standby besides ${listed}, so commits wait if another machine fails; start or replace the missing one (\`das node replace\` on server machines)`,
+      message: `the database has no spare standby besides ${listed}, so commits wait if another machine fails; start or replace the missing one (\`das node replace\` on server machines)`,
       isLoss,
     };
   }
   const addresses = [primary, ...ready.map(({ address }) => address)].filter((address) => address !== null);
   const isShared = new Set(addresses).size < Math.min(addresses.length, needed + 2);
-  return isShared && { says: 'servers of the database share a machine', isLoss: false };
+  return isShared && { message: 'servers of the database share a machine', isLoss: false };
 }
 
-function judgeBus({ busServers }: Servers): Weakness {
-  if (busServers === undefined) return { says: 'the message bus runs on one machine', isLoss: false };
+function findBusWeakness({ busServers }: Servers): Weakness {
+  if (busServers === undefined) return { message: 'the message bus runs on one machine', isLoss: false };
   if (busServers.length === 0)
-    return { says: 'NATS announces no other server; start the others, and do not set no_advertise', isLoss: false };
+    return { message: 'NATS announces no other server; start the others, and do not set no_advertise', isLoss: false };
   const [first, ...others] = new Set(busServers.map(getHost));
-  return others.length === 0 && { says: `NATS runs only on ${first}`, isLoss: busServers.length === 1 };
+  return others.length === 0 && { message: `NATS runs only on ${first}`, isLoss: busServers.length === 1 };
 }
 
 /** Without a results-store or a job-splitter, no job runs. */
-function judgeNodes(nodes: readonly AliveNode[], isLoss: boolean): Weakness {
+function findNodeWeakness(nodes: readonly AliveNode[], isLoss: boolean): Weakness {
   const countMachines = (service: string): number =>
     new Set(
       nodes.flatMap(({ node, address, services }) =>
@@ -71,20 +71,20 @@ function judgeNodes(nodes: readonly AliveNode[], isLoss: boolean): Weakness {
       ),
     ).size;
   const scarce = ['results-store', 'job-splitter'].filter((service) => countMachines(service) < 2);
-  return scarce.length > 0 && { says: `only one machine runs a node with ${formatList(scarce)}`, isLoss };
+  return scarce.length > 0 && { message: `only one machine runs a node with ${formatList(scarce)}`, isLoss };
 }
 
 /** Decides whether the cluster survives the loss of any one machine. It assumes that something promotes a standby, as Patroni does. */
-export function judgeSurvival(servers: Servers, nodes: readonly AliveNode[]): JudgedSurvival {
+export function assessFaultTolerance(servers: Servers, nodes: readonly AliveNode[]): FaultToleranceAssessment {
   const { primary, standbys, synchronousNames, hasObjectFolder } = servers;
-  const database = judgeDatabase(servers);
+  const database = findDatabaseWeakness(servers);
   const isReplicated = synchronousNames !== '';
   // If the database has no synchronous standby, the other reasons would only distract.
   const others = [
-    judgeBus(servers),
-    judgeNodes(nodes, !database),
+    findBusWeakness(servers),
+    findNodeWeakness(nodes, !database),
     hasObjectFolder && {
-      says: 'objects are in a folder, which may be on one machine; set DAS_OBJECTS to postgres or S3',
+      message: 'objects are in a folder, which may be on one machine; set DAS_OBJECTS to postgres or S3',
       isLoss: false,
     },
   ];
@@ -95,11 +95,11 @@ export function judgeSurvival(servers: Servers, nodes: readonly AliveNode[]): Ju
     survival: {
       survives: weaknesses.length === 0,
       commitsWait: weaknesses.some(({ stopsCommits }) => stopsCommits),
-      reasons: weaknesses.map(({ says }) => says),
+      reasons: weaknesses.map(({ message }) => message),
       ...(name !== undefined && { primary: name }),
       standbys: standbys.map((standby) => standby.name),
     },
-    losses: weaknesses.flatMap(({ says, isLoss }) => (isLoss ? says : [])),
+    losses: weaknesses.flatMap(({ message, isLoss }) => (isLoss ? message : [])),
   };
 }
 

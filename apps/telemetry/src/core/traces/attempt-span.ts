@@ -1,4 +1,4 @@
-import { type Failure, type ListedPart, describePart, spareReasons } from '@das/contracts';
+import { type Failure, type ListedPart, describePart, benignEndReasons } from '@das/contracts';
 import type { PlannedSpan, SpanAttributes } from './planned-span.js';
 
 export type Attempt = ListedPart['attempts'][number];
@@ -39,7 +39,7 @@ function formatName({ part, kind, tries }: ListedPart, { node }: Attempt): strin
 
 /** Returns why an attempt has no commit, or undefined if it was no longer needed. */
 const findError = ({ reason = 'the attempt did not end' }: Attempt): string | undefined =>
-  Object.values<string>(spareReasons).includes(reason) ? undefined : reason;
+  Object.values<string>(benignEndReasons).includes(reason) ? undefined : reason;
 
 const toException = ({ code, message, traceback, item }: Failure): SpanAttributes => ({
   'exception.type': code,

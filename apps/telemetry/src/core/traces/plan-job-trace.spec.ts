@@ -1,4 +1,4 @@
-import { type JobRecord, type ListedPart, formatPartId, spareReasons } from '@das/contracts';
+import { type JobRecord, type ListedPart, formatPartId, benignEndReasons } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import type { Attempt } from './attempt-span.js';
 import { PartSelection, tracedPartsMax } from './part-selection.js';
@@ -95,7 +95,7 @@ describe('the trace of a job', () => {
   });
 
   it('does not mark an attempt as an error if a speculative attempt was faster', () => {
-    const outrun: Attempt = { ...unmeasured, state: 'ended', reason: spareReasons.outrun };
+    const outrun: Attempt = { ...unmeasured, state: 'ended', reason: benignEndReasons.outrun };
     const { children } = plan([part(0, { attempts: [outrun, { ...attempt, attempt: 2 }] })]);
     expect(children).toMatchObject([{ error: undefined }, { link: { spanId: 'map:0-1/1' } }]);
   });

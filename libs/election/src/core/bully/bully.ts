@@ -7,7 +7,7 @@ import type { StepContext, StrategyHooks } from '../elector/step-context.js';
 import type { TimerKind } from '../state.js';
 import {
   callElection,
-  dropObjector,
+  stopAwaitingNode,
   onElection,
   onNoCoordinator,
   onOk,
@@ -34,7 +34,7 @@ function onTimer(context: StepContext<BullyState>, timer: TimerKind): void {
  * of its timeout.
  */
 function onMemberLost(context: StepContext<BullyState>, node: NodeId): void {
-  dropObjector(context, node);
+  stopAwaitingNode(context, node);
   const { heard, phase, isDisconnected } = context.state;
   const silent = heard?.node === node && context.now - heard.at >= context.t.leaderTimeoutMs / 2;
   if (silent && phase === 'following' && !isDisconnected && hasTurn(context)) callElection(context);

@@ -1,5 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import { listRivals } from '../elector/candidates.js';
+import { listConflictingJobs } from '../elector/candidates.js';
 import { isEligible, isDeferring } from '../elector/eligibility.js';
 import { announce, claim, getLeaderHint, withdraw } from '../elector/term.js';
 import type { StepContext } from '../elector/step-context.js';
@@ -54,11 +54,11 @@ export function sendElection(context: StepContext<BullyState>): void {
 function listObjectors(context: StepContext<BullyState>): NodeId[] {
   const { live, ignored, holder, termOver, config } = context.state;
   const lowest = isDeferring(context.state, context.now);
-  const rivals = listRivals(context);
+  const conflictingJobs = listConflictingJobs(context);
   const canObject = (node: NodeId): boolean =>
     node !== context.self &&
     context.now >= (ignored.get(node) ?? -Infinity) &&
-    ((rivals.has(node) && (lowest || outranks(node, context.self, config.priorities))) ||
+    ((conflictingJobs.has(node) && (lowest || outranks(node, context.self, config.priorities))) ||
       (node === holder && !termOver));
   return [...live].filter(canObject);
 }
@@ -119,7 +119,7 @@ export function onNoCoordinator(context: StepContext<BullyState>): void {
 }
 
 /** Stops waiting for a node that failed or left. If this node then waits for no other node, it starts a new election. */
-export function dropObjector(context: StepContext<BullyState>, node: NodeId): void {
+export function stopAwaitingNode(context: StepContext<BullyState>, node: NodeId): void {
   const { election, phase } = context.state;
   if (election === undefined || !election.asked.has(node)) return;
   const asked = new Set(election.asked);

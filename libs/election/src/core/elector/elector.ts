@@ -5,7 +5,7 @@ import type { ElectionEvent, ElectionMessage, Step } from '../types.js';
 import { hasTurn } from './candidates.js';
 import { resignIfUnhealthy } from './yield-leadership.js';
 import { describeMissingLeader, isEligible, noteLoopLag, campaignSoon } from './eligibility.js';
-import { describeNamesake, onCoordinator, onMemberAlive, onMemberLost } from './follower.js';
+import { describeNameConflict, onCoordinator, onMemberAlive, onMemberLost } from './follower.js';
 import { onSplitterHeartbeat, onSplitterTimer } from './splitter.js';
 import {
   announce,
@@ -52,7 +52,7 @@ function createElectorState(config: ElectionConfig): ElectorState {
     storeAwayUntil: 0,
     splitter: undefined,
     replacedEpochs: [],
-    namesakeAt: undefined,
+    nameConflictAt: undefined,
     health: { score: 0, slowHeartbeats: 0, busyUntil: 0, peakLagMs: 0 },
     demotions: [],
     yieldsUntil: 0,
@@ -234,7 +234,7 @@ function findLeader<S extends ElectorState>(
 ): ReturnType<ElectionStrategy<S>['findLeader']> {
   const { tenure, heard, config } = state;
   const blocked = candidacy.describeBlockingVoters(state);
-  const namesake = describeNamesake(state, now);
+  const namesake = describeNameConflict(state, now);
   const configMismatch = candidacy.describeMismatch?.(state) ?? namesake;
   const reason = namesake ?? blocked ?? describeMissingLeader(state, now);
   if (tenure !== undefined) {

@@ -7,7 +7,7 @@ import type { StepContext } from './step-context.js';
 /** Handles a Coordinator message: its sender leads a term, or has resigned from it. */
 export function onCoordinator(context: StepContext, message: CoordinatorMessage): void {
   const { term, holder, termOver } = context.state;
-  if (message.leader === context.self) return checkNamesake(context, message);
+  if (message.leader === context.self) return checkNameConflict(context, message);
   if (message.term < term) return;
   if (message.term === term && holder !== undefined && holder !== message.leader) {
     const text = `term ${term} is claimed by ${message.leader} but was granted to ${holder}`;
@@ -47,19 +47,19 @@ function onResigned(context: StepContext, { leader, to }: CoordinatorMessage): v
  * higher term than it knows. A message with its name and a higher term therefore comes from another process: a previous run of this node,
  * or a second node with the same name. This node can distinguish these two cases only after it has read the current term from the store.
  */
-function checkNamesake(context: StepContext, message: CoordinatorMessage): void {
+function checkNameConflict(context: StepContext, message: CoordinatorMessage): void {
   if (!context.state.storeSeen || message.term <= context.state.term) return;
   const text = `another process leads as ${context.self} in term ${message.term}: two nodes have one name`;
   context.emit({ kind: 'defect', message: text });
-  context.change({ namesakeAt: context.now });
+  context.change({ nameConflictAt: context.now });
 }
 
 /** Time for which a node with the same name is reported after its last term (ms). Two such nodes replace each other every few seconds. */
 const namesakeMs = 10_000;
 
 /** Returns a message for the operator if another process has recently led with the name of this node. */
-export const describeNamesake = ({ namesakeAt, config }: ElectorState, now: Mono): string | undefined =>
-  namesakeAt !== undefined && now - namesakeAt < namesakeMs
+export const describeNameConflict = ({ nameConflictAt, config }: ElectorState, now: Mono): string | undefined =>
+  nameConflictAt !== undefined && now - nameConflictAt < namesakeMs
     ? `two nodes have the name ${config.self}; stop one of them, or give it another name`
     : undefined;
 

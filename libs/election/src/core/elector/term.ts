@@ -34,9 +34,9 @@ export function onTermClaimed(context: StepContext, event: Of<'termClaimed'>): v
   if (claimed === undefined || claimed.above !== event.above) return;
   context.change({ claim: undefined, storeAwayUntil: context.now, storeSeen: true });
   const holder = event.granted ? context.self : event.leader;
-  const news = event.term > context.state.term;
+  const isNewTerm = event.term > context.state.term;
   context.learnTerm(event.term, holder);
-  if (event.granted && news) return startTerm(context, claimed, event.term);
+  if (event.granted && isNewTerm) return startTerm(context, claimed, event.term);
   if (context.state.phase !== 'claiming') return;
   // The claim was rejected. This node claims the next term in two cases:
   // - The store names this node as leader. The store granted the term to an earlier claim whose reply was lost, or to a previous run of

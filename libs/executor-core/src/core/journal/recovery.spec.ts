@@ -1,5 +1,5 @@
 import { type JournalHead, type JournalRecord, formatJournal, parseJournal } from './records.js';
-import { type Findings, type FoundJournal, findLeftovers, planRecovery } from './recovery.js';
+import { type JournalScan, type FoundJournal, findLeftovers, planRecovery } from './recovery.js';
 
 const part = { from: 0, to: 10, tries: 0, attempt: 2, items: 500 };
 const start = (item: number) => ({ start: item, text: `file\n${item}` });
@@ -10,7 +10,7 @@ function find(records: JournalRecord[], more: Partial<FoundJournal> = {}, own?: 
   return { ...parseJournal(formatJournal([{ head }, ...records])), name: 'old', from: 0, to: 10, ...more };
 }
 
-function plan(journals: FoundJournal[], more: Partial<Findings> = {}, own: object = {}) {
+function plan(journals: FoundJournal[], more: Partial<JournalScan> = {}, own: object = {}) {
   const findings = { journals, boot: 'a', isLost: false, ...more };
   const { finished, notes } = planRecovery({ ...part, ...own }, findings);
   return { finished: finished.map(({ end: item }) => item).sort(), notes: notes.map(({ message }) => message) };

@@ -26,7 +26,7 @@ export interface FoundJournal extends Journal, Range {
 }
 
 /** What an attempt knows about the folder of the journals. */
-export interface Findings {
+export interface JournalScan {
   readonly journals: readonly FoundJournal[];
   /** The boot ID of the reader. */
   readonly boot: string;
@@ -63,7 +63,7 @@ export const concernsPart = (journal: Range, part: Range): boolean => journal.fr
 const toRange = (item: number): Range => ({ from: item, to: item + 1 });
 
 /** Returns the results that an attempt takes over, and the notes that it must publish before it starts an item. */
-export function planRecovery(part: Part, findings: Findings): Recovery {
+export function planRecovery(part: Part, findings: JournalScan): Recovery {
   const journals = findings.journals.filter((journal) => concernsPart(journal, part));
   // A failure counts only for its own try. The person has asked for any further one.
   const isSameTry = ({ head }: Journal): boolean => head?.tries === part.tries;
@@ -84,7 +84,7 @@ export function planRecovery(part: Part, findings: Findings): Recovery {
 
 /** Reads the journals of a job with this number of `items`. `countsFailures` selects the journals whose failures are results. */
 export function findLeftovers(
-  { journals, boot, isLost }: Findings,
+  { journals, boot, isLost }: JournalScan,
   items: number,
   countsFailures: (journal: Journal) => boolean = () => true,
 ): Leftovers {

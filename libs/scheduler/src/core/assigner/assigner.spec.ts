@@ -207,7 +207,7 @@ describe('lost nodes and messages', () => {
   it('keeps the attempts of a node that gossip cannot reach, as long as its heartbeats arrive', () => {
     const cluster = Scenario.withNode(1);
     cluster.load(createJobRecord('j', 16));
-    cluster.wait(900).do({ kind: 'nodeLost', node: parseNodeId('node-1'), reason: 'dead', unlessHeard: true });
+    cluster.wait(900).do({ kind: 'nodeLost', node: parseNodeId('node-1'), reason: 'dead', isUnconfirmed: true });
     cluster.sendHeartbeat('node-1', 1);
     for (let tick = 0; tick < 5; tick += 1) cluster.wait(500).do({ kind: 'tick' });
     expect(cluster.plans.flatMap(({ ended }) => ended)).toEqual([]);
@@ -216,7 +216,7 @@ describe('lost nodes and messages', () => {
   it.each([0, 1_000, 2_000])('follows gossip after 1.5 s without heartbeats, if its report comes after %d ms', (ms) => {
     const cluster = Scenario.withNode(1);
     cluster.load(createJobRecord('j', 16));
-    const report = { kind: 'nodeLost', node: parseNodeId('node-1'), reason: 'dead', unlessHeard: true } as const;
+    const report = { kind: 'nodeLost', node: parseNodeId('node-1'), reason: 'dead', isUnconfirmed: true } as const;
     const ended = [0, 500, 1_000, 1_500, 2_000].map((at) => {
       const planned = cluster.do(at === ms ? report : { kind: 'tick' });
       cluster.wait(500);

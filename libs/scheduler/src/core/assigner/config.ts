@@ -41,4 +41,4 @@ export const defaultAssignerConfig: AssignerConfig = {
 };
 
 /** Maximum time for which a job waits for a suitable node (ms). It is long enough to restart all nodes, one after the other. */
-export const awayMs = 5 * 60_000;
+export const nodeWaitMsMax = 5 * 60_000;

@@ -33,7 +33,14 @@ import { calculatePace, finishTakeBack } from './remote/take-backs.js';
 import { finishDeferred } from './deferred.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
 import { recordCause, toRefusal } from './fit/causes.js';
-import { applyFit, hasOtherNode, ignoresRemoteUse, settleSuspicion, recordRefusal, recordRun } from './fit/reports.js';
+import {
+  applyFit,
+  hasOtherNode,
+  ignoresRemoteUse,
+  verifyRemoteFailure,
+  recordRefusal,
+  recordRun,
+} from './fit/reports.js';
 import { stopLosers } from './speculative-attempts.js';
 import {
   type JobLoaded,
@@ -174,7 +181,7 @@ function onJobCreated(
   job.input.add({ from: 0, to: record.items, lines }, record.cut);
   setDeadline(job, now);
   state.jobs.add(job);
-  state.agenda.add(id);
+  state.dirtyJobs.add(id);
   if (part !== undefined) addStartedPart(state, job, part, now);
 }
 
@@ -188,7 +195,7 @@ function onItemsAdded(state: AssignerState, id: JobId, added: AddedItems, now: n
   job.record = { ...job.record, items: added.to, cut: added.part === undefined ? cut : added.to };
   job.progress.isDue = true;
   if (added.part !== undefined) addStartedPart(state, job, added.part, now);
-  state.agenda.add(id);
+  state.dirtyJobs.add(id);
 }
 
 function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now: number): void {
@@ -208,13 +215,13 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   if (owner === undefined && part !== undefined) return startRepair(state, job, part.part, 'unprovenReport');
   recordRun(state, job, finished, now);
   job.storeErrors.clear();
-  state.agenda.add(finished.attempt.job);
+  state.dirtyJobs.add(finished.attempt.job);
   if (finished.ended === true) return removeJob(state, finished.attempt.job, now, false);
   if (part === undefined) return;
   stopLosers(state, part, finished.attempt.attempt);
   // If the attempt ran twice, its first run may have created other parts than this one reports.
   if (finished.outcome === 'alreadyCommitted') return startRepair(state, job, part.part, 'alreadyCommitted');
-  settleSuspicion(state, job, finished, now);
+  verifyRemoteFailure(state, job, finished, now);
   removePart(state, job, part);
   for (const child of finished.children) addStartedPart(state, job, child, now, live);
   const pace = finished.remoteProgress && calculatePace(finished.remoteProgress);
@@ -309,7 +316,7 @@ function onAdvanced(state: AssignerState, event: Extract<AssignerEvent, { kind: 
   // True if the job was reloaded after this request was sent. The reply is then outdated.
   const isLate = !job.advancing;
   job.advancing = false;
-  state.agenda.add(event.job);
+  state.dirtyJobs.add(event.job);
   if (event.outcome === 'partsOpen' && event.unlessDone === true && awaitSuccess(job, now)) return;
   if (event.outcome !== 'advanced') return reloadAfterError(state, event.job, event.refusal, now);
   job.storeErrors.clear();

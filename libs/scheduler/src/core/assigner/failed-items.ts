@@ -1,6 +1,6 @@
 import { type CommittedAttempt, type Failure, getOpenInput } from '@das/contracts';
 import type { TrackedJob } from './tracker/tracked-job.js';
-import { hopelessFailures } from './tracker/job-results.js';
+import { failFastThreshold } from './tracker/job-results.js';
 
 /*
  * Decides what happens to a job whose items failed. Normally, all items run. After that, the option `tolerate` decides whether the job
@@ -17,7 +17,7 @@ export interface ItemFailure {
 /** Returns the failure of the job if the job must fail now because of failed items. */
 export function findItemFailure(job: TrackedJob): ItemFailure | undefined {
   const failed = job.results.failed;
-  if (isHopeless(job, failed)) {
+  if (shouldFailFast(job, failed)) {
     const hint = `the first ${failed} items failed and none succeeded, so the job ended early`;
     return { failure: describeFailure(job, failed, hint), unlessDone: true };
   }
@@ -34,7 +34,7 @@ const reportMs = 500;
 /** Pauses a job until the report of a success that the store already has. Returns false if the job has already paused in vain. */
 export function awaitSuccess(job: TrackedJob, now: number): boolean {
   if (job.storeErrors.hasAny) return false;
-  if (isHopeless(job, job.results.failed)) job.storeErrors.pauseUntil(now + reportMs);
+  if (shouldFailFast(job, job.results.failed)) job.storeErrors.pauseUntil(now + reportMs);
   return true;
 }
 
@@ -76,11 +76,11 @@ function countAllowed({ record }: TrackedJob): number {
  * the script works at all. Otherwise, a wrong script would run many more items before the job ends.
  */
 export const mustRetryFirst = (job: TrackedJob): boolean =>
-  job.parts.retrying > 0 && isHopeless(job, job.results.failed + job.parts.retrying);
+  job.parts.retrying > 0 && shouldFailFast(job, job.results.failed + job.parts.retrying);
 
-function isHopeless({ results, record }: TrackedJob, failed: number): boolean {
-  if (record.spec.command !== undefined && results.notRun < hopelessFailures) return false;
-  if (failed - results.inDoubt < hopelessFailures || results.committed > (record.kept ?? 0)) return false;
+function shouldFailFast({ results, record }: TrackedJob, failed: number): boolean {
+  if (record.spec.command !== undefined && results.notRun < failFastThreshold) return false;
+  if (failed - results.inDoubt < failFastThreshold || results.committed > (record.kept ?? 0)) return false;
   // The items of an open job are separate calls, so the first ones say nothing about the next.
   if (getOpenInput(record.spec) !== undefined) return false;
   const { tolerate } = record.spec.options;

@@ -33,10 +33,10 @@ export function applyHeartbeat(state: AssignerState, heartbeat: AdmittedHeartbea
   if (node.epoch !== heartbeat.epoch) recordArrival(state, heartbeat.node, heartbeat.epoch, now);
   state.nodes.describe(node, heartbeat);
   setReserved(state, heartbeat.node, heartbeat.isReserved === true);
-  const news = node.reports.add(heartbeat, now);
-  if (news === undefined) return;
-  for (const live of news.changed.flatMap((key) => node.live.get(key) ?? [])) live.isCompared = false;
-  compareAttempts(state, node, { isComplete: heartbeat.ended === undefined, hasRestarted: news.hasRestarted }, now);
+  const changes = node.reports.add(heartbeat, now);
+  if (changes === undefined) return;
+  for (const live of changes.changed.flatMap((key) => node.live.get(key) ?? [])) live.isCompared = false;
+  compareAttempts(state, node, { isComplete: heartbeat.ended === undefined, hasRestarted: changes.hasRestarted }, now);
 }
 
 /** Changes the reservation of a node, if it is known. Its live attempts continue. */
@@ -103,17 +103,18 @@ function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeA
 function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: NodeAttempt, now: number): void {
   const job = state.jobs.get(reported.job);
   if (job === undefined) return;
-  if (live.jobSlot === undefined && needsJobSlots(job)) state.agenda.add(reported.job);
+  if (live.jobSlot === undefined && needsJobSlots(job)) state.dirtyJobs.add(reported.job);
   job.attempts.number(live, reported.jobSlot ?? 1);
   if (showsRun(job, live, reported)) recordRun(state, job, { node: live.node, attempt: live.ref }, now);
   recordRemoteProgress(state, job, live, reported);
   if (live.isFetching) return;
   job.progress.recordItemTime(live, reported.itemMs ?? 0);
   // The rate keeps more slots busy if the items are slow.
-  if (job.record.spec.options.rate !== undefined && job.progress.slowAttempts.has(live)) state.agenda.add(reported.job);
+  if (job.record.spec.options.rate !== undefined && job.progress.slowAttempts.has(live))
+    state.dirtyJobs.add(reported.job);
   if (job.times.msPerItem !== undefined || reported.items === 0 || !reported.part.startsWith('map:')) return;
   job.times.msPerItem = reported.runningMs / reported.items;
-  state.agenda.add(reported.job);
+  state.dirtyJobs.add(reported.job);
 }
 
 function findUnknownAttempts(state: AssignerState, node: TrackedNode, now: number): void {

@@ -4,8 +4,8 @@ import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import type { LiveAttempt } from './tracker/tracked-node.js';
 import type { TrackedPart, PartFacts } from './tracker/job-parts.js';
-import type { EndCause } from './incidents.js';
-import { beginRemoteAttempt } from './conditions/outlook.js';
+import type { EndCause } from './metric-events.js';
+import { beginRemoteAttempt } from './conditions/remote-benefit.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
 import { mayHaveRunLocally } from './fit/reports.js';
@@ -16,7 +16,7 @@ export function addPart(state: AssignerState, job: TrackedJob, open: PartFacts, 
   const known = job.parts.get(open.part);
   if (known !== undefined) return known;
   const part = job.parts.add(open, now);
-  state.agenda.add(job.record.spec.job);
+  state.dirtyJobs.add(job.record.spec.job);
   for (const { attempt, node } of open.live ?? []) addAttempt(state, job, part, attempt, node, now);
   if (part.live.size === 0) job.pending.push(part, now);
   endAttemptsOnLostNodes(state, part, now);
@@ -37,7 +37,7 @@ export function adoptAttempt(state: AssignerState, job: TrackedJob, part: Tracke
     return;
   job.pending.delete(part);
   addAttempt(state, job, part, attempt, lostOn, now);
-  state.agenda.add(ref.job);
+  state.dirtyJobs.add(ref.job);
 }
 
 /**
@@ -103,7 +103,7 @@ export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: nu
   const job = slots === live.slots ? undefined : state.jobs.get(live.ref.job);
   if (job === undefined) return;
   job.attempts.resize(live, slots);
-  state.agenda.add(live.ref.job);
+  state.dirtyJobs.add(live.ref.job);
   state.nodes.recountSlots(live);
 }
 
@@ -135,7 +135,7 @@ function removeAttempt(state: AssignerState, live: LiveAttempt, now: number): vo
   if (job === undefined || part === undefined || !part.live.delete(live.ref.attempt)) return;
   releaseAttempt(state, job, live);
   part.former = live;
-  state.agenda.add(live.ref.job);
+  state.dirtyJobs.add(live.ref.job);
   if (part.live.size === 0 && !job.reads.repairs.has(part.part)) job.pending.push(part, now);
   outdateReads(state, job, part.part);
 }
@@ -143,7 +143,7 @@ function removeAttempt(state: AssignerState, live: LiveAttempt, now: number): vo
 /** Removes an open part with all its attempts, because it was committed, it failed, or its job was removed. */
 export function removePart(state: AssignerState, job: TrackedJob, part: TrackedPart): void {
   for (const live of part.live.values()) releaseAttempt(state, job, live);
-  state.agenda.add(job.record.spec.job);
+  state.dirtyJobs.add(job.record.spec.job);
   part.live.clear();
   job.parts.remove(part.part);
   job.reads.endRepair(part.part);

@@ -13,7 +13,7 @@ import { getGrownCutConfig } from './capacity/budget.js';
 import { countBurstItems } from './capacity/bursts.js';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
-import { countUsableSlots, needsJobSlots, updateCrowding } from './conditions/usable-slots.js';
+import { countUsableSlots, needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
 import { planNextParts } from './remote/next-parts.js';
 import { explainIdleRemoteNodes } from './remote/idle-nodes.js';
 import { planTakeBacks } from './remote/take-backs.js';
@@ -117,8 +117,8 @@ export function plan(state: AssignerState, now: number): Plan {
 }
 
 /** Returns whether a plan has something to do after heartbeats. Most heartbeats only confirm what the leader knows. */
-export const needsPlan = ({ agenda, outbox, watched, nodes, ready }: AssignerState, now: number): boolean =>
-  agenda.hasDue(now) || outbox.needsPlan || watched.size > 0 || (nodes.rooms.hasChanges && !ready.isEmpty);
+export const needsPlan = ({ dirtyJobs, outbox, watched, nodes, ready }: AssignerState, now: number): boolean =>
+  dirtyJobs.hasDue(now) || outbox.needsPlan || watched.size > 0 || (nodes.rooms.hasChanges && !ready.isEmpty);
 
 /** A plan with this many assignment requests is full, because the service sends all of them without a pause. */
 const sendsMax = 500;
@@ -129,7 +129,7 @@ const isFull = ({ config }: AssignerState, { parts, attempts, sends }: Plan): bo
 /** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. Returns the jobs with remote nodes. */
 function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJob[] {
   const copied: TrackedJob[] = [];
-  for (const id of state.agenda.listDue(now)) {
+  for (const id of state.dirtyJobs.listDue(now)) {
     if (planned.parts.length >= state.config.batchMax) break;
     const job = state.jobs.get(id);
     if (job === undefined) {
@@ -165,7 +165,7 @@ function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, co
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
     if (job === undefined) break;
-    updateCrowding(state, job);
+    updateWorkersPerSlot(state, job);
     const next = findNextPending(job);
     const node = nodes.choose(job, next);
     if (node !== undefined) assignNext(job, node);

@@ -4,7 +4,7 @@ import { countJobSlots } from './slots.js';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import { countQueued } from './remote/next-parts.js';
-import { countLostSlots, listLocalNodes } from './conditions/outlook.js';
+import { countLostSlots, listLocalNodes } from './conditions/remote-benefit.js';
 import { countUsableSlots } from './conditions/usable-slots.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 

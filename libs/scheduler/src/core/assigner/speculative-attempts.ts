@@ -1,8 +1,8 @@
-import { type NodeAttempt, getMode, spareReasons, nameItem } from '@das/contracts';
+import { type NodeAttempt, getMode, benignEndReasons, nameItem } from '@das/contracts';
 import { getBudgetMs } from './capacity/budget.js';
 import type { NodeChooser } from './capacity/choose-node.js';
 import { findNextPending, mayStartAttempt } from './conditions/ready-jobs.js';
-import { findRoom } from './conditions/room.js';
+import { getCapacityStatus } from './conditions/room.js';
 import { canAssign } from './fit/admission.js';
 import { isHeld } from './tracker/fit-transitions.js';
 import { addAttempt, endAttempt } from './parts.js';
@@ -114,7 +114,7 @@ function findSpareNode(
   // The free GPUs of a node can be reserved for a job that waits for more of them.
   if ((job.record.spec.options.gpus ?? 0) > 0 && !state.ready.isEmpty) return undefined;
   const isSpare = (node: TrackedNode): boolean =>
-    findRoom(node, job, part) === 'fits' &&
+    getCapacityStatus(node, job, part) === 'fits' &&
     canAssign(job, node, now) &&
     !isHeld(job.fits.get(node.node)) &&
     mayRunTwice(job, node) &&
@@ -129,7 +129,7 @@ function yieldSlot(state: AssignerState, nodes: NodeChooser, { part, node, live 
   if (part.live.size < 2 || !(nodes.isReserved(node) || needsSlot(state, node, now))) return;
   part.hadSpeculativeAttempt = false;
   state.outbox.stops.push({ node: node.node, attempts: [live.ref] });
-  endAttempt(state, live, spareReasons.displaced, now, { cause: 'gaveWay' });
+  endAttempt(state, live, benignEndReasons.displaced, now, { cause: 'gaveWay' });
 }
 
 function needsSlot({ ready, jobs }: AssignerState, node: TrackedNode, now: number): boolean {
@@ -137,7 +137,11 @@ function needsSlot({ ready, jobs }: AssignerState, node: TrackedNode, now: numbe
   if (free < 0 || free >= 1) return free < 0;
   const id = ready.peek(now);
   const next = id === undefined ? undefined : jobs.get(id);
-  return next !== undefined && canAssign(next, node, now) && findRoom(node, next, findNextPending(next)) !== 'blocked';
+  return (
+    next !== undefined &&
+    canAssign(next, node, now) &&
+    getCapacityStatus(node, next, findNextPending(next)) !== 'blocked'
+  );
 }
 
 /** Stops the other attempts of a part that the attempt `winner` has committed. The store has already ended them. */

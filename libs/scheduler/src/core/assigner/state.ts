@@ -1,8 +1,8 @@
 import type { JobId } from '@das/kernel';
 import type { AssignerConfig } from './config.js';
-import type { Incident } from './incidents.js';
+import type { MetricEvent } from './metric-events.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
-import { Agenda } from './tracker/agenda.js';
+import { DirtyJobs } from './tracker/dirty-jobs.js';
 import { FailureDetector } from './tracker/failure-detector.js';
 import { NodeRequests, NodeTable } from './tracker/node-table.js';
 import { Outbox } from './tracker/outbox.js';
@@ -16,7 +16,7 @@ export class AssignerState {
   readonly detector: FailureDetector;
   readonly nodeRequests = new NodeRequests();
   readonly jobs = new JobTable();
-  readonly agenda = new Agenda();
+  readonly dirtyJobs = new DirtyJobs();
   /** Jobs with a part that a node could run now, in the order in which they get slots. */
   readonly ready = new GroupedQueue<JobId>();
   /** Stragglers and speculative attempts that heartbeats have listed since the last plan. */
@@ -25,7 +25,7 @@ export class AssignerState {
   readonly stopping = new StopConfirmations(this.outbox);
   /** The remaining work of the last event, in pieces. It must be done before the next event or plan. */
   readonly deferred: Array<() => void> = [];
-  readonly incidents: Incident[] = [];
+  readonly incidents: MetricEvent[] = [];
 
   constructor(
     readonly config: AssignerConfig,

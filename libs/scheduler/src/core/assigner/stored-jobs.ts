@@ -1,6 +1,6 @@
 import type { Failure, JobState, NodeFit, OpenPart, JobCounts, JobRecord, ReplyOf, loadParts } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import type { ReadCause } from './incidents.js';
+import type { ReadCause } from './metric-events.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { startRepair } from './conditions/repairs.js';
 import { restoreFits } from './fit/reports.js';
@@ -16,7 +16,7 @@ import { TrackedJob } from './tracker/tracked-job.js';
 /** Requests a reload of the job and its open parts. The job is not planned until the reload is complete. */
 export function startReload(state: AssignerState, id: JobId, cause: ReadCause): void {
   state.jobs.get(id)?.reads.beginReload(cause);
-  state.agenda.add(id);
+  state.dirtyJobs.add(id);
   state.outbox.loads.add(id);
 }
 
@@ -52,7 +52,7 @@ export function onStoreRejected(state: AssignerState, event: StoreRefusal, now: 
   recordStoreError(state, job, failure, now);
   if (job.storeErrors.failure === undefined) job.reads.beginReload('storeError');
   else job.reads.abandonReload();
-  state.agenda.add(id);
+  state.dirtyJobs.add(id);
 }
 
 /** The store's reply to a request for the job. `parts` contains the open parts if the request asked for them. */
@@ -100,7 +100,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   else forEachInSteps(state, [...known.parts.values()], (part) => removePart(state, known, part));
   if (reloaded !== undefined) for (const kind of known?.parts.ensured ?? []) job.parts.ensured.add(kind);
   state.jobs.add(job);
-  state.agenda.add(id);
+  state.dirtyJobs.add(id);
   forEachInSteps(state, parts, (part) => {
     addPart(state, job, part, now);
     if (reloaded?.changed.has(part.part) === true) startRepair(state, job, part.part, 'outdated');
@@ -164,7 +164,7 @@ function refreshJob(
 ): void {
   takeChangedOptions(job, record, now);
   job.results.refresh(counts);
-  state.agenda.add(record.spec.job);
+  state.dirtyJobs.add(record.spec.job);
   if (record.cut > job.record.cut) readNewParts(state, job, record.cut, now);
   if (hasMissedParts(job, counts, now)) startReload(state, record.spec.job, 'poll');
   // Ignore a record that was read before the last change of the job's state.

@@ -21,7 +21,7 @@ export interface EarlierFacts {
 }
 
 /** Returns whether a new job must run no item of this one. A live pipe gets its items later, so it is exempt. */
-export const isRival = ({ entry, record }: EarlierFacts): boolean =>
+export const isConflictingJob = ({ entry, record }: EarlierFacts): boolean =>
   (entry.isOpen === true || !isJobEnded(record.state)) && getOpenInput(record.spec) === undefined;
 
 /** Returns whether the client has found items in the journals or the records of a job. */
@@ -57,6 +57,6 @@ export function decideSearch(
   facts: EarlierFacts | undefined,
   { hasSource, awaitsRetried }: Search,
 ): 'read' | 'skip' | 'stop' | 'refuse' {
-  if (facts !== undefined) return isRival(facts) || hasBegun(facts) ? 'read' : 'skip';
+  if (facts !== undefined) return isConflictingJob(facts) || hasBegun(facts) ? 'read' : 'skip';
   return awaitsRetried || !hasSource ? 'refuse' : 'stop';
 }

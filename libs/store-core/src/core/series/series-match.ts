@@ -13,7 +13,7 @@ export interface ItemMatch {
   /** Records that an earlier item is done. Returns the new item that gets its result, if any. */
   finish(earlier: number): number | undefined;
   /** Records that an earlier item may have finished, so that none of its lines must run. */
-  doubt(earlier: number): void;
+  markInDoubt(earlier: number): void;
   /** Returns the new items that have such a line. */
   listInDoubt(): Iterable<number>;
   /** Returns the new item that runs an earlier item again, if any. */
@@ -135,7 +135,7 @@ export class SeriesMatch implements ItemMatch {
     return claim >= 0 && (this.#claims.state[claim] === done || this.#claimsInDoubt.has(claim));
   }
 
-  doubt(earlier: number): void {
+  markInDoubt(earlier: number): void {
     const claim = this.#findClaim(earlier);
     if (claim !== undefined) this.#claimsInDoubt.add(claim);
   }
@@ -213,7 +213,7 @@ export class NumberMatch implements ItemMatch {
     return this.#isDone[earlier] === 0 && !this.#inDoubt.has(earlier) ? earlier : undefined;
   }
 
-  doubt(earlier: number): void {
+  markInDoubt(earlier: number): void {
     this.#inDoubt.add(earlier);
   }
 

@@ -1,4 +1,4 @@
-import { type AttemptOutcome, type ReplyOf, type Spans, findAwayPeriods, type readTimeline } from '@das/contracts';
+import { type AttemptOutcome, type ReplyOf, type Spans, findDowntimePeriods, type readTimeline } from '@das/contracts';
 import { type NodeId, groupBy } from '@das/kernel';
 import { type SlotAttempt, placeAttempts } from './slot-attempts.js';
 import { measureSlot } from './slot-use.js';
@@ -42,7 +42,7 @@ export function createTimeline(
   return {
     ...times,
     slots,
-    away: listAway(attempts, (node, after) => findNextStart(attempts, node, after)),
+    away: listDowntimePeriods(attempts, (node, after) => findNextStart(attempts, node, after)),
     spans: toSpans(shown, slots, times.startedAt),
     itemMs: findMedian(attempts.filter(hasPace).map((attempt) => toItemMs(attempt))),
     counts: countOutcomes(attempts),
@@ -71,11 +71,11 @@ function findNextStart(attempts: readonly SlotAttempt[], node: NodeId, after: nu
 }
 
 /** Returns the periods in which nodes were unavailable. `findNextStart` returns the start of the first attempt on a node after a time. */
-export const listAway = (
+export const listDowntimePeriods = (
   attempts: readonly SlotAttempt[],
-  findNextStart: Parameters<typeof findAwayPeriods>[1],
+  findNextStart: Parameters<typeof findDowntimePeriods>[1],
 ): StoredTimeline['away'] =>
-  findAwayPeriods(
+  findDowntimePeriods(
     attempts.flatMap(({ node, to, out }) => (out === 'lost' ? [{ node, at: to }] : [])),
     findNextStart,
   );

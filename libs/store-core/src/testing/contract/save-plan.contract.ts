@@ -1,6 +1,6 @@
 /// <reference types="jest" />
 import { type JobId, parseJobId } from '@das/kernel';
-import { type RequestOf, type savePlan, formatPartId, spareReasons } from '@das/contracts';
+import { type RequestOf, type savePlan, formatPartId, benignEndReasons } from '@das/contracts';
 import { type NewScenario, type Scenario, node1, node2, createJobSpec } from './scenario.js';
 
 export function savePlanRules(given: NewScenario): void {
@@ -93,7 +93,7 @@ export function savePlanRules(given: NewScenario): void {
       await saveAttempts(returned);
       await saveAttempts({ attempts: [{ ...refer(3), isSpeculative: true }] });
       expect(await loadOpen(job)).toMatchObject([{ returns: 1, hadSpeculativeAttempt: true }]);
-      await saveAttempts({ ended: [{ ...refer(3), reason: spareReasons.displaced }] });
+      await saveAttempts({ ended: [{ ...refer(3), reason: benignEndReasons.displaced }] });
       expect(
         (await loadOpen(job)).map(({ returns, hadSpeculativeAttempt }) => [returns, hadSpeculativeAttempt]),
       ).toEqual([[1, undefined]]);

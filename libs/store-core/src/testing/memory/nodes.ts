@@ -1,5 +1,5 @@
 import { type RegisteredNode, takePage } from '@das/contracts';
-import { addInstanceReport, judgeInstances } from '../../core/instances.js';
+import { addInstanceReport, deriveInstanceStates } from '../../core/instances.js';
 import { checkRegistration, checkRemoval, decideAdmission, isTemporary, toInvitation } from '../../rules/admission.js';
 import { requireAdmin } from '../../rules/token-rules.js';
 import type { MemoryData, MemoryOperation } from './data.js';
@@ -74,7 +74,7 @@ export const reportNode: MemoryOperation<'reportNode'> = ({ data, clock }, { nod
 
 export const listNodeRows: MemoryOperation<'listNodeRows'> = ({ data, clock }, page) => {
   const { entries, ...position } = takePage(listPresent(data), ({ name }) => name, page);
-  return { nodes: entries.map((row) => ({ ...row, ...judgeInstances(row.report, clock.now()) })), ...position };
+  return { nodes: entries.map((row) => ({ ...row, ...deriveInstanceStates(row.report, clock.now()) })), ...position };
 };
 
 export const retireNodes: MemoryOperation<'retireNodes'> = (

@@ -1,4 +1,4 @@
-"""Warns when calls depend on state that their worker lacks. Workers watch the calls, and the caller reads their news."""
+"""Warns when calls depend on state that their worker lacks. Workers watch the calls, and the caller reads their state changes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .stamps import is_same, take_stamp
 
 Stamps = dict[Key, Optional[list[Any]]]
 # The ID of a pool, and a variable that a call has changed. None says that the pool has a new worker.
-News = tuple[str, Optional[str]]
+StateChange = tuple[str, Optional[str]]
 
 SEED_WARNING = 'calls do not get the seed of numpy.random. Pass a seed to each call, or set one in an initializer'
 
@@ -35,7 +35,7 @@ class Watch:
         """Announces a new worker."""
         self.pool = pool
         if pool:
-            reports.add_news((pool, None))
+            reports.add_state_change((pool, None))
 
     def take_stamps(self) -> Stamps:
         """Returns the state of the variables before a call."""
@@ -51,7 +51,7 @@ class Watch:
             warnings.warn(SEED_WARNING, DasWarning, stacklevel=1)
         changed = next((key for key in before if not is_same(before[key], _take_stamp(key))), None)
         if self.pool and changed:
-            reports.add_news((self.pool, '.'.join(changed).removeprefix(f'{MAIN}.')))
+            reports.add_state_change((self.pool, '.'.join(changed).removeprefix(f'{MAIN}.')))
             self.pool = None
 
 
@@ -63,9 +63,9 @@ def _take_stamp(key: Key) -> list[Any] | None:
     return take_stamp([read(key)])
 
 
-def read_news(news: list[News]) -> None:
+def read_state_changes(state_changes: list[StateChange]) -> None:
     """Runs in the caller. Warns if a new worker follows one whose calls have changed a variable."""
-    for pool, variable in news:
+    for pool, variable in state_changes:
         if variable:
             _changed[pool] = variable
         elif lost := _changed.pop(pool, None):

@@ -30,15 +30,15 @@ UNBUFFERED = 2
 
 # The warnings since the last report, each with its count and modules. The key None means that something was printed.
 pending: dict[tuple[type[Warning], str, str, int] | None, list[Any]] = {}
-_news: list[object] = []
+_state_changes: list[object] = []
 _records: list[object] = []
 _dropped = 0
 _taking = threading.Lock()
 
 
-def add_news(news: object) -> None:
+def add_state_change(state_change: object) -> None:
     """Adds a finding of `lost_state` to the next report."""
-    _news.append(news)
+    _state_changes.append(state_change)
     pending[None] = []
 
 
@@ -82,7 +82,7 @@ def take_report(encode_warning: Callable[[Warning, str], str | None], encode: Ca
         message = f'your handlers get only the first {RECORDS_MAX:,} log records of a call; {dropped:,} were dropped. '
         message += 'Raise the level of the logger, or let the call write its own file'
         warned.append((None, DasWarning, message, __file__, 1, 1, __name__, None))
-    parts = (warned, _take_all(_news), _take_all(_records))
+    parts = (warned, _take_all(_state_changes), _take_all(_records))
     return wire.REPORT_MARK + (encode(parts) if any(parts) else '') + wire.REPORT_MARK
 
 

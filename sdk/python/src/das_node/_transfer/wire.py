@@ -6,7 +6,7 @@
     result  = outcome " " name of the node
     outcome = [report] (value of the result | "!" value of (value of the exception or None, type name, message, traceback))
             | "*" value of (size for later chunks, list of small results or outcomes) | "#" if a buffer is out of reach
-    report  = "~" [value of (warnings, news of `lost_state`, log records)] "~"; only if the call has printed, warned or logged
+    report  = "~" [value of (warnings, state changes of `lost_state`, log records)] "~"; only if the call has printed, warned or logged
     warning = (value of the object or None, nearest built-in class, message, file, line, count, module, imported module)
 
 A digest is the SHA-256 of an object in the cluster. Large buffers, such as the bytes of arrays, are separate objects.

@@ -5,7 +5,7 @@ import {
   type JobSpec,
   type NodeAttempt,
   Fault,
-  spareReasons,
+  benignEndReasons,
 } from '@das/contracts';
 import {
   type PartOutcome,
@@ -123,7 +123,7 @@ export class AttemptRun {
     this.stop();
     const { process } = this.executor;
     this.cluster.site.openWorkspace(this.plan).takeBack(this.assignment, process);
-    const report = { outcome: 'abandoned', reason: spareReasons.takenBack, isTakenBack: true } as const;
+    const report = { outcome: 'abandoned', reason: benignEndReasons.takenBack, isTakenBack: true } as const;
     const end = (): void => this.executor.end(this.#key, this.assignment, 'returned', report);
     if (this.cluster.mutation.confirmsEarly === true) process.runAfter(0, end);
     process.runAfter(exitMs, () => {

@@ -15,7 +15,7 @@ const otherKinds: readonly NodeKind[] = ['remote', 'remote', 'local', 'remote', 
 const callOptions = { timeoutMs: 10_000, tryMs: 1_000 };
 
 /** The parts of the cluster that the site uses. */
-interface Surroundings {
+interface SiteDependencies {
   readonly options: SimulationOptions;
   readonly names: readonly NodeId[];
   readonly rng: Rng;
@@ -33,7 +33,7 @@ export class Site {
   #boots = 1;
   readonly #workspaces = new Map<string, Workspace>();
 
-  constructor(private readonly cluster: Surroundings) {}
+  constructor(private readonly cluster: SiteDependencies) {}
 
   /** The boot ID of the submitter's machine. */
   get boot(): string {
@@ -112,7 +112,7 @@ export class Site {
     bus.call<'done' | 'staleAttempt'>(
       caller,
       machine.name,
-      (answer) => machine.hear(() => handle(answer)),
+      (answer) => machine.receive(() => handle(answer)),
       callOptions,
       done,
     );

@@ -1,6 +1,6 @@
 import { getOpenInput } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { countFreeGpus, findRoom } from '../conditions/room.js';
+import { countFreeGpus, getCapacityStatus } from '../conditions/room.js';
 import { canAssign, listOwnNodes } from '../fit/admission.js';
 import { isHeld } from '../tracker/fit-transitions.js';
 import { countFree, hasRoom, type TrackedNode } from '../tracker/tracked-node.js';
@@ -49,7 +49,7 @@ export class NodeChooser {
    */
   reserve(job: TrackedJob, part: TrackedPart | undefined): boolean {
     const nodes = this.#listCandidates(job, part);
-    const short = nodes.filter((node) => findRoom(node, job, part) === 'full');
+    const short = nodes.filter((node) => getCapacityStatus(node, job, part) === 'full');
     const forSlots = findLeast(short, (node) => countAttemptSlots(job, node, part) - countFree(node));
     const forGpus = usesGpus(job) ? findLeast(nodes, (node) => -countFreeGpus(node)) : undefined;
     if (forSlots !== undefined) this.#reserved.add(forSlots);
@@ -63,7 +63,7 @@ export class NodeChooser {
       !this.#reserved.has(node) && canAssign(job, node, now) && !(usesGpus(job) && this.#withoutGpus.has(node));
     const isGood = (node: TrackedNode): boolean =>
       isUsable(node) &&
-      findRoom(node, job, part) === 'fits' &&
+      getCapacityStatus(node, job, part) === 'fits' &&
       !isHeld(job.fits.get(node.node)) &&
       part?.avoid !== node.node;
     const last = this.#used.size >= spreadNodesMax && !isStep(part) ? this.#last : undefined;
@@ -102,7 +102,7 @@ function findBestNode(
   let best: TrackedNode | undefined;
   let bestScore = Number.NEGATIVE_INFINITY;
   for (const node of nodes) {
-    if (findRoom(node, job, part) !== 'fits') continue;
+    if (getCapacityStatus(node, job, part) !== 'fits') continue;
     let score = countFree(node) / node.slots;
     if (listPreferred(job).includes(node.node)) score += 1;
     // A node that rejected the job or can run it only remotely receives a part only if no other node has a free slot.

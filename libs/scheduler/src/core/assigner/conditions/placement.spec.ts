@@ -1,6 +1,6 @@
 import type { ExecutorHeartbeat, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { awayMs } from '../config.js';
+import { nodeWaitMsMax } from '../config.js';
 import { listWaiting } from './waiting.js';
 import { Scenario, createJobRecord, createHeartbeat } from '../../../testing/assigner.scenario.js';
 
@@ -56,7 +56,7 @@ describe('the placement of jobs', () => {
       ],
       advances: [],
     });
-    expect(cluster.wait(awayMs - 1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toEqual([]);
+    expect(cluster.wait(nodeWaitMsMax - 1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toEqual([]);
     expect(cluster.wait(1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toMatchObject([
       { to: 'failed', failure: { code: 'NODE_NONE_FITS', message: 'no node has gpu=yes: it is missing on node-1' } },
     ]);
@@ -67,13 +67,13 @@ describe('the placement of jobs', () => {
     request();
     expect(load('gpu', { options: { ...options, gpus: 1 } })).toMatchObject({ notes: [], advances: [] });
     load('named', { options: { ...options, placement: { name: ['node-9'] } } });
-    cluster.wait(10 * awayMs);
+    cluster.wait(10 * nodeWaitMsMax);
     expect(request().advances).toMatchObject([{ job: 'named', to: 'failed' }]);
     expect(listWaiting(cluster.state, cluster.now, 0)[0]).toEqual({
       job: 'gpu',
       waiting: { code: 'placement', text: expect.stringContaining('das alloc list') },
     });
-    expect(cluster.wait(awayMs - 1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toEqual([]);
+    expect(cluster.wait(nodeWaitMsMax - 1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toEqual([]);
     expect(cluster.wait(1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toMatchObject([{ job: 'gpu' }]);
   });
 
@@ -96,7 +96,7 @@ describe('the placement of jobs', () => {
   it('runs a waiting job as soon as a node fits', () => {
     heartbeat('node-1');
     load('gpu', { options: { ...options, placement: { gpu: ['yes'] } } });
-    cluster.wait(awayMs - 1);
+    cluster.wait(nodeWaitMsMax - 1);
     expect(heartbeat('node-2', { labels: { gpu: 'yes' } }).attempts).toHaveLength(2);
   });
 

@@ -1,6 +1,6 @@
 import type { JobId, NodeId } from '@das/kernel';
-import { getAttemptsMax, needsJobSlots, updateCrowding } from './usable-slots.js';
-import { assessOutlook } from './outlook.js';
+import { getAttemptsMax, needsJobSlots, updateWorkersPerSlot } from './usable-slots.js';
+import { estimateRemoteBenefit } from './remote-benefit.js';
 import { isSerial, canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
@@ -12,19 +12,19 @@ import type { TrackedPart } from '../tracker/job-parts.js';
 export function updateReady(state: AssignerState, job: TrackedJob, now: number): void {
   const { spec } = job.record;
   job.pending.endCooldowns(now);
-  updateCrowding(state, job);
+  updateWorkersPerSlot(state, job);
   const isWaiting = hasWork(job, now);
   job.fits.waitingSince = isWaiting ? (job.fits.waitingSince ?? now) : undefined;
   job.fits.hasOnlyPinnedWork = isWaiting && findNextPortable(job) === undefined && !canCut(job);
-  if (job.fits.limited.size > 0) job.fits.outlook = assessOutlook(state, job, now);
-  state.agenda.settle(spec.job, findNextReview(state, job, now));
+  if (job.fits.limited.size > 0) job.fits.remoteBenefit = estimateRemoteBenefit(state, job, now);
+  state.dirtyJobs.settle(spec.job, findNextReview(state, job, now));
   const { priority } = spec.options;
   const demand = { priority, running: job.attempts.slots, isWaiting, order: job.order };
   state.ready.set(spec.job, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
 }
 
 export function forgetReady(state: AssignerState, id: JobId, now: number): void {
-  state.agenda.settle(id);
+  state.dirtyJobs.settle(id);
   state.ready.delete(id, now);
 }
 

@@ -22,7 +22,7 @@ export function startRepair(state: AssignerState, job: TrackedJob, id: PartId, c
   job.reads.beginRepair(read);
   job.pending.delete(part);
   state.outbox.rangeReads.push(read);
-  state.agenda.add(spec.job);
+  state.dirtyJobs.add(spec.job);
 }
 
 /** Returns the part under repair whose range contains this part. */

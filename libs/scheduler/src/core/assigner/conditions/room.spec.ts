@@ -2,7 +2,7 @@ import type { StoredOptions } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
-import { awayMs } from '../config.js';
+import { nodeWaitMsMax } from '../config.js';
 import { listWaiting } from './waiting.js';
 
 const gib = 2 ** 30;
@@ -120,7 +120,9 @@ describe('a wide job', () => {
     expect(explainLast(cluster)).toContain('too small');
     expect(join(cluster, 4, 0, parseNodeId('large')).attempts).toMatchObject([{ node: 'large' }]);
     cluster.load(createJob('gpu', 1, { gpus: 1 }));
-    expect(join(cluster.wait(awayMs), 2).advances).toMatchObject([{ job: 'gpu', failure: { code: 'NODE_NONE_FITS' } }]);
+    expect(join(cluster.wait(nodeWaitMsMax), 2).advances).toMatchObject([
+      { job: 'gpu', failure: { code: 'NODE_NONE_FITS' } },
+    ]);
   });
 });
 

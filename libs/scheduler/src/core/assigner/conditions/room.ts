@@ -9,10 +9,10 @@ import type { TrackedPart } from '../tracker/job-parts.js';
  * - `blocked`: the attempt needs GPUs that are in use, or the slots of an attempt that is at least as wide. It gets them all at once when
  *   such an attempt ends, so other jobs can use the free slots. Or the job has all workers or slots that it may have on the node.
  */
-export type Room = 'fits' | 'full' | 'blocked';
+export type CapacityStatus = 'fits' | 'full' | 'blocked';
 
 /** Returns the room for a part of the job, next to the attempts that the node has. */
-export function findRoom(node: TrackedNode, job: TrackedJob, part: TrackedPart | undefined): Room {
+export function getCapacityStatus(node: TrackedNode, job: TrackedJob, part: TrackedPart | undefined): CapacityStatus {
   const { gpus = 0 } = job.record.spec.options;
   const slots = countAttemptSlots(job, node, part);
   if (gpus > 0 && gpus > countFreeGpus(node)) return 'blocked';

@@ -14,7 +14,7 @@ export const countUsableSlots = (state: AssignerState, job: TrackedJob): number 
   Math.min(countWorkers(state, job), getAttemptsMax(job));
 
 /** Sets how many workers of the job share a slot. The number follows the nodes that can run the job. */
-export function updateCrowding(state: AssignerState, job: TrackedJob): void {
+export function updateWorkersPerSlot(state: AssignerState, job: TrackedJob): void {
   const { spec } = job.record;
   const { concurrency } = spec.options;
   const room = typeof concurrency === 'number' && mayShareSlots(spec) ? countRoom(state, job) : 0;

@@ -20,9 +20,9 @@ import {
   lacksFiles,
 } from '../fit/sentences.js';
 import { isHeld } from '../tracker/fit-transitions.js';
-import { awaitsNewNodes, findAbsentPlace } from '../fit/verdict.js';
-import { listAttemptsOn, listRemoteNodes } from './outlook.js';
-import { type Room, countHostRoom, findRoom, hasAllWorkers } from './room.js';
+import { awaitsNewNodes, findUnavailableLocalNode } from '../fit/verdict.js';
+import { listAttemptsOn, listRemoteNodes } from './remote-benefit.js';
+import { type CapacityStatus, countHostRoom, getCapacityStatus, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
 import { countAttemptSlots, countJobSlots, countOfferedSlots } from '../slots.js';
@@ -97,8 +97,8 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
   if (attempts.count >= getAttemptsMax(job)) return explainLimit(job);
   if (!hasNode(state, job, now)) return explainDrained(state, job) ?? explainPlacement(state, job, now, epochMs);
-  const getRoom = (node: TrackedNode): Room | undefined =>
-    canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : undefined;
+  const getRoom = (node: TrackedNode): CapacityStatus | undefined =>
+    canAssign(job, node, now) ? getCapacityStatus(node, job, findNextPending(job)) : undefined;
   // A node on which the job has all slots of its `hosts` counts as busy.
   const isOpen = (node: TrackedNode): boolean => countHostRoom(job, node) >= countAttemptSlots(job, node);
   const open = state.nodes.rooms.listBest((node) => getRoom(node) === 'fits').filter(isOpen);
@@ -158,7 +158,7 @@ function explainSlots(state: AssignerState, job: TrackedJob, { priorities, now }
   const { record, attempts, fits } = job;
   const withheld = listWithheld(state, job, now).filter((node) => takesWork(job, node));
   if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getRemoteUse(node) === 'trial')) {
-    const own = findAbsentPlace(state, job, now);
+    const own = findUnavailableLocalNode(state, job, now);
     const text = 'Only your machine can run its next items, and all slots there are busy.';
     return own === undefined ? { code: 'slots', text, used: Math.ceil(attempts.slots) } : describeReturn(job, [own]);
   }

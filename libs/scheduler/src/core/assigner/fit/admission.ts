@@ -63,14 +63,16 @@ export const isSerial = ({ record }: TrackedJob): boolean => record.spec.options
 function givesWay(job: TrackedJob, { node, slots }: TrackedNode): boolean {
   const { fits, parts, attempts, pending } = job;
   const { msPerItem = 0 } = job.times;
-  const { outlook, scores } = fits;
-  if (fits.isFetching(node) && attempts.countOn(node) === 0 && !outlook.admitsColdNode) return true;
+  const { remoteBenefit, scores } = fits;
+  if (fits.isFetching(node) && attempts.countOn(node) === 0 && !remoteBenefit.admitsColdNode) return true;
   if (fits.getRemoteUse(node) !== 'trial') return false;
   if (isSerial(job) && pending.peek(false) !== pending.peekPortable()) return true;
   // Without the limit of suspicions, a node that fails every item would pin all parts of the job.
   if (fits.hasOnlyPinnedWork || (parts.suspicions.get(node) ?? 0) >= slots) return true;
   // The last items stay local if one of them would end later on the remote node than all of them would locally.
-  return fits.isFetching(node) ? !outlook.wantsColdNode : msPerItem / (scores.getPace(node) ?? 1) > outlook.leftMs;
+  return fits.isFetching(node)
+    ? !remoteBenefit.wantsColdNode
+    : msPerItem / (scores.getPace(node) ?? 1) > remoteBenefit.leftMs;
 }
 
 /** Like {@link canAssign}, but also true for a remote node that gives way. */

@@ -1,6 +1,6 @@
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { Plan } from '../plan.js';
-import { awayMs } from '../config.js';
+import { nodeWaitMsMax } from '../config.js';
 import { recheckAfterMs } from '../tracker/fit-transitions.js';
 import { Scenario, createJobRecord, createHeartbeat, openPart } from '../../../testing/assigner.scenario.js';
 
@@ -137,7 +137,7 @@ describe('a job that no available node can run', () => {
     lose('node-2');
     cluster.wait(1_000);
     lose('node-2');
-    const [last] = cluster.wait(awayMs - 1_001).sendHeartbeat('node-1', 1).attempts;
+    const [last] = cluster.wait(nodeWaitMsMax - 1_001).sendHeartbeat('node-1', 1).attempts;
     expect(cluster.finish(last!, refusal('node-1')).advances).toEqual([]);
     expect(cluster.wait(1).sendHeartbeat('node-1', 1).advances).toMatchObject(failed);
   });
@@ -150,7 +150,7 @@ describe('a job that no available node can run', () => {
     cluster = new Scenario();
     cluster.wait(5_000);
     lose('node-3');
-    cluster.wait(awayMs);
+    cluster.wait(nodeWaitMsMax);
     expect(rejectJob('node-1').planned.advances).toMatchObject(failed);
 
     cluster = new Scenario();
@@ -168,7 +168,7 @@ describe('a job that no available node can run', () => {
     const [next] = cluster.finish(running, slow).attempts;
     cluster.wait(1_000);
     cluster.sendHeartbeat('node-2', 1, [{ ...toRef(next!), phase: 'running', items: 0, runningMs: 900 }]);
-    cluster.wait(awayMs - 1);
+    cluster.wait(nodeWaitMsMax - 1);
     const rejected = cluster.finish(next!, refusal('node-2'));
     expect({ advances: rejected.advances, notes: rejected.notes }).toMatchObject({
       advances: [],
@@ -199,10 +199,10 @@ describe('a job that no available node can run', () => {
     const [first] = cluster.load(found, counts, parts).attempts;
     expect(cluster.finish(first!, refusal('node-1')).advances).toEqual([]);
     cluster.do({ kind: 'jobsStale', jobs: [first!.job] });
-    cluster.wait(awayMs / 2);
+    cluster.wait(nodeWaitMsMax / 2);
     const [trial] = cluster.load(found, counts, parts).attempts;
     expect(cluster.finish(trial!, refusal('node-1')).advances).toEqual([]);
-    expect(cluster.wait(awayMs / 2).sendHeartbeat('node-1', 1).advances).toMatchObject(failed);
+    expect(cluster.wait(nodeWaitMsMax / 2).sendHeartbeat('node-1', 1).advances).toMatchObject(failed);
   });
 });
 
@@ -285,7 +285,7 @@ describe('a node that rejected a job', () => {
   it('can cause the failure of the job only after the trial attempt has ended', () => {
     const [trial] = cluster.sendHeartbeat('node-1', 4).attempts;
     cluster.do({ kind: 'nodeLost', node: parseNodeId('node-2'), reason: 'dead' });
-    expect(cluster.wait(awayMs).sendHeartbeat('node-1', 4).advances).toEqual([]);
+    expect(cluster.wait(nodeWaitMsMax).sendHeartbeat('node-1', 4).advances).toEqual([]);
     expect(cluster.finish(trial!, refusal('node-1')).advances).toMatchObject([{ to: 'failed' }]);
   });
 });

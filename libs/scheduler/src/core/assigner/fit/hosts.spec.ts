@@ -3,7 +3,7 @@ import { parseNodeId } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord } from '../../../testing/assigner.scenario.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
 import { listWaiting } from '../conditions/waiting.js';
-import { awayMs } from '../config.js';
+import { nodeWaitMsMax } from '../config.js';
 import type { Plan } from '../plan.js';
 
 type Options = Partial<JobSpec['options']>;
@@ -89,7 +89,7 @@ describe('a workspace job without a slot on its own node', () => {
   it('fails if its host never connects', () => {
     report('own', 1);
     submit({ hosts: { own: 0, a: null } }, { workspace });
-    cluster.wait(awayMs);
+    cluster.wait(nodeWaitMsMax);
     report('own', 1);
     expect(findFailure()?.code).toBe('NODE_NONE_FITS');
   });
@@ -138,7 +138,7 @@ describe.each([
   it('waits as long as a host starts again', () => {
     reportHost('a', 'starting');
     reportHost('b', 'failed');
-    cluster.wait(2 * awayMs);
+    cluster.wait(2 * nodeWaitMsMax);
     report('own', 1);
     expect(findFailure()).toBeUndefined();
     expect(report('a', 1).attempts).toHaveLength(1);
@@ -160,7 +160,7 @@ it('an SSH host is lost only after 30 s of silence, even if gossip declares it d
     return cluster.state.detector.lost.has(node);
   };
   expect(isLostAfter(10)).toBe(false);
-  cluster.do({ kind: 'nodeLost', node, reason: 'it does not respond', unlessHeard: true });
+  cluster.do({ kind: 'nodeLost', node, reason: 'it does not respond', isUnconfirmed: true });
   expect(isLostAfter(20)).toBe(false);
   expect(isLostAfter(1)).toBe(true);
 });

@@ -3,7 +3,7 @@ import { parseNodeId } from '@das/kernel';
 import { Scenario, createHeartbeat, createJobRecord } from '../../../testing/assigner.scenario.js';
 import { countWantedSlots } from '../capacity/wanted-slots.js';
 import type { Plan } from '../plan.js';
-import { awayMs } from '../config.js';
+import { nodeWaitMsMax } from '../config.js';
 import { listWaiting } from '../conditions/waiting.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
@@ -37,7 +37,7 @@ describe('a workspace job', () => {
   const requestNodes = () => report('login', { slots: 0, requestsNodes: true });
   /** Lets more time pass than other jobs wait. Returns the failure, or why the job waits and how many slots it wants. */
   function waitLong(send: () => unknown = () => report('lab')) {
-    cluster.wait(2 * awayMs);
+    cluster.wait(2 * nodeWaitMsMax);
     send();
     const waiting = listWaiting(cluster.state, cluster.now, 0);
     return findFailure() ?? { ...waiting[0]?.waiting, wantsNodes: countWantedSlots(cluster.state, waiting) > 0 };
@@ -54,7 +54,7 @@ describe('a workspace job', () => {
     report('own');
     cluster.load(createRecord(['own']));
     refuse('lab');
-    expect(cluster.wait(2 * awayMs).sendHeartbeat('lab', 1).attempts).toEqual([]);
+    expect(cluster.wait(2 * nodeWaitMsMax).sendHeartbeat('lab', 1).attempts).toEqual([]);
     expect(cluster.plans.flatMap(({ fits }) => fits)).toMatchObject([
       { node: 'lab', causes: [{ message: 'no manifest', hint: 'Use --sandbox' }] },
     ]);

@@ -17,7 +17,7 @@ import {
   openPart,
 } from '../../../testing/assigner.scenario.js';
 import type { Plan } from '../plan.js';
-import { awayMs } from '../config.js';
+import { nodeWaitMsMax } from '../config.js';
 import { listWaiting } from '../conditions/waiting.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
@@ -282,7 +282,7 @@ describe('a failure on trial', () => {
     }
     expect(listCauses()).toEqual([note]);
     expect(cluster.plans.at(-1)?.fits).toMatchObject([{ node: 'lab', fit: { kind: 'left' } }]);
-    cluster.wait(awayMs);
+    cluster.wait(nodeWaitMsMax);
     expect(listSent(report('lab', { epoch: 'e2' }))).toEqual([]);
   });
 
@@ -407,7 +407,7 @@ describe('a file service that is unavailable', () => {
       giveBack('lab', away);
       expect(listLive('lab')).toEqual([]);
       expect(findWaiting()).toEqual({ code: 'files', text });
-      cluster.wait(awayMs);
+      cluster.wait(nodeWaitMsMax);
       expect(listSent(report('lab'))).toHaveLength(1);
       reportAs('lab', { runningMs: 60_500 });
       expect(findWaiting()).toEqual({ code: 'files', text });

@@ -16,7 +16,7 @@ import type { LiveAttempt } from '../tracker/tracked-node.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
 import { type Delay, recordCause, saveFit, toDelay, toRefusal } from './causes.js';
-import { describeChange, describeDisproof, describeStrikes, unnamedRemoteNode } from './sentences.js';
+import { describeChange, describeRemoteOnlyFailure, describeStrikes, unnamedRemoteNode } from './sentences.js';
 import {
   type FitEvent,
   type Held,
@@ -42,7 +42,7 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   const note = describeChange(job, node, before, after);
   if (note !== undefined) state.outbox.notify(job.record.spec.job, note);
   fits.set(node, after);
-  state.agenda.add(record.spec.job);
+  state.dirtyJobs.add(record.spec.job);
   job.progress.isDue ||= isHeld(after) && after.cause === 'files';
   const isNew = temporaryLabel in (state.nodes.get(node)?.labelled.labels ?? {});
   if (isNew && isExcluded(after) && !isExcluded(before)) fits.newRefusals += 1;
@@ -74,7 +74,7 @@ const getEpoch = ({ nodes }: AssignerState, node: NodeId): string => nodes.get(n
 
 /** Lets the next plan check the jobs that cannot run on every node. They possibly wait for a node, or must fail without it. */
 export function reviewRestrictedJobs(state: AssignerState): void {
-  for (const job of state.jobs.values()) if (isRestricted(job)) state.agenda.add(job.record.spec.job);
+  for (const job of state.jobs.values()) if (isRestricted(job)) state.dirtyJobs.add(job.record.spec.job);
 }
 
 export function recordArrival(state: AssignerState, node: NodeId, epoch: string, now: number): void {
@@ -117,7 +117,12 @@ function addStrike(
 }
 
 /** Compares the commit of an open part with its remote failure. A success is a strike, and the same exit code is a confirmation. */
-export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: CommittedAttempt, now: number): void {
+export function verifyRemoteFailure(
+  state: AssignerState,
+  job: TrackedJob,
+  commit: CommittedAttempt,
+  now: number,
+): void {
   const { pin: { suspicion } = {}, tries, former } = job.parts.get(commit.attempt.part)!;
   if (suspicion === undefined || commit.isRemote === true) return;
   const { node, item, exitCode } = suspicion;
@@ -125,7 +130,7 @@ export function settleSuspicion(state: AssignerState, job: TrackedJob, commit: C
     job.fits.scores.addConfirmation(node, exitCode);
   const isOpen = commit.children.some((child) => child.tries > tries || child.pin?.suspicion !== undefined);
   if (commit.failed.length > 0 || isOpen) return;
-  const reason = describeDisproof(suspicion, job);
+  const reason = describeRemoteOnlyFailure(suspicion, job);
   recordCause(state, job, node, toRefusal(reason, { kind: 'refused', topic: 'differs' }));
   addStrike(state, job, { node, sentAt: former?.node === node ? former.sentAt : now }, reason, now);
 }

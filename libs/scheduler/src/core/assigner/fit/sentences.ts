@@ -14,7 +14,7 @@ import {
   type HostReport,
 } from '@das/contracts';
 import { type NodeId, markSender, toOneLine } from '@das/kernel';
-import { awayMs } from '../config.js';
+import { nodeWaitMsMax } from '../config.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isOffLimits, listOwnNodes } from './admission.js';
@@ -32,7 +32,7 @@ export const unnamedRemoteNode: Failure = {
   message: 'it does not share your files, and a command runs remotely only if --node names the node',
 };
 
-export const describeDisproof = (
+export const describeRemoteOnlyFailure = (
   { item, message }: NonNullable<Pin['suspicion']>,
   { record }: TrackedJob,
 ): Failure => ({
@@ -121,7 +121,7 @@ export function describeWaitNote(state: AssignerState, job: TrackedJob, { kind, 
     return `${namesHosts(job) ? 'the job waits' : 'no node can run this job now'}. ${describeReturn(job, away).text}`;
   const lost = away.length === 0 ? '' : ` (unavailable: ${away.slice(-listedNodesMax).join(', ')})`;
   const reasons = listReasons(refusals) || explainNoneSuitable(state, job);
-  return `no node can run this job now. It waits up to ${awayMs / 60_000} minutes for a suitable node${lost}. ${reasons}`;
+  return `no node can run this job now. It waits up to ${nodeWaitMsMax / 60_000} minutes for a suitable node${lost}. ${reasons}`;
 }
 
 export function describeFailure(state: AssignerState, job: TrackedJob, { kind, refusals }: Verdict): Failure {

@@ -1,6 +1,6 @@
 import { getMode, isPermitted, listWantedHosts, namesNodes, toLabelledNode, isWithheld } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { awayMs } from '../config.js';
+import { nodeWaitMsMax } from '../config.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isProbing, isRestricted, isSelective, isSuitable, listOwnNodes, takesWork } from './admission.js';
@@ -92,7 +92,7 @@ function awaitHosts(
   // The supervisor has its own limits for a start, and reports its failure.
   const isStarting = away.some((node) => state.detector.hostReports.get(node)?.state === 'starting');
   const since = isStarting ? now : (job.fits.verdict?.since ?? now);
-  const until = since + awayMs;
+  const until = since + nodeWaitMsMax;
   return away.length > 0 && now < until ? { kind: 'awaitHosts', refusals, away, since, until } : undefined;
 }
 
@@ -124,35 +124,35 @@ function findAwaited(state: AssignerState, job: TrackedJob, now: number) {
 function limitWait(state: AssignerState, job: TrackedJob, refusals: readonly Refusal[], now: number): Verdict {
   const { fits, record } = job;
   const lost = [...state.detector.lost]
-    .filter(([node, { at }]) => now - at < awayMs && !isExcluded(fits.get(node)))
+    .filter(([node, { at }]) => now - at < nodeWaitMsMax && !isExcluded(fits.get(node)))
     .filter(
       ([name, { isReserved }]) => !hasRefused(refusals, name) && !isWithheld(record.spec.options, { name, isReserved }),
     );
   const since = refusals.length === 0 ? (fits.verdict?.since ?? now) : undefined;
-  const requestedAt = namesNodes(record.spec.options.placement) ? -Infinity : state.nodeRequests.heardAt;
+  const requestedAt = namesNodes(record.spec.options.placement) ? -Infinity : state.nodeRequests.lastReceivedAt;
   const starts =
     since === undefined ? [fits.ranAt ?? -Infinity, ...lost.map(([, { at }]) => at)] : [since, requestedAt];
-  const facts = { refusals, away: lost.map(([node]) => node), since, until: awayMs + Math.max(...starts) };
+  const facts = { refusals, away: lost.map(([node]) => node), since, until: nodeWaitMsMax + Math.max(...starts) };
   if (since !== undefined && awaitsNewNodes(state, job, now)) return { kind: 'awaitNewNodes', ...facts };
   return { kind: now < facts.until ? 'awaitSuitable' : 'failUnsuitable', ...facts };
 }
 
 /** Returns whether new nodes can arrive for the job. Their names are new, so they never fit a job that names its nodes. */
 export const awaitsNewNodes = (state: AssignerState, { record }: TrackedJob, now: number): boolean =>
-  now - state.nodeRequests.heardAt <= state.config.lostMs && !namesNodes(record.spec.options.placement);
+  now - state.nodeRequests.lastReceivedAt <= state.config.lostMs && !namesNodes(record.spec.options.placement);
 
 const awaitsFirstHeartbeats = ({ detector, config }: AssignerState, now: number): boolean =>
   now < detector.graceUntil - config.lostMs + firstHeartbeatsMs;
 
 /** A new leader also tracks a node that it has never heard, because the store names its attempts. */
 const isDown = ({ nodes, detector }: AssignerState, node: NodeId, now: number): boolean =>
-  (nodes.get(node)?.epoch ?? '') === '' && !detector.hearsSlotless(node, now);
+  (nodes.get(node)?.epoch ?? '') === '' && !detector.hasSlotlessHeartbeat(node, now);
 
 /**
  * Returns a local node that is down, if a part must wait for it. A remote node cannot tell which items of a command have run. It would also
  * get no files while the machine of the submitter is away.
  */
-export function findAbsentPlace(state: AssignerState, job: TrackedJob, now: number): NodeId | undefined {
+export function findUnavailableLocalNode(state: AssignerState, job: TrackedJob, now: number): NodeId | undefined {
   const own = listOwnNodes(job);
   const parts = [...job.parts.values()];
   if (job.record.spec.command !== undefined && parts.some(({ pin }) => pin !== undefined))
@@ -167,19 +167,19 @@ export function hasLocalNode(state: AssignerState, job: TrackedJob, now: number)
   if (record.spec.command?.once === true) return false;
   for (const node of state.nodes.values())
     if (!fits.isRemote(node.node) && !isExcluded(fits.get(node.node)) && takesWork(job, node)) return true;
-  if (findAbsentPlace(state, job, now) !== undefined) return true;
+  if (findUnavailableLocalNode(state, job, now) !== undefined) return true;
   const isUnheard = (node: NodeId): boolean => isDown(state, node, now) && !state.detector.lost.has(node);
   return awaitsFirstHeartbeats(state, now) && listOwnNodes(job).some(isUnheard);
 }
 
 /** Returns the next time at which a pause or a wait of the job can end without an event. */
 export function findNextFitReview(state: AssignerState, job: TrackedJob, now: number): number {
-  const { verdict, limited, waitingSince, outlook } = job.fits;
+  const { verdict, limited, waitingSince, remoteBenefit } = job.fits;
   const times = [...limited.values()].flatMap((fit) => (isHeld(fit) ? [fit.until] : []));
   if (verdict !== undefined) times.push(verdict.until ?? now + reviewMs);
   if (isRestricted(job)) times.push(state.detector.graceUntil);
   const isActive = waitingSince !== undefined || job.attempts.count > 0;
-  const isFirst = waitingSince !== undefined && job.times.msPerItem === undefined && !outlook.wantsColdNode;
+  const isFirst = waitingSince !== undefined && job.times.msPerItem === undefined && !remoteBenefit.wantsColdNode;
   if (limited.size > 0 && isActive && job.record.spec.workspace?.mayRunRemotely === true)
     times.push(now + remoteReviewMs[isFirst ? 'first' : 'later']);
   return Math.min(...times.filter((at) => at > now));

@@ -6,7 +6,7 @@ import { canAssign } from '../fit/admission.js';
 import { countFree, type TrackedNode } from '../tracker/tracked-node.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
-import { countWaitingItems, listAttemptsOn, listRemoteNodes } from '../conditions/outlook.js';
+import { countWaitingItems, listAttemptsOn, listRemoteNodes } from '../conditions/remote-benefit.js';
 import { isStillQueued } from './take-backs.js';
 
 /* A busy remote node gets one more part, and fetches its inputs while it waits for a slot. A take-back withdraws it at no cost (ADR 110). */

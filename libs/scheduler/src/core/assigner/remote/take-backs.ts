@@ -1,4 +1,4 @@
-import { spareReasons, type RemoteProgress, type NodeAttempt } from '@das/contracts';
+import { benignEndReasons, type RemoteProgress, type NodeAttempt } from '@das/contracts';
 import { canCut, mayStartAttempt } from '../conditions/ready-jobs.js';
 import { countHostRoom } from '../conditions/room.js';
 import { canAssign } from '../fit/admission.js';
@@ -7,7 +7,7 @@ import { endAttempt } from '../parts.js';
 import { countFree, type LiveAttempt, type TrackedNode } from '../tracker/tracked-node.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
-import { listAttemptsOn, listRemoteNodes, listLocalNodes } from '../conditions/outlook.js';
+import { listAttemptsOn, listRemoteNodes, listLocalNodes } from '../conditions/remote-benefit.js';
 
 /* Estimates from the measurements of a remote attempt. A wrong estimate only costs time (ADR 110). */
 
@@ -72,7 +72,7 @@ export function recordRemoteProgress(
     phase === 'running' && remoteProgress !== undefined && hasMostlyWaited(live.remoteProgress, remoteProgress);
   if (waitsForFiles || live.waitsForFiles) {
     job.progress.isDue = true;
-    state.agenda.add(live.ref.job);
+    state.dirtyJobs.add(live.ref.job);
   }
   Object.assign(live, { remoteProgress, waitsForFiles });
 }
@@ -128,7 +128,7 @@ function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttemp
   const { fits, record } = job;
   const { msPerItem } = job.times;
   if (msPerItem === undefined || !record.sealed) return [];
-  const { wasteMsMax, wantsColdNode, leftMs } = fits.outlook;
+  const { wasteMsMax, wantsColdNode, leftMs } = fits.remoteBenefit;
   const cold = listRemoteNodes(state, job).flatMap((node) =>
     fits.isFetching(node.node) ? listAttemptsOn(node, job) : [],
   );
@@ -152,5 +152,5 @@ export function finishTakeBack(state: AssignerState, job: TrackedJob, live: Live
   if (live.remoteProgress !== undefined && job.fits.isFetching(live.node))
     job.fits.wastedMs += calculateServingMs(live.remoteProgress);
   job.progress.isDue = true;
-  endAttempt(state, live, spareReasons.takenBack, now, { cause: 'gaveWay', pin: {} });
+  endAttempt(state, live, benignEndReasons.takenBack, now, { cause: 'gaveWay', pin: {} });
 }

@@ -8,7 +8,7 @@ export interface LossReport {
   readonly node: NodeId;
   readonly reason: string;
   /** True if the report may be wrong or outdated. For example, gossip can declare a busy node dead. */
-  readonly unlessHeard?: boolean;
+  readonly isUnconfirmed?: boolean;
 }
 
 interface Loss {
@@ -18,7 +18,7 @@ interface Loss {
 }
 
 /** A heartbeat outweighs a report of gossip for this time (ms). The next heartbeat is due after one second. */
-const heardMs = 1_500;
+const heartbeatTrustMs = 1_500;
 /** A save or a tick that takes this long shows that the leader or the store is overloaded (ms). */
 const slowMs = 1_000;
 /** Pause between two searches for silent nodes, for each node (ms). A large cluster has hundreds of ticks per second. */
@@ -37,10 +37,12 @@ const getSilenceMsMax = ({ labelled }: TrackedNode, usualMs: number): number =>
   labelled.labels['via'] === sshLabel.via ? Math.max(usualMs, hostSilenceMs) : usualMs;
 
 /** Returns whether a recent heartbeat contradicts the report. */
-export function isContradicted(nodes: NodeTable, { node, unlessHeard }: LossReport, now: number): boolean {
-  const tracked = unlessHeard === true ? nodes.get(node) : undefined;
+export function isContradicted(nodes: NodeTable, { node, isUnconfirmed }: LossReport, now: number): boolean {
+  const tracked = isUnconfirmed === true ? nodes.get(node) : undefined;
   return (
-    tracked !== undefined && tracked.epoch !== '' && now - tracked.reports.heardAt <= getSilenceMsMax(tracked, heardMs)
+    tracked !== undefined &&
+    tracked.epoch !== '' &&
+    now - tracked.reports.lastReceivedAt <= getSilenceMsMax(tracked, heartbeatTrustMs)
   );
 }
 
@@ -101,7 +103,7 @@ export class FailureDetector {
     deleteOldest(this.#slotless.set(node, now), limits.nodesMax);
   }
 
-  hearsSlotless(node: NodeId, now: number): boolean {
+  hasSlotlessHeartbeat(node: NodeId, now: number): boolean {
     return now - (this.#slotless.get(node) ?? -Infinity) <= this.lostMs;
   }
 
@@ -121,9 +123,9 @@ export class FailureDetector {
     }
     return [...nodes.values()].flatMap((tracked) => {
       const { node } = tracked;
-      const { heardAt, suspectedLoss } = tracked.reports;
-      const silentMs = now - heardAt;
-      if (suspectedLoss !== undefined && silentMs > getSilenceMsMax(tracked, heardMs))
+      const { lastReceivedAt, suspectedLoss } = tracked.reports;
+      const silentMs = now - lastReceivedAt;
+      if (suspectedLoss !== undefined && silentMs > getSilenceMsMax(tracked, heartbeatTrustMs))
         return { node, reason: suspectedLoss };
       if (silentMs <= getSilenceMsMax(tracked, this.lostMs) || now < this.graceUntil) return [];
       return { node, reason: `no heartbeat for ${Math.round(silentMs / 1_000)} s` };
@@ -137,8 +139,8 @@ export class FailureDetector {
 
   /** Returns whether the heartbeats of most nodes are late. The likely cause is that the leader has not read them yet. */
   #hasBacklog(nodes: NodeTable, now: number): boolean {
-    const isLate = ({ reports: { heardAt } }: TrackedNode): boolean =>
-      now - heardAt > backlog.lateMs && now - heardAt < backlog.timeouts * this.lostMs;
+    const isLate = ({ reports: { lastReceivedAt } }: TrackedNode): boolean =>
+      now - lastReceivedAt > backlog.lateMs && now - lastReceivedAt < backlog.timeouts * this.lostMs;
     return nodes.size >= backlog.nodesMin && [...nodes.values()].filter(isLate).length > nodes.size / 2;
   }
 }

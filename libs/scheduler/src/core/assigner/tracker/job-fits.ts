@@ -26,7 +26,7 @@ export interface Verdict {
 }
 
 /** The expected course of a job without its remote nodes. */
-export interface Outlook {
+export interface RemoteBenefitEstimate {
   /** Time after which the local slots would have finished the waiting items (ms). */
   readonly leftMs: number;
   /** Limit of `wastedMs`. */
@@ -63,7 +63,13 @@ export class JobFits {
   placedAt = Number.NEGATIVE_INFINITY;
   /** CPU time that the submitter has spent on cold remote nodes whose parts were taken back (ms). */
   wastedMs = 0;
-  outlook: Outlook = { leftMs: 0, wasteMsMax: 0, hasBacklog: false, wantsColdNode: false, admitsColdNode: true };
+  remoteBenefit: RemoteBenefitEstimate = {
+    leftMs: 0,
+    wasteMsMax: 0,
+    hasBacklog: false,
+    wantsColdNode: false,
+    admitsColdNode: true,
+  };
 
   get(node: NodeId): Fit {
     return this.limited.get(node) ?? (this.localNodes.has(node) ? { kind: 'local' } : untried);

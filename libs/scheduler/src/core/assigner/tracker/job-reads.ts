@@ -1,6 +1,6 @@
 import { type PartKind, type Range, parsePartId } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
-import type { ReadCause } from '../incidents.js';
+import type { ReadCause } from '../metric-events.js';
 
 /** A request to read the range of a part. The event with the reply must contain the same object. */
 export interface RangeRead {

@@ -5,7 +5,7 @@ import type { NodeId } from '@das/kernel';
  * Number of failed items after which a job ends if none of its items has succeeded. The script is then probably wrong. For a command such
  * as `grep`, a failure is an ordinary answer. So there, only its first items count, and only if the shell could not run them.
  */
-export const hopelessFailures = 20;
+export const failFastThreshold = 20;
 
 /** The counts that the store reported when the parts of a job were loaded, plus the results that have arrived since then. */
 export class JobResults {
@@ -47,7 +47,7 @@ export class JobResults {
     for (const failure of failed) {
       const { code, item = Infinity } = failure;
       if (this.firstFailure === undefined || item < (this.firstFailure.item ?? 0)) this.firstFailure = failure;
-      if (code === 'COMMAND_NOT_RUN' && item < hopelessFailures) this.notRun += 1;
+      if (code === 'COMMAND_NOT_RUN' && item < failFastThreshold) this.notRun += 1;
       if (code === inDoubtFailure.code) this.inDoubt += 1;
       // Further items would have their effects, and lose their output too.
       if (code === 'OUTPUT_LOST') this.fail(failure);

@@ -16,12 +16,12 @@ export class NodeReports {
   /** The epoch of the last heartbeat after which `attempts` was known. */
   #epoch: string | undefined;
 
-  constructor(public heardAt: number) {}
+  constructor(public lastReceivedAt: number) {}
 
   /** Returns the keys of the changed attempts. Returns undefined if the attempts are unknown, because a heartbeat was missed. */
   add(heartbeat: ExecutorHeartbeat, now: number): { changed: string[]; hasRestarted: boolean } | undefined {
     const { epoch, sequence, attempts, ended } = heartbeat;
-    this.heardAt = now;
+    this.lastReceivedAt = now;
     this.suspectedLoss = undefined;
     const isNext = epoch === this.#epoch && this.#sequence !== undefined && sequence === this.#sequence + 1;
     const isKnown = ended === undefined || (isNext && this.attempts.size <= limits.nodeAttemptsMax);

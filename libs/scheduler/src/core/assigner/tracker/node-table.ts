@@ -89,12 +89,12 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
 /** What the machines report that request new nodes while jobs wait. */
 export class NodeRequests {
   /** Time of the last heartbeat of such a machine. */
-  heardAt = Number.NEGATIVE_INFINITY;
+  lastReceivedAt = Number.NEGATIVE_INFINITY;
   /** Why no new node arrives, and the node that has reported it. */
   delay: { readonly node: NodeId; readonly text: string } | undefined;
 
   add({ node, requestsNodes, requestDelay }: ExecutorHeartbeat, now: number): void {
-    if (requestsNodes === true) this.heardAt = now;
+    if (requestsNodes === true) this.lastReceivedAt = now;
     if (requestDelay !== undefined) this.delay = { node, text: requestDelay };
     else if (this.delay?.node === node) this.delay = undefined;
   }

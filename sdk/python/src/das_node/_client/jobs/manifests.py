@@ -25,7 +25,7 @@ from das_node._client.lifetime import call_after_pools, reset_now_and_after_fork
 from das_node.errors import DasError, WorkspaceUnavailable
 
 from .notes import show_notes
-from .surroundings import read_scheduling
+from .process_context import read_scheduling
 from .watcher import run_without_raising
 
 KEY_HEADER = 'Das-Workspace-Key'

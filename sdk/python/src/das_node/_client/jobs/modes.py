@@ -16,9 +16,9 @@ from das_node._transfer.bundle import Bundle
 from das_node.errors import Refused
 
 from .options import to_job_options
+from .process_context import ProcessContext
 from .sandbox import Sandbox
 from .submission import Accepted, Part
-from .surroundings import Surroundings
 from .workspace import WorkspaceMode
 
 # The keywords that have no meaning for a workspace job, with the reasons.
@@ -38,7 +38,7 @@ class Mode(Protocol):
     # The nodes that the keyword `hosts` names.
     hosts: Container[str]
 
-    def capture(self) -> Surroundings | None:
+    def capture(self) -> ProcessContext | None:
         """Returns what a call inherits if it is made now. It is the same object while nothing changes."""
 
     def select_nodes(self, nodes: Sequence[Node]) -> Sequence[Node]:
@@ -51,7 +51,7 @@ class Mode(Protocol):
         """Returns the files of a session for calls with this code."""
 
     def submit_session(
-        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
+        self, spec: Mapping[str, Any], bundle: Bundle, process_context: ProcessContext | None, trace: Mapping[str, str]
     ) -> Accepted:
         """Creates the job of a session."""
 

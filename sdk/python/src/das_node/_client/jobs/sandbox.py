@@ -17,8 +17,8 @@ from das_node._transfer.modules import Modules, Project, list_files, list_includ
 from das_node.errors import NoPython, Refused, warn
 
 from .options import merge_options
+from .process_context import ProcessContext
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, is_archive, submit_job
-from .surroundings import Surroundings
 
 PYTHON = '%d.%d' % sys.version_info[:2]
 ENTRY_TEXT = b"""from das_node._worker.imports import create_guard
@@ -75,7 +75,7 @@ class Sandbox:
         return self._project.get_bundle(code, _describe_versions)
 
     def submit_session(
-        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
+        self, spec: Mapping[str, Any], bundle: Bundle, process_context: ProcessContext | None, trace: Mapping[str, str]
     ) -> Accepted:
         code, parts = attach_bundle(self._connection, bundle)
         whole = {'python': PYTHON, **merge_options(spec, self._options), 'code': code}

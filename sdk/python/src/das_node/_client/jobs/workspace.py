@@ -21,8 +21,8 @@ from das_node.errors import DasError, Refused
 
 from .manifests import Manifest
 from .options import merge_options
+from .process_context import ProcessContext, describe_process_context, read_process_context
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
-from .surroundings import Surroundings, describe_surroundings, read_surroundings
 
 ENTRY_TEXT = b"""from das_node._worker.imports import install_finder
 from das_node._worker.job import run_item
@@ -47,10 +47,10 @@ class WorkspaceMode:
             raise TypeError('the names and values of env= must be strings')
         self._grants = {'include': list(map(str, include)), 'variables': list(self._variables)}
         self._project = Project('auto', _arrange)
-        self._known: Surroundings | None = None
+        self._known: ProcessContext | None = None
 
-    def capture(self) -> Surroundings:
-        known = self._known = read_surroundings(self._known)
+    def capture(self) -> ProcessContext:
+        known = self._known = read_process_context(self._known)
         return known
 
     def select_nodes(self, nodes: Sequence[Node]) -> Sequence[Node]:
@@ -63,9 +63,9 @@ class WorkspaceMode:
         return self._project.get_bundle(code)
 
     def submit_session(
-        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
+        self, spec: Mapping[str, Any], bundle: Bundle, process_context: ProcessContext | None, trace: Mapping[str, str]
     ) -> Accepted:
-        fields = describe_surroundings(surroundings or self.capture(), {**self._variables, **describe_key()})
+        fields = describe_process_context(process_context or self.capture(), {**self._variables, **describe_key()})
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
         fields['interpreterFlags'] = list_interpreter_flags()
         code, parts = attach_bundle(self._connection, bundle)
@@ -76,7 +76,7 @@ class WorkspaceMode:
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
     ) -> Accepted:
         folder, filename, language, text = read_script(script, entry)
-        fields = describe_surroundings(self.capture(), self._variables)
+        fields = describe_process_context(self.capture(), self._variables)
         fields['code'] = {'language': language, 'filename': filename, 'digest': sha256(text.encode()).hexdigest()}
         fields['codeFolder'] = str(folder)
         if language == 'python':

@@ -10,7 +10,7 @@ from contextlib import suppress
 from typing import Any, NamedTuple, Protocol, TypeVar
 
 from das_node._client.jobs.output import Cell, find_cell
-from das_node._client.jobs.surroundings import Surroundings
+from das_node._client.jobs.process_context import ProcessContext
 from das_node._transfer.bundle import Bundle
 from das_node._transfer.definitions import Encoded
 from das_node._transfer.preparation import Preparation
@@ -22,7 +22,7 @@ class Moment(NamedTuple):
     """The text of the project's modules and the state of the process, when `submit` or `map` was called."""
 
     bundle: Bundle
-    surroundings: Surroundings | None
+    process_context: ProcessContext | None
     preparation: Preparation
 
 

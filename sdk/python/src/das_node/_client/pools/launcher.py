@@ -68,14 +68,19 @@ class Launcher:
         """Returns what a call keeps if it is made now. It is the same object while nothing changes."""
         known = self._moment
         bundle = self.mode.get_bundle(self._initializer.code if self._initializer and not known else ())
-        surroundings = self.mode.capture()
+        process_context = self.mode.capture()
         preparation = read_preparation(self.objects.is_workspace_job)
-        if known and known.bundle is bundle and known.surroundings is surroundings and known.preparation == preparation:
+        if (
+            known
+            and known.bundle is bundle
+            and known.process_context is process_context
+            and known.preparation == preparation
+        ):
             return known
         for module in list_newly_edited():
             forget_functions()
             warn(f'calls use the edited file of the module {module}, but this process has the old text. Reload it')
-        moment = self._moment = Moment(bundle, surroundings, preparation)
+        moment = self._moment = Moment(bundle, process_context, preparation)
         return moment
 
     def open_job(self, moment: Moment, params: Mapping[str, str]) -> Accepted:
@@ -87,7 +92,7 @@ class Launcher:
         spec['params'].update(params)
         if self.max_workers == 1:
             spec['params']['pool'] = self._id
-        return self.mode.submit_session(spec, moment.bundle, moment.surroundings, self._trace)
+        return self.mode.submit_session(spec, moment.bundle, moment.process_context, self._trace)
 
     def describe_job(self, preparation: Preparation) -> dict[str, Any]:
         """Returns the fields of a submission that describe the calls. The keywords replace them."""

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from das_node._client.jobs.output import Cell, warn_again
 from das_node._transfer import wire
 from das_node._transfer.logs import deliver_records
-from das_node._transfer.lost_state import read_news
+from das_node._transfer.lost_state import read_state_changes
 from das_node.errors import RemoteError, RemoteTraceback
 
 from .inbox import Inbox
@@ -67,10 +67,10 @@ def _decode_reported(text: str, store: Inbox, cell: Cell) -> tuple[Any, BaseExce
     _, report, outcome = text.split(wire.REPORT_MARK)
     value, error = decode_outcome(outcome, store)
     try:
-        warned, news, records = wire.decode(report, store.load) if report else ([], [], [])
+        warned, state_changes, records = wire.decode(report, store.load) if report else ([], [], [])
         if records:
             deliver_records(records)
-        read_news(news)
+        read_state_changes(state_changes)
         for pickled, base, message, file, line, times, module, imported in warned:
             # A module that this process has imported has warned here already.
             if imported not in sys.modules:

@@ -44,7 +44,7 @@ class Sessions:
         # The code of the calls can import modules that the caller has not loaded.
         needed = self._launcher.mode.get_bundle({code for call in calls if call.item for code in call.item.code})
         moment = moment._replace(bundle=moment.bundle.extend(needed))
-        identity = (moment.bundle.digest, moment.surroundings, moment.preparation)
+        identity = (moment.bundle.digest, moment.process_context, moment.preparation)
         self._remove_abandoned()
         if self._current and (self._identity != identity or not self._current.is_usable):
             self._current = None

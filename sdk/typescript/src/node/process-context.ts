@@ -1,0 +1,35 @@
+import { resolve } from 'node:path';
+import { readEnvironment } from '@das/platform/basics';
+import type { PlaceOptions } from '../types.js';
+import type { Env } from './discovery.js';
+
+/** The state that a job inherits from this program. A pool keeps the state of its creation, so that all its sessions are alike. */
+export interface ProcessContext {
+  readonly folder: string;
+  readonly variables: Env;
+}
+
+export const readProcessContext = (): ProcessContext => ({ folder: process.cwd(), variables: readEnvironment() });
+
+/** Returns the absolute paths for the option `include`. The hints of the cluster write the home folder as `~`. */
+export const resolveIncludes = ({ include = [] }: PlaceOptions, { folder, variables }: ProcessContext): string[] =>
+  include.map((path) =>
+    resolve(
+      folder,
+      path.replace(/^~(?=\/|$)/, (tilde) => variables['HOME'] ?? tilde),
+    ),
+  );
+
+/** Returns the values for the option `env`, and the names in it that have no value. */
+export function selectVariables(
+  env: PlaceOptions['env'] = [],
+  { variables }: ProcessContext,
+): { readonly values: Record<string, string>; readonly missing: readonly string[] } {
+  const entries = Array.isArray(env)
+    ? env.map((name: string) => [name, variables[name]] as const)
+    : Object.entries(env);
+  return {
+    values: Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== undefined)),
+    missing: entries.filter(([, value]) => value === undefined).map(([name]) => name),
+  };
+}
