@@ -30,7 +30,7 @@ export class VirtualCluster {
   data = { ...createEmptyData(), term: 1, leader };
   /** @type {SimulatedExecutor[]} */
   executors = [];
-  /** @type {import('@das/scheduler').Incident[]} */
+  /** @type {import('@das/scheduler').MetricEvent[]} */
   incidents = [];
   /** Receives each commit that the store has accepted. */
   onCommit = (_request) => undefined;

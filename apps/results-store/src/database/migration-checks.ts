@@ -41,12 +41,12 @@ async function findVersion(runner: QueryRunner, migration: string): Promise<stri
 export async function checkOlderNodesAreStopped(executed: readonly Executed[], runner: QueryRunner): Promise<void> {
   const isDue = migrations.some(({ name, needsStop }) => needsStop && !executed.some((done) => done.name === name));
   if (!isDue) return;
-  const sessions: { address: string }[] = await runner.query(
+  const sessions = (await runner.query(
     `select distinct coalesce(host(client_addr), 'the machine of the database') as address
      from pg_stat_activity
      where datname = current_database() and application_name = $1`,
     [storeApplication],
-  );
+  )) as { address: string }[];
   if (sessions.length === 0) return;
   const addresses = sessions.map(({ address }) => address).join(', ');
   throw new StartError(
