@@ -7,10 +7,10 @@ import type { ParamsSchema } from './params.js';
 import { ScriptsService, sha256Hex } from './scripts.service.js';
 
 /** The code of a job, as stored in its specification. */
-export type JobCode = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle' | 'commandText'>;
+type JobCode = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle' | 'commandText'>;
 
 /** A submission whose code is checked. */
-interface InspectedCode {
+export interface InspectedCode {
   /** The submission as the client sent it, with the digest of its bundle. */
   readonly submission: CheckedSubmission;
   /** The submission with the detected language and entry. */

@@ -15,7 +15,8 @@ import { StoreClient, readCode } from '@das/store-client';
 import { Injectable } from '@nestjs/common';
 import { checkRetryMode } from './job-modes.js';
 import { type Changes, mergeChanges } from './retry-rules.js';
-import { type SubmitOptions, SubmitterService } from './submitter.service.js';
+import type { SubmitOptions } from './submit-options.js';
+import { SubmitterService } from './submitter.service.js';
 
 /** Reads what a user has submitted, so that it can be changed and submitted again. */
 @Injectable()

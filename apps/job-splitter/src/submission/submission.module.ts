@@ -15,6 +15,11 @@ import { SeriesPlannerService } from './series/series-planner.service.js';
 import { JobVariablesService } from './job-variables.service.js';
 import { RetrierService, StoredSubmissionsService } from './retrier.service.js';
 import { ScriptsService } from './scripts.service.js';
+import { InputReaderService } from './input-reader.service.js';
+import { InputStorerService } from './input-storer.service.js';
+import { OfferedSlotsService } from './offered-slots.service.js';
+import { SpecBuilderService } from './spec-builder.service.js';
+import { SubmissionValidatorService } from './submission-validator.service.js';
 import { SubmitterService } from './submitter.service.js';
 import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
 import { OpenJobsController } from './open-jobs.controller.js';
@@ -35,6 +40,11 @@ import { ScriptsController } from './scripts.controller.js';
     UploadsService,
     OpenJobsService,
     SubmitterService,
+    SubmissionValidatorService,
+    SpecBuilderService,
+    OfferedSlotsService,
+    InputReaderService,
+    InputStorerService,
     StoredSubmissionsService,
     RetrierService,
     EarlierResultsService,

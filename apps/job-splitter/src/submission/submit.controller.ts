@@ -22,7 +22,8 @@ import { CodeBundlesService } from './code-bundles.service.js';
 import { parseKey } from './idempotency-key.js';
 import { jsonBodyBytesMax } from './submission.js';
 import { RetrierService } from './retrier.service.js';
-import { type SubmitOptions, SubmitterService } from './submitter.service.js';
+import type { SubmitOptions } from './submit-options.js';
+import { SubmitterService } from './submitter.service.js';
 import { RunningUploadsService } from './input/running-uploads.service.js';
 import { readWorkspaceId } from './workspace-header.js';
 

@@ -1,0 +1,55 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type JobRecord, limits, readItems } from '@das/contracts';
+import type { Clock } from '@das/kernel';
+import { CLOCK } from '@das/platform';
+import { StoreClient } from '@das/store-client';
+import { UserObjects } from '../objects/user-objects.js';
+import { cutBlocks } from './cut-blocks.js';
+import { listFields, peekItems } from './input/fields.js';
+import type { InputBlocks } from './input/uploads.service.js';
+import type { JobDraft } from './spec-builder.service.js';
+import type { SubmitOptions } from './submit-options.js';
+
+/** The input of a job before it is stored. */
+interface OpenedInput {
+  /** Reads the upload block by block. Undefined if the job has no new items to store, like a range or a retry. */
+  readonly blocks: InputBlocks | undefined;
+  /** The fields of the first items, if a command can use them. Undefined if there are no items. */
+  readonly fields: string[] | undefined;
+}
+
+/** Opens the input of a submission. It reads no more than the first items, so an upload of any size needs little memory. */
+@Injectable()
+export class InputReaderService {
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly objects: UserObjects,
+    private readonly store: StoreClient,
+  ) {}
+
+  /** @throws Fault with a 4xx status if the first items are invalid. */
+  async open({ submission, plan, fieldUses, earlier }: JobDraft, options: SubmitOptions): Promise<OpenedInput> {
+    const { input } = plan;
+    const hasNewItems = input.kind === 'blocks' && input.open === undefined && earlier === undefined;
+    const blocks = hasNewItems
+      ? cutBlocks(submission, { ...options, fieldUses }, this.objects.open(options.caller), this.clock)
+      : undefined;
+    // Files have no fields.
+    if (fieldUses.length === 0 || input.kind !== 'blocks' || input.files === true) return { blocks, fields: [] };
+    // An open job has no items yet. An item fails later if it lacks a field that the command requires.
+    if (input.open !== undefined) {
+      const required = fieldUses.filter(({ kind }) => kind === 'required').map(({ name }) => name);
+      return { blocks, fields: [...new Set(required)] };
+    }
+    if (earlier !== undefined) return { blocks, fields: await this.readStoredFields(earlier.record) };
+    const peeked = await peekItems(blocks ?? []);
+    return { blocks: peeked.blocks, fields: listFields(peeked.first) };
+  }
+
+  private async readStoredFields({ spec, generation, items }: JobRecord): Promise<string[] | undefined> {
+    if (items === 0) return undefined;
+    const request = { job: spec.job, generation, from: 0, to: Math.min(items, limits.blockItemsMax) };
+    const { raw } = await this.store.ask(readItems, request);
+    return listFields(raw);
+  }
+}

@@ -1,0 +1,141 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type FieldUse, type JobSpec, hasScope } from '@das/contracts';
+import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
+import type { NodeId } from '@das/kernel';
+import { NODE_ID } from '@das/platform';
+import type { Caller } from '../shared/caller.js';
+import type { CheckedSubmission } from './checked-submission.js';
+import { CodeInspectorService, type InspectedCode } from './code-inspector.service.js';
+import { createJobName } from './command.js';
+import { explainJobs } from './explain-jobs.js';
+import { permitHostPrograms } from './host-programs.js';
+import { KeyedBody, parseKey } from './idempotency-key.js';
+import { resolveFields, selectFieldUses } from './input/fields.js';
+import type { NewJob } from './job-creator.service.js';
+import { checkMode } from './job-modes.js';
+import { JobVariablesService, describeLateVariables } from './job-variables.service.js';
+import { OfferedSlotsService } from './offered-slots.service.js';
+import { completeParams } from './params.js';
+import { toRetry } from './retry-rules.js';
+import { mayRunRemotely } from './submission-scopes.js';
+import { type ValidatedSubmission, listObjects } from './submission-validator.service.js';
+import { type JobPlan, getDefaultBuckets, planJob } from './submission.js';
+import type { SubmitOptions } from './submit-options.js';
+import { listTypeNotes } from './type-notes.js';
+
+/** The slots that a reducing job is planned for if the cluster reports none. */
+const assumedSlots = 4;
+
+/** A job whose code has been inspected, and whose input has not been read yet. */
+export interface JobDraft extends ValidatedSubmission {
+  readonly inspected: InspectedCode;
+  readonly plan: JobPlan;
+  /** The given parameters with the defaults of the script. */
+  readonly params: CheckedSubmission['params'];
+  readonly permitted: ReturnType<typeof permitHostPrograms>;
+  /** The names in braces in a command, which can be fields of the items. */
+  readonly fieldUses: readonly FieldUse[];
+  readonly sealedEnv: JobSpec['sealedEnv'];
+  readonly keyed: KeyedBody | undefined;
+}
+
+/** The second step of a submission: builds the `JobSpec`, which is all that the leader and the executors know about a job. */
+@Injectable()
+export class SpecBuilderService {
+  constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    private readonly inspector: CodeInspectorService,
+    private readonly variables: JobVariablesService,
+    private readonly slots: OfferedSlotsService,
+  ) {}
+
+  /** Has an executor inspect the code, and plans the steps of the job. @throws Fault with a 4xx status if code and options do not fit. */
+  async createDraft(validated: ValidatedSubmission, { job, archive, caller, key }: SubmitOptions): Promise<JobDraft> {
+    const given = validated.submission;
+    const { names, sealedEnv, digest } = await this.variables.seal(job, given);
+    const inspected = await this.inspector.inspect({ ...given, env: names }, archive, caller);
+    const { submission, known, defined } = inspected;
+    checkMode(known);
+    const params = completeParams(inspected.schema, submission.params);
+    const earlierSpec = validated.earlier?.record.spec;
+    const buckets = earlierSpec?.options.buckets ?? (defined.reduce ? await this.chooseBuckets(given) : 1);
+    const plan = planJob(known, defined, buckets, earlierSpec);
+    const permitted = permitHostPrograms(given.hostPrograms, known.code.language, caller);
+    const fieldUses = selectFieldUses(inspected.fieldUses, submission.command);
+    const keyed = key === undefined ? undefined : new KeyedBody(parseKey(key), submission, digest, caller.user);
+    return { ...validated, submission, inspected, plan, params, permitted, fieldUses, sealedEnv, keyed };
+  }
+
+  /**
+   * Returns the job that can be stored. `itemFields` are the fields of the first items, or undefined if there are no items.
+   * @throws Fault with a 4xx status if a command needs a field that the items lack, or if a retry does not fit its earlier job.
+   */
+  async completeDraft(draft: JobDraft, itemFields: string[] | undefined, options: SubmitOptions): Promise<NewJob> {
+    const { submission, inspected, earlier, sealedEnv, keyed } = draft;
+    const { fields, notes: fieldNotes } = resolveFields(draft.fieldUses, itemFields);
+    const notes = await this.listNotes(draft, fieldNotes, options.caller);
+    const own = { ...this.toSpec(draft, options), fields, sealedEnv, notes };
+    const retry = earlier && toRetry(earlier, own, this.variables.haveEqualValues(earlier.record.spec, own));
+    return {
+      spec: retry === undefined ? own : { ...own, retry },
+      codeText: inspected.code.bundle === undefined ? submission.code.text : '',
+      objects: [...listObjects(submission), ...inspected.objects],
+      keyed,
+      items: earlier?.record.items ?? countItems(draft.plan),
+    };
+  }
+
+  private async chooseBuckets(submission: CheckedSubmission): Promise<number> {
+    return getDefaultBuckets((await this.slots.count(submission)) || assumedSlots);
+  }
+
+  private toSpec(draft: JobDraft, { job, traceparent, caller }: SubmitOptions): JobSpec {
+    const { submission, inspected, plan, params, permitted } = draft;
+    const { code, command, name, workspace } = submission;
+    return {
+      job,
+      name: name ?? createJobName(code),
+      owner: caller.user,
+      feederToken: plan.input.kind === 'blocks' && plan.input.open?.exclusive ? caller.tokenId : undefined,
+      ...inspected.code,
+      command,
+      ...plan,
+      workspace: workspace && {
+        ...workspace,
+        hostPrograms: permitted.hostPrograms,
+        mayRunRemotely: workspace.isUntrusted !== true && mayRunRemotely(submission, caller.scopes),
+      },
+      params: toPlainJson(params),
+      exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,
+      mayExceedSlots: ownsCluster(caller) || undefined,
+      contact: this.node,
+      traceparent,
+    };
+  }
+
+  private async listNotes(draft: JobDraft, fieldNotes: readonly string[], caller: Caller): Promise<string[]> {
+    const { submission, inspected, permitted, placementNotes } = draft;
+    return [
+      ...inspected.notes,
+      ...describeLateVariables(inspected.known),
+      ...permitted.notes,
+      ...fieldNotes,
+      ...listTypeNotes(submission, inspected.schema),
+      ...placementNotes,
+      ...(await this.explainConcurrency(submission, caller)),
+    ];
+  }
+
+  private async explainConcurrency(submission: CheckedSubmission, caller: Caller): Promise<string[]> {
+    if (submission.concurrency === undefined) return [];
+    const { nodes, awaitsHosts } = await this.slots.list(submission);
+    return awaitsHosts ? [] : explainJobs(submission, ownsCluster(caller), nodes);
+  }
+}
+
+const ownsCluster = ({ scopes }: Caller): boolean => hasScope(scopes, 'admin');
+
+function countItems({ input }: JobPlan): number | undefined {
+  if (input.kind === 'range') return input.to - input.from;
+  return input.kind === 'none' ? 0 : undefined;
+}

@@ -1,0 +1,77 @@
+import { Injectable } from '@nestjs/common';
+import { getJob, getMode } from '@das/contracts';
+import { StoreClient } from '@das/store-client';
+import { NodesService } from '../cluster/nodes.service.js';
+import { UserObjects } from '../objects/user-objects.js';
+import { OwnersService } from '../shared/owners.service.js';
+import type { CheckedSubmission } from './checked-submission.js';
+import { checkObjects } from './input/open-jobs.service.js';
+import { checkMode, checkRetryMode, checkVariableSource } from './job-modes.js';
+import { permitSubmission } from './permit-submission.js';
+import { type EarlierJob, checkEarlierJob } from './retry-rules.js';
+import { parseSubmission } from './submission.js';
+import type { SubmitOptions } from './submit-options.js';
+
+/** A submission that its caller may make, and that the cluster can run. Its code has not been read yet. */
+export interface ValidatedSubmission {
+  readonly submission: CheckedSubmission;
+  /** For a retry: the ended job whose items the submission uses. */
+  readonly earlier: EarlierJob | undefined;
+  /** What the person should know about the nodes of the job. */
+  readonly placementNotes: readonly string[];
+}
+
+/** The first step of a submission: checks its fields, the rights of its caller, and the nodes, objects and jobs that it names. */
+@Injectable()
+export class SubmissionValidatorService {
+  constructor(
+    private readonly owners: OwnersService,
+    private readonly nodes: NodesService,
+    private readonly objects: UserObjects,
+    private readonly store: StoreClient,
+  ) {}
+
+  /** Stores nothing. @throws Fault with a 4xx status and the reason; the faults of the store. */
+  async validate(value: unknown, { archive, workspace, caller }: SubmitOptions): Promise<ValidatedSubmission> {
+    const parsed = addWorkspace(parseSubmission(value, archive !== undefined), workspace);
+    checkMode(parsed);
+    const submission = await permitSubmission(parsed, caller, this.owners);
+    const placementNotes = await this.checkNodes(submission);
+    await checkObjects(this.objects.open(caller), listObjects(submission));
+    const earlier = await this.readEarlierJob(submission);
+    await this.checkEnvFrom(submission);
+    return { submission, earlier, placementNotes };
+  }
+
+  private async checkNodes(submission: CheckedSubmission): Promise<readonly string[]> {
+    const notes = await this.nodes.checkPlacement(submission, submission.command?.once === true);
+    await this.nodes.checkLimits(submission);
+    await this.nodes.checkOptions(submission);
+    if (getMode(submission) === 'sandbox') await this.nodes.checkFolders(submission);
+    return notes;
+  }
+
+  /** @throws Fault JOB_NOT_FOUND; the faults of {@link checkEarlierJob}. */
+  private async readEarlierJob({ input, workspace, series }: CheckedSubmission): Promise<EarlierJob | undefined> {
+    if (input === undefined || !('job' in input)) return undefined;
+    const earlier = { ...(await this.store.readJob(input.job)), items: input.retry };
+    checkRetryMode(earlier.record.spec, workspace?.id);
+    checkEarlierJob(earlier, series);
+    return earlier;
+  }
+
+  private async checkEnvFrom({ envFrom }: CheckedSubmission): Promise<void> {
+    const source = envFrom && (await this.store.ask(getJob, { job: envFrom })).body.job;
+    if (source) checkVariableSource(source.spec);
+  }
+}
+
+function addWorkspace(submission: CheckedSubmission, id: string | undefined): CheckedSubmission {
+  const { ownNodes, isUntrusted } = submission;
+  return id === undefined ? submission : { ...submission, workspace: { id, ownNodes, isUntrusted } };
+}
+
+/** Returns the objects that a submission names, except for its input files. */
+export function listObjects({ command, objects = [] }: CheckedSubmission): string[] {
+  return command?.stdin === undefined ? objects : [...objects, command.stdin];
+}
