@@ -28,7 +28,10 @@ const folders = new WeakMap<PooledWorker, TransferFolder>();
 
 /** The messages of the C library, Python, Perl, Node.js, R, Ruby and Git. */
 const missingFile =
-  /No such file or directory|No module named|Can't locate |Cannot find module|no package called|cannot load such file|[Nn]ot a git repository/;
+  /[Nn]o such file|No module named|Can't locate |Cannot find (module|package)|no package called|cannot load such file|[Nn]ot a git repository/;
+/** The shells dash, BusyBox and fish have their own messages. */
+const missingFolder =
+  /Directory nonexistent|nonexistent directory|can't cd to |(Path|The directory) '[^']*' does not exist/;
 
 /** A remote part whose items run with the programs of this machine, on copies of the project and of the files that they name (ADR 138). */
 export class TransferPart extends RemotePart {
@@ -81,7 +84,7 @@ export class TransferPart extends RemotePart {
 
   /** A pipeline can succeed although one of its programs has failed. A wrong match only costs time. */
   override watchStderr(lines: string): void {
-    const missing = lines.split('\n').find((line) => missingFile.test(line));
+    const missing = lines.split('\n').find((line) => missingFile.test(line) || missingFolder.test(line));
     this.#trouble ??= missing;
     if (missing !== undefined) this.#reportMissing(missing.slice(0, 200));
     this.#isDiskFull ||= /No space left on device|Disk quota exceeded/.test(lines);
