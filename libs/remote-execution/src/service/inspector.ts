@@ -5,7 +5,7 @@ import type { FileEntry, PathFacts, Zone } from '@das/contracts';
 import { secretBackupMark } from '@das/kernel';
 import { searchedBytesMax } from '../core/remote/credentials.js';
 import { decideAccess } from '../core/remote/zones.js';
-import { listJournalPaths, pageBytesMin } from '../core/replay/databases.js';
+import { listJournalPaths, pageBytesMin, toDatabaseOfScratchFile } from '../core/replay/databases.js';
 import { readUser } from '../machine/read-fingerprint.js';
 import type { JobRules } from './job-rules.js';
 import { getCode } from './refusal.js';
@@ -31,6 +31,13 @@ export const mayBeDatabase = (stats: BigIntStats): boolean =>
 /** Returns whether a journal with content lies next to a file. */
 export const hasJournal = (walker: Walker, path: string): boolean =>
   listJournalPaths(path).some((journal) => (walker.find(journal).stats?.size ?? 0n) > 0n);
+
+/** Returns whether a file is the index or the empty write-ahead log of a database next to it. */
+export function isScratchFile(walker: Walker, path: string, stats: BigIntStats): boolean {
+  const database = stats.isFile() ? toDatabaseOfScratchFile(path, Number(stats.size)) : undefined;
+  const found = database === undefined ? undefined : walker.find(database).stats;
+  return found !== undefined && mayBeDatabase(found);
+}
 
 /** Software does not change during a job, and programs rebuild a damaged cache. */
 export const holdsData = (zone: Zone): boolean => zone !== 'software' && zone !== 'cache';

@@ -63,7 +63,11 @@ it.each<[string, string, string?]>([
   ['lacking {} 2>&- | sort -o {}', 'empties a file'],
   ['./run {}', 'would replace a file after an error', script('cat b.txt | wc -l >$1')],
   ['echo 1 >app.db-wal; : app.db {}', 'uses the database app.db', 'truncate -s 4096 app.db'],
-  ['truncate -s 8192 db/{}', 'uses the database db/a.txt', 'mkdir db; truncate -s 4096 db/a.txt db/a.txt-wal'],
+  [
+    'truncate -s 8192 db/{}',
+    'the database db/a.txt is in use on your machine',
+    'mkdir db; truncate -s 4096 db/a.txt db/a.txt-wal',
+  ],
   ['ln {} {}.2', 'creates a hard link'],
   ['sed -i s/a/b/ l; : {}', 'replaces a folder or a link', 'ln -s b.txt l'],
   ['mkfifo {}.pipe', 'leaves a pipe'],

@@ -105,7 +105,7 @@ describe('a part that can neither return nor fall back', () => {
   it('replaces no database that has a journal', async () => {
     const host = await createAlone('truncate -s 8192 db; : {}', { setup: 'truncate -s 4096 db db-wal' });
 
-    await expect(host.run('1')).rejects.toThrow('uses the database db');
+    await expect(host.run('1')).rejects.toThrow('the database db is in use on your machine');
     expect(host.shell('stat -c %s db')).toBe('4096\n');
   });
 });

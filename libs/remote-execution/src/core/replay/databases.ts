@@ -41,6 +41,13 @@ export function toDatabasePath(path: string, endings = [...journalEndings, index
 }
 
 /**
+ * Returns the path of the database that would own this file, if the file is an index or an empty write-ahead log. Those two hold no rows,
+ * and SQLite creates and deletes them even for a query. So they neither travel with their database nor return.
+ */
+export const toDatabaseOfScratchFile = (path: string, bytes: number): string | undefined =>
+  toDatabasePath(path, bytes === 0 ? [indexEnding, '-wal'] : [indexEnding]);
+
+/**
  * Checks the state that a log leaves, after `run` has followed it. If the log writes a database or its journal, and both remain, it must have
  * created both. The versions of the files would not suffice, because a local program can commit between the check and the replay.
  * @throws RefusalError.

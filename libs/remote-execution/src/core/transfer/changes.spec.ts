@@ -48,3 +48,24 @@ it.each([
 
   expect(listTransferChanges(states, true).at(0)!).toEqual({ kind: 'expect', path: '/a', seen: 'v', keepsOld });
 });
+
+it.each([
+  ['/a-shm', 32_768, 4_096, false],
+  ['/a-wal', 0, 4_096, false],
+  ['/a-wal', 1, 4_096, true],
+  ['/a-journal', 0, 4_096, true],
+  ['/a-shm', 1, 4_097, true],
+  ['/b-shm', 1, 4_096, true],
+])('returns all new files but the index and the empty log of a database: %s, %i bytes', (...row) => {
+  const [path, bytes, databaseBytes, returns] = row;
+  const database = { ...placed, bytes: databaseBytes };
+  const before = new Map([['/a', { ...fixed, placed: database }]]);
+  const after = new Map([
+    ['/a', database],
+    [path, { ...placed, bytes }],
+  ]);
+
+  const changes = listTransferChanges({ before, after, periodNs: [5n, 9n], clockOffsetNs: 0n });
+
+  expect(changes.some((change) => change.path === path)).toBe(returns);
+});

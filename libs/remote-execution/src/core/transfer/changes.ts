@@ -1,5 +1,6 @@
 /* Compares a transfer folder before and after a part, and writes the log that the file service replays (ADR 138). */
 import type { FileChange, FileEntry, TransferInput } from '@das/contracts';
+import { pageBytesMin, toDatabaseOfScratchFile } from '../replay/databases.js';
 import { RefusalError } from '../replay/dry-run.js';
 
 /** An entry of a transfer folder, as the host sees it. */
@@ -39,8 +40,15 @@ const refuse = (detail: string, path: string): RefusalError => new RefusalError(
 export const listChangedEntries = ({ before, after }: FolderStates): (readonly [string, HostEntry])[] =>
   [...after].filter(([path, now]) => {
     const old = before.get(path);
-    return !bytecode.test(path) && (old === undefined || !isUntouched(old.placed, now));
+    if (bytecode.test(path)) return false;
+    return old === undefined ? !isScratchFile(path, now, before) : !isUntouched(old.placed, now);
   });
+
+/** A connection that may only read leaves such files next to the database that it has got. */
+function isScratchFile(path: string, { kind, bytes }: HostEntry, before: FolderStates['before']): boolean {
+  const database = before.get(toDatabaseOfScratchFile(path, bytes) ?? '')?.placed;
+  return kind === 'file' && database?.kind === 'file' && database.bytes > 0 && database.bytes % pageBytesMin === 0;
+}
 
 /**
  * Returns the log of a part. Each file expects what was sent: that version, or no file. `isFinal`: no local item can be writing to a file,

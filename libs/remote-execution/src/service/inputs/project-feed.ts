@@ -11,7 +11,7 @@ import {
   projectSizeMax,
 } from '../../core/transfer/project-choice.js';
 import { resolveLinks } from '../../machine/resolve-links.js';
-import { hasJournal, mayBeDatabase } from '../inspector.js';
+import { hasJournal, isScratchFile, mayBeDatabase } from '../inspector.js';
 import { type Walker, withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
 import { findObstacle, openProjectDisk } from './project-disk.js';
@@ -91,7 +91,8 @@ export class ProjectFeed {
       for (const path of this.#choice.paths) {
         const parent = getParent(path);
         const hasFolder = contains(parent, this.folder) || this.#states.get(parent)?.entry?.kind === 'folder';
-        this.#update(walker, path, hasFolder ? walker.find(path).stats : undefined);
+        const stats = hasFolder ? walker.find(path).stats : undefined;
+        this.#update(walker, path, stats && isScratchFile(walker, path, stats) ? undefined : stats);
       }
     });
   }
