@@ -16,6 +16,12 @@ export const credentialPlaces =
   .cache/{mozilla,google-chrome,chromium,thunderbird} .mozilla .librewolf .thunderbird .mutt .muttrc .msmtprc .mbsyncrc Mail Maildir mbox
   .profile .bashrc .bash_{profile,login,logout,aliases} .zshrc .zshenv .zprofile .zlogin .cshrc .tcshrc .kshrc .viminfo .lesshst .ipython`);
 
+/** Names without a dot, such as `Mail`, mean something else in a project. */
+const hiddenPlaces = credentialPlaces
+  .filter((place) => place.startsWith('.'))
+  .map((place) => place.replaceAll('.', '\\.'));
+const placeInPath = new RegExp(`(^|/)(${hiddenPlaces.join('|')})(/|$)`);
+
 const secretName =
   /^(\.?(\w+[_-])?tokens?|\.?(git-)?credentials.*|\.(\w*[_-])?[zR]?history|krb5cc_.*|x509up_.*)$|\.(tfstate(\.backup)?|kdbx|p12|pfx|keytab)$/;
 const codeName = /\.([cm]?[jt]sx?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$/;
@@ -41,6 +47,9 @@ const secretInShell = /(TOKEN|SECRET|PASSWORD|WEBHOOK|_KEY|_PASS|_PWD)( ?= ?|:[-
 /** Matches the start of a value that is empty, a reference, an object or a version; the special tokens of language models; the options of clang-tidy. */
 const harmless =
   /[=:](?=[ \t]*(["']?(\$[{(\w]|[~^]?\d+\.\d+\.)|null\b|true\b|false\b|""|''|\{))|(bos|eos|unk|pad|sep|cls|mask)_token|\bkey(?=:\s+['"]?[a-z]+(-[a-z\d]+)+\.[A-Z][A-Za-z]+['"]?,?\s+value:)/g;
+
+/** Returns whether a path has the name of one of the {@link credentialPlaces}, such as `deploy/.netrc`, or lies below such a name. */
+export const namesCredentialPlace = (path: string): boolean => placeInPath.test(path.replace(copyEnding, ''));
 
 /** A file for {@link isCredential}. */
 export interface TestedFile {

@@ -11,7 +11,7 @@ const repeat = (count: number, pattern: string, node: Tree | number = 1): Tree =
 const sources = { 'train.py': 1, src: { deep: { 'model.py': 1 } }, results: {} };
 const sourcePaths = ['train.py', 'src', 'src/deep', 'src/deep/model.py', 'results'];
 
-/** Chooses from the project `/p`, in which the name `secret` is private and `gone` has disappeared. */
+/** Chooses from the project `/p`, in which the name `secret` is private, `out` is excluded and `gone` has disappeared. */
 function choose(tree: Tree, folder = '/p') {
   const calls = { listings: 0, names: 0, inspections: 0 };
   const find = (path: string) =>
@@ -32,6 +32,7 @@ function choose(tree: Tree, folder = '/p') {
       calls.inspections += 1;
       if (path.endsWith('/gone')) return undefined;
       if (path.endsWith('/secret')) return 'private';
+      if (path.endsWith('/out')) return 'withoutContent';
       return isFolder ? 0 : (find(path) as number);
     },
   };
@@ -55,6 +56,13 @@ it('sends each folder before its content, and reports each private entry once', 
   expect(stays).toEqual(['secret', 'd/secret']);
 });
 
+it('sends an excluded folder empty, and does not read it', () => {
+  const { paths, stays, calls } = choose({ out: { a: 1 }, d: { out: { b: 1 } } });
+  expect(paths).toEqual(['out', 'd', 'd/out']);
+  expect(stays).toEqual(['out', 'd/out']);
+  expect(calls.listings).toBe(2);
+});
+
 it('prefers the small files of the working directory and its parents, and then the smallest folders', () => {
   const small = { a: 10 * megabyte };
   const medium = { a: 20 * megabyte };
@@ -71,6 +79,7 @@ it.each<[string, Tree, string]>([
   ['2,000 folders of 100 files', { data: repeat(2_000, '#', repeat(100, '#')) }, 'data'],
   ['200,000 images next to the script', repeat(200_000, '#.jpg'), '*.jpg'],
   ['200,000 numbered parts next to the script', repeat(200_000, 'part.#'), '*'],
+  ['3 small and 30 large tables', { ...repeat(3, 's#.csv'), ...repeat(30, '#.csv', 2 * megabyte) }, '*.csv'],
   ['60 MB of small files next to the script', repeat(60, '#.csv', megabyte), '*.csv'],
 ])('sends the sources, and no share of the data, from a project with %s', (_, data, name) => {
   const { paths, stays } = choose({ ...data, ...sources });

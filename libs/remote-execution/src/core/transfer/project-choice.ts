@@ -10,7 +10,7 @@ export interface Size {
 
 /** Each worker of a host needs its own copy of the project, and compares it after each part. */
 export const projectSizeMax: Size = { bytes: 50_000_000, entries: 5_000 };
-/** Larger files are chosen last, because source code and settings matter more. */
+/** A group with a larger file is chosen last, because source code and settings matter more. */
 const smallFileBytesMax = 1_000_000;
 /** Maximum number of names that are read in the working directory and its parents together. */
 const nearNamesMax = 250_000;
@@ -38,8 +38,11 @@ export interface ListedEntry {
 export interface ProjectDisk {
   /** Returns undefined if the folder has more than `namesMax` entries, and reads no further then. */
   list(folder: string, namesMax: number): readonly ListedEntry[] | undefined;
-  /** Returns the size of an entry that may travel (bytes), or why it stays. Returns undefined if no item could use it. */
-  inspect(entry: ListedEntry): number | Omission['reason'] | undefined;
+  /**
+   * Returns the size of an entry that may travel (bytes), or why it stays. `withoutContent`: an excluded folder that arrives empty, so that
+   * items can write into it. Returns undefined if no item could use the entry.
+   */
+  inspect(entry: ListedEntry): number | Omission['reason'] | 'withoutContent' | undefined;
 }
 
 export interface ProjectChoice {
@@ -61,6 +64,8 @@ const measure = ({ members }: Group): Size => ({
   entries: members.length,
 });
 
+const hasLargeFile = ({ members }: Group): boolean => members.some(({ bytes }) => bytes > smallFileBytesMax);
+
 /** Returns the share of the limits that a group needs. */
 function weigh(group: Group): number {
   const { bytes, entries } = measure(group);
@@ -72,21 +77,16 @@ const toPattern = ({ path, isFolder }: ListedEntry): string =>
   isFolder ? '*/' : `*${/\.[a-z]\w*$/i.exec(path)?.[0] ?? ''}`;
 
 /**
- * Returns all of a project if it fits into the limits. Otherwise it prefers the small files of the working directory and its parents, then
- * whole folders, and then the large files, each with the smallest first. Both paths have no links, and `root` contains `folder`.
+ * Returns all of a project if it fits into the limits. Otherwise it prefers the groups of small files in the working directory and its
+ * parents, then whole folders, and then the groups with a large file, each with the smallest first.
+ * Both paths have no links, and `root` contains `folder`.
  */
 export function chooseProject(root: string, folder: string, disk: ProjectDisk): ProjectChoice {
   const chooser = new Chooser(disk);
   const groups = chooser.readNearFolders(listAncestors(folder).filter((path) => contains(root, path)));
-  const select = (isLarge: boolean): Group[] =>
-    groups.map(({ whole, members }) => ({
-      whole,
-      members: members.filter(({ bytes }) => bytes > smallFileBytesMax === isLarge),
-      omissions: [],
-    }));
-  const folders = chooser.admit(select(false)).filter(({ isFolder }) => isFolder);
+  const folders = chooser.admit(groups.filter((group) => !hasLargeFile(group))).filter(({ isFolder }) => isFolder);
   chooser.admitFolders(folders.map(({ path }) => path));
-  chooser.admit(select(true));
+  chooser.admit(groups.filter(hasLargeFile));
   return { paths: chooser.paths, omissions: chooser.omissions };
 }
 
@@ -159,7 +159,7 @@ class Chooser {
     }
     const group = { whole, members: [], omissions: this.omissions };
     for (const entry of entries) this.#inspect(entry, group);
-    return group;
+    return { ...group, omissions: [] };
   }
 
   /** Returns undefined as soon as the content of the folder exceeds `sizeMax`, or the steps are used up. */
@@ -190,14 +190,17 @@ class Chooser {
     return entries;
   }
 
-  /** Adds an entry to a group, and returns its size (bytes). Returns undefined if it stays. */
+  /** Adds an entry to a group, and returns its size (bytes). Returns undefined if it stays, or if its content does. */
   #inspect(entry: ListedEntry, { members, omissions }: Group): number | undefined {
     if (!this.#verdicts.has(entry.path)) {
       this.#stepsLeft -= work.inspectionSteps;
       this.#verdicts.set(entry.path, this.disk.inspect(entry));
     }
     const verdict = this.#verdicts.get(entry.path);
-    if (typeof verdict === 'string') omissions.push({ path: entry.path, reason: verdict });
+    // Only members with `isFolder` are read.
+    if (verdict === 'withoutContent') members.push({ path: entry.path, isFolder: false, bytes: 0 });
+    if (typeof verdict === 'string')
+      omissions.push({ path: entry.path, reason: verdict === 'withoutContent' ? 'ignored' : verdict });
     if (typeof verdict !== 'number') return undefined;
     members.push({ ...entry, bytes: verdict });
     return verdict;

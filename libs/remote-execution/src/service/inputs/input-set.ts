@@ -1,14 +1,15 @@
-import { join, parse } from 'node:path';
+import { join, parse, relative } from 'node:path';
 import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts';
 import { groupBy } from '@das/kernel';
 import { getParent } from '../../core/path-names.js';
 import { isOfHost } from '../../core/transfer/host-places.js';
-import type { Inspector } from '../inspector.js';
+import { type Inspector, isScratchFile } from '../inspector.js';
 import { type ReadLog, listNames } from '../reader.js';
 import { RefusalError, actOn } from '../refusal.js';
 import type { Snapshots } from '../snapshots.js';
 import type { Walker } from '../walker.js';
 import type { InputWord } from './item-words.js';
+import { hasSecretName, isOwnerOnly } from './project-disk.js';
 import type { PathName } from './shell-words.js';
 
 /** MAXSYMLINKS of Linux. */
@@ -72,10 +73,22 @@ export class InputSet {
     for (const folder of this.#resolve(this.#folder, ['.', ...dir.split('/'), '.'])) {
       const stem = this.#describe(join(folder, base)).entry === undefined ? base : name;
       const names = this.#listSimilar(folder, stem).filter((one) => `${one}.`.startsWith(`${stem}.`));
-      const paths = names.flatMap((one) => (this.#isOpen(join(folder, one)) ? this.#resolve(folder, [one]) : []));
-      for (const path of paths.filter((one) => this.#isOpenFile(one)))
-        this.#addEntry(path, { text, opensFolder: false });
+      for (const one of names) this.#addSibling(folder, one, text, one === base);
     }
+  }
+
+  #addSibling(folder: string, name: string, text: string, isItem: boolean): void {
+    const mayTravel = (path: string): boolean => isItem || this.#mayTravelUnnamed(path);
+    if (!this.#isOpen(join(folder, name)) || !mayTravel(join(folder, name))) return;
+    for (const path of this.#resolve(folder, [name]))
+      if (this.#isOpenFile(path) && mayTravel(path)) this.#addEntry(path, { text, opensFolder: false });
+  }
+
+  /** A stem only suggests that an item needs a file. That is no reason to send a private one. */
+  #mayTravelUnnamed(path: string): boolean {
+    const { stats } = actOn(path, () => this.walker.find(path));
+    if (stats === undefined || isOwnerOnly(stats) || hasSecretName(relative(this.#folder, path))) return false;
+    return !actOn(path, () => isScratchFile(this.walker, path, stats));
   }
 
   /** Returns the existing paths, without links, to which the names lead. */

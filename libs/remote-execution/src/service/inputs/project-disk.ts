@@ -2,6 +2,7 @@ import { type BigIntStats, constants, opendirSync, readFileSync, statSync } from
 import { decodeExactly, encodeExactly, ignoreFile, parseIgnoreFile } from '@das/bundles';
 import { filePathCharsMax } from '@das/contracts';
 import { contains, listAncestors } from '../../core/path-names.js';
+import { namesCredentialPlace } from '../../core/remote/credentials.js';
 import { isNeverWritable, stagedPrefix } from '../../core/remote/zones.js';
 import type { ListedEntry, Omission, ProjectDisk } from '../../core/transfer/project-choice.js';
 import { type Inspector, hasRight } from '../inspector.js';
@@ -9,43 +10,64 @@ import { getCode } from '../refusal.js';
 import { type Walker, pathErrors } from '../walker.js';
 
 /** The default rules exclude `.env`. These files hold the same kind of secrets, and the path rules recognise only some of their values. */
-const environmentRules = '.env.*\n*.env\n.envrc\n';
+const environmentRules = '.env.*\n.env-*\n.env_*\n.env~*\n*.env\n.envrc\n';
+const environmentFile = /(^|\/)(\.env(rc|[-_~.][^/]*)|[^/]*\.env)$/i;
 
-/** Returns whether the name of a file says that it sets environment variables. */
-export const isEnvironmentFile = (path: string): boolean => /\/(\.env(rc|\.[^/]*)|[^/]*\.env)$/.test(path);
+/** Returns whether a path says by its names that it holds environment variables or credentials. */
+export const hasSecretName = (path: string): boolean => environmentFile.test(path) || namesCredentialPlace(path);
+
+/** Returns whether the mode of an entry lets only its owner read it. */
+export const isOwnerOnly = ({ mode }: BigIntStats): boolean => (Number(mode) & 0o044) === 0;
 
 /**
  * Returns the project as the choice sees it. `root` contains the working directory `folder`. The content of a file is not searched for
  * credentials yet, because most files of a large project do not travel anyway. @throws file system errors.
  */
 export function openProjectDisk(root: string, folder: string, inspector: Inspector, walker: Walker): ProjectDisk {
-  const isIgnored = readIgnoreRules(root, folder);
+  const findExclusion = readIgnoreRules(root, folder);
+  const closed = findClosedParent(root, folder, walker);
   return {
     list: (path, namesMax) => listEntries(walker, path, namesMax),
     inspect({ path, isFolder }) {
       if (path.length > filePathCharsMax || path.includes(`/${stagedPrefix}`)) return undefined;
-      if (isNeverWritable(path) || isIgnored(isFolder ? `${path}/` : path)) return 'ignored';
+      if (namesCredentialPlace(path.slice(root.length))) return 'private';
+      const exclusion = isNeverWritable(path) ? 'default' : findExclusion(isFolder ? `${path}/` : path);
+      if (exclusion === 'default' || (exclusion === 'own' && !isFolder)) return 'ignored';
+      if (closed !== undefined && contains(closed, path) && !contains(folder, path)) return 'closed';
       if (isFolder && ['hidden', 'private'].includes(inspector.look(walker, path).zone)) return 'private';
       const { stats } = walker.find(path);
       if (stats === undefined || stats.isDirectory() !== isFolder) return undefined;
-      return findObstacle(walker, path, stats) ?? (stats.isFile() ? Number(stats.size) : 0);
+      const bytes = stats.isFile() ? Number(stats.size) : 0;
+      return findObstacle(walker, path, stats) ?? (exclusion === 'own' ? 'withoutContent' : bytes);
     },
   };
+}
+
+/** Returns the outermost closed folder between the two. Their own modes do not count, because the person has chosen to run a job there. */
+function findClosedParent(root: string, folder: string, walker: Walker): string | undefined {
+  const between = listAncestors(folder).filter((path) => path !== folder && !contains(path, root));
+  return between.findLast((path) => {
+    const { stats } = walker.find(path);
+    return stats === undefined || isOwnerOnly(stats);
+  });
 }
 
 /** Returns why the kind or the mode of an entry keeps it from travelling. */
 export function findObstacle(walker: Walker, path: string, stats: BigIntStats): Omission['reason'] | undefined {
   if (stats.isSymbolicLink()) return undefined;
   if (!stats.isFile() && !stats.isDirectory()) return 'busy';
+  if (isOwnerOnly(stats)) return 'closed';
   const mode = Number(stats.mode);
-  if ((mode & 0o044) === 0) return 'closed';
   const needed = stats.isFile() ? constants.R_OK : constants.R_OK | constants.X_OK;
   const isOpenToAll = [0, 3, 6].every((shift) => ((mode >> shift) & needed) === needed);
   return isOpenToAll || hasRight(walker.locate(path), needed) ? undefined : 'closed';
 }
 
-/** The working directory and each of its parents can have rules, which apply to the paths below it. The path of a folder ends with a slash. */
-function readIgnoreRules(root: string, folder: string): (path: string) => boolean {
+/**
+ * The working directory and each of its parents can have rules, which apply to the paths below it. The path of a folder ends with a slash.
+ * The function returns `own` if only the rules of the person exclude a path.
+ */
+function readIgnoreRules(root: string, folder: string): (path: string) => 'default' | 'own' | undefined {
   const parse = (place: string, text = '') => ({ place, rules: parseIgnoreFile(environmentRules + text) });
   const defaults = [parse(root)];
   const written = listAncestors(folder)
@@ -56,7 +78,10 @@ function readIgnoreRules(root: string, folder: string): (path: string) => boolea
     });
   return (path) => {
     const own = written.filter(({ place }) => contains(place, path));
-    return (own.length > 0 ? own : defaults).some(({ place, rules }) => rules.ignores(path.slice(place.length + 1)));
+    const excludes = (all: typeof own): boolean =>
+      all.some(({ place, rules }) => rules.ignores(path.slice(place.length + 1)));
+    if (!excludes(own.length > 0 ? own : defaults)) return undefined;
+    return excludes(defaults) ? 'default' : 'own';
   };
 }
 

@@ -14,7 +14,7 @@ import type { JobRules } from '../job-rules.js';
 import { RefusalError } from '../refusal.js';
 import { withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
-import { isEnvironmentFile } from './project-disk.js';
+import { hasSecretName, isOwnerOnly } from './project-disk.js';
 import { ProjectFeed } from './project-feed.js';
 
 /** Each remembered omission needs a file. */
@@ -83,11 +83,12 @@ export class ProjectSender {
   /** A project can come from a stranger, so a link named `data` can lead to the hidden folder of a program. */
   #isSecret(path: string): boolean {
     const real = resolveLinks(path);
-    if (isEnvironmentFile(real) || (real !== path && real.includes('/.'))) return true;
-    const { zone, secret } = withWalker((walker) => this.context.reading.inspector.look(walker, real, true));
+    if (hasSecretName(real) || (real !== path && real.includes('/.'))) return true;
+    const { zone, secret, stats } = withWalker((walker) => this.context.reading.inspector.look(walker, real, true));
     return (
       zone === 'hidden' ||
       secret !== undefined ||
+      (stats !== undefined && isOwnerOnly(stats)) ||
       [...this.context.rules.places.home].some((home) => contains(real, home))
     );
   }
