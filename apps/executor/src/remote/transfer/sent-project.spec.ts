@@ -18,6 +18,7 @@ it.each([
   ['cat l/f; ls -l loop | wc -l', 'mkdir d; echo 1 >d/f; ln -s d l; ln -s loop loop'],
   ['cat .../* odd/*', String.raw`mkdir ... odd; echo 1 >.../a; echo 2 >odd/$'\xe4\n'`],
   ['cat lib/f; echo 1 >data/$1', `mkdir lib; echo 1 >lib/f; ${largeData}; truncate -s 51M data/deep/b`],
+  ['echo $1 >results/$1; echo done', 'mkdir results; echo 1 >results/old; echo results/ >.dasignore'],
   ['cat node_modules/f', 'mkdir node_modules; echo 1 >node_modules/f; echo !node_modules >.dasignore'],
 ])('gives a script that finds its files by itself the result of a serial loop: %s', async (script, setup) => {
   const host = await createHost(script, setup);
@@ -35,8 +36,33 @@ it('sends nothing that is private or excluded, and follows no link', async () =>
   await host.machines.restart();
 
   expect(await host.run('x')).toBe('');
-  expect(listCopy(host)).toEqual(['a.txt', 'b.txt', 'key', 'note', 'run', 'to-own']);
+  expect(listCopy(host)).toEqual(['a.txt', 'b.txt', 'key', 'note', 'out', 'run', 'to-own']);
   expect(host.shell(`find ${host.worker.place.folder} -type f | wc -l`)).toBe('3\n');
+});
+
+it('sends no file with a well-known name of credentials, wherever it lies', async () => {
+  const names = '.netrc .netrc.bak d/.pgpass .ssh/config d/.config/gh/hosts .env-local .env_prod .env~ Mail/send.php';
+  const host = await createHost(':', `mkdir -p .ssh d/.config/gh Mail; touch ${names}`);
+  await host.run('x');
+  expect(listCopy(host)).toEqual(['Mail', 'Mail/send.php', 'a.txt', 'b.txt', 'd', 'd/.config', 'run']);
+});
+
+it('sends an excluded file with the stem of an item, but no private one', async () => {
+  const setup = 'touch a.env a.key a.raw .netrc; chmod 600 a.key a.txt; ln -s .netrc a.link; echo a.raw >.dasignore';
+  const host = await createTransferHost(': {.}', { when: 'always', setup });
+  await host.run('a.txt');
+  expect(listCopy(host)).toEqual(['a.link', 'a.raw', 'a.txt', 'b.txt']);
+});
+
+it.each([
+  'echo 1 >data/deep/f',
+  'cat <data/a.csv',
+  'cd data/deep',
+  'echo "sh: nonexistent directory" >&2',
+  'echo "zsh: no such file or directory: f" >&2',
+])('notices a shell that continues without a file: %s', async (script) => {
+  const host = await createHost(`${script}; echo done`, largeData);
+  await expect(host.run('x')).rejects.toThrow('a file is missing there');
 });
 
 it('sends only the named files of a folder that is too large', async () => {
@@ -131,10 +157,12 @@ describe('the note', () => {
     'mkdir ../.tool; ln -s ../.tool data',
     `${key} >data; chmod 600 data`,
     'touch .env',
+    'touch .netrc; echo .netrc >.dasignore',
+    'mkdir -m 700 data; echo data >.dasignore',
   ])('offers no flag that could send credentials: %s', async (setup) => {
     const host = await createHost(':', setup);
     await host.run('x');
-    expect(host.machines.notes).toEqual([expect.stringMatching(/stays here$/)]);
+    expect(host.machines.notes).toEqual([expect.stringMatching(/stays here(; only the owner can read data)?$/)]);
   });
 });
 

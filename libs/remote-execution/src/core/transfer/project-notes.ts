@@ -8,9 +8,15 @@ import type { Omission, Size } from './project-choice.js';
 const shownMax = 5;
 /** Items most probably miss what stays for the first of these reasons. */
 const reasons: readonly Omission['reason'][] = ['large', 'link', 'busy', 'closed', 'ignored', 'private'];
+/** Paths that stay for another reason are never offered. They are private, or the flag would not send them. */
+const offeredReasons: readonly Omission['reason'][] = ['large', 'link', 'ignored'];
+/** The history of a repository can hold secrets that were deleted long ago. */
+const history = /\/\.(git|hg|svn)$/i;
+/** Node.js names only the package that it misses, and not the folder. */
+const missingPackage = /Cannot find (module|package) '[^./]/;
 /** Programs create these by themselves, and no item misses them. */
 const unimportant =
-  /\/(__pycache__|\.(mypy|pytest|ruff)_cache|\.DS_Store|\.das|\.dasignore|\.idea|\.vscode)$|\.py[co]$/;
+  /\/(__pycache__|\.(mypy|pytest|ruff)_cache|\.DS_Store|\.das|\.dasignore|\.idea|\.vscode|das-kept-[^/]+)$|\.py[co]$/;
 
 /** What stays of the project of a job. */
 export interface Remainder {
@@ -22,11 +28,11 @@ export interface Remainder {
   readonly isSecret: (path: string) => boolean;
 }
 
+const toRank = ({ path, reason }: Omission): number => (history.test(path) ? reasons.length : reasons.indexOf(reason));
+
 /** Returns the omissions that the person should know, the most important first. */
 export const rankOmissions = (omissions: readonly Omission[]): Omission[] =>
-  omissions
-    .filter(({ path }) => !unimportant.test(path))
-    .sort((one, other) => reasons.indexOf(one.reason) - reasons.indexOf(other.reason));
+  omissions.filter(({ path }) => !unimportant.test(path)).sort((one, other) => toRank(one) - toRank(other));
 
 /** Returns the note that says how much travels. */
 export function formatProjectNote({ bytes, entries }: Size, remainder: Remainder): string {
@@ -34,24 +40,39 @@ export function formatProjectNote({ bytes, entries }: Size, remainder: Remainder
   return remainder.omissions.length === 0 ? amount : `${amount}. ${formatRemainder(remainder)}`;
 }
 
-/** `error` is the line in which an item has reported a missing file. It comes from a host, so it only decides the order. */
+/** `error` is the line in which an item has reported a missing file. It comes from a host, so it only selects among the omissions. */
 export function formatMissingAdvice(node: string, error: string, remainder: Remainder): string {
   const words = new Set(error.split(/[\s/'"`‘’:,]+/));
-  const isMentioned = ({ path }: Omission): number => Number(words.has(getName(path)));
-  const omissions = remainder.omissions.toSorted((one, other) => isMentioned(other) - isMentioned(one));
-  return `an item on ${node} reports a missing file. ${formatRemainder({ ...remainder, omissions })}`;
+  if (missingPackage.test(error)) words.add('node_modules');
+  const mentioned = remainder.omissions.filter(({ path }) => words.has(getName(path)));
+  const omissions = [...new Set([...mentioned, ...remainder.omissions])];
+  const text = formatRemainder({ ...remainder, omissions }, mentioned.length > 0 ? mentioned : omissions);
+  return `an item on ${node} reports a missing file. ${text}`;
 }
 
-function formatRemainder({ omissions, folder, isSecret }: Remainder): string {
-  const paths = [...new Set(omissions.map(({ path }) => toOneLine(toRelative(path, folder))))];
-  const text = `Except for what your command names, ${formatList(paths, shownMax)} ${paths.length === 1 ? 'stays' : 'stay'} here`;
-  const offered = omissions
-    .slice(0, shownMax - 1)
-    .find(({ path, reason }) => reason !== 'busy' && toOneLine(path) === path && !isSecret(path));
-  if (offered === undefined) return text;
-  // A pattern would name each of its matches, and so permit the keys among them.
-  const value = offered.isPattern === true ? 'FILE' : formatShellWords([toRelative(offered.path, folder)]);
-  return `${text}; to send more, add --include ${value}`;
+/** Offers a flag only for the `candidates`, which are the first of the omissions. */
+function formatRemainder(remainder: Remainder, candidates = remainder.omissions): string {
+  const listPaths = (omissions: readonly Omission[]): string[] => [
+    ...new Set(omissions.map(({ path }) => toOneLine(toRelative(path, remainder.folder)))),
+  ];
+  const paths = listPaths(remainder.omissions);
+  const closed = listPaths(remainder.omissions.slice(0, shownMax - 1).filter(({ reason }) => reason === 'closed'));
+  const flags = listFlags(candidates.slice(0, shownMax - 1), remainder);
+  return [
+    `Except for what your command names and files with an item's stem, ${formatList(paths, shownMax)} ${paths.length === 1 ? 'stays' : 'stay'} here`,
+    ...(closed.length > 0 ? [`only the owner can read ${formatList(closed, shownMax)}`] : []),
+    ...(flags.length > 0 ? [`to send more, add ${flags.join(' or ')}`] : []),
+  ].join('; ');
+}
+
+function listFlags(candidates: readonly Omission[], { omissions, folder, isSecret }: Remainder): string[] {
+  const staysOnlyHistory = omissions.every(({ path }) => history.test(path));
+  const values = candidates
+    .filter(({ path, reason }) => offeredReasons.includes(reason) && (staysOnlyHistory || !history.test(path)))
+    .filter(({ path }) => toOneLine(path) === path && !isSecret(path))
+    // A pattern would name each of its matches, and so permit the keys among them.
+    .map(({ path, isPattern }) => (isPattern === true ? 'FILE' : formatShellWords([toRelative(path, folder)])));
+  return [...new Set(values)].map((value) => `--include ${value}`);
 }
 
 function toRelative(path: string, folder: string): string {
