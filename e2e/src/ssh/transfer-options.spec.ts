@@ -48,6 +48,10 @@ RUN --basefile ref --cleanup 'cat ref; rm ref; echo {}' ::: 1
 RUN --transfer 'find {} -type f | sort; rm -r {}' ::: in in lib
 RUN --transfer --return {}2 'mv {} {}2' ::: in lib
 RUN --transfer --return {} 'mv {} {}.t; tac {}.t >{}; rm {}.t' ::: a.txt b.txt
+RUN -N2 --transfer 'sed -i s/^/X/ {} && cat {}' ::: a.txt b.txt
+RUN --transfer 'cat {1} {2}; echo gone >{1}' ::: a.txt ::: b.txt
+RUN --header : --colsep , --trc {g.}.o 'cat {f} {g} >{g.}.o; : >{g}' ::: f,g a.txt,b.txt
+RUN -N2 --bf in --return {//}/{/.}.txt 'sed -i s/^/X/ {}' ::: in/c.txt in/deep/d.txt
 RUN --wd . --trc {.}.n 'wc -l <{} >{.}.n; rm -f *.txt' ::: a.txt b.txt`.split('\n');
 
 /** Runs a line in a new folder, and also prints the files that it leaves. */

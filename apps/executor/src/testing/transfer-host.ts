@@ -6,7 +6,7 @@ import { removeFolder } from '@das/sandbox';
 import { createTestFolder } from '@das/testing/folder';
 import { afterFile } from '@das/testing/run';
 import type { PooledWorker } from '@das/workers';
-import { createRenderer, fillText } from '@das/workers/command';
+import { createRenderer, fillPaths } from '@das/workers/command';
 import { getTransferRoot } from '../remote/transfer/transfer-folder.js';
 import { TransferPart } from '../remote/transfer/transfer-part.js';
 import { createJob, createMachines } from './machines.js';
@@ -22,21 +22,23 @@ const succeeded = {
   request: { done: [{ from: 0, to: 1 }], failures: [], unfinished: [] },
   keepsOutput: true,
 } as unknown as Commit;
-const values = { count: 1 };
+const values = {};
+/** An item with several values is an array. */
+type Item = string | readonly string[];
 /** Prints all entries with their content. Only old times count, because new ones differ between two runs. */
 const printTree = String.raw`(find . -printf '%p %y %m %l\n' ! -newermt 2020-01-01 -printf '%p %T@\n'; find . -type f -exec md5sum {} +) | sort`;
 
 function createCommandRenderer(text: string): CommandRenderer {
   const { render, hasPlaceholder } = createRenderer({ run: 'shell', text, values });
   const toItem = (json: string, number = 1, slot = 2) => ({
-    values: [JSON.parse(json) as string],
+    values: [JSON.parse(json) as Item].flat(),
     run: { '#': `${number}`, '%': `${slot}` },
   });
   return {
     listValues: (json) => toItem(json).values,
     hasPlaceholder: () => hasPlaceholder,
     formatCommand: (...item) => render(toItem(...item)),
-    fillText: (template, json, number) => fillText(template, { values }, toItem(json, number)),
+    fillPaths: (template, json, number) => fillPaths(template, { values }, toItem(json, number)),
   };
 }
 
@@ -57,7 +59,7 @@ export async function createTransferHost(
   const copy = getTransferRoot(place.folder) + machines.folder;
   const shell = (line: string): string =>
     execFileSync('bash', ['-ec', line], { cwd: machines.folder }).toString('latin1');
-  const loop = (items: readonly string[], cwd = machines.folder) => {
+  const loop = (items: readonly Item[], cwd = machines.folder) => {
     const lines = items.map((item, at) => `(${renderer.formatCommand(JSON.stringify(item), at + 1)})`);
     return spawnSync('bash', ['-c', lines.join('\n')], {
       cwd,
@@ -68,7 +70,7 @@ export async function createTransferHost(
   let parts = 0;
 
   /** Runs the items, and returns their output. The part is not complete yet. */
-  async function start(items: readonly string[]) {
+  async function start(items: readonly Item[]) {
     const id = partIdSchema.parse(`map:${(parts += 1)}-99`);
     const assignment = { job: 'j', generation: 1, part: id, attempt: 1, from: 0, remoteUse: use } as Assignment;
     const part = new TransferPart({
@@ -89,10 +91,10 @@ export async function createTransferHost(
   }
 
   shell(setup);
-  const run = async (...items: string[]): Promise<string> => (await start(items)).complete();
+  const run = async (...items: Item[]): Promise<string> => (await start(items)).complete();
   return { machines, job, worker, copy, shell, loop, start, run, readTree: () => shell(printTree) };
 }
 
-async function* toTexts(items: readonly string[]): AsyncGenerator<string> {
+async function* toTexts(items: readonly Item[]): AsyncGenerator<string> {
   for (const item of items) yield JSON.stringify(item);
 }

@@ -1,6 +1,7 @@
 /* Writes the command of an item as one text for bash. Workers never run this text, but it does the same (python/das_worker/item_values.py). */
 import {
   type CommandSpec,
+  type FoundPlaceholder,
   type ItemValues,
   type PlaceholderMeaning,
   type PlaceholderRules,
@@ -44,11 +45,30 @@ function listWordGroups({ run, text, words = [], ...rules }: RenderedCommand): G
 
 /** Replaces the placeholders of a text that no shell reads, such as a tag. Nothing is quoted. */
 export function fillText(text: string, rules: PlaceholderRules, item: RenderedItem): string {
+  const joinValues = (found: FoundPlaceholder): string =>
+    listRounds([found], item)
+      .map((at) => findValue(found, item, at))
+      .join(' ');
+  return replacePlaceholders(text, findPlaceholders(text, rules, 'word'), joinValues);
+}
+
+/** Returns the paths that an option such as `--return` names: one for each value if a placeholder means all values, and else one. */
+export function fillPaths(text: string, rules: PlaceholderRules, item: RenderedItem): string[] {
+  const placeholders = findPlaceholders(text, rules, 'word');
+  return listRounds(placeholders, item).map((at) =>
+    replacePlaceholders(text, placeholders, (found) => findValue(found, item, at) ?? ''),
+  );
+}
+
+function replacePlaceholders(
+  text: string,
+  placeholders: readonly FoundPlaceholder[],
+  fill: (found: FoundPlaceholder) => string,
+): string {
   let filled = '';
   let end = 0;
-  for (const found of findPlaceholders(text, rules, 'word')) {
-    const values = listRounds([found], item).map((at) => findValue(found, item, at));
-    filled += text.slice(end, found.index) + values.join(' ');
+  for (const found of placeholders) {
+    filled += text.slice(end, found.index) + fill(found);
     end = found.index + found.text.length;
   }
   return filled + text.slice(end);

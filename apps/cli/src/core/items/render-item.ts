@@ -1,7 +1,7 @@
 /* Shows the items of a command to the person. Import this module only when it is needed, because it loads a parser of shell text. */
 import type { FileItem, PlaceholderRules } from '@das/contracts';
 import { listMembers } from '@das/input';
-import { type RenderedCommand, type RenderedItem, createRenderer, fillText } from '@das/workers/command';
+import { type RenderedCommand, type RenderedItem, createRenderer, fillPaths, fillText } from '@das/workers/command';
 
 /** The command of a job, as its submission has it: `text` is `code.text`, and the rest comes from `command`. */
 export interface ItemCommand extends Omit<RenderedCommand, 'fields'> {
@@ -19,6 +19,8 @@ export interface ItemRenderer {
   formatCommand(json: string, number: number, slot?: number): string;
   /** Replaces the placeholders of another text, such as a tag, without quotes. */
   fillText(text: string, json: string, number: number, slot?: number): string;
+  /** Returns the paths that an option such as `--return` names: one for each value if a placeholder means all values, and else one. */
+  fillPaths(text: string, json: string, number: number): string[];
 }
 
 export function createItemRenderer(command: ItemCommand): ItemRenderer {
@@ -33,6 +35,9 @@ export function createItemRenderer(command: ItemCommand): ItemRenderer {
     values: command.values,
     fields: [...(fields?.keys() ?? [])],
   });
+  // `--tag` and `--transfer` mean the item, even if `-I` has given it another text.
+  const toTextRules = (text: string, item: RenderedItem): PlaceholderRules =>
+    text === '{}' ? {} : { ...toRules(item), values };
   let renderer: ReturnType<typeof createRenderer> | undefined;
   // As in the cluster, the first item shows which names are fields.
   const getRenderer = (item: RenderedItem) => (renderer ??= createRenderer({ ...command, ...toRules(item) }));
@@ -45,8 +50,11 @@ export function createItemRenderer(command: ItemCommand): ItemRenderer {
     },
     fillText(text, json, number, slot) {
       const item = toItem(json, number, slot);
-      // `--tag` means the item, even if `-I` has given it another text.
-      return fillText(text, text === '{}' ? {} : { ...toRules(item), values }, item);
+      return fillText(text, toTextRules(text, item), item);
+    },
+    fillPaths(text, json, number) {
+      const item = toItem(json, number);
+      return fillPaths(text, toTextRules(text, item), item);
     },
   };
 }

@@ -27,6 +27,24 @@ it.each<[string, TransferJob, string]>([
   expect(host.readTree()).toBe(expected.readTree());
 });
 
+it.each<[string, TransferJob, string]>([
+  ['sed -i s/o/X/ {}', {}, ':'],
+  ['cat {1} >{1.}.o; : >{1}; : >{2}', { outputs: ['{1.}.o'] }, 'cat d/a.x >d/a.o'],
+  ['sed -i s/o/X/ {}', { inputs: ['{.}.*'] }, ':'],
+  ['sed -i s/o/X/ {}', { inputs: ['d'], outputs: ['{}'] }, 'sed -i s/o/X/ d/*'],
+  ['sed -i s/o/X/ {}', { outputs: ['{//}/{/.}.x'] }, 'sed -i s/o/X/ d/*'],
+  ['sed -i s/o/X/ {}', { outputs: ['d/{2/}'] }, 'sed -i s/o/X/ d/b*'],
+])('transfers and returns each value of an item: %s with %j', async (command, options, effect) => {
+  const job = { setup: `mkdir d; echo old | tee d/a.x 'd/b *.x'`, ...options };
+  const host = await createTransferHost(command, { inputs: ['{}'], keepsInputs: true, ...job });
+  const expected = await createTransferHost(command, job);
+  expected.shell(effect);
+
+  await host.run(['d/a.x', 'd/b *.x']);
+
+  expect(host.readTree()).toBe(expected.readTree());
+});
+
 it('gives the next part a new copy', async () => {
   const host = await createTransferHost('cat {}; echo spoiled >{}', { inputs: ['{}'], keepsInputs: true });
   await host.run('a.txt');

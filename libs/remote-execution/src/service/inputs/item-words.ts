@@ -13,7 +13,8 @@ export interface CommandRenderer {
   hasPlaceholder(json: string): boolean;
   /** Returns text for bash. */
   formatCommand(json: string, number: number, slot?: number): string;
-  fillText(text: string, json: string, number: number): string;
+  /** Returns one text for each value if a placeholder means all values, and else one. */
+  fillPaths(text: string, json: string, number: number): string[];
 }
 
 /** A path that a transfer folder gets if it exists. */
@@ -57,13 +58,12 @@ export class ItemWords {
     const command = renderer.formatCommand(json, number, anySlot).replaceAll(`${anySlot}`, '${PARALLEL_JOBSLOT}');
     const words = listShellWords(command, this.variables);
     const piped = renderer.hasPlaceholder(json) ? [] : renderer.listValues(json).filter(Boolean);
-    const fillOption = (template: string, mayChange: boolean): InputWord[] => {
-      const text = renderer.fillText(template, json, number);
-      const pieces = template.split(/([*?]|\[[^[\]]+\])/);
-      const pattern = pieces.map((one, at) => (at % 2 ? one : escapePattern(renderer.fillText(one, json, number))));
-      const matches = pieces.length > 1 ? listPatternWords(pattern.join(''), text) : [];
-      return text === '' ? [] : [toPathWord(text), ...matches].map((word) => ({ ...word, isOption: true, mayChange }));
-    };
+    const fillOption = (template: string, mayChange: boolean): InputWord[] =>
+      listOptionWords(template, (text) => renderer.fillPaths(text, json, number)).map((word) => ({
+        ...word,
+        isOption: true,
+        mayChange,
+      }));
     return [
       ...this.#listVariablePaths(command),
       ...words.map((word) => ({ ...word, mayChange: !this.#typed.has(word.text) })),
@@ -80,4 +80,15 @@ export class ItemWords {
     const values = names.filter((name) => Object.hasOwn(variables, name)).map((name) => variables[name]!);
     return values.filter((value) => value.startsWith('/')).map((value) => toPathWord(value));
   }
+}
+
+/** Returns the paths that a transfer option names for one item. Only the wildcards of the template count, and not those of a value. */
+function listOptionWords(template: string, fill: (text: string) => string[]): PathWord[] {
+  const pieces = template.split(/([*?]|\[[^[\]]+\])/);
+  const choices = pieces.map((piece, at) => (at % 2 ? [piece] : fill(piece).map(escapePattern)));
+  return fill(template).flatMap((text, at) => {
+    if (text === '') return [];
+    const pattern = choices.map((texts) => texts[at] ?? texts[0]).join('');
+    return [toPathWord(text), ...(pieces.length > 1 ? listPatternWords(pattern, text) : [])];
+  });
 }
