@@ -25,7 +25,7 @@ locked: dict[str, int] = {}
 
 def try_lock(path: str) -> bool:
     """Locks a file that can be a database. Returns False if another process has a lock on it. Raises OSError."""
-    with open_for_writing(path) as handle:
+    with open_once(path, os.O_WRONLY) as handle:
         if path in locked or os.fstat(handle).st_size % PAGE_BYTES_MIN != 0:
             return True
         try:
@@ -38,9 +38,9 @@ def try_lock(path: str) -> bool:
     return True
 
 
-def open_for_writing(path: str) -> contextlib.AbstractContextManager[int]:
+def open_once(path: str, mode: int) -> contextlib.AbstractContextManager[int]:
     """Uses the descriptor of a lock, because a second one would look like another process that has the file open."""
-    return contextlib.nullcontext(locked[path]) if path in locked else open_entry(path, os.O_WRONLY)
+    return contextlib.nullcontext(locked[path]) if path in locked else open_entry(path, mode)
 
 
 @contextlib.contextmanager

@@ -117,9 +117,11 @@ def prepare(request: Json) -> list[Json]:
     """Creates the files of progress, and writes them and the drafts of the records to the disk."""
     group = Group(len(request['parts']))
     for part, files in enumerate(request['parts']):
-        for path in files['rewritten']:
+        # A rename can replace a file that is read-only. Its copy has shown that it can be read.
+        modes = {**dict.fromkeys(files['saved'], os.O_RDONLY), **dict.fromkeys(files['rewritten'], os.O_WRONLY)}
+        for path, mode in modes.items():
             with group.blame([part], path):
-                if is_open_elsewhere(path):
+                if is_open_elsewhere(path, mode):
                     group.outcomes[part] = {'openPath': path}
         with group.blame([part]), closing(os.open(files['draft'], os.O_WRONLY)) as draft:
             os.close(os.open(files['progress'], os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
@@ -140,9 +142,9 @@ def replay(request: Json) -> list[Json]:
         return replay_group(request['plans'], is_resumed)
 
 
-def is_open_elsewhere(path: str) -> bool:
+def is_open_elsewhere(path: str, mode: int) -> bool:
     """Only the owner of a file can find out, and not on every file system."""
-    with databases.open_for_writing(path) as handle:
+    with databases.open_once(path, mode) as handle:
         try:
             fcntl.fcntl(handle, fcntl.F_SETLEASE, fcntl.F_WRLCK)
         except OSError as fault:

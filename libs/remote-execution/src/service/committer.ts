@@ -70,10 +70,8 @@ export class Committer {
     const parts = planned.map(({ member, plan }) => ({
       draft: member.draft.path,
       progress: `${this.manifests.replays}/${plan.progress}`,
-      rewritten: [
-        ...plan.batches.flat().flatMap((step) => (step.kind === 'write' ? step.origin : [])),
-        ...member.staged.savedPaths,
-      ],
+      rewritten: plan.batches.flat().flatMap((step) => (step.kind === 'write' ? step.origin : [])),
+      saved: member.staged.savedPaths,
     }));
     const prepared = await this.#helper.ask('prepare', { parts });
     return planned.flatMap((one, at) => {

@@ -31,7 +31,10 @@ interface Calls {
   attributes: [{ path: string }, { attributes: FileAttribute[] }];
   /** Then waits for the lock. It ends with `replay`, or with the process. */
   seal: [{ parts: readonly (readonly SealedChange[])[]; lock: string }, PartOutcome[]];
-  prepare: [{ parts: readonly { draft: string; progress: string; rewritten: readonly string[] }[] }, PartOutcome[]];
+  prepare: [
+    { parts: readonly { draft: string; progress: string; rewritten: readonly string[]; saved: readonly string[] }[] },
+    PartOutcome[],
+  ];
   /** Takes the lock if that is necessary. */
   replay: [{ plans: readonly (ReplayPlan & { record: string })[]; lock: string }, PartOutcome[]];
 }
