@@ -1,3 +1,4 @@
+import type { Hash } from 'node:crypto';
 import { constants, unlinkSync } from 'node:fs';
 import type { FileChange } from '@das/contracts';
 import { tryOr } from '@das/kernel';
@@ -9,7 +10,7 @@ import type { Range, Step } from '../core/replay/steps.js';
 import type { Stage, StagingJournal } from '../manifests/staging-journal.js';
 import type { SealedChange } from './helper.js';
 import type { Inspector } from './inspector.js';
-import type { OldVersions } from './old-versions.js';
+import { type OldVersions, type Replacement, createContentHash } from './old-versions.js';
 import { blockBytes, openDisk } from './real-disk.js';
 import { RefusalError, actOn } from './refusal.js';
 import { StagedContent } from './staged-content.js';
@@ -65,22 +66,24 @@ export class StagedPart {
   /** The result of the first check. The log is complete then. */
   #steps: Step[] | undefined;
   #claimed: readonly string[] = [];
-  /** The copy of each file whose old version is saved. */
-  readonly #oldVersions = new Map<string, string>();
+  /** The received bytes of each file whose old version must be saved. */
+  readonly #hashes = new Map<string, Hash>();
+  readonly #replacements = new Map<string, Replacement>();
 
   constructor(private readonly context: StagingContext) {
     this.stage = context.journal.createStage();
   }
 
-  /** The files whose old versions {@link seal} has saved. No process may have them open. */
+  /** The files for which {@link seal} has made sure that an old version is saved. No process may have them open. */
   get savedPaths(): string[] {
-    return [...this.#oldVersions.keys()];
+    return [...this.#replacements.keys()];
   }
 
   add(change: FileChange): void {
     if (this.#steps !== undefined) throw refuse('returns a change after its content', change.path);
     this.#count('listBytes', 256 + 2 * JSON.stringify(change).length);
     this.#log.push(change);
+    if (change.kind === 'expect' && change.keepsOld && change.seen) this.#hashes.set(change.path, createContentHash());
   }
 
   /** Adds the next piece to the content of a change. */
@@ -103,6 +106,7 @@ export class StagedPart {
       this.#count('listBytes', rangeBytes);
       file.ranges.push([offset, piece.length]);
     }
+    this.#hashes.get(change.path)?.update(piece);
     file.receivedBytes += piece.length;
     this.#count('awaitedBytes', -piece.length);
   }
@@ -138,7 +142,7 @@ export class StagedPart {
     this.#count('awaitedBytes', -this.#load.awaitedBytes);
     this.#count('listBytes', -this.#load.listBytes);
     this.#content.close();
-    this.context.oldVersions.settle([...this.#oldVersions.values()], isRecorded);
+    this.context.oldVersions.settle(this.#replacements, isRecorded);
     // An error must not hide that the changes were made.
     tryOr(() => this.context.inspector.release(this.#claimed), undefined);
     if (isRecorded) return;
@@ -151,9 +155,11 @@ export class StagedPart {
 
   /** The check under the lock compares the versions again, so each copy has the content that the replay replaces. */
   async #saveOldVersions(written: ReadonlySet<string>): Promise<void> {
-    const marked = this.#log.filter((change) => change.kind === 'expect' && change.keepsOld && change.seen);
-    for (const path of new Set(marked.map((change) => change.path)))
-      if (written.has(path)) this.#oldVersions.set(path, await this.context.oldVersions.save(path));
+    for (const [path, hash] of this.#hashes) {
+      if (!written.has(path)) continue;
+      const copy = await this.context.oldVersions.save(path);
+      this.#replacements.set(path, { copy, digest: hash.digest('hex') });
+    }
   }
 
   /** Compares the log with the disk, and returns the steps of its replay. The first call creates the staged files. */

@@ -42,6 +42,28 @@ describe('a changed file that the job does not name', () => {
     expect(host.shell(`cat ../${folder}/runs/1/{m,m.~1~}`)).toBe('old\nedited\n');
   });
 
+  it.each(['echo $1 >>runs/1/m', 'sed -i "\\$a$1" runs/1/m'])(
+    'gets no copy of what the job has written: %s',
+    async (line) => {
+      const host = await createAlone(inPlace, { setup: `${setup}; echo '${line}' >train` });
+
+      for (const item of ['1', '2', '3']) await host.run(item);
+      host.shell('cp -p runs/1/m ../m; printf O 1<>runs/1/m; touch -r ../m runs/1/m');
+      for (const item of ['4', '5']) await host.run(item);
+
+      expect(host.shell('cat runs/1/m')).toBe('Old\n1\n2\n3\n4\n5\n');
+      expect(host.shell(`cat ${saved}/*/runs/1/*`)).toBe('old\nOld\n1\n2\n3\n');
+    },
+  );
+
+  it('can be read-only if a rename replaces it', async () => {
+    const host = await createAlone('echo new >t; mv -f t runs/*/m; : {}', { setup: `${setup}; chmod 444 runs/1/m` });
+
+    await host.run('1');
+
+    expect(host.shell(`cat runs/1/m ${saved}/*/runs/1/m`)).toBe('new\nold\n');
+  });
+
   it('stays if its old version cannot be saved', async () => {
     const host = await createAlone(byOverwrite);
     host.shell(`touch ${saved}`);
