@@ -3,6 +3,7 @@ import type { Upload } from '../../input/input.js';
 import type { Work } from '../../input/run-line/open-values.js';
 import { describeCommand } from '../../input/run-line/place-items.js';
 import { isReadOnce, readAllItems } from '../../input/run-line/read-items.js';
+import type { SlotCommand } from '../../output/items/log-numbers.js';
 import type { ItemPlan } from '../../plan/items.js';
 
 /** Returns an input that can be read twice. A pipe is kept in memory for that, unless it has no end or consists of blocks. */
@@ -26,7 +27,7 @@ async function* replay(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array
 const hasListedItems = (upload: Upload): boolean => !('open' in upload.input) && upload.listBlocks === undefined;
 
 /** Yields the command of each item, as a job log has it. Yields nothing if the input cannot be read twice. @throws UsageError. */
-export async function* listCommands({ program, upload }: Work, items: ItemPlan): AsyncGenerator<string, void> {
+export async function* listCommands({ program, upload }: Work, items: ItemPlan): AsyncGenerator<SlotCommand, void> {
   if (upload !== undefined && (isReadOnce(upload) || !hasListedItems(upload))) return;
   const command = describeCommand(program);
   const inputFiles = upload?.list !== undefined;
@@ -35,6 +36,6 @@ export async function* listCommands({ program, upload }: Work, items: ItemPlan):
   for await (const item of readAllItems({ ...items, upload, command })) {
     number += 1;
     if (number > (items.sample ?? Infinity)) return;
-    yield renderer.formatCommand(inputFiles ? `{"path":${item}}` : item, number);
+    yield renderer.formatCommand.bind(renderer, inputFiles ? `{"path":${item}}` : item, number);
   }
 }

@@ -17,7 +17,7 @@ import type { OutputPlan } from '../../plan/output.js';
 import type { ProcessIo } from '../../process-io.js';
 import type { JobReader, OutputSource } from './command-results.js';
 import { JoblogFile, readJoblog } from './item-files.js';
-import { checkLogNumbers } from './log-numbers.js';
+import { type SlotCommand, checkLogNumbers } from './log-numbers.js';
 import { type JoblogStart, toLogStamp } from './log-stamp.js';
 
 /** Returns the line for an item of the job that `reader` reads. */
@@ -42,7 +42,7 @@ export class Joblog {
   #succeeded: CommandSpec['skip'];
   #hasAllLines = false;
   /** Yields the command of each item of the job. */
-  listCommands: (() => AsyncIterable<string>) | undefined;
+  listCommands: (() => AsyncIterable<SlotCommand>) | undefined;
   /** The earlier jobs whose lines may be missing, oldest first, with the results that only their journals have. */
   readonly #lostJobs = new Map<string, { readonly results: readonly string[]; readonly unflushed: Ranges }>();
 
