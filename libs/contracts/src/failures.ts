@@ -14,6 +14,10 @@ const failureGroupSchema = z.object({
   message: z.string().describe('message of the first failure'),
   items: count('number of failed items; 0 if a step failed'),
   numbers: z.array(count('number of an item')).describe('the first failed items, at most 5'),
+  messages: z
+    .array(z.string())
+    .optional()
+    .describe('the message of each item in `numbers`; present only if the messages of the group differ'),
   first: z
     .object({
       item: count('number of the item').optional(),

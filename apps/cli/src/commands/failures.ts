@@ -31,7 +31,9 @@ function formatFailures(job: JobView, { groups, more }: FailuresView): string {
   return [...groups.map(formatGroup), ...rest, hint].join('\n\n');
 }
 
-function formatGroup({ items, numbers, message, first, traceback, hint }: FailureGroup): string {
+function formatGroup(group: FailureGroup): string {
+  const { items, numbers, message, messages, first, traceback, hint } = group;
+  if (messages !== undefined && items > 0) return formatMixedGroup(group, messages);
   const further = items > numbers.length ? ', …' : '';
   const place = first.node === undefined ? '' : ` (${numbers.length > 1 ? 'the first ' : ''}on ${first.node})`;
   const where =
@@ -44,5 +46,25 @@ function formatGroup({ items, numbers, message, first, traceback, hint }: Failur
     ...(first.text === undefined ? [] : [`  item: ${indentText(first.text)}`]),
     ...indentTraceback(traceback),
     ...formatHint(hint, first.node),
+  ].join('\n');
+}
+
+/** A message often names a file of its item, so it must not seem to apply to the others. */
+function formatMixedGroup(group: FailureGroup, messages: readonly string[]): string {
+  const { items, numbers, message, first, traceback, hint } = group;
+  const name = first.item === undefined ? describePart(first.part) : `item ${first.item + 1}`;
+  const place = first.node === undefined ? '' : ` (on ${first.node})`;
+  const others = numbers.flatMap((item, at) =>
+    item === first.item ? [] : `  item ${item + 1}: ${indentText(messages[at] ?? '')}`,
+  );
+  const unlisted = items - others.length - 1;
+  return [
+    `${formatCount(items, 'item')} with similar errors:`,
+    `  ${name}${place}: ${indentText(message)}`,
+    ...(first.text === undefined ? [] : [`    input: ${indentText(first.text)}`]),
+    ...indentTraceback(traceback),
+    ...formatHint(hint, first.node).map((line) => `  ${line}`),
+    ...others,
+    ...(unlisted > 0 ? [`  and ${formatCount(unlisted, 'more item')}`] : []),
   ].join('\n');
 }

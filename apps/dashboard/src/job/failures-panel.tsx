@@ -50,7 +50,7 @@ function FixLink({ job }: { readonly job: JobView }) {
 }
 
 function Group({ job, group }: { readonly job: string; readonly group: FailureGroup }) {
-  const { error, code, message, items, first, traceback, hint } = group;
+  const { error, code, message, messages, items, first, traceback, hint } = group;
   const text = error !== undefined && message.startsWith(`${error}: `) ? message.slice(error.length + 2) : message;
   return (
     <li className={styles.failure}>
@@ -69,6 +69,11 @@ function Group({ job, group }: { readonly job: string; readonly group: FailureGr
       </p>
       {traceback !== undefined && <Traceback text={traceback} />}
       {hint !== undefined && <p className={ui.quiet}>{hint}</p>}
+      {messages !== undefined && items > 0 && (
+        <p className={ui.quiet}>
+          This is the message of the first item only. “Show the items” lists the message of each one.
+        </p>
+      )}
       {items > 0 && <FailedItems job={job} group={group} />}
     </li>
   );

@@ -35,6 +35,18 @@ describe('failures', () => {
     ]);
   });
 
+  it.each([
+    ['aaa', undefined],
+    ['aaba', 'aaba'],
+    ['abcdefg', 'abcde'],
+    ['aaaaaab', 'aaaaa'],
+  ])('have the message of each listed item only if their messages differ: %s', (names, listed) => {
+    const toMessage = (name: string): string => `ValueError: ${name}`;
+    const groups = new FailureGroups();
+    for (const [item, name] of names.split('').entries()) groups.add(part(item, python(3, toMessage(name))));
+    expect(groups.listLargest().map(({ messages }) => messages)).toEqual([listed?.split('').map(toMessage)]);
+  });
+
   it('in JavaScript are grouped by their first stack frame', () => {
     const thrown = (at: string) => ({
       code: 'ITEM_RAISED',

@@ -33,9 +33,10 @@ export class FailureGroups {
     const error = findException(part.failure);
     const known = this.#groups.get(id);
     const items = (known?.items ?? 0) + countFailed(part);
-    const numbers = known?.numbers ?? [];
+    const numbers = [...(known?.numbers ?? [])];
     if (countFailed(part) === 1 && numbers.length < numbersMax) numbers.push(part.from);
-    if (known !== undefined) this.#groups.set(id, { ...known, items });
+    if (known !== undefined)
+      this.#groups.set(id, { ...known, items, numbers, messages: listMessages(known, numbers, message) });
     else if (this.#groups.size < keptGroupsMax)
       this.#groups.set(id, { id, code, error, message, items, numbers, first: describeFirst(part), traceback, hint });
   }
@@ -49,6 +50,13 @@ export class FailureGroups {
 
 /** Maximum number of groups in memory. Failures that would need a further group are omitted. */
 const keptGroupsMax = 1_000;
+
+/** Returns the messages of the listed items after a further failure, or undefined while all failures of the group have the same one. */
+function listMessages(known: FailureGroup, numbers: readonly number[], message: string): string[] | undefined {
+  if (known.messages === undefined && message === known.message) return undefined;
+  const earlier = known.messages ?? known.numbers.map(() => known.message);
+  return [...earlier, message].slice(0, numbers.length);
+}
 
 function describeFirst({ part, failure, attempts }: FailedPart): FailureGroup['first'] {
   const { item, itemText: text, node } = failure;
