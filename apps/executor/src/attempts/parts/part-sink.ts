@@ -7,6 +7,7 @@ import {
   type JobSpec,
   type OutputStream,
   appendBlock,
+  isCommandExit,
   limits,
 } from '@das/contracts';
 import {
@@ -136,7 +137,10 @@ export class PartSink extends PartCommits implements WorkSink {
     const { from, to } = this.part;
     const alone = { from, to: Math.min(to, from + startedItemsMax) };
     if (to - from > 1) return this.commit(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
-    const text = `${message}, and your machine takes no part in the job`;
+    // The refusal can be a mere consequence: `cat missing >out` empties a file.
+    const exit = this.failures.find(({ code }) => isCommandExit(code));
+    const cause = exit === undefined ? '' : `. Before that, ${exit.message}`;
+    const text = `${message}, and your machine takes no part in the job${cause}`.slice(0, limits.messageChars);
     const hint = suggestOwnMachine(this.spec, remedy, settings.transfer?.keepsInputs);
     const failure = { code: 'REMOTE_REFUSED', message: text, hint, item: from };
     const failures = [{ ...this.withOrigin(failure), itemText: this.context.findItemText?.(from) }];

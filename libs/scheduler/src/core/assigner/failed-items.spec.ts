@@ -183,6 +183,8 @@ describe('a job with failed items', () => {
     expect(fail(optionsWith({ tolerate: 2 }))?.hint).toBe(
       '3 items failed, but --tolerate permits only 2; this is the first; look.',
     );
+    const sentence = { failed: 3, firstFailure: { ...failure(1), hint: 'Let it be' } };
+    expect(fail({}, sentence)?.hint).toBe('3 items failed; this is the first. Let it be');
     expect(fail({}, { failed: 3 })?.message).toContain('3 items');
   });
 });

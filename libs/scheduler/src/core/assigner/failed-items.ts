@@ -93,9 +93,9 @@ const hintCharsMax = 1_000;
 /** Returns the failure of the job: the failure of its first failed item, with a hint if more items failed. */
 function describeFailure({ results }: TrackedJob, failed: number, hint: string): Failure {
   const first = results.firstFailure ?? { code: 'ITEM_FAILED', message: `${failed} items failed` };
-  return failed === 1
-    ? first
-    : { ...first, hint: [hint, first.hint].filter(Boolean).join('; ').slice(0, hintCharsMax) };
+  if (failed === 1) return first;
+  const separator = /^\p{Lu}/u.test(first.hint ?? '') ? '. ' : '; ';
+  return { ...first, hint: [hint, first.hint].filter(Boolean).join(separator).slice(0, hintCharsMax) };
 }
 
 /** Names the sender of a report in its failures. Clients show that name as the author of the texts, so the sender must not choose it. */
