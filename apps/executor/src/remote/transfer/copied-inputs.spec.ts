@@ -57,5 +57,14 @@ it('returns no database whose journal an item has removed only there', async () 
   const job = { setup, inputs: ['{}*'], outputs: ['{}'], keepsInputs: true } as const;
   const host = await createTransferHost('truncate -s 8192 {}; rm {}-wal', job);
 
-  await expect(host.run('db')).rejects.toThrow('uses the database db');
+  await expect(host.run('db')).rejects.toThrow('the database db is in use on your machine');
+});
+
+it('returns no database that has got a journal after it was sent', async () => {
+  const job = { setup: 'truncate -s 4096 db', inputs: ['{}*'], outputs: ['{}'], keepsInputs: true } as const;
+  const host = await createTransferHost('truncate -s 8192 {}', job);
+  const { complete } = await host.start(['db']);
+  host.shell('truncate -s 4096 db-wal');
+
+  await expect(complete()).rejects.toThrow('uses the database db');
 });

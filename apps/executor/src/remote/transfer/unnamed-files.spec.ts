@@ -45,7 +45,7 @@ describe('a changed file that the job does not name', () => {
   it.each(['echo $1 >>runs/1/m', 'sed -i "\\$a$1" runs/1/m'])(
     'gets no copy of what the job has written: %s',
     async (line) => {
-      const host = await createAlone(inPlace, { setup: `${setup}; echo '${line}' >train` });
+      const host = await createAlone(byOverwrite, { setup: `${setup}; echo '${line}' >train` });
 
       for (const item of ['1', '2', '3']) await host.run(item);
       host.shell('cp -p runs/1/m ../m; printf O 1<>runs/1/m; touch -r ../m runs/1/m');
@@ -125,8 +125,11 @@ describe('a part that can neither return nor fall back', () => {
   });
 
   it('replaces no database that has a journal', async () => {
-    const host = await createAlone('truncate -s 8192 db; : {}', { setup: 'truncate -s 4096 db db-wal' });
+    const host = await createAlone('truncate -s 8192 db; : {}', { setup: 'truncate -s 4096 db' });
+    const { complete } = await host.start(['1']);
+    host.shell('truncate -s 4096 db-wal');
 
+    await expect(complete()).rejects.toThrow('uses the database db');
     await expect(host.run('1')).rejects.toThrow('the database db is in use on your machine');
     expect(host.shell('stat -c %s db')).toBe('4096\n');
   });
