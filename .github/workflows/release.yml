@@ -20,17 +20,7 @@ jobs:
     uses: ./.github/workflows/test.yml
 
   release-tier:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    container:
-      image: node:24-bookworm
-      options: --privileged --init --shm-size 1g
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          persist-credentials: false
-      - uses: ./.github/actions/prepare
-      - run: npm test -- --release
+    uses: ./.github/workflows/release-tier.yml
 
   audit:
     uses: ./.github/workflows/audit.yml

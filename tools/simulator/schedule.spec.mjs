@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';

@@ -10,7 +10,7 @@ const tableFile = join(import.meta.dirname, 'costs.json');
 export const lanes = 3;
 
 /** The minutes for the tests of each tier. The build and the static checks come on top. `systems` has no budget. */
-const budgetMinutes = { fast: 4.5, ci: 33.5, release: 80 };
+const budgetMinutes = { fast: 4.5, ci: 38, release: 80 };
 
 /** Returns the seconds by tier and by entry. */
 export const readCosts = () => JSON.parse(readFileSync(tableFile, 'utf8'));

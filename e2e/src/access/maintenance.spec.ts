@@ -1,4 +1,4 @@
-// @tier release
+// @tier ci
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';

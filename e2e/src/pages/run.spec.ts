@@ -1,4 +1,4 @@
-// @tier release
+// @tier ci
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

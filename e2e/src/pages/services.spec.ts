@@ -1,4 +1,4 @@
-// @tier release
+// @tier ci
 import { needs } from '@das/testing/run';
 import { readLines, findProcesses, listDescendants, signalAll } from '../support/processes.js';
 import { machineForTests } from './machine.js';

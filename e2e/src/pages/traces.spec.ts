@@ -1,4 +1,4 @@
-// @tier release
+// @tier ci
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@das/testing/run';

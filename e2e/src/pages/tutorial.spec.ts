@@ -1,4 +1,4 @@
-// @tier release
+// @tier ci
 import { join } from 'node:path';
 import type { NodeView } from '@das/contracts';
 import { needs } from '@das/testing/run';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import type { CommandSpec } from '@das/contracts';
 import { type Limited, at3, startLimitedWorker, plainCommand, shellAt3 } from '../testing/limited.js';
 

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 import process from 'node:process';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';

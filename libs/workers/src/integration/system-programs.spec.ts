@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // @needs system-python
 import { needs } from '@das/testing/run';
 import { type Limited, plainCommand, shellAt3, startLimitedWorker } from '../testing/limited.js';

@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // @needs system-python
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';

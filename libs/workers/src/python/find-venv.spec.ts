@@ -1,4 +1,4 @@
-// @tier ci
+// @tier release
 // @needs system-python
 import { execFileSync } from 'node:child_process';
 import { chmod, mkdir, rename, rm, symlink, unlink, utimes, writeFile } from 'node:fs/promises';
