@@ -6,17 +6,17 @@ import type { Flusher } from '@das/remote-execution';
 import type { Clock, NodeId } from '@das/kernel';
 import type { OutputBudget } from '../output/output.js';
 import type { FileSpool } from '../files/file-spool.js';
+import type { InputFiles } from '../files/input-files.js';
 import type { JobCode } from '../code/job-code.js';
 import type { ObjectClient, OutputStorage, WritePage } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
 import type { StartTimes } from './start-times.js';
-import type { FolderAccess } from '../folders/folder-access.js';
-import type { JobLogsService } from './job-logs.service.js';
-import type { RemoteJobs } from '../environments/remote-jobs.js';
+import type { JobLogsService } from '../output/job-logs.service.js';
+import type { RemoteJobs } from '../remote/remote-jobs.js';
 import type { Environments } from '../environments/environment.js';
 import type { Workspaces } from '../environments/workspaces.js';
 
-/** The resources of this node. `AttemptStack` gives each object of an attempt only those that it uses. */
+/** What `AttemptFactory` passes to an attempt. `AttemptStack` gives each object of the attempt only the members that it uses. */
 export interface AttemptContext {
   readonly node: NodeId;
   readonly createId: () => string;
@@ -24,16 +24,14 @@ export interface AttemptContext {
   readonly pools: WorkerPools;
   /** The sandbox mode of the workers. */
   readonly sandbox: SandboxMode;
-  /** Version of the node's own Python. */
-  readonly python: string;
   /** The limits of this node. No job can exceed them. */
   readonly limits: NodeLimits;
   readonly slots: number;
-  readonly folders: FolderAccess;
   readonly store: StoreClient;
   readonly locks: LockClient;
   readonly starts: StartTimes;
   readonly code: JobCode;
+  readonly inputFiles: InputFiles;
   readonly fileSpool: FileSpool;
   readonly ledger: OutputBudget;
   readonly logs: JobLogsService;

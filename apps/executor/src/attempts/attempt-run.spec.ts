@@ -16,7 +16,7 @@ import { AttemptRun } from './attempt-run.js';
 import { noMask } from '../workers/script-variables.js';
 import type { AttemptContext } from './attempt-context.js';
 import { sendCommit } from '../output/commit-sender.js';
-import { JobLogsService, endMs } from './job-logs.service.js';
+import { JobLogsService, endMs } from '../output/job-logs.service.js';
 
 const job = parseJobId('j');
 
@@ -76,10 +76,23 @@ function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<Attempt
     code: { ensure: async () => undefined, take: async () => ({ text: '', release: quiet }) },
     store: confirming,
     pools: { acquire: async () => worker, release: quiet },
-    ledger: new OutputBudget(1, quiet),
+    ledger: new OutputBudget(1),
     logs: new JobLogsService(new MemoryEventLog(), clock, quietLog),
     ...more,
   } as unknown as AttemptContext;
+}
+
+/** Starts a shell with one slot. */
+function startShell(tools: AttemptContext, publish: () => void): ExecutorShell {
+  const bus = { publish, subscribe: async () => quiet } as never;
+  const factory = {
+    create: (spec: JobSpec, assignment: Assignment) => new AttemptRun(tools, spec, assignment),
+  } as never;
+  const terms = { read: () => 1 } as never;
+  const outbox = { start: quiet, drop: quiet } as never;
+  const shell = new ExecutorShell(node, bus, quietLog, factory, {} as never, terms, outbox);
+  shell.start(1, 0, []);
+  return shell;
 }
 
 const createSpec = (timeoutMs?: number): JobSpec =>
@@ -415,14 +428,7 @@ describe('an attempt that ends with an error', () => {
   ])('frees its slot and reports after %s', async (_, error, outcome) => {
     const publish = jest.fn();
     const environments = { open: () => Promise.reject(error) };
-    const shell = new ExecutorShell(
-      { node, log: quietLog, bus: { publish, subscribe: async () => quiet } } as never,
-      toolsWith(new FakeClock(), printing(), { environments }),
-      { read: () => 1 } as never,
-      { start: quiet } as never,
-      1,
-      [],
-    );
+    const shell = startShell(toolsWith(new FakeClock(), printing(), { environments }), publish);
     const assignments = [toAssignment('gather'), toAssignment('main')];
     shell.assign({ leaderRef: { term: 1 }, spec: createSpec(), assignments } as never);
     await shell.attempts.waitUntilIdle();
@@ -441,10 +447,7 @@ describe('a take-back', () => {
     const environments = { open: async () => ({ binding: {}, script: {}, mask: noMask, remotePart: part }) };
     const tools = toolsWith(new FakeClock(), worker, { environments } as unknown as AttemptContext);
     const publish = jest.fn();
-    const context = { node, log: quietLog, bus: { publish, subscribe: async () => quiet } };
-    const terms = { read: () => 1 };
-    const outbox = { start: quiet, drop: quiet };
-    const shell = new ExecutorShell(context as never, tools, terms as never, outbox as never, 1, []);
+    const shell = startShell(tools, publish);
     const { options: defaults, ...rest } = createSpec();
     const spec = { ...rest, input: { kind: 'range', from: 0, to: 1 }, options: { ...defaults, ...options } } as JobSpec;
     const assignment = { ...toAssignment('map'), remoteUse: use };
@@ -495,15 +498,7 @@ it('lets a remote node fetch the inputs of a queued part, and start it while one
     environments,
     remoteJobs: { prefetch },
   } as unknown as AttemptContext);
-  const context = { node, log: quietLog, bus: { publish: quiet, subscribe: async () => quiet } };
-  const shell = new ExecutorShell(
-    context as never,
-    tools,
-    { read: () => 1 } as never,
-    { start: quiet } as never,
-    1,
-    [],
-  );
+  const shell = startShell(tools, quiet);
   const assignments = [1, 2, 3].map((attempt) => ({
     ...toAssignment('map'),
     attempt,

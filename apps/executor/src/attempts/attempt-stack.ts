@@ -81,7 +81,7 @@ export class AttemptStack {
 
   #createScriptRunner(): Runner {
     const { spec, recall, stopper, early, items, journal, intent, command } = this;
-    const { node, clock, code, store, objects } = this.context;
+    const { node, clock, code, inputFiles, store, objects } = this.context;
     const attempt = recall.current;
     const sources = { spec, items, journal, store, objects, signal: this.#inputReads.signal };
     const parts = {
@@ -96,7 +96,8 @@ export class AttemptStack {
       mayRunRemotely: spec.workspace?.mayRunRemotely === true,
     };
     const work = new WorkRunner((request) => openWork(sources, attempt, request), parts);
-    return new ScriptRunner(work, { node, clock, code, spec, bounds: this.#bounds, stopper, part: attempt.part });
+    const script = { node, clock, code, inputFiles, spec, bounds: this.#bounds, stopper, part: attempt.part };
+    return new ScriptRunner(work, script);
   }
 
   #addLogs<Result>(inner: Runner<Result>): LoggingRunner<Result> {
@@ -144,7 +145,7 @@ export class AttemptStack {
     const open = async (sha256: string): Promise<OpenedObject> => {
       const { worker } = this.releasing;
       if (worker === undefined) throw new StoppedError();
-      return context.code.files.openObject(worker, sha256, job);
+      return context.inputFiles.openObject(worker, sha256, job);
     };
     return new ScriptObjects(job, context.objects, open, context.clock, this.#inputReads.signal, {
       items: kind === 'map' ? assignment : { from, to: from + 1 },

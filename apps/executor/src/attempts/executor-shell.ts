@@ -18,44 +18,52 @@ import {
   step,
   toJobEndedEvent,
 } from '@das/executor-core';
-import type { Cancel, JobId } from '@das/kernel';
-import { listen } from '@das/messaging';
-import type { ServiceContext } from '@das/platform';
-import type { Outbox } from '../output/outbox.js';
-import type { TermGuard } from './term-guard.js';
-import type { AttemptContext } from './attempt-context.js';
+import type { Cancel, JobId, NodeId } from '@das/kernel';
+import { type ServiceBus, listen } from '@das/messaging';
+import { BUS, LOGGER, type Logger, NODE_ID } from '@das/platform';
+import { Inject, Injectable } from '@nestjs/common';
+import { Outbox } from '../output/outbox.js';
+import { AttemptFactory } from './attempt-factory.js';
+import { JobRetentionService } from './job-retention.service.js';
+import { TermGuard } from './term-guard.js';
 import { OpenAttempts } from './open-attempts.js';
 
 /** Passes events to the executor's state machine one at a time, and performs the effects that the state machine returns. */
+@Injectable()
 export class ExecutorShell {
-  #state: ExecutorState;
+  #state: ExecutorState | undefined;
   readonly attempts: OpenAttempts;
   /** The subscriptions to the ends of the jobs that have attempts or workers on this node. */
   readonly #jobs = new Map<JobId, Cancel>();
   /** The jobs of `#jobs` that this node runs remotely. */
   readonly #remoteJobs = new Set<JobId>();
 
-  /** `kept`: the attempts whose output was already in the spool when the service started. */
   constructor(
-    private readonly context: Pick<ServiceContext, 'node' | 'bus' | 'log'>,
-    private readonly attemptContext: AttemptContext,
+    @Inject(NODE_ID) node: NodeId,
+    @Inject(BUS) private readonly bus: ServiceBus,
+    @Inject(LOGGER) log: Logger,
+    factory: AttemptFactory,
+    private readonly retention: JobRetentionService,
     private readonly terms: TermGuard,
-    outbox: Outbox,
-    slots: number,
-    kept: readonly Assignment[],
+    private readonly outbox: Outbox,
   ) {
-    const machine = { getState: () => this.#state, handle: (event: ExecutorEvent) => void this.#handle(event) };
-    this.attempts = new OpenAttempts(context, attemptContext, outbox, machine);
-    this.#state = createExecutor(slots, terms.read(), attemptContext.pools.gpus);
+    const machine = { getState: () => this.state, handle: (event: ExecutorEvent) => void this.#handle(event) };
+    this.attempts = new OpenAttempts({ node, bus, log }, factory, outbox, machine);
+  }
+
+  /** `kept`: the attempts whose output was already in the spool when the service started. */
+  start(slots: number, gpus: number, kept: readonly Assignment[]): void {
+    this.#state = createExecutor(slots, this.terms.read(), gpus);
     for (const { job } of kept) this.#watchJob(job);
     this.#handle({ kind: 'restored', assignments: kept });
-    outbox.start({
+    this.outbox.start({
       onHandedOver: (key) => this.attempts.handOver(key),
       onEnded: (key, assignment, kind, report) => this.attempts.end(key, assignment, kind, report),
     });
   }
 
   get state(): ExecutorState {
+    if (this.#state === undefined) throw new Error('the executor has not started');
     return this.#state;
   }
 
@@ -63,7 +71,7 @@ export class ExecutorShell {
     this.#watchJob(spec.job);
     if (assignments.some(({ remoteUse }) => remoteUse !== undefined)) this.#remoteJobs.add(spec.job);
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
-    const { highestTerm } = this.#state;
+    const { highestTerm } = this.state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
     for (const assignment of assignments) this.attempts.refuseNew(assignment, spec);
     return { outcome: 'accepted', highestTerm };
@@ -71,23 +79,21 @@ export class ExecutorShell {
 
   drop({ leaderRef, ...request }: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
     const verdict = this.#handle({ kind: 'stopRequested', term: leaderRef.term, ...request });
-    return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.#state.highestTerm };
+    return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.state.highestTerm };
   }
 
   /** Returns whether a part of the job can start here without the leader. Only the leader decides what may run remotely. */
   isWarmFor(job: JobId): boolean {
-    return this.attemptContext.pools.hasIdle(job) && !this.#remoteJobs.has(job);
+    return this.retention.hasIdleWorker(job) && !this.#remoteJobs.has(job);
   }
 
   /** Cancels the subscriptions for jobs that have no attempt, no worker and no files here. */
   forgetIdleJobs(): void {
-    const active = new Set([...this.#state.attempts.values()].map(({ assignment }) => assignment.job));
+    const active = new Set([...this.state.attempts.values()].map(({ assignment }) => assignment.job));
     for (const [job, cancel] of this.#jobs) {
-      if (active.has(job) || this.attemptContext.pools.hasIdle(job) || this.attemptContext.remoteJobs.keepIdle(job))
-        continue;
+      if (active.has(job) || !this.retention.releaseIfUnused(job)) continue;
       this.#jobs.delete(job);
       this.#remoteJobs.delete(job);
-      void this.attemptContext.code.jobBundles.forget(job);
       cancel();
     }
   }
@@ -96,16 +102,13 @@ export class ExecutorShell {
     if (this.#jobs.has(key)) return;
     this.#jobs.set(
       key,
-      listen(this.context.bus, jobEnded, (ended) => this.#endJob(ended), { key }),
+      listen(this.bus, jobEnded, (ended) => this.#endJob(ended), { key }),
     );
   }
 
   #endJob(ended: BodyOf<typeof jobEnded>): void {
     this.#handle(toJobEndedEvent(ended));
-    this.attemptContext.pools.endJob(ended.job, ended.belowGeneration, ended.state === 'cancelled');
-    this.attemptContext.remoteJobs.forget(ended.job);
-    this.attemptContext.flusher.flushSoon();
-    void this.attemptContext.code.jobBundles.forget(ended.job);
+    this.retention.releaseEnded(ended);
   }
 
   setBufferFull(full: boolean): void {
@@ -123,7 +126,7 @@ export class ExecutorShell {
   }
 
   #handle(event: ExecutorEvent, spec?: JobSpec): Verdict {
-    const { state, effects, verdict } = step(this.#state, event);
+    const { state, effects, verdict } = step(this.state, event);
     this.#state = state;
     for (const effect of effects) this.#perform(effect, spec);
     if (verdict === 'staleTerm') this.#readTerm();
@@ -156,7 +159,7 @@ export class ExecutorShell {
   }
 
   #readTerm(): void {
-    const { highestTerm } = this.#state;
+    const { highestTerm } = this.state;
     this.terms.ask((term) => void this.#handle({ kind: 'termRead', term, highestTerm }));
   }
 }

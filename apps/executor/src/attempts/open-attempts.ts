@@ -18,8 +18,8 @@ import type { Outbox } from '../output/outbox.js';
 import { RefusedError } from '../output/output.js';
 import type { WorkingAttempt } from './running-items.js';
 import { isJobEndedFault, toIncompatibility } from '../output/store-faults.js';
-import type { AttemptContext } from './attempt-context.js';
-import { AttemptRun } from './attempt-run.js';
+import type { AttemptFactory } from './attempt-factory.js';
+import type { AttemptRun } from './attempt-run.js';
 import { NothingFinishedError } from './early-finish.js';
 
 /** Maximum number of queued attempts that fetch their first page of items in advance (at most 1 MiB each). */
@@ -39,7 +39,7 @@ export class OpenAttempts {
 
   constructor(
     private readonly context: Pick<ServiceContext, 'node' | 'bus' | 'log'>,
-    private readonly attemptContext: AttemptContext,
+    private readonly factory: AttemptFactory,
     private readonly outbox: Outbox,
     private readonly machine: Machine,
   ) {
@@ -63,7 +63,7 @@ export class OpenAttempts {
 
   prepare({ key, assignment }: Attempt, spec: JobSpec | undefined): void {
     if (spec === undefined) return;
-    const run = new AttemptRun(this.attemptContext, spec, assignment);
+    const run = this.factory.create(spec, assignment);
     this.#runs.set(key, run);
     if (countInState(this.#state, 'queued') <= preparedMax) run.prepare();
   }
@@ -164,7 +164,7 @@ export class OpenAttempts {
 
   /** Like {@link refuse}, for an assignment that was never queued. */
   refuseNew(assignment: Assignment, spec: JobSpec): void {
-    this.#reportRefusal(assignment, new AttemptRun(this.attemptContext, spec, assignment));
+    this.#reportRefusal(assignment, this.factory.create(spec, assignment));
   }
 
   #reportRefusal(assignment: Assignment, run: AttemptRun | undefined): void {

@@ -19,7 +19,7 @@ import type { WorkerStopper } from './worker-stopper.js';
 import type { AttemptContext } from './attempt-context.js';
 import type { PartCommits } from './parts/part-commits.js';
 
-interface ScriptContext extends Pick<AttemptContext, 'node' | 'clock' | 'code'> {
+interface ScriptContext extends Pick<AttemptContext, 'node' | 'clock' | 'code' | 'inputFiles'> {
   readonly spec: JobSpec;
   readonly bounds: EffectiveLimits;
   readonly stopper: WorkerStopper;
@@ -54,7 +54,7 @@ async function loadScript(context: ScriptContext, request: RunRequest): Promise<
   const cancel = stopper.watchImport();
   try {
     await worker.limit(bounds, environment.processLimits, environment.scheduling);
-    const files = spec.input.kind === 'blocks' && spec.input.files === true ? context.code.files : undefined;
+    const files = spec.input.kind === 'blocks' && spec.input.files === true ? context.inputFiles : undefined;
     const script = await bindScript(worker, spec, code, files);
     const workspace = environment.locateWorkspace?.(worker.place.folder) ?? environment.script.workspace;
     const failure = await worker.runtime.load({

@@ -1,8 +1,9 @@
 import { reserveStarts, startLimits, startToleranceMs } from '@das/contracts';
 import { type Clock, type JobId, shareBatches } from '@das/kernel';
-import { sleep } from '@das/platform';
-import { StoppedError, type StoreClient } from '@das/store-client';
+import { CLOCK, sleep } from '@das/platform';
+import { StoppedError, StoreClient } from '@das/store-client';
 import type { StartPermit } from '@das/workers';
+import { Inject, Injectable } from '@nestjs/common';
 
 /** Interval at which an item that waits for its start time checks whether the rate of its job has changed (ms). */
 const rateCheckMs = 2_000;
@@ -14,6 +15,7 @@ interface Reservation {
 }
 
 /** Reserves start times in the store, and converts them to the clock of this node. */
+@Injectable()
 export class StartTimes {
   /** The clock of the store minus the monotonic clock of this node (ms). */
   #offsetMs = Number.NEGATIVE_INFINITY;
@@ -21,7 +23,7 @@ export class StartTimes {
 
   constructor(
     private readonly store: StoreClient,
-    readonly clock: Clock,
+    @Inject(CLOCK) readonly clock: Clock,
   ) {}
 
   /** Returns the next start times. Waits while the store is unavailable. @throws StoppedError; Fault. */

@@ -1,7 +1,9 @@
-import { type StoreClient, readCode } from '@das/store-client';
+import { StoreClient, readCode } from '@das/store-client';
 import { createHash } from 'node:crypto';
 import { Fault, readBlob } from '@das/contracts';
+import { Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
+import { StopSignal } from '../store/stop-signal.js';
 
 /** Maximum total size of the scripts in memory (characters). If it is exceeded, the least recently used scripts are removed. */
 const charsMax = 16 * 1024 * 1024;
@@ -9,6 +11,7 @@ const charsMax = 16 * 1024 * 1024;
 /**
  * Caches scripts by digest. Several callers that wait for the same script share one fetch. The digest of each fetched script is verified.
  */
+@Injectable()
 export class CodeCache {
   readonly #texts = new LRUCache<string, string>({
     maxSize: charsMax,
@@ -18,10 +21,10 @@ export class CodeCache {
     ignoreFetchAbort: true,
   });
 
-  /** `signal` is aborted when the service stops. Nothing else cancels a fetch, because several callers can wait for it. */
+  /** Only the stop of the service cancels a fetch, because several callers can wait for it. */
   constructor(
     private readonly store: StoreClient,
-    private readonly signal: AbortSignal,
+    private readonly stop: StopSignal,
   ) {}
 
   /**
@@ -33,7 +36,7 @@ export class CodeCache {
   }
 
   async #read(digest: string): Promise<string> {
-    const bytes = await readCode(digest, (request) => this.store.askUntilReply(readBlob, request, this.signal));
+    const bytes = await readCode(digest, (request) => this.store.askUntilReply(readBlob, request, this.stop.signal));
     if (bytes === undefined) throw new Fault('NOT_FOUND', `the store does not have the code ${digest.slice(0, 12)}…`);
     const found = createHash('sha256').update(bytes).digest('hex');
     if (found !== digest)

@@ -18,10 +18,12 @@ import {
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
-import type { CodeCache } from './code-cache.js';
-import type { InputFiles } from '../files/input-files.js';
-import type { JobBundles } from './job-bundles.js';
-import type { PackageLayers } from './package-layers.js';
+import { NODE_ID } from '@das/platform';
+import { Inject, Injectable } from '@nestjs/common';
+import { INPUT_OBJECTS } from '../files/input-files.js';
+import { BundleCaches } from './bundle-caches.js';
+import { CodeCache } from './code-cache.js';
+import { PackageLayers } from './package-layers.js';
 
 /** The code of a job, as a worker receives it. */
 export interface LoadedCode {
@@ -52,38 +54,24 @@ export interface EntryQuery {
   readonly encoded?: StoredObject | undefined;
 }
 
-export interface CodeContext {
-  readonly node: NodeId;
-  readonly texts: CodeCache;
-  /** Bundles without their objects. A submission does not wait for large files, because its script is parsed here. */
-  readonly bundles: BundleCache;
-  /** Complete copies of the bundles that have objects. */
-  readonly largeBundles: BundleCache;
-  readonly jobBundles: JobBundles;
-  readonly files: InputFiles;
-  readonly layers: PackageLayers;
-  readonly objects: ObjectClient;
-}
-
 /** Returns the file extensions of a language, the preferred one first. */
 const getExtensions = (language: Language): string[] => languageExtensions[language].map((ending) => `.${ending}`);
 
 /** The code of jobs: a single script or a bundle of files. */
+@Injectable()
 export class JobCode {
-  /** The cache for the input files of jobs. */
-  readonly files: InputFiles;
-  /** The bundles with files from the project of a submitter on another machine. */
-  readonly jobBundles: JobBundles;
-
-  constructor(private readonly context: CodeContext) {
-    this.files = context.files;
-    this.jobBundles = context.jobBundles;
-  }
+  constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(INPUT_OBJECTS) private readonly objects: ObjectClient,
+    private readonly texts: CodeCache,
+    private readonly bundles: BundleCaches,
+    private readonly layers: PackageLayers,
+  ) {}
 
   /** Fetches the code to this node. @throws the errors of {@link take}. */
   async ensure({ job, code, bundle, workspace }: JobSpec): Promise<void> {
-    if (bundle === undefined) await this.context.texts.get(code);
-    else if (this.#isRemote(workspace)) await this.#reportIfDamaged(code, this.jobBundles.hold(job, code));
+    if (bundle === undefined) await this.texts.get(code);
+    else if (this.#isRemote(workspace)) await this.#reportIfDamaged(code, this.bundles.ofJobs.hold(job, code));
     else await this.#reportIfDamaged(code, this.#chooseCache(bundle).ensure(code));
   }
 
@@ -93,14 +81,14 @@ export class JobCode {
    * service stops.
    */
   async take({ code, bundle, filename, language, commandText = '', options, workspace }: JobSpec): Promise<LoadedCode> {
-    if (bundle === undefined) return { text: await this.context.texts.get(code), release: () => undefined };
-    const cache = this.#isRemote(workspace) ? this.jobBundles : this.#chooseCache(bundle);
+    if (bundle === undefined) return { text: await this.texts.get(code), release: () => undefined };
+    const cache = this.#isRemote(workspace) ? this.bundles.ofJobs : this.#chooseCache(bundle);
     const lease = await this.#reportIfDamaged(code, cache.lease(code));
     // A bundle of a command has no entry. It contains only the files that the command uses.
     if (language === 'command') return { ...lease, text: commandText };
     return withRelease(lease, async () => {
       const text = await readEntryText(lease, filename, language);
-      const layer = await this.context.layers.lease(await readRequirements(lease, language, options.venv));
+      const layer = await this.layers.lease(await readRequirements(lease, language, options.venv));
       if (layer === undefined) return { ...lease, text };
       return { text, folder: lease.folder, packages: layer.folder, release: callOnce(lease.release, layer.release) };
     });
@@ -112,21 +100,21 @@ export class JobCode {
    * {@link take}.
    */
   async readEntry(digest: string, { entry: wanted, language: given, venv, encoded }: EntryQuery): Promise<Entry> {
-    const fetch = encoded && (() => Promise.resolve(this.context.objects.read(encoded)));
-    const lease = await this.#reportIfDamaged(encoded ?? digest, this.context.bundles.lease(digest, fetch));
+    const fetch = encoded && (() => Promise.resolve(this.objects.read(encoded)));
+    const lease = await this.#reportIfDamaged(encoded ?? digest, this.bundles.small.lease(digest, fetch));
     return withRelease(lease, async () => {
       const { entry, language } = selectEntry(lease, wanted, given);
-      this.context.layers.check(await readRequirements(lease, language, venv));
+      this.layers.check(await readRequirements(lease, language, venv));
       return { ...lease, entry, language, text: await readEntryText(lease, entry, language) };
     });
   }
 
   #isRemote(workspace: JobSpec['workspace']): boolean {
-    return workspace !== undefined && workspace.ownNodes?.includes(this.context.node) !== true;
+    return workspace !== undefined && workspace.ownNodes?.includes(this.node) !== true;
   }
 
   #chooseCache({ objects }: NonNullable<JobSpec['bundle']>): BundleCache {
-    return objects === undefined ? this.context.bundles : this.context.largeBundles;
+    return objects === undefined ? this.bundles.small : this.bundles.large;
   }
 
   /**
@@ -137,7 +125,7 @@ export class JobCode {
     try {
       return await wanted;
     } catch (error) {
-      if (error instanceof Fault && error.code === 'CODE_CORRUPT') await this.context.objects.reportCorruption(bundle);
+      if (error instanceof Fault && error.code === 'CODE_CORRUPT') await this.objects.reportCorruption(bundle);
       throw error;
     }
   }

@@ -1,7 +1,6 @@
 import { chmod, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
-  type CacheOptions,
   FolderCache,
   InvalidBundleError,
   type MakeFolder,
@@ -11,9 +10,12 @@ import {
 } from '@das/bundles';
 import { Fault } from '@das/contracts';
 import { flushTree } from '@das/atomic-fs';
+import type { Clock, NodeId } from '@das/kernel';
+import { CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
+import { Inject, Injectable } from '@nestjs/common';
+import { ExecutorSettings, cacheBytesMax, getCodeCacheFolder, getPipSources } from '../config.js';
+import { WorkersService } from '../workers/workers.service.js';
 import { type PipOptions, installPackages } from './pip.js';
-
-type LayerOptions = CacheOptions & PipOptions;
 
 /** A folder of installed packages. The cache keeps the folder until `release` is called. */
 export interface Layer {
@@ -26,12 +28,26 @@ export interface Layer {
  * Caches sets of Python packages. The key of a set consists of the lines of `requirements.txt` and the interpreter. Each set is installed
  * once per node, even if several callers wait for it.
  */
+@Injectable()
 export class PackageLayers {
   readonly #folders: FolderCache<undefined>;
+  readonly #sources: PipOptions['sources'];
 
-  constructor(private readonly options: LayerOptions) {
+  constructor(
+    @Inject(NODE_ID) node: NodeId,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(NEW_ID) createId: () => string,
+    @Inject(LOGGER) log: Logger,
+    settings: ExecutorSettings,
+    private readonly workers: WorkersService,
+  ) {
+    this.#sources = getPipSources(settings);
     this.#folders = new FolderCache<undefined>({
-      ...options,
+      folder: join(getCodeCacheFolder(settings, node), 'packages'),
+      bytesMax: cacheBytesMax.code,
+      clock,
+      createId,
+      onFault: (message) => log.warn({}, message),
       what: 'installed packages',
       prefix: 'p-',
       adopt: async (path) => ({ bytes: await makeReadable(path), facts: undefined }),
@@ -48,7 +64,7 @@ export class PackageLayers {
    * @throws Fault REQUIREMENTS_UNAVAILABLE if the text lists packages, but no package source is configured.
    */
   check(text: string): string[] {
-    const { findLinks, indexUrl } = this.options.sources;
+    const { findLinks, indexUrl } = this.#sources;
     const requirements = parseLines(text);
     if (requirements.length > 0 && findLinks === undefined && indexUrl === undefined)
       throw new Fault(
@@ -70,7 +86,7 @@ export class PackageLayers {
   async lease(text: string): Promise<Layer | undefined> {
     const requirements = this.check(text);
     if (requirements.length === 0) return undefined;
-    const { path: python, version } = this.options.python;
+    const { path: python, version } = this.workers.python;
     const digest = sha256(['das-packages-2', python, version, ...requirements, ''].join('\n'));
     const { path: folder, release } = await this.#folders.lease(digest, this.#createInstaller(requirements));
     return { folder, release };
@@ -79,7 +95,9 @@ export class PackageLayers {
   #createInstaller(requirements: readonly string[]): MakeFolder<undefined> {
     return async (empty) => {
       const target = join(empty, 'packages');
-      const failure = await installPackages(`${requirements.join('\n')}\n`, target, this.options);
+      const { python, tools: sandbox } = this.workers;
+      const options = { python, sandbox, sources: this.#sources, clock: this.clock };
+      const failure = await installPackages(`${requirements.join('\n')}\n`, target, options);
       if (failure !== undefined) throw createInstallFault(failure);
       const bytes = await makeReadable(target);
       // Installed packages have no digest against which a node could verify them after a power cut.

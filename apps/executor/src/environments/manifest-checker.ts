@@ -8,6 +8,7 @@ import {
   compareMachineFingerprints,
   readNodeFingerprint,
 } from '@das/remote-execution';
+import type { VariablesService } from '../workers/variables.service.js';
 
 /** A workspace manifest of this node's user, for a folder that this node sees too. */
 export interface CheckedManifest {
@@ -48,10 +49,9 @@ export class ManifestChecker {
     max: checksMax,
   });
 
-  /** `cluster` is undefined if the node has no secret of its cluster. */
   constructor(
     private readonly manifests: Pick<ManifestFolder, 'readManifest'>,
-    private readonly cluster: string | undefined,
+    private readonly secrets: Pick<VariablesService, 'clusterId'>,
     private readonly clock: Clock,
     private readonly readFingerprint = readNodeFingerprint,
   ) {}
@@ -70,7 +70,8 @@ export class ManifestChecker {
     const manifest = await this.manifests.readManifest(workspace);
     if (manifest === undefined)
       throw new NotSharedError(`it does not share your account and home (it runs as user ${process.getuid?.()})`);
-    if (this.cluster !== undefined && manifest.cluster !== this.cluster)
+    const { clusterId } = this.secrets;
+    if (clusterId !== undefined && manifest.cluster !== clusterId)
       throw createRefusal(
         'the job was submitted to another cluster, or before the secrets of this one were replaced',
         'Continue it with das retry',

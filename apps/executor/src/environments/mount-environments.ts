@@ -1,36 +1,40 @@
 import { type Assignment, type JobSpec, type RemoteSettings } from '@das/contracts';
-import type { Clock, JobId } from '@das/kernel';
+import type { Clock } from '@das/kernel';
+import { CLOCK } from '@das/platform';
 import { lowerProcessLimit } from '@das/remote-execution';
-import {
-  SoftwareMounts,
-  MountLauncher,
-  type MountTemplate,
-  addMountVariables,
-  probeMount,
-} from '@das/remote-execution/mount';
+import { SoftwareMounts, MountLauncher, addMountVariables, probeMount } from '@das/remote-execution/mount';
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type LaunchInMount, MountPart } from '../remote/mount-part.js';
-import type { FolderAccess } from '../folders/folder-access.js';
+import { RemoteJobs } from '../remote/remote-jobs.js';
+import { WorkersService } from '../workers/workers.service.js';
 import type { Environments, FirstPage, JobEnvironment } from './environment.js';
-import { type OwnContext, createOwnEnvironment } from './own-environments.js';
-import type { RemoteJobs } from './remote-jobs.js';
-
-export interface MountEnvironmentsContext extends OwnContext {
-  readonly clock: Clock;
-  readonly template: MountTemplate;
-  readonly jobs: Pick<RemoteJobs, 'open'>;
-  readonly folders: Pick<FolderAccess, 'grant'>;
-}
+import { HostService } from './host.service.js';
+import { createOwnEnvironment } from './own-environments.js';
 
 /** A node that cannot create a FUSE mount tries again after this time (ms), so a repair needs no restart. */
 const probeAgainMs = 10_000;
 
 /** Runs jobs remotely: in a FUSE mount of the submitter's files (ADR 83). */
-export class MountEnvironments implements Environments {
-  readonly #software: SoftwareMounts;
+@Injectable()
+export class MountEnvironments implements Environments, OnModuleInit {
+  #softwareMounts: SoftwareMounts | undefined;
   #obstacle: Promise<string | undefined> | undefined;
 
-  constructor(private readonly context: MountEnvironmentsContext) {
-    this.#software = new SoftwareMounts(context.template, context.clock);
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly host: HostService,
+    private readonly workers: WorkersService,
+    private readonly jobs: RemoteJobs,
+  ) {}
+
+  onModuleInit(): void {
+    this.#softwareMounts = new SoftwareMounts(this.workers.mountTemplate, this.clock);
+    this.jobs.watch((job) => this.#software.release(job));
+  }
+
+  get #software(): SoftwareMounts {
+    if (this.#softwareMounts === undefined) throw new Error('the executor has not started');
+    return this.#softwareMounts;
   }
 
   async open(
@@ -39,7 +43,7 @@ export class MountEnvironments implements Environments {
     signal: AbortSignal,
     firstPage?: FirstPage,
   ): Promise<JobEnvironment> {
-    const job = await this.context.jobs.open(spec);
+    const job = await this.jobs.open(spec);
     return this.#openMount(spec, new MountPart({ spec, assignment, job, signal }), firstPage);
   }
 
@@ -48,33 +52,28 @@ export class MountEnvironments implements Environments {
     return (this.#obstacle ??= this.#probe());
   }
 
-  /** Must be called when the node forgets a job. */
-  release(job: JobId): void {
-    this.#software.release(job);
-  }
-
   /** Resolves when the FUSE servers of the software mounts have exited. */
-  close(): Promise<void> {
-    return this.#software.close();
+  async close(): Promise<void> {
+    await this.#softwareMounts?.close();
   }
 
   async #probe(): Promise<string | undefined> {
-    const { template, clock } = this.context;
+    const template = this.workers.mountTemplate;
     const found = await probeMount(template);
     if (found === undefined) return undefined;
     // A repair can install the launcher for namespaces, which only a new template uses.
     void template.stop();
-    clock.callAfter(probeAgainMs, () => (this.#obstacle = undefined));
+    this.clock.callAfter(probeAgainMs, () => (this.#obstacle = undefined));
     return found.reason;
   }
 
   async #openMount(spec: JobSpec, remotePart: MountPart, firstPage: FirstPage): Promise<JobEnvironment> {
-    const { folders } = this.context;
+    const { folders } = this.workers;
     const settings = await remotePart.readSettings();
     const revision = await remotePart.renew(firstPage?.then((page) => page?.raw));
     // The namespace of a mount counts its own processes, so this limit works without control groups.
-    const processes = Math.min(this.context.limits.processes, spec.options.limits?.processes ?? Infinity);
-    const own = await createOwnEnvironment(this.context, spec, settings);
+    const processes = Math.min(this.host.limits.processes, spec.options.limits?.processes ?? Infinity);
+    const own = await createOwnEnvironment(this.host, spec, settings);
     const { read, write, gpus = 0 } = spec.options;
     const binding: JobEnvironment['binding'] = {
       ...own.binding,
@@ -97,7 +96,7 @@ export class MountEnvironments implements Environments {
   #createLaunch({ job, owner = '', language }: JobSpec, settings: RemoteSettings): LaunchInMount {
     return (source, ...start) =>
       new MountLauncher({
-        template: this.context.template,
+        template: this.workers.mountTemplate,
         settings,
         source,
         // The threads of a function can outlive its part, but a command waits for all its processes.

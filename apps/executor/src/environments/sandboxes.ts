@@ -1,9 +1,12 @@
 import process from 'node:process';
 import type { JobSpec } from '@das/contracts';
-import type { JobId } from '@das/kernel';
+import type { NodeId } from '@das/kernel';
+import { NODE_ID } from '@das/platform';
 import { createThreadEnvironment } from '@das/sandbox';
-import type { FolderAccess } from '../folders/folder-access.js';
-import type { ScriptVariables } from '../workers/script-variables.js';
+import { Inject, Injectable } from '@nestjs/common';
+import { JobLogsService } from '../output/job-logs.service.js';
+import { VariablesService } from '../workers/variables.service.js';
+import { WorkersService } from '../workers/workers.service.js';
 import type { Environments, JobEnvironment } from './environment.js';
 
 // A process can read its umask only by setting another one.
@@ -11,19 +14,23 @@ const nodeUmask = process.umask(0o077);
 process.umask(nodeUmask);
 
 /** Gives a sandbox job what its options request, and nothing else. */
+@Injectable()
 export class Sandboxes implements Environments {
   constructor(
-    private readonly variables: ScriptVariables,
-    private readonly folders: Pick<FolderAccess, 'grant'>,
-    /** Is called for each attempt if the sandbox lacks something that can change a result. */
-    private readonly warn?: (job: JobId) => Promise<void> | undefined,
+    @Inject(NODE_ID) private readonly node: NodeId,
+    private readonly variables: VariablesService,
+    private readonly workers: WorkersService,
+    private readonly logs: JobLogsService,
   ) {}
 
   async open(spec: JobSpec): Promise<JobEnvironment> {
     const { network = false, venv, cpus, read, write } = spec.options;
-    await this.warn?.(spec.job);
+    const { sandbox, sandboxWarning, folders } = this.workers;
+    if (sandbox.refusal) throw sandbox.refusal;
+    // The job must know about this, because it can change a result.
+    if (sandbox.lacksProc) await this.logs.note(spec.job, 'proc', `on ${this.node}, ${sandboxWarning}`);
     const { env, mask } = this.variables.open(spec);
-    const grantFolders = (read ?? write) && (() => this.folders.grant(spec.job, { read, write }));
+    const grantFolders = (read ?? write) && (() => folders.grant(spec.job, { read, write }));
     return {
       binding: { network, venv, grantFolders },
       script: {

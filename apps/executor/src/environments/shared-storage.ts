@@ -3,21 +3,24 @@ import { type JobSpec, type Variables, formatList } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { findShellProgram } from '@das/platform/basics';
 import type { WorkspaceManifest } from '@das/remote-execution';
+import { Inject, Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
+import { HostService } from './host.service.js';
 import { NotSharedError, createRefusal } from './manifest-checker.js';
+import { MountEnvironments } from './mount-environments.js';
 
 /** Far more jobs than have a part on one node at the same time. */
 const decisionsMax = 4_096;
 
 /** Decides how another host runs a job whose folder it shares over a network file system (ADR 138). */
+@Injectable()
 export class SharedStorage {
   /** A job keeps its decision. Otherwise a repaired mount would cut a running attempt off from its journal. */
   readonly #decisions = new LRUCache<JobId, Promise<void>>({ max: decisionsMax });
 
-  /** `login` has the variables of the login on an SSH host. It is undefined on other nodes, for example under Slurm. */
   constructor(
-    private readonly login: Variables | undefined,
-    private readonly canMount: () => Promise<boolean>,
+    @Inject(HostService) private readonly host: Pick<HostService, 'login'>,
+    @Inject(MountEnvironments) private readonly mounts: Pick<MountEnvironments, 'findObstacle'>,
   ) {}
 
   /**
@@ -32,14 +35,14 @@ export class SharedStorage {
 
   /** Returns the variables of the submitter. If the job permits the programs of hosts, the PATH of the login follows the submitter's. */
   extendPath({ variables, transfer }: WorkspaceManifest): Variables {
-    const ofLogin = transfer && this.login?.['PATH'];
+    const ofLogin = transfer && this.host.login?.variables['PATH'];
     return ofLogin ? { ...variables, PATH: [variables['PATH'], ofLogin].filter(Boolean).join(':') } : variables;
   }
 
   async #decide({ workspace }: JobSpec, manifest: WorkspaceManifest): Promise<void> {
     const { transfer, place, folder, programs = [] } = manifest;
     const mayMount = workspace?.mayRunRemotely === true && transfer?.when !== 'always' && place.arch === process.arch;
-    if (this.login !== undefined && mayMount && (await this.canMount()))
+    if (this.host.login !== undefined && mayMount && (await this.mounts.findObstacle()) === undefined)
       throw new NotSharedError('it shares your files, but not your programs');
     // Nothing can be undone on the real files, and a pipe hides the exit code of a missing program.
     const path = this.extendPath(manifest)['PATH'];

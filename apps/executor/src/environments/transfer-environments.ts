@@ -2,35 +2,34 @@ import { hostname } from 'node:os';
 import type { Assignment, JobSpec, RemoteSettings } from '@das/contracts';
 import { combineWithLogin, moveVariables } from '@das/remote-execution';
 import type { WorkerWorkspace } from '@das/workers';
+import { Injectable } from '@nestjs/common';
+import { RemoteJobs } from '../remote/remote-jobs.js';
 import { getTempFolder, getTransferRoot } from '../remote/transfer/transfer-folder.js';
 import { TransferPart } from '../remote/transfer/transfer-part.js';
 import type { Environments, JobEnvironment } from './environment.js';
+import { HostService } from './host.service.js';
 import { InstalledLocales, formatLocaleNote } from './installed-locales.js';
-import type { Login } from './login-variables.js';
 import { createRefusal, refuseVariable } from './manifest-checker.js';
-import { type OwnContext, createOwnEnvironment } from './own-environments.js';
-import type { RemoteJobs } from './remote-jobs.js';
-
-export interface TransferEnvironmentsContext extends OwnContext {
-  readonly jobs: Pick<RemoteJobs, 'open'>;
-  /** Only an SSH host has a login: the operator of any other node has not lent its account. */
-  readonly login: Login | undefined;
-}
+import { createOwnEnvironment } from './own-environments.js';
 
 /** No worker of a mount has this revision, so the two kinds never take each other's parts. */
 const revision = -1;
 
 /** Runs commands remotely with the programs of this machine. It needs neither FUSE nor namespaces (ADR 138). */
+@Injectable()
 export class TransferEnvironments implements Environments {
   readonly #locales = new InstalledLocales();
 
-  constructor(private readonly context: TransferEnvironmentsContext) {}
+  constructor(
+    private readonly host: HostService,
+    private readonly jobs: RemoteJobs,
+  ) {}
 
   async open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
-    const { jobs, login } = this.context;
+    const { login } = this.host;
     if (login === undefined)
       throw createRefusal('only an SSH host can use its own programs', 'Name the machine with -S, or use --sandbox');
-    const remotePart = new TransferPart({ spec, assignment, job: await jobs.open(spec), signal });
+    const remotePart = new TransferPart({ spec, assignment, job: await this.jobs.open(spec), signal });
     const settings = await remotePart.readSettings();
     // Bash sets HOSTNAME itself, but other shells do not.
     const variables = combineWithLogin(settings, { HOSTNAME: hostname(), ...login.variables });
@@ -38,7 +37,7 @@ export class TransferEnvironments implements Environments {
     if (lacking !== undefined) throw refuseVariable(lacking);
     const { replaced, substitute } = await this.#locales.fit(spec.job, { ...settings.variables, ...variables });
     await Promise.all([remotePart.announce(), this.#noteDifferences(spec, substitute)]);
-    const own = await createOwnEnvironment(this.context, spec, {
+    const own = await createOwnEnvironment(this.host, spec, {
       ...settings,
       variables: { ...variables, ...replaced },
     });
@@ -53,7 +52,7 @@ export class TransferEnvironments implements Environments {
 
   /** `locale` is the one that replaces the submitter's. */
   async #noteDifferences({ job }: JobSpec, locale: string | undefined): Promise<void> {
-    const { node, note, login } = this.context;
+    const { node, note, login } = this.host;
     const topic = `programs-${node}`;
     if (locale !== undefined) await note(job, topic, formatLocaleNote(node, locale), 'locale');
     else await note(job, topic, `${node} uses its own programs and settings, so results can differ`, 'programs');

@@ -10,6 +10,7 @@ import {
   readProcessSettings,
 } from '@das/remote-execution';
 import { ManifestChecker, NotSharedError } from './manifest-checker.js';
+import type { OwnContext } from './own-environments.js';
 import { SharedStorage } from './shared-storage.js';
 import { Workspaces } from './workspaces.js';
 
@@ -24,11 +25,17 @@ const spec = {
   workspace: { id: 'w' },
 } as unknown as JobSpec;
 
+function createSshStorage(canMount: () => Promise<boolean>): SharedStorage {
+  const login = { variables: { PATH: '/bin' }, problem: undefined };
+  const findObstacle = async () => ((await canMount()) ? undefined : 'it has no FUSE');
+  return new SharedStorage({ login }, { findObstacle });
+}
+
 /** Returns a node that has the manifest of `spec`. `ofNode` changes the place in which the node finds itself. */
 async function createNode(
   changes: Partial<WorkspaceManifest> = {},
   ofNode = {},
-  sharedStorage = new SharedStorage(undefined, async () => true),
+  sharedStorage = new SharedStorage({ login: undefined }, { findObstacle: async () => undefined }),
   env: Record<string, string> = { TMPDIR: '/b', DAS_TOKEN: 'of the node' },
 ) {
   const place = await readNodeFingerprint('/');
@@ -43,16 +50,14 @@ async function createNode(
   const notes: string[] = [];
   const readPlace = async () => ({ ...place, isContainer: false, ...ofNode });
   const manifests = new ManifestFolder({ HOME: createTestFolder() });
-  const workspaces = new Workspaces({
+  const host: OwnContext = {
     node: parseNodeId('lab-2'),
-    env,
     limits: { ...testNodeLimits, fileBytes: testNodeLimits.total.diskBytes },
-    checker: new ManifestChecker({ readManifest: async (id) => stored.get(id) }, 'c', clock, readPlace),
-    manifests,
-    sharedStorage,
-    clock,
     note: (_job, _topic, message) => void notes.push(message),
-  });
+  };
+  const readManifest = async (id: string) => stored.get(id);
+  const checker = new ManifestChecker({ readManifest }, { clusterId: 'c' }, clock, readPlace);
+  const workspaces = new Workspaces(clock, env, host, checker, manifests, sharedStorage);
   return { workspaces, stored, manifests, clock, notes };
 }
 
@@ -166,7 +171,7 @@ describe('a host that shares the folder', () => {
   const trusting = { ...spec, workspace: { id: 'w', mayRunRemotely: true } };
   const transfer = { when: 'always', inputs: [], outputs: [] } as const;
   const createSshHost = async (changes: Partial<WorkspaceManifest> = {}, canMount = async () => true) =>
-    (await createNode(changes, otherHost, new SharedStorage({ PATH: '/bin' }, canMount))).workspaces;
+    (await createNode(changes, otherHost, createSshStorage(canMount))).workspaces;
 
   it('uses the mount over SSH, and leaves the journals alone', async () => {
     const host = await createSshHost({ programs: ['missing'], transfer: { ...transfer, when: 'withoutMount' } });

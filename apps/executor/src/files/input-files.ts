@@ -1,17 +1,22 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BundleFile } from '@das/bundles';
-import { type ErrorCode, Fault, type SandboxMode, readObjectPage } from '@das/contracts';
-import type { JobId } from '@das/kernel';
+import { type ErrorCode, Fault, readObjectPage } from '@das/contracts';
+import type { Clock, JobId, NodeId } from '@das/kernel';
 import { type DirectPages, ObjectCache, ObjectClient, type ObjectLease } from '@das/objects';
-import type { ServiceContext } from '@das/platform';
+import { CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID, type ServiceContext } from '@das/platform';
 import { removeFolder } from '@das/sandbox';
 import { NodeIncompatibleError, type Page, type Pages, type PooledWorker } from '@das/workers';
 import type { StoreClient } from '@das/store-client';
-import { type ExecutorConfig, cacheBytesMax, getCodeCacheFolder } from '../config.js';
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
+import { ExecutorSettings, cacheBytesMax, getCodeCacheFolder, isSshHost } from '../config.js';
+import { WorkersService } from '../workers/workers.service.js';
 import { FilePages, listFirstObjects } from './file-pages.js';
 import type { OpenedObject } from './script-objects.js';
 import { WorkerFiles, areLinksSafe, linkOrCopy } from './worker-files.js';
+
+/** Injection token for the client that {@link connectForInput} returns. */
+export const INPUT_OBJECTS = Symbol('InputObjects');
 
 interface BoundFiles {
   readonly files: WorkerFiles;
@@ -20,38 +25,31 @@ interface BoundFiles {
 }
 
 /** The input files of jobs on this node: a cache of objects, and a folder for each worker that needs files. */
-export class InputFiles {
+@Injectable()
+export class InputFiles implements OnModuleInit {
   readonly #workers = new WeakMap<PooledWorker, Promise<BoundFiles>>();
+  readonly #root: string;
+  readonly #cache: ObjectCache;
+  /** If false, the cache is empty while no worker has files. */
+  readonly #keepsObjects: boolean;
   #liveWorkers = 0;
 
-  private constructor(
-    private readonly root: string,
-    private readonly cache: ObjectCache,
-    private readonly objects: ObjectClient,
-    private readonly sandbox: SandboxMode,
-    private readonly createId: () => string,
-    private readonly keepsObjects: boolean,
-  ) {}
-
-  /**
-   * Opens the cache. Deletes the folders of earlier workers. Without `keepsObjects`, the cache is empty while no worker has files.
-   * @throws the system error if the folder cannot be created.
-   */
-  static async open(
-    { clock, createId, log, node }: Pick<ServiceContext, 'node' | 'clock' | 'createId' | 'log'>,
-    config: ExecutorConfig,
-    sandbox: SandboxMode,
-    objects: ObjectClient,
-    keepsObjects = true,
-  ): Promise<InputFiles> {
+  constructor(
+    @Inject(NODE_ID) node: NodeId,
+    @Inject(CLOCK) clock: Clock,
+    @Inject(NEW_ID) private readonly createId: () => string,
+    @Inject(LOGGER) private readonly log: Logger,
+    @Inject(INPUT_OBJECTS) private readonly objects: ObjectClient,
+    settings: ExecutorSettings,
+    private readonly workers: WorkersService,
+  ) {
+    const { DAS_OBJECTS: storage } = settings;
     // Sandboxes can mount only folders that are in the code cache.
-    const root = join(getCodeCacheFolder(config, node), 'workers');
-    // Without a sandbox, a script can change these folders. A file that cannot be deleted must not prevent the start.
-    await removeFolder(root).catch((err: unknown) => log.warn({ err }, `old files in ${root} cannot be deleted`));
-    await mkdir(root, { recursive: true, mode: 0o711 });
-    const { DAS_OBJECTS: storage } = config;
-    const cache = new ObjectCache({
-      folder: join(getCodeCacheFolder(config, node), 'objects'),
+    this.#root = join(getCodeCacheFolder(settings, node), 'workers');
+    // An SSH host is only borrowed, so it keeps no input of a job.
+    this.#keepsObjects = !isSshHost(settings);
+    this.#cache = new ObjectCache({
+      folder: join(getCodeCacheFolder(settings, node), 'objects'),
       bytesMax: cacheBytesMax.files,
       clock,
       createId,
@@ -59,9 +57,16 @@ export class InputFiles {
       ...(storage?.startsWith('/') === true && { storage }),
       onFault: (message) => log.warn({}, message),
     });
-    await cache.open();
-    if (!keepsObjects) await cache.deleteUnused();
-    return new InputFiles(root, cache, objects, sandbox, createId, keepsObjects);
+  }
+
+  /** Opens the cache, and deletes the folders of earlier workers. @throws the system error if the folder cannot be created. */
+  async onModuleInit(): Promise<void> {
+    const root = this.#root;
+    // Without a sandbox, a script can change these folders. A file that cannot be deleted must not prevent the start.
+    await removeFolder(root).catch((err: unknown) => this.log.warn({ err }, `old files in ${root} cannot be deleted`));
+    await mkdir(root, { recursive: true, mode: 0o711 });
+    await this.#cache.open();
+    if (!this.#keepsObjects) await this.#cache.deleteUnused();
   }
 
   /**
@@ -95,10 +100,11 @@ export class InputFiles {
   async placeObject({ path: name, digest, bytes, executable }: BundleFile, path: string): Promise<void> {
     let lease: ObjectLease | undefined;
     try {
-      lease = await this.cache.lease(digest);
+      lease = await this.#cache.lease(digest);
       if (lease.bytes !== bytes)
         throw new Fault('CODE_INVALID', `it has ${lease.bytes} bytes, but the manifest states ${bytes}`);
-      await linkOrCopy(this.cache, lease, path, { canLink: areLinksSafe(this.sandbox) && !executable, executable });
+      const canLink = areLinksSafe(this.workers.sandbox.layer) && !executable;
+      await linkOrCopy(this.#cache, lease, path, { canLink, executable });
     } catch (error) {
       throw error instanceof Fault ? toBundleError(name, error) : error;
     } finally {
@@ -113,7 +119,7 @@ export class InputFiles {
   }
 
   async #create(worker: PooledWorker): Promise<BoundFiles> {
-    const files = await WorkerFiles.create(this.root, this.createId(), this.cache, this.sandbox);
+    const files = await WorkerFiles.create(this.#root, this.createId(), this.#cache, this.workers.sandbox.layer);
     this.#liveWorkers += 1;
     // After an error, the next start of the node deletes the folder.
     worker.gone.then(() => this.#release(files)).catch(() => undefined);
@@ -123,12 +129,12 @@ export class InputFiles {
   async #release(files: WorkerFiles): Promise<void> {
     this.#liveWorkers -= 1;
     await files.remove();
-    if (this.#liveWorkers === 0 && !this.keepsObjects) await this.cache.deleteUnused();
+    if (this.#liveWorkers === 0 && !this.#keepsObjects) await this.#cache.deleteUnused();
   }
 
   /** Fetches the first files of a part in advance, while the part waits for a slot. @throws the errors of {@link ObjectCache.lease}. */
   async fetch(page: Page | undefined): Promise<void> {
-    for (const object of page === undefined ? [] : listFirstObjects(page)) await this.cache.ensure(object);
+    for (const object of page === undefined ? [] : listFirstObjects(page)) await this.#cache.ensure(object);
   }
 
   /** Returns the items of a part whose items are files. */

@@ -5,9 +5,6 @@ import { tryOr } from '@das/kernel';
 import { createUuid } from '@das/platform';
 import { z } from 'zod';
 
-/** Injection token for the epoch: an ID that changes with every start of the service. */
-export const EPOCH = Symbol('Epoch');
-
 const recordSchema = z.object({ id: z.uuid(), drained: z.boolean() });
 type Identity = z.infer<typeof recordSchema>;
 

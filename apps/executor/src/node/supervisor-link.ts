@@ -3,10 +3,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import process from 'node:process';
 import { type ExecutorHeartbeat, type LocalReport, softwareVersion } from '@das/contracts';
-import { localReportChannel } from '@das/platform';
+import { CLOCK, localReportChannel } from '@das/platform';
 import { type ExecutorState, decideRetirement } from '@das/executor-core';
 import type { Clock } from '@das/kernel';
-import type { ExecutorConfig } from '../config.js';
+import { Inject, Injectable } from '@nestjs/common';
+import { type ExecutorConfig, ExecutorSettings } from '../config.js';
 
 /** The supervisor writes a file for each report. So a mere change of the load is reported at most this often (ms). */
 const loadEveryMs = 5_000;
@@ -43,6 +44,7 @@ export function describeNodeRequests({
 }
 
 /** Asks the supervisor to stop a node that is idle, or that has reached its time limit. */
+@Injectable()
 export class RetirementWatch {
   #seen: ExecutorState | undefined;
   #seenAt = 0;
@@ -50,8 +52,8 @@ export class RetirementWatch {
   isDraining = false;
 
   constructor(
-    private readonly clock: Clock,
-    private readonly settings: Pick<ExecutorConfig, 'DAS_IDLE_EXIT_MS' | 'DAS_DRAIN_AT_MS'>,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(ExecutorSettings) private readonly settings: Pick<ExecutorConfig, 'DAS_IDLE_EXIT_MS' | 'DAS_DRAIN_AT_MS'>,
   ) {}
 
   /** Must be called regularly. */

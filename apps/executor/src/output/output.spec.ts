@@ -16,7 +16,7 @@ describe('the output of an attempt', () => {
   let requests: Array<{ body: { runId?: string }; resolve: (outcome: string) => void; reject: (error: Error) => void }>;
   beforeEach(() => {
     requests = [];
-    ledger = new OutputBudget(10 * large, () => undefined);
+    ledger = new OutputBudget(10 * large);
     rows = new StepRows('gather', 0);
     const ask: StoreClient['askUntilReply'] = (operation, body) =>
       new Promise((resolve, reject) => {

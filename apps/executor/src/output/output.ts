@@ -141,11 +141,14 @@ export class Output {
 export class OutputBudget {
   #bytes = 0;
   #full = false;
+  #onChange: ((full: boolean) => void) | undefined;
 
-  constructor(
-    readonly bytesMax: number,
-    private readonly onChange: (full: boolean) => void,
-  ) {}
+  constructor(readonly bytesMax: number) {}
+
+  /** Sets the function that is called when the buffer becomes full, and when it has space again. */
+  watch(onChange: (full: boolean) => void): void {
+    this.#onChange = onChange;
+  }
 
   get full(): boolean {
     return this.#full;
@@ -160,6 +163,6 @@ export class OutputBudget {
     const full = this.#bytes > this.bytesMax;
     if (full === this.#full) return;
     this.#full = full;
-    this.onChange(full);
+    this.#onChange?.(full);
   }
 }

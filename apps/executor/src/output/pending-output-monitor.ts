@@ -1,25 +1,31 @@
 import type { PendingOutput } from '@das/contracts';
 import { describePendingOutput } from '@das/executor-core';
-import type { Logger } from '@das/platform';
-import type { OutputBudget } from './output.js';
-import type { Outbox } from './outbox.js';
+import type { NodeId } from '@das/kernel';
+import { LOGGER, type Logger, NODE_ID } from '@das/platform';
+import { Inject, Injectable } from '@nestjs/common';
+import { ExecutorSettings, getSpoolFolder } from '../config.js';
+import { OutputBudget } from './output.js';
+import { Outbox } from './outbox.js';
 
 /**
  * Reports problems with output that waits for the store, such as a full disk. While a problem lasts, every heartbeat contains a warning.
  * The log shows only the start and the end of the problem.
  */
+@Injectable()
 export class PendingOutputMonitor {
   #reported: string | undefined;
 
   constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(LOGGER) private readonly log: Logger,
+    private readonly settings: ExecutorSettings,
     private readonly ledger: OutputBudget,
     private readonly outbox: Outbox,
-    private readonly folder: string,
-    private readonly log: Logger,
   ) {}
 
   look(): PendingOutput {
-    const { ledger, folder } = this;
+    const { ledger } = this;
+    const folder = getSpoolFolder(this.settings, this.node);
     const { bytes: spooledBytes, bytesMax: spoolBytesMax, files: spooled, torn, trouble } = this.outbox.figures;
     const memory = { memoryBytes: ledger.bytes, memoryBytesMax: ledger.bytesMax, full: ledger.full };
     const notice = describePendingOutput({ ...memory, spooledBytes, spoolBytesMax, trouble, folder });

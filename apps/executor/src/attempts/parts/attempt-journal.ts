@@ -15,7 +15,7 @@ import type { JournalFolder } from '@das/remote-execution';
 import { createRefusal } from '../../environments/manifest-checker.js';
 import type { JournalPlace } from '../../environments/workspaces.js';
 import { RefusedError } from '../../output/output.js';
-import type { JobLogsService } from '../job-logs.service.js';
+import type { JobLogsService } from '../../output/job-logs.service.js';
 
 export interface JournalContext {
   readonly node: NodeId;

@@ -14,7 +14,7 @@ export class PartInput {
 
   /** `signal` cancels the reads. */
   constructor(
-    private readonly context: Pick<AttemptContext, 'store' | 'code'>,
+    private readonly context: Pick<AttemptContext, 'store' | 'inputFiles'>,
     private readonly input: JobSpec['input'],
     private readonly assignment: Assignment,
     signal: AbortSignal,
@@ -27,7 +27,7 @@ export class PartInput {
   /** Fetches the first items and their files in advance. */
   prepare(): void {
     this.pages?.fetchFirst();
-    if (this.hasFiles) this.pages?.first?.then((page) => this.context.code.files.fetch(page)).catch(() => undefined);
+    if (this.hasFiles) this.pages?.first?.then((page) => this.context.inputFiles.fetch(page)).catch(() => undefined);
   }
 
   /** Yields the JSON texts of the items. Must be called before {@link open}. @throws Fault if the store lacks them. */
@@ -47,7 +47,7 @@ export class PartInput {
   async open(worker: PooledWorker, watch: (pages: Pages) => Pages): Promise<Pages | undefined> {
     const pages = this.pages && watch(this.pages.next);
     if (!this.hasFiles || pages === undefined) return pages;
-    this.files = await this.context.code.files.createPages(worker, pages, this.assignment.from);
+    this.files = await this.context.inputFiles.createPages(worker, pages, this.assignment.from);
     return this.files.read;
   }
 }

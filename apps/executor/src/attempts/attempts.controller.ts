@@ -1,0 +1,28 @@
+import { type ReplyOf, type RequestOf, assignParts, listNodeItems, stopAttempts } from '@das/contracts';
+import { HandlesRequest } from '@das/messaging';
+import { Controller } from '@nestjs/common';
+import { ExecutorShell } from './executor-shell.js';
+import { RunningItems } from './running-items.js';
+
+@Controller()
+export class AttemptsController {
+  constructor(
+    private readonly shell: ExecutorShell,
+    private readonly running: RunningItems,
+  ) {}
+
+  @HandlesRequest(assignParts)
+  assign(request: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
+    return this.shell.assign(request);
+  }
+
+  @HandlesRequest(stopAttempts)
+  drop(request: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
+    return this.shell.drop(request);
+  }
+
+  @HandlesRequest(listNodeItems)
+  listItems(request: RequestOf<typeof listNodeItems>): Promise<ReplyOf<typeof listNodeItems>> {
+    return this.running.list(request);
+  }
+}

@@ -1,0 +1,66 @@
+import type { Clock, NodeId } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK, LOGGER, type Logger, NODE_ID } from '@das/platform';
+import { Flusher } from '@das/remote-execution';
+import { Module, type OnModuleInit } from '@nestjs/common';
+import { CodeModule } from '../code/code.module.js';
+import { CommandsModule } from '../commands/commands.module.js';
+import { ExecutorSettings, getScratchFolder } from '../config.js';
+import { EnvironmentsModule } from '../environments/environments.module.js';
+import { FilesModule } from '../files/files.module.js';
+import { Outbox } from '../output/outbox.js';
+import { OutputBudget } from '../output/output.js';
+import { OutputModule } from '../output/output.module.js';
+import { RemoteModule } from '../remote/remote.module.js';
+import { WorkersModule } from '../workers/workers.module.js';
+import { WorkersService } from '../workers/workers.service.js';
+import { AttemptFactory } from './attempt-factory.js';
+import { AttemptsController } from './attempts.controller.js';
+import { ExecutorShell } from './executor-shell.js';
+import { JobRetentionService } from './job-retention.service.js';
+import { RunningItems } from './running-items.js';
+import { StartTimes } from './start-times.js';
+import { TermFile, TermGuard } from './term-guard.js';
+
+const createTermGuard = (settings: ExecutorSettings, node: NodeId, clock: Clock, bus: ServiceBus, log: Logger) =>
+  new TermGuard({ clock, bus, log }, new TermFile(getScratchFolder(settings, node)));
+
+const createFlusher = (log: Logger) =>
+  new Flusher((error) =>
+    log.warn({ error }, 'files were not flushed; after a reboot, their items count as interrupted'),
+  );
+
+const createRunningItems = (node: NodeId, shell: ExecutorShell) =>
+  new RunningItems(node, () => shell.attempts.listWorking());
+
+/** Accepts the assignments of the leader, and runs each attempt until its commit. */
+@Module({
+  imports: [CodeModule, CommandsModule, EnvironmentsModule, FilesModule, OutputModule, RemoteModule, WorkersModule],
+  controllers: [AttemptsController],
+  providers: [
+    AttemptFactory,
+    ExecutorShell,
+    JobRetentionService,
+    StartTimes,
+    { provide: Flusher, useFactory: createFlusher, inject: [LOGGER] },
+    { provide: RunningItems, useFactory: createRunningItems, inject: [NODE_ID, ExecutorShell] },
+    { provide: TermGuard, useFactory: createTermGuard, inject: [ExecutorSettings, NODE_ID, CLOCK, BUS, LOGGER] },
+  ],
+  exports: [ExecutorShell, Flusher],
+})
+export class AttemptsModule implements OnModuleInit {
+  constructor(
+    private readonly settings: ExecutorSettings,
+    private readonly workers: WorkersService,
+    private readonly budget: OutputBudget,
+    private readonly outbox: Outbox,
+    private readonly shell: ExecutorShell,
+  ) {}
+
+  /** The attempts whose output has survived a restart are open again, so that the first heartbeat lists them and they do not run twice. */
+  async onModuleInit(): Promise<void> {
+    const kept = await this.outbox.open();
+    this.shell.start(this.settings.DAS_SLOTS, this.workers.pools.gpus, kept);
+    this.budget.watch((full) => this.shell.setBufferFull(full));
+  }
+}

@@ -1,0 +1,37 @@
+import type { NodeId } from '@das/kernel';
+import { ENVIRONMENT, type Env, NODE_ID } from '@das/platform';
+import type { NodeLimits } from '@das/sandbox';
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
+import { JobLogsService } from '../output/job-logs.service.js';
+import { WorkersService } from '../workers/workers.service.js';
+import { type Login, readLogin } from './login-variables.js';
+import type { OwnContext } from './own-environments.js';
+
+/** Describes this machine to the environments of workspace jobs, and lets them tell a job how it differs from the submitter's machine. */
+@Injectable()
+export class HostService implements OwnContext, OnModuleInit {
+  #login: Login | undefined;
+
+  constructor(
+    @Inject(NODE_ID) readonly node: NodeId,
+    @Inject(ENVIRONMENT) private readonly env: Env,
+    private readonly workers: WorkersService,
+    private readonly logs: JobLogsService,
+  ) {}
+
+  /** @throws file system errors. */
+  onModuleInit(): void {
+    this.#login = readLogin(this.env);
+  }
+
+  /** Only an SSH host has a login: the operator of any other node, for example under Slurm, has not lent its account. */
+  get login(): Login | undefined {
+    return this.#login;
+  }
+
+  get limits(): NodeLimits {
+    return this.workers.limits;
+  }
+
+  readonly note: OwnContext['note'] = (...note) => this.logs.note(...note);
+}

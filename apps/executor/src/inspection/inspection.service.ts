@@ -1,0 +1,78 @@
+import { type ReplyOf, type RequestOf, detectLanguage, type inspectScript } from '@das/contracts';
+import type { Inspection, ScriptText } from '@das/workers';
+import { Injectable } from '@nestjs/common';
+import { JobCode } from '../code/job-code.js';
+import { Workspaces } from '../environments/workspaces.js';
+import { WorkersService } from '../workers/workers.service.js';
+import { createInspectionFault, throwObjectFault } from './inspection-error.js';
+
+type ParserField = 'folder' | 'venv' | 'python' | 'workspace' | 'submittedFrom';
+
+@Injectable()
+export class InspectionService {
+  constructor(
+    private readonly code: JobCode,
+    private readonly workers: WorkersService,
+    private readonly workspaces: Workspaces,
+  ) {}
+
+  /**
+   * Returns the functions that a script defines, without running the script.
+   * @throws Fault SERVICE_UNAVAILABLE if no worker can be started; VENV_UNAVAILABLE; PYTHON_UNAVAILABLE; the errors of {@link JobCode} for a bundle.
+   */
+  async inspect({
+    filename,
+    codeText,
+    language,
+    bundle,
+    encoded,
+    entry,
+    ...parser
+  }: RequestOf<typeof inspectScript>): Promise<ReplyOf<typeof inspectScript>> {
+    if (bundle === undefined)
+      return this.#parse(
+        { language: language ?? detectLanguage(filename) ?? 'python', filename, text: codeText },
+        parser,
+      );
+    const code = await this.code
+      .readEntry(bundle, { entry, language, venv: parser.venv, encoded })
+      .catch(throwObjectFault);
+    const script = { language: code.language, filename: code.entry, text: code.text };
+    try {
+      // Only the Python parser reads the other files of a bundle. The workers of other languages get no folder, because a worker cannot be
+      // reused after it had access to the files.
+      const folder = script.language === 'python' ? code.folder : undefined;
+      const found = await this.#parse(script, { ...parser, folder });
+      return { ...found, entry: code.entry, language: code.language };
+    } finally {
+      code.release();
+    }
+  }
+
+  /**
+   * Parses a script. Uses `venv` and `python` only if the language is Python. For other languages, the API later rejects these options.
+   */
+  async #parse(
+    script: ScriptText,
+    { folder, venv, python, workspace, submittedFrom }: Readonly<Partial<Record<ParserField, string | undefined>>>,
+  ): Promise<ReplyOf<typeof inspectScript>> {
+    if (workspace !== undefined)
+      return this.#parseInWorkspace(script, workspace, folder).catch((error: unknown) =>
+        createInspectionFault(error, undefined),
+      );
+    const [usedVenv, version] = script.language === 'python' ? [venv, python] : [];
+    const { pools } = this.workers;
+    // A sandbox protects nothing from a submitter whose job runs locally, so this node need not start one.
+    const isOwn =
+      script.language !== 'javascript' && submittedFrom !== undefined && (await this.workspaces.isOwn(submittedFrom));
+    const inspected = isOwn
+      ? pools.workspacePool.inspect(script, folder)
+      : pools.inspect(script, folder, usedVenv, version);
+    return inspected.catch((error: unknown) => createInspectionFault(error, usedVenv));
+  }
+
+  async #parseInWorkspace(script: ScriptText, workspace: string, bundle: string | undefined): Promise<Inspection> {
+    const { interpreter, codeFolder = bundle } = await this.workspaces.findParser(workspace);
+    return this.workers.pools.workspacePool.inspectWith(interpreter, { ...script, codeFolder });
+  }
+}
