@@ -178,7 +178,7 @@ const allowed = [
 
 // The files that the cases import by their paths.
 const targets = ['ports', 'database', 'core'].map((folder) => `libs/store-core/src/${folder}/y.ts`);
-targets.push('libs/kernel/src/time.ts', 'apps/job-splitter/src/api/y.ts', 'apps/executor/src/testing/y.ts');
+targets.push('libs/kernel/src/time.ts', 'apps/job-splitter/src/grpc/y.ts', 'apps/executor/src/testing/y.ts');
 for (const path of targets) plant(path, 'export const x = 1;');
 
 describe('cycles', () => {

@@ -32,7 +32,9 @@ const segments = /[\w.-]*\w/g;
 
 /** Another test keeps the generated references equal to the product. */
 const reference = read('docs/reference/cli.md');
-const dasFlags = listWords(`${reference} --help --version`, flags);
+/** `das run` also reads the options of GNU parallel. Their table is generated too. */
+const gnuOptions = read('docs/coming-from/gnu-parallel.md').match(/^\| `-[^|]*/gm);
+const dasFlags = listWords(`${reference} ${gnuOptions.join(' ')} --help --version`, flags);
 const scriptWords = listWords(scripts, /[a-z][\w-]*/g);
 const allVariables = listWords(`${product} ${tooling}`, variables);
 const productVariables = listWords(product, variables);

@@ -68,7 +68,7 @@ export async function inheritMode(
       },
     );
   if (job.workspace === undefined) return createSandboxMode(context, plan);
-  const earlier = await new ManifestFolder(io.env).readNote(job.workspace);
+  const earlier = await new ManifestFolder(io.env).readLocalRecord(job.workspace);
   if (earlier === undefined || (earlier.job ?? job.id) !== job.id)
     throw new UsageError(`job ${job.id} is a workspace job, but it was not submitted from this account and home`, {
       hint: `run das retry ${job.id} where the job was submitted, or submit a new job with das run`,

@@ -66,7 +66,7 @@ export class AttemptFileSession {
     return !this.#isClosed;
   }
 
-  /** Sends the requests in the name of an attempt, until `signal` aborts. A line without an attempt can only read, and only while another one has. */
+  /** Sends the requests in the name of an attempt, until `signal` aborts. A session without an attempt can only read, and only while another one has. */
   attach({ job, generation, part, attempt, remoteUse }: Assignment, signal: AbortSignal): void {
     this.#attempt = { job, generation, part, attempt };
     this.#detach = this.job.link.attach({

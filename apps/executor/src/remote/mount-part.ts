@@ -27,7 +27,7 @@ const itemBytesMax = 16 * 1024 * 1024;
 
 /** A remote part whose items run with the submitter's programs, in a mount of the submitter's files (ADR 83). */
 export class MountPart extends RemotePart {
-  readonly source = new PartSource(this.context.job, this.line);
+  readonly source = new PartSource(this.context.job, this.session);
   #worker: WorkerSource | undefined;
   readonly #items: Uint8Array[] = [];
   #itemBytes = 0;
@@ -46,7 +46,7 @@ export class MountPart extends RemotePart {
 
   /** Returns the revision for the worker. The same request brings the files of the first items. @throws like {@link readSettings}. */
   async renew(firstItems?: Promise<Uint8Array | undefined>): Promise<number> {
-    const page = firstItems && (await this.line.guard(firstItems.catch(() => undefined)));
+    const page = firstItems && (await this.session.guard(firstItems.catch(() => undefined)));
     this.#hasPrefetched = page !== undefined;
     const { revision, mustRecover } = await this.source.begin(page && this.#listPaths(page));
     if (!mustRecover) this.skipRecovery();
@@ -57,7 +57,7 @@ export class MountPart extends RemotePart {
   createLauncher(launch: LaunchInMount): Launcher {
     return {
       launch: async (...start) => {
-        this.line.check();
+        this.session.check();
         const source = (this.#worker = new WorkerSource());
         source.connect(this.source, this.meter);
         const launched = await launch(source, ...start).catch((error: unknown) => {
@@ -76,7 +76,7 @@ export class MountPart extends RemotePart {
     this.#worker = source;
     this.#mount = mount;
     source.connect(this.source, this.meter);
-    this.line.check();
+    this.session.check();
     if (job.settings?.transfer?.keepsInputs) this.#copyingItems = await readPartItems(spec, assignment.from, items);
     if (worker.loaded) await mount.beginPart();
   }
@@ -104,7 +104,7 @@ export class MountPart extends RemotePart {
     this.#checkLocks(locked);
     if (this.#copyingItems === undefined) return changes;
     const changed = listChangedPaths(changes.map(({ change }) => change));
-    return discardInputChanges(changes, await findCopies(this.line, this.#copyingItems, changed));
+    return discardInputChanges(changes, await findCopies(this.session, this.#copyingItems, changed));
   }
 
   /** Other machines do not see a lock. So only the file of an item may be locked, because no other item uses it. */
@@ -112,7 +112,7 @@ export class MountPart extends RemotePart {
     if (locked.length === 0) return;
     const named = new Set(this.#items.flatMap((page) => this.#listPaths(page)));
     const path = locked.find((one) => !named.has(one));
-    if (path !== undefined) throw this.line.refuse({ kind: 'shared', path });
+    if (path !== undefined) throw this.session.refuse({ kind: 'shared', path });
   }
 
   #listPaths(page: Uint8Array): string[] {

@@ -19,9 +19,9 @@ export async function readPartItems(
   return { from, texts, areFiles: input.kind === 'blocks' && input.files === true };
 }
 
-/** Returns those of the paths whose changes GNU parallel would leave on the host (ADR 149). @throws the failure of the line. */
+/** Returns those of the paths whose changes GNU parallel would leave on the host (ADR 149). @throws the failure of the session. */
 export async function findCopies(
-  line: AttemptFileSession,
+  session: AttemptFileSession,
   { from, texts, areFiles }: PartItems,
   changed: readonly string[],
 ): Promise<Set<string>> {
@@ -29,7 +29,7 @@ export async function findCopies(
   for (const { start, items } of listBatches(areFiles ? texts.map(omitContent) : texts))
     for (let at = 0; at < changed.length; at += fileMessagePaths) {
       const paths = changed.slice(at, at + fileMessagePaths);
-      const reply = await line.ask({ ask: 'sentInputs', from: from + start, items, areFiles, paths }, 'sentInputs');
+      const reply = await session.ask({ ask: 'sentInputs', from: from + start, items, areFiles, paths }, 'sentInputs');
       for (const path of reply.paths) copies.add(path);
     }
   return copies;

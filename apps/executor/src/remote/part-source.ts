@@ -35,9 +35,9 @@ export class PartSource implements MountSource {
 
   constructor(
     private readonly job: RemoteJob,
-    private readonly line: AttemptFileSession,
+    private readonly session: AttemptFileSession,
   ) {
-    const isOpen = (): boolean => line.isOpen;
+    const isOpen = (): boolean => session.isOpen;
     this.#early = new PrefetchedReplies(job, (path) => this.#find(path));
     this.#prefetchers = [
       new InputPrefetcher(job, this.#early, isOpen),
@@ -68,7 +68,7 @@ export class PartSource implements MountSource {
   }
 
   async stat(path: string): Promise<PathFacts> {
-    const facts = this.#find(path) ?? (await this.line.guard(this.#learn(path)));
+    const facts = this.#find(path) ?? (await this.session.guard(this.#learn(path)));
     this.#report({ kind: 'stat', path, facts });
     return facts;
   }
@@ -79,7 +79,7 @@ export class PartSource implements MountSource {
     const known = isCacheableForJob(zone) ? index.known : this.#own;
     const listing =
       known.findListing(path) ??
-      (await this.line.guard(index.open(path, true)))?.listing ??
+      (await this.session.guard(index.open(path, true)))?.listing ??
       (await this.#askNames(path));
     known.addListing(path, listing);
     this.#report({ kind: 'list', path, listing });
@@ -88,9 +88,9 @@ export class PartSource implements MountSource {
 
   async readAttributes(path: string): Promise<readonly FileAttribute[]> {
     this.#report({ kind: 'attributes', path, facts: this.#find(path) });
-    const early = await this.line.guard(this.#early.findAttributes(path));
+    const early = await this.session.guard(this.#early.findAttributes(path));
     if (early?.answer === 'attributes') return early.attributes;
-    return (await this.line.ask({ ask: 'attributes', path }, 'attributes')).attributes;
+    return (await this.session.ask({ ask: 'attributes', path }, 'attributes')).attributes;
   }
 
   async fetch(path: string, entry: FileEntry, extent: number): Promise<Extent> {
@@ -99,7 +99,7 @@ export class PartSource implements MountSource {
     const isSoftware = this.#software.index.isSoftware(path);
     const isInSequence = extent > 0 && extents.has({ ...wanted, extent: extent - 1 }, isSoftware);
     this.#report({ kind: 'read', wanted, isSoftware, isInSequence });
-    const answer = await this.line.guard(extents.fetch(wanted, isSoftware));
+    const answer = await this.session.guard(extents.fetch(wanted, isSoftware));
     if (!('refusal' in answer)) return answer;
     // Local items rewrite these files at any time, and programs do without them.
     if (answer.refusal.kind === 'changed' && this.#find(path)?.zone === 'cache') return { error: 'ESTALE' };
@@ -137,7 +137,7 @@ export class PartSource implements MountSource {
   }
 
   async #sendBegin(questions: PrefetchPaths): Promise<BeginReply> {
-    const begun = await this.line.begin(questions);
+    const begun = await this.session.begin(questions);
     this.clockOffsetMs = begun.clockOffsetMs;
     return begun;
   }
@@ -154,7 +154,7 @@ export class PartSource implements MountSource {
     }
     const isListing = kind === 'read' && facts?.entry?.kind === 'folder';
     const secret = kind === 'read' || kind === 'write' ? facts?.secret : undefined;
-    return this.line.refuse({ ...refusal, ...(isListing && { detail: 'folder' }), ...secret });
+    return this.session.refuse({ ...refusal, ...(isListing && { detail: 'folder' }), ...secret });
   }
 
   #find(path: string): PathFacts | undefined {
@@ -175,15 +175,15 @@ export class PartSource implements MountSource {
   async #askNames(path: string): Promise<Listing> {
     const names = new Map<string, PathFacts>();
     for (let from = 0, bytes = 0; bytes < listingBytesMax;) {
-      const { names: page, next, error } = await this.line.ask({ ask: 'list', path, from }, 'list');
+      const { names: page, next, error } = await this.session.ask({ ask: 'list', path, from }, 'list');
       if (error !== undefined) return { error };
       for (const { name, facts } of page) names.set(name, this.#remember(join(path, name), facts));
       if (next === undefined) return { names };
       bytes += page.reduce((sum, { name, facts }) => sum + measureFacts(path + name, facts), 1_000);
-      if (next <= from || names.size > next) throw this.line.rejectReply();
+      if (next <= from || names.size > next) throw this.session.rejectReply();
       from = next;
     }
-    throw this.line.refuse({ kind: 'unsupported', path, detail: 'lists a folder with too many names' });
+    throw this.session.refuse({ kind: 'unsupported', path, detail: 'lists a folder with too many names' });
   }
 }
 

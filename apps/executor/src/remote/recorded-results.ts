@@ -1,11 +1,11 @@
 import { type RecordedPart, decodeResults } from '@das/executor-core';
 import type { AttemptFileSession } from './attempt-file-session.js';
 
-/** Fences the earlier attempts of a part, and fetches the results that one of them has recorded. @throws the failure of the line; Fault. */
-export async function recoverResults(line: AttemptFileSession): Promise<RecordedPart | undefined> {
+/** Fences the earlier attempts of a part, and fetches the results that one of them has recorded. @throws the failure of the session; Fault. */
+export async function recoverResults(session: AttemptFileSession): Promise<RecordedPart | undefined> {
   const pages: Uint8Array[] = [];
   for (let offset = 0; ;) {
-    const reply = await line.ask({ ask: 'recover', offset }, 'done', 'recover');
+    const reply = await session.ask({ ask: 'recover', offset }, 'done', 'recover');
     if (reply.answer === 'done') return undefined;
     const page = reply.content;
     pages.push(page);

@@ -30,8 +30,8 @@ export interface RemotePartContext {
 
 /** Connects one attempt to the files of the submitter, and returns its changes before it commits (ADR 83). */
 export abstract class RemotePart {
-  protected readonly line: AttemptFileSession;
-  /** The worker that a failure of the line kills. */
+  protected readonly session: AttemptFileSession;
+  /** The worker that a failure of the session kills. */
   protected process: LaunchedProcess | undefined;
   #hasReturned = false;
   #requestFallback: RemoteRefusal | undefined;
@@ -44,13 +44,13 @@ export abstract class RemotePart {
 
   constructor(protected readonly context: RemotePartContext) {
     const { assignment, job, signal } = context;
-    this.line = new AttemptFileSession(job, () => this.process?.signal('SIGKILL'), this.interpret?.bind(this));
-    this.line.attach(assignment, signal);
+    this.session = new AttemptFileSession(job, () => this.process?.signal('SIGKILL'), this.interpret?.bind(this));
+    this.session.attach(assignment, signal);
   }
 
   /** Set after a refusal, or if the file service is unavailable. The worker was killed then, so other errors are only consequences. */
   get failure(): Error | undefined {
-    return this.line.failure;
+    return this.session.failure;
   }
 
   /** Whether the worker waits for a file. Timeouts do not count this time. */
@@ -69,7 +69,7 @@ export abstract class RemotePart {
 
   /** Whether the part has possibly had an effect that a second run would repeat. */
   get mustStay(): boolean {
-    return this.#isFinal || this.line.hasAskedForReplay || this.mayHaveEffects;
+    return this.#isFinal || this.session.hasAskedForReplay || this.mayHaveEffects;
   }
 
   /** Whether the items have possibly changed more than the files that return. */
@@ -77,16 +77,16 @@ export abstract class RemotePart {
 
   /** Sends a page of large output on the stream. @throws {@link failure}. */
   readonly writePage: WritePage = async (key, page, content) =>
-    (await this.line.ask({ ask: 'page', key, page, content }, 'done', 'refused')).answer === 'done';
+    (await this.session.ask({ ask: 'page', key, page, content }, 'done', 'refused')).answer === 'done';
 
   /** Kills the worker. No further request is sent, so the changes of the part cannot return. */
   discard(): void {
-    this.line.fail(new Error(benignEndReasons.takenBack));
+    this.session.fail(new Error(benignEndReasons.takenBack));
   }
 
   /** Must be called when the end of the job waits for this part. */
   limitWait(): void {
-    this.line.isJobEnding = true;
+    this.session.isJobEnding = true;
   }
 
   /** Makes the part fall back at its end, if the job has a local node. */
@@ -98,7 +98,8 @@ export abstract class RemotePart {
   async readSettings(): Promise<RemoteSettings> {
     const { job } = this.context;
     return (
-      job.settings ?? job.adoptSettings(this.line.expect(await this.line.guard(job.describe()), 'describe').settings)
+      job.settings ??
+      job.adoptSettings(this.session.expect(await this.session.guard(job.describe()), 'describe').settings)
     );
   }
 
@@ -113,13 +114,13 @@ export abstract class RemotePart {
 
   /** Returns the results of an earlier attempt whose changes have reached the submitter. @throws the errors of {@link recoverResults}. */
   recover(): Promise<RecordedPart | undefined> {
-    return (this.#recovering ??= recoverResults(this.line));
+    return (this.#recovering ??= recoverResults(this.session));
   }
 
   /** Must be called when the store has replied to the commit of this attempt. */
   close(isCommitted: boolean): void {
     const { generation, part, attempt } = this.context.assignment;
-    this.line.close();
+    this.session.close();
     if (isCommitted && this.#hasReturned) this.context.job.committed.push({ generation, part, attempt });
   }
 
@@ -128,16 +129,16 @@ export abstract class RemotePart {
    * that replaces the refusal if the submitter is asked about the path. Never rejects.
    */
   async requestHint(): Promise<AccessPendingError | undefined> {
-    const { failure, revision } = this.line;
+    const { failure, revision } = this.session;
     const { job, assignment, signal } = this.context;
     if (!(failure instanceof RemoteRefusedError) || failure.topic.kind !== 'access') return undefined;
     const { kind, path = '/' } = failure.refusal;
-    // The refusal has closed the line of the part.
-    const line = new AttemptFileSession(job, () => undefined);
-    line.attach(assignment, signal);
+    // The refusal has closed the session of the part.
+    const session = new AttemptFileSession(job, () => undefined);
+    session.attach(assignment, signal);
     const request = { ask: 'explain', kind: kind === 'write' ? kind : 'read', path, revision } as const;
-    const reply = await line.ask(request, 'done').catch(() => undefined);
-    line.close();
+    const reply = await session.ask(request, 'done').catch(() => undefined);
+    session.close();
     return reply?.isPending ? new AccessPendingError() : undefined;
   }
 
@@ -152,7 +153,7 @@ export abstract class RemotePart {
     readRows: () => Promise<readonly FilledRow[] | undefined>,
     onDetached?: () => void,
   ): Promise<void> {
-    this.line.check();
+    this.session.check();
     this.checkResults(commit, worker);
     const changes = await this.listChanges(worker).catch((error: unknown) => {
       // The files of a worker end with it, so only a commit without results is still true.
@@ -160,7 +161,7 @@ export abstract class RemotePart {
       return [];
     });
     await this.#checkLimits(worker);
-    this.line.check();
+    this.session.check();
     if (changes.length > 0) await this.#return(changes, this.#encode(commit, await readRows()), onDetached);
     this.#isFinal = true;
     this.#hasReturned = changes.length > 0;
@@ -186,7 +187,7 @@ export abstract class RemotePart {
       this.process = undefined;
       onDetached?.();
     }
-    const returning = returnChanges(this.line, held?.changes ?? changes, results).finally(held?.close);
+    const returning = returnChanges(this.session, held?.changes ?? changes, results).finally(held?.close);
     await (this.meter?.measure(returning) ?? returning);
   }
 
@@ -194,7 +195,7 @@ export abstract class RemotePart {
     const results = rows && encodeResults(commit, rows);
     if (results !== undefined && results.length <= recordedBytesMax) return results;
     const detail = `changes files, and its part has more than ${formatBytes(recordedBytesMax)} of results`;
-    throw this.line.refuse({ kind: 'unsupported', detail });
+    throw this.session.refuse({ kind: 'unsupported', detail });
   }
 
   /** Remote execution can be the cause of a failure, so only a local node may count one. It has done so for the codes of the assignment. */
@@ -205,7 +206,7 @@ export abstract class RemotePart {
     if (failure === undefined || remoteUse !== 'trial') return;
     const [item, exitCode] = fatal === undefined ? [failed?.item, findQuietCode(failed)] : [];
     const message = `${item === undefined ? 'the script' : nameItem(item)} failed there: ${failure.message}`;
-    throw this.line.fail(
+    throw this.session.fail(
       new NodeIncompatibleError('REMOTE_FAILED', message, '', { item, exitCode, message: failure.message }),
     );
   }
@@ -215,7 +216,7 @@ export abstract class RemotePart {
     if (this.context.assignment.remoteUse !== 'trial') return;
     const { memory, processes } = await worker.readLimitHits();
     const detail = `reaches the limit of ${memory ? 'memory' : 'processes'} there`;
-    if (memory || processes) throw this.line.refuse({ kind: 'unsupported', detail });
-    if (this.#requestFallback !== undefined) throw this.line.refuse(this.#requestFallback);
+    if (memory || processes) throw this.session.refuse({ kind: 'unsupported', detail });
+    if (this.#requestFallback !== undefined) throw this.session.refuse(this.#requestFallback);
   }
 }

@@ -26,21 +26,22 @@ const smallBytesMax = 32 * 1024;
 
 /**
  * Sends the changes and the results of a part to the submitter. They are durable there when this function returns.
- * @throws the failure of the line; Fault if only some changes were made; Error if the service restarts again and again, or if the content
+ * @throws the failure of the session; Fault if only some changes were made; Error if the service restarts again and again, or if the content
  * cannot be read.
  */
 export async function returnChanges(
-  line: AttemptFileSession,
+  session: AttemptFileSession,
   changes: readonly MountChange[],
   results: Buffer,
 ): Promise<void> {
-  for (let restarts = 0; restarts <= restartsMax; restarts += 1) if (await tryToReturn(line, changes, results)) return;
+  for (let restarts = 0; restarts <= restartsMax; restarts += 1)
+    if (await tryToReturn(session, changes, results)) return;
   throw new Error('the file service has restarted each time that the files of the part were returned');
 }
 
 /** The service answers the steps of an attempt in order, and `end` fails if one is missing. So they can overlap. */
 async function tryToReturn(
-  line: AttemptFileSession,
+  session: AttemptFileSession,
   changes: readonly MountChange[],
   results: Buffer,
 ): Promise<boolean> {
@@ -50,7 +51,7 @@ async function tryToReturn(
   for await (const request of listSteps(listLoads(changes, results), isSmall)) {
     if (request.ask === 'end' && !isSmall) await sent.at(-1);
     if (sent.length === windowRequests && (await sent.shift()!).answer === 'restart') return false;
-    sent.push(line.ask(request, 'done', 'restart'));
+    sent.push(session.ask(request, 'done', 'restart'));
     const pieces = request.pieces.map(({ content }) => content);
     // The line keeps the first failure, and each later request reports it.
     sent.at(-1)!.then(

@@ -2,7 +2,7 @@ import { type LocalJobRecord, type ManifestJob, findRecordMismatch } from './man
 
 const command = { run: 'shell', words: [], once: true, stdin: 'a'.repeat(64) } as const;
 const code = { language: 'command', filename: 'command', digest: 'b'.repeat(64), command } as const;
-const note: LocalJobRecord = {
+const localRecord: LocalJobRecord = {
   cluster: '',
   job: 'j-1',
   folder: '/',
@@ -12,7 +12,7 @@ const note: LocalJobRecord = {
 };
 const job = { ...code, job: 'j-1', code: code.digest, params: { a: 1 } } as unknown as ManifestJob;
 
-it('accepts the job that was submitted', () => expect(findRecordMismatch(note, job)).toBeUndefined());
+it('accepts the job that was submitted', () => expect(findRecordMismatch(localRecord, job)).toBeUndefined());
 
 it.each<[string, object]>([
   ['code', { command: { ...command, stdin: 'c'.repeat(64) } }],
@@ -22,4 +22,6 @@ it.each<[string, object]>([
   ['code', { bundle: {}, commandText: 'touch hacked' }],
   ['parameters', { exactParams: '{"a": 2}' }],
   ['parameters', { exactParams: '{' }],
-])('finds the forged %s in %j', (what, change) => expect(findRecordMismatch(note, { ...job, ...change })).toBe(what));
+])('finds the forged %s in %j', (what, change) =>
+  expect(findRecordMismatch(localRecord, { ...job, ...change })).toBe(what),
+);

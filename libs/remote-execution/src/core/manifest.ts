@@ -132,14 +132,19 @@ export type ManifestJob = Pick<
   readonly job: string;
 };
 
-/** Returns what differs between a job and the note of its submitter, or undefined if the submitter has asked for exactly this job. */
-export function findRecordMismatch(note: LocalJobRecord, job: ManifestJob): 'ID' | 'code' | 'parameters' | undefined {
-  if ((note.job ?? job.job) !== job.job) return 'ID';
-  if (describeCode(note.code) !== describeCode({ ...job, digest: job.code })) return 'code';
+/** Returns what differs between a job and the local record of its submitter, or undefined if the submitter has asked for exactly this job. */
+export function findRecordMismatch(
+  localRecord: LocalJobRecord,
+  job: ManifestJob,
+): 'ID' | 'code' | 'parameters' | undefined {
+  if ((localRecord.job ?? job.job) !== job.job) return 'ID';
+  if (describeCode(localRecord.code) !== describeCode({ ...job, digest: job.code })) return 'code';
   // No digest covers the files of a command.
   if (job.command !== undefined && job.bundle !== undefined) return 'code';
   const forms = [job.params, ...(job.exactParams === undefined ? [] : [parseParams(job.exactParams)])];
-  return forms.every((params) => params !== undefined && hasGivenParams(note, params)) ? undefined : 'parameters';
+  return forms.every((params) => params !== undefined && hasGivenParams(localRecord, params))
+    ? undefined
+    : 'parameters';
 }
 
 /** Returns a text that is equal for codes that run the same. A program runs from its own file, so its stored text does not count. */
@@ -192,13 +197,16 @@ const unreachableMs = 90 * dayMs;
 /** The cluster and the account that have a job. */
 export type ClusterAccount = Pick<LocalJobRecord, 'cluster' | 'database' | 'user'>;
 
-/** Returns whether a client can ask for the job of a note. Another cluster, database or user would take the job for deleted. */
-export const canAskFor = (note: LocalJobRecord, client: ClusterAccount): note is LocalJobRecord & { job: string } =>
-  note.job !== undefined &&
-  note.cluster === client.cluster &&
-  note.database === client.database &&
-  (note.user ?? client.user) === client.user;
+/** Returns whether a client can ask for the job of a local record. Another cluster, database or user would take the job for deleted. */
+export const canAskFor = (
+  localRecord: LocalJobRecord,
+  client: ClusterAccount,
+): localRecord is LocalJobRecord & { job: string } =>
+  localRecord.job !== undefined &&
+  localRecord.cluster === client.cluster &&
+  localRecord.database === client.database &&
+  (localRecord.user ?? client.user) === client.user;
 
-/** Returns whether a file that no client has confirmed for `ageMs` is deleted. `note` is undefined if the file is damaged. */
-export const isAbandoned = (note: LocalJobRecord | undefined, ageMs: number): boolean =>
-  ageMs > (note?.job === undefined ? unnamedMs : unreachableMs);
+/** Returns whether a file that no client has confirmed for `ageMs` is deleted. `localRecord` is undefined if the file is damaged. */
+export const isAbandoned = (localRecord: LocalJobRecord | undefined, ageMs: number): boolean =>
+  ageMs > (localRecord?.job === undefined ? unnamedMs : unreachableMs);

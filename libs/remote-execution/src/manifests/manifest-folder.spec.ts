@@ -44,20 +44,20 @@ describe('a workspace manifest', () => {
   it('has a name that cannot lead out of its folder', () =>
     expect(manifests.readManifest('../../.ssh/id')).rejects.toThrow('is not the ID of a workspace'));
 
-  it('leaves only a note without its key and its variables', async () => {
+  it('leaves only a local record without its key and its variables', async () => {
     const { manifest, id } = await store();
     await Promise.all([manifests.end(id), manifests.end(id)]);
     expect(await manifests.readManifest(id)).toBeUndefined();
-    expect(await manifests.readNote(id)).toMatchObject({ job: 'j-1', code: manifest.code });
+    expect(await manifests.readLocalRecord(id)).toMatchObject({ job: 'j-1', code: manifest.code });
     expect(readdirSync(manifests.path)).toEqual(['ended', 'salt']);
     expect(readFileSync(join(manifests.path, 'ended', id), 'utf8')).not.toMatch(new RegExp(`${manifest.key}|sesame`));
   });
 
-  it('leaves a complete note, although another process has only begun to write one', async () => {
+  it('leaves a complete local record, although another process has only begun to write one', async () => {
     const { id } = await store();
     writeFileSync(join(manifests.path, 'ended', id), '', { mode: 0o600 });
     await manifests.end(id);
-    expect(await manifests.readNote(id)).toMatchObject({ job: 'j-1' });
+    expect(await manifests.readLocalRecord(id)).toMatchObject({ job: 'j-1' });
   });
 
   it('keeps the stamp of its job log, whichever process ends it first', async () => {
@@ -65,7 +65,7 @@ describe('a workspace manifest', () => {
     const ending = { at: 5, isComplete: true };
     const log = { bytes: 9, head: 'Seq' };
     for (const one of [ending, { ...ending, log }, ending]) await manifests.end(id, one);
-    expect((await manifests.readNote(id))?.ending).toEqual({ ...ending, log });
+    expect((await manifests.readLocalRecord(id))?.ending).toEqual({ ...ending, log });
   });
 
   it('leaves only a mark in its series when its job is deleted', async () => {
@@ -94,7 +94,7 @@ describe('a later run', () => {
   const tidy = (days: number, except?: string) =>
     tidyManifests(manifests, { cluster: 'c', user: 'ann', findState }, Date.now() + days * dayMs, except);
   const readState = async (id: string) =>
-    (await manifests.readManifest(id)) ? 'manifest' : (await manifests.readNote(id)) ? 'note' : 'nothing';
+    (await manifests.readManifest(id)) ? 'manifest' : (await manifests.readLocalRecord(id)) ? 'note' : 'nothing';
 
   it.each<[Partial<WorkspaceManifest>, number, string]>([
     [{ job: 'j-open' }, 100, 'manifest'],
@@ -114,7 +114,7 @@ describe('a later run', () => {
   it('records how a job has ended', async () => {
     const { id } = await store({ job: 'j-ended' });
     await tidy(0);
-    expect(await manifests.readNote(id)).toMatchObject({ ending });
+    expect(await manifests.readLocalRecord(id)).toMatchObject({ ending });
   });
 
   it('leaves its own manifest to its caller', async () => {
@@ -130,7 +130,7 @@ describe('a later run', () => {
     expect(await readState(id)).toBe('note');
   });
 
-  it('reads only a few of many notes, and reaches each in the end', async () => {
+  it('reads only a few of many local records, and reaches each in the end', async () => {
     for (let n = 0; n < 20; n += 1) await manifests.end((await store({ cluster: 'other' })).id);
     for (const left of [12, 4, 0]) {
       await tidy(100);
@@ -138,7 +138,7 @@ describe('a later run', () => {
     }
   });
 
-  it('finds the note of a deleted job behind many others', async () => {
+  it('finds the local record of a deleted job behind many others', async () => {
     for (let n = 0; n < 5; n += 1) await manifests.end((await store({ job: 'j-ended' })).id);
     const { id } = await store({ job: 'j-deleted' });
     await manifests.end(id);

@@ -24,7 +24,7 @@ export const createWorkspaceKey = (): string => Buffer.from(createRandomKey(32))
 /** Returns the name under which the cluster knows a workspace. */
 export const toWorkspaceId = (key: string): string => createHash('sha256').update(key).digest('hex');
 
-/** `open`: the workspace manifests of jobs that may still run. `ended`: the notes that remain of them. */
+/** `open`: the workspace manifests of jobs that may still run. `ended`: the local records that remain of them. */
 export type ManifestState = 'open' | 'ended';
 
 /** A file of a shelf, and the time at which it was last written or checked (ms since 1970). */
@@ -81,8 +81,8 @@ export class ManifestFolder {
     return manifest !== undefined && toWorkspaceId(manifest.key) === id ? manifest : undefined;
   }
 
-  /** Returns the note of a job, whether it has ended or not. Returns undefined if this user has not submitted the job. */
-  async readNote(id: string): Promise<LocalJobRecord | undefined> {
+  /** Returns the local record of a job, whether it has ended or not. Returns undefined if this user has not submitted the job. */
+  async readLocalRecord(id: string): Promise<LocalJobRecord | undefined> {
     return (await this.#read('open', id, localJobRecordSchema)) ?? this.#read('ended', id, localJobRecordSchema);
   }
 
@@ -95,20 +95,22 @@ export class ManifestFolder {
     );
   }
 
-  /** Returns undefined if the job is unknown, or if version 0.1.0 has written its note. */
+  /** Returns undefined if the job is unknown, or if version 0.1.0 has written its local record. */
   async readEnvironment(id: string): Promise<Environment | undefined> {
     const manifest = await this.readManifest(id);
-    return manifest === undefined ? (await this.readNote(id))?.environment : this.describeEnvironment(manifest);
+    return manifest === undefined ? (await this.readLocalRecord(id))?.environment : this.describeEnvironment(manifest);
   }
 
-  /** Erases the key and the variables of a job that has ended, and keeps its note. Several processes may do this at once. */
+  /** Erases the key and the variables of a job that has ended, and keeps its local record. Several processes may do this at once. */
   async end(id: string, ending?: Ending): Promise<void> {
-    const note = await (ending?.log === undefined ? this.#read('open', id, localJobRecordSchema) : this.readNote(id));
-    const environment = note && (await this.readEnvironment(id));
-    if (note !== undefined)
+    const localRecord = await (ending?.log === undefined
+      ? this.#read('open', id, localJobRecordSchema)
+      : this.readLocalRecord(id));
+    const environment = localRecord && (await this.readEnvironment(id));
+    if (localRecord !== undefined)
       await replaceContendedFile(
         this.#getFile('ended', id),
-        JSON.stringify({ ...note, ending, environment }),
+        JSON.stringify({ ...localRecord, ending, environment }),
         createId(),
       );
     await this.#delete('open', id);
@@ -123,7 +125,7 @@ export class ManifestFolder {
     return new SeriesFolder(join(this.path, 'series', key));
   }
 
-  /** The journals stay as long as the note, because a retry needs them. */
+  /** The journals stay as long as the local record, because a retry needs them. */
   getJournals(id: string): JournalFolder {
     return new JournalFolder(this.#getFile('ended', id, '.journals'));
   }
@@ -132,7 +134,7 @@ export class ManifestFolder {
     return new IntentFolder(this.#getFile('ended', id, '.intents'));
   }
 
-  /** The grants also stay as long as the note. */
+  /** The grants also stay as long as the local record. */
   getGrants(id: string): GrantFolder {
     return new GrantFolder(this.#getFile('ended', id, '.grants'));
   }
@@ -145,7 +147,7 @@ export class ManifestFolder {
 
   /** Deletes all that is stored about a workspace. Only a mark in the series of its job remains. */
   async remove(id: string): Promise<void> {
-    const { job, series } = (await this.readNote(id)) ?? {};
+    const { job, series } = (await this.readLocalRecord(id)) ?? {};
     for (const { key, number } of listPlaces({ series }))
       if (job !== undefined && number !== undefined) await this.getSeries(key).mark(number, job);
     await Promise.all([this.getJournals(id).remove(), this.getIntents(id).remove(), this.getGrants(id).remove()]);

@@ -94,7 +94,7 @@ export const manifestSchema = localJobRecordSchema.extend({
 }) satisfies z.ZodType<WorkspaceManifest>;
 
 /**
- * The requests of a program to `das keep-manifests`. `end` keeps the note of a manifest, and `remove` keeps nothing. After `detach`, a
+ * The requests of a program to `das keep-manifests`. `end` keeps the local record of a manifest, and `remove` keeps nothing. After `detach`, a
  * background process is the client of the job.
  */
 export const manifestRequestSchema = z.discriminatedUnion('action', [

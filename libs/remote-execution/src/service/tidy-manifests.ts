@@ -9,8 +9,8 @@ export interface JobSource extends ClusterAccount {
 }
 
 /**
- * One call looks at `filesMax` files, skips those that were touched within `restMs`, and asks for `questionsMax` jobs. A run adds one note and
- * checks several, so the notes of deleted jobs cannot pile up. An open manifest contains variables, so it never rests.
+ * One call looks at `filesMax` files, skips those that were touched within `restMs`, and asks for `questionsMax` jobs. A run adds one local record and
+ * checks several, so the local records of deleted jobs cannot pile up. An open manifest contains variables, so it never rests.
  */
 const efforts: Readonly<Record<ManifestState, { filesMax: number; restMs: number; questionsMax: number }>> = {
   open: { filesMax: Infinity, restMs: -Infinity, questionsMax: 32 },
@@ -18,7 +18,7 @@ const efforts: Readonly<Record<ManifestState, { filesMax: number; restMs: number
 };
 
 /**
- * Erases the variables of jobs that have ended without their client. Deletes the notes of deleted jobs, and the files of killed file services.
+ * Erases the variables of jobs that have ended without their client. Deletes the local records of deleted jobs, and the files of killed file services.
  * Begins with the manifests that were checked least recently. `now` is in ms since 1970, and `except` is the workspace of the caller's own job.
  * @throws file system errors, and the errors of `findState`. A later call continues the work.
  */
@@ -34,16 +34,16 @@ export async function tidyManifests(
     let questions = questionsMax;
     for (const { id, touchedAt } of await manifests.list(manifestState, filesMax)) {
       if (id === except || questions === 0 || now - touchedAt < restMs) continue;
-      const note = await manifests.readNote(id);
-      if (note !== undefined && canAskFor(note, source)) {
+      const localRecord = await manifests.readLocalRecord(id);
+      if (localRecord !== undefined && canAskFor(localRecord, source)) {
         questions -= 1;
-        const state = await source.findState(note.job);
+        const state = await source.findState(localRecord.job);
         if (state === 'deleted') await manifests.remove(id);
         else
           await (state !== 'open' && manifestState === 'open'
             ? endManifest(manifests, id, state)
             : manifests.touch(manifestState, id, now));
-      } else if (isAbandoned(note, now - touchedAt)) await manifests.remove(id);
+      } else if (isAbandoned(localRecord, now - touchedAt)) await manifests.remove(id);
     }
   }
 }

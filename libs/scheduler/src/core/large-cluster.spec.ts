@@ -59,7 +59,7 @@ describe('a large cluster', () => {
     cluster.addNodes(20, 4, { needsRemote: true });
     cluster.run(1_000);
     const workspace = { id: 'a'.repeat(64), ownNodes: [cluster.nodes[0]!.name], mayRunRemotely: true };
-    cluster.submit(createJobRecord('copied', (81 * 20_000) / itemMs, { spec: { workspace } }));
+    cluster.submit(createJobRecord('remote', (81 * 20_000) / itemMs, { spec: { workspace } }));
     expect(runSeconds(cluster, 60).length).toBeLessThan(26);
     expect(cluster.totals.items).toBe((81 * 20_000) / itemMs);
   });

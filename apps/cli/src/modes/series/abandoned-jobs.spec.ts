@@ -82,11 +82,11 @@ it.each<[string, Case, string[], string]>([
 ])('a job that %s', async (_, given, expected, remains) => {
   const { client, manifests, changes, release } = await submit(given);
   await stopAbandonedJobs({ client, manifests }).finally(release);
-  const note = await manifests.readNote(workspace);
+  const localRecord = await manifests.readLocalRecord(workspace);
   const isOpen = (await manifests.readManifest(workspace)) !== undefined;
-  const kind = isOpen ? 'manifest of' : note?.ending?.isComplete === true ? 'complete' : 'note of';
+  const kind = isOpen ? 'manifest of' : localRecord?.ending?.isComplete === true ? 'complete' : 'note of';
   expect(changes).toEqual(expected);
-  expect(note === undefined ? 'nothing' : `${kind} ${note.job}`).toEqual(remains);
+  expect(localRecord === undefined ? 'nothing' : `${kind} ${localRecord.job}`).toEqual(remains);
 });
 
 it.each<[string, Case, boolean]>([

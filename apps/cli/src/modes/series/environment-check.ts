@@ -65,17 +65,17 @@ export class EnvironmentCheck {
   async checkSameText(jobs: AsyncIterator<RecordedJob, void>, isNewSeries: boolean): Promise<void> {
     const newest = await jobs.next();
     if (newest.done === true) return;
-    const { workspace, note } = newest.value;
+    const { workspace, localRecord } = newest.value;
     const found = (await this.#compare(workspace)) ?? [];
-    this.#refuseLost(note.job, found);
-    if (isNewSeries && note.ending?.isComplete !== true) await this.#confirmNewSeries(note.job, found);
+    this.#refuseLost(localRecord.job, found);
+    if (isNewSeries && localRecord.ending?.isComplete !== true) await this.#confirmNewSeries(localRecord.job, found);
   }
 
   /** Only the cluster knows which further jobs give results. So each job gets its difference, unless the person has accepted it. */
   async markJobs(jobs: readonly SeriesJob[], members: readonly FoundMember[]): Promise<SeriesJob[]> {
     const marked = [...jobs];
-    for (const [at, { workspace, note }] of this.#acceptsAll ? [] : members.entries()) {
-      const found = workspace === undefined ? [] : await this.#compare(workspace, note?.environment);
+    for (const [at, { workspace, localRecord }] of this.#acceptsAll ? [] : members.entries()) {
+      const found = workspace === undefined ? [] : await this.#compare(workspace, localRecord?.environment);
       const open = (found ?? []).filter(({ severity, text }) => severity !== 'note' && !this.#accepted.has(text));
       if (open.length > 0) marked[at] = { ...jobs[at]!, difference: shorten(joinTexts(open)) };
     }

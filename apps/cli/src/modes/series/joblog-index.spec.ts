@@ -3,7 +3,7 @@ import type { FoundMember } from './members.js';
 
 const stamp = { bytes: 100, head: 'a' };
 const toMember = (log: object | undefined, isComplete = false, continuesLog = true) =>
-  ({ log, note: { ending: { isComplete }, series: { continuesLog } } }) as FoundMember;
+  ({ log, localRecord: { ending: { isComplete }, series: { continuesLog } } }) as FoundMember;
 const complete = toMember(stamp, true);
 const killed = toMember(undefined);
 

@@ -62,11 +62,11 @@ export async function sendRemovedRuns(
 
 /** Returns how many of the newest jobs can have items without a line. Each job that continues a log adds the lines of the earlier ones. */
 export function countLostJobs(members: readonly FoundMember[], stamp: LogStamp | undefined): number {
-  for (const [at, { log, note }] of members.entries()) {
+  for (const [at, { log, localRecord }] of members.entries()) {
     const hasWrittenAll = log !== undefined && log.lacksLines !== true;
     // The journals of an incomplete job can have further results.
-    if (hasWrittenAll && note?.ending?.isComplete === true && log.bytes <= (stamp?.bytes ?? 0)) return at;
-    if (hasWrittenAll || note?.series?.continuesLog !== true) return at + 1;
+    if (hasWrittenAll && localRecord?.ending?.isComplete === true && log.bytes <= (stamp?.bytes ?? 0)) return at;
+    if (hasWrittenAll || localRecord?.series?.continuesLog !== true) return at + 1;
   }
   return members.length;
 }

@@ -88,8 +88,8 @@ const isNew = ({ stamp }: JoblogStart, [newest]: readonly FoundMember[]): boolea
   stamp === undefined || (stamp.bytes === 0 && (newest === undefined || (newest.log?.bytes ?? 0) > 0));
 
 /** A job can feed the next one of its series through a pipe. It has then succeeded before that input ends. */
-function toConflictingJob({ job, isOpen, note }: FoundMember, { close }: Draft): SeriesJob {
-  const mayFeedPipe = close !== undefined && (isOpen || note?.ending?.isComplete === true);
+function toConflictingJob({ job, isOpen, localRecord }: FoundMember, { close }: Draft): SeriesJob {
+  const mayFeedPipe = close !== undefined && (isOpen || localRecord?.ending?.isComplete === true);
   return { job: jobIdSchema.parse(job), isOpen: !mayFeedPipe };
 }
 
@@ -135,10 +135,10 @@ async function describeJobs(
   joblog?: JoblogStart,
 ): Promise<SeriesJob[]> {
   const results = new Map<string, readonly string[]>();
-  const describe = async ({ job, isOpen, workspace, note }: FoundMember): Promise<SeriesJob> => {
+  const describe = async ({ job, isOpen, workspace, localRecord }: FoundMember): Promise<SeriesJob> => {
     const id = jobIdSchema.parse(job);
-    if (isOpen || workspace === undefined || note === undefined) return { job: id, ...(isOpen && { isOpen }) };
-    const { lines, ...fields } = await sendLeftovers(context, workspace, note);
+    if (isOpen || workspace === undefined || localRecord === undefined) return { job: id, ...(isOpen && { isOpen }) };
+    const { lines, ...fields } = await sendLeftovers(context, workspace, localRecord);
     // A glob no longer finds an input that is missing, so the new job may lack these items.
     if (
       job === members[0]?.job &&
@@ -158,7 +158,12 @@ async function describeJobs(
 
 /** The person may have forgotten `--resume`, and can still press Ctrl-C. */
 async function noteUnfinished(context: MemberContext, newest: FoundMember | undefined): Promise<void> {
-  if (newest?.note === undefined || newest.isOpen || newest.hasJustRun || newest.note.ending?.isComplete === true)
+  if (
+    newest?.localRecord === undefined ||
+    newest.isOpen ||
+    newest.hasJustRun ||
+    newest.localRecord.ending?.isComplete === true
+  )
     return;
   const view = await findJob(context, newest.job);
   if (view === undefined || isOutdated(view) || view.items.committed === view.items.total) return;

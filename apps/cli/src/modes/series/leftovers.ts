@@ -33,10 +33,10 @@ export const hasJournals = ({ code }: LocalJobRecord): boolean =>
   code.command !== undefined && code.command.once !== true;
 
 /** Reads what the journals and the intents of an ended job add to its stored results. */
-async function readLeftovers(manifests: ManifestFolder, id: string, note: LocalJobRecord, items: number) {
+async function readLeftovers(manifests: ManifestFolder, id: string, localRecord: LocalJobRecord, items: number) {
   const intents = await manifests.getIntents(id).readAll();
   const place = await readMachineFingerprint('/');
-  const isNeeded = hasJournals(note) && note.ending?.isComplete !== true;
+  const isNeeded = hasJournals(localRecord) && localRecord.ending?.isComplete !== true;
   const none = { journals: [], boot: place.boot, isLost: false };
   const findings = isNeeded ? await takeOverJournals(manifests.getJournals(id), place.boot) : none;
   return findInterruptions({ findings, intents, place, items }, readInputStamp);
@@ -47,12 +47,13 @@ export async function listInterrupted(
   manifests: ManifestFolder,
   { workspace, state, items }: JobView,
 ): Promise<string[]> {
-  const note = workspace !== undefined && isJobEnded(state) ? await manifests.readNote(workspace) : undefined;
-  if (note === undefined) return [];
+  const localRecord =
+    workspace !== undefined && isJobEnded(state) ? await manifests.readLocalRecord(workspace) : undefined;
+  if (localRecord === undefined) return [];
   const { interrupted, uncertain, unflushed } =
     state === 'succeeded'
       ? { interrupted: [], uncertain: [], unflushed: await readUnflushed(manifests, workspace!) }
-      : await readLeftovers(manifests, workspace!, note, items.total);
+      : await readLeftovers(manifests, workspace!, localRecord, items.total);
   return [
     ...interrupted.map(({ item, text }) => describeInterrupted(item, text, false)),
     ...(uncertain.length === 0 ? [] : [describeUncertain(uncertain, false)]),
@@ -75,21 +76,22 @@ export async function describeChangedInputs(manifests: ManifestFolder, id: strin
 export async function sendLeftovers(
   own: OwnJobs,
   id: string,
-  note: LocalJobRecord & { readonly job: string },
+  localRecord: LocalJobRecord & { readonly job: string },
 ): Promise<Omit<SeriesJob, 'job'> & { readonly lines: readonly string[] }> {
   await completeFlush(own, id);
-  if (note.ending?.isComplete === true && (await readUnflushed(own.manifests, id)).length === 0) return { lines: [] };
+  if (localRecord.ending?.isComplete === true && (await readUnflushed(own.manifests, id)).length === 0)
+    return { lines: [] };
   const { finished, interrupted, uncertain, unflushed, inDoubt } = await readLeftovers(
     own.manifests,
     id,
-    note,
+    localRecord,
     Number.MAX_SAFE_INTEGER,
   );
-  const isJson = finished.length > 0 && (await findJob(own, note.job))?.outputFormat === 'json';
+  const isJson = finished.length > 0 && (await findJob(own, localRecord.job))?.outputFormat === 'json';
   const recorded = await readRecordedItems(await own.manifests.getRecords(id).list());
   const lines = [
     ...recorded.results.map(({ item, json }) => `{"item":${item},"value":${json}}`),
-    ...finished.flatMap((record) => formatEnd(record, isJson, note.grants.variables.length > 0)),
+    ...finished.flatMap((record) => formatEnd(record, isJson, localRecord.grants.variables.length > 0)),
   ];
   const ranges = mergeRanges([...uncertain, ...recorded.uncertain]);
   return {

@@ -21,10 +21,10 @@ const readsAtOnce = 16;
 /** A retry can add its own job to the list. */
 const membersMax = seriesEntriesMax - 1;
 
-/** `workspace` and `note` are missing for a job that this cluster does not know. */
+/** `workspace` and `localRecord` are missing for a job that this cluster does not know. */
 export interface FoundMember extends Member {
   readonly workspace?: string;
-  readonly note?: LocalJobRecord & { readonly job: string };
+  readonly localRecord?: LocalJobRecord & { readonly job: string };
 }
 
 export interface MemberContext extends OwnJobs {
@@ -80,16 +80,24 @@ export class SeriesMembers {
   async read(workspace: string): Promise<FoundMember | undefined> {
     const { manifests, startedAt } = this.context;
     const state = await this.#settle(workspace);
-    const note = await manifests.readNote(workspace);
-    if (note?.job === undefined) return undefined;
-    const { job, series, ending } = note;
+    const localRecord = await manifests.readLocalRecord(workspace);
+    if (localRecord?.job === undefined) return undefined;
+    const { job, series, ending } = localRecord;
     // The job can run on another cluster, so its journals must stay as they are.
     if (state === 'unknown') return { job, isOpen: false, hasJustRun: false };
     const isOpen = state === 'open';
     // After a reboot, the job ends only now, but no item has run.
     const hasJustRun =
       (ending?.at ?? 0) >= startedAt && (await manifests.getJournals(workspace).readChangeTime()) >= startedAt;
-    return { job, isOpen, hasJustRun, isFirst: series?.isFirst, log: ending?.log, workspace, note: { ...note, job } };
+    return {
+      job,
+      isOpen,
+      hasJustRun,
+      isFirst: series?.isFirst,
+      log: ending?.log,
+      workspace,
+      localRecord: { ...localRecord, job },
+    };
   }
 
   /** Returns the state of a job. If it has ended, no remote part changes a file for it afterwards. */

@@ -14,7 +14,7 @@ import type { FoundMember, SeriesMembers } from './members.js';
 /** A job that the cluster has accepted. */
 export interface RecordedJob {
   readonly workspace: string;
-  readonly note: LocalJobRecord & { readonly job: string };
+  readonly localRecord: LocalJobRecord & { readonly job: string };
 }
 
 /** The earlier jobs are read on demand, newest first. */
@@ -54,13 +54,14 @@ async function* readJobs(
   for (const number of numbers) {
     const entry = await manifests.getSeries(key).read(number);
     if (entry === undefined || !('workspace' in entry)) continue;
-    const note = await manifests.readNote(entry.workspace);
-    if (note?.job !== undefined) yield { workspace: entry.workspace, note: { ...note, job: note.job } };
+    const localRecord = await manifests.readLocalRecord(entry.workspace);
+    if (localRecord?.job !== undefined)
+      yield { workspace: entry.workspace, localRecord: { ...localRecord, job: localRecord.job } };
   }
 }
 
 /** Returns the time at which a job has ended (ms since 1970), which is infinite for an open one. */
-const getEnd = ({ note, isOpen }: FoundMember): number => (isOpen ? Infinity : (note?.ending?.at ?? 0));
+const getEnd = ({ localRecord, isOpen }: FoundMember): number => (isOpen ? Infinity : (localRecord?.ending?.at ?? 0));
 
 /**
  * Adds the jobs of the new command that have ended after the retried one, or are open. Two series have no common order, so the ends of
@@ -73,9 +74,9 @@ export async function addLaterJobs(
   members: Pick<SeriesMembers, 'read'>,
 ): Promise<FoundMember[]> {
   const all = [...memory];
-  const since = memory.find(({ workspace }) => workspace === retried)?.note?.ending?.at ?? Infinity;
-  for await (const { workspace, note } of others) {
-    if ((note.ending?.at ?? Infinity) <= since || all.some(({ job }) => job === note.job)) continue;
+  const since = memory.find(({ workspace }) => workspace === retried)?.localRecord?.ending?.at ?? Infinity;
+  for await (const { workspace, localRecord } of others) {
+    if ((localRecord.ending?.at ?? Infinity) <= since || all.some(({ job }) => job === localRecord.job)) continue;
     const later = await members.read(workspace);
     if (later === undefined || getEnd(later) <= since) continue;
     const position = all.findIndex((member) => getEnd(member) < getEnd(later));

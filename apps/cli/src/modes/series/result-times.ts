@@ -53,8 +53,8 @@ export async function readRuns(own: OwnJobs, jobs: readonly SeriesJob[]): Promis
   for (const { job, unflushed = [] } of jobs) {
     const view = await findJob(own, job);
     if (view?.workspace === undefined || view.items.committed + view.items.failed <= (view.keptItems ?? 0)) continue;
-    // The note has the time of this machine, as the files do.
-    const endedAt = (await own.manifests.readNote(view.workspace))?.ending?.at ?? Infinity;
+    // The local record has the time of this machine, as the files do.
+    const endedAt = (await own.manifests.readLocalRecord(view.workspace))?.ending?.at ?? Infinity;
     runs.push({ view, unflushed, startedAt: parseTime(view.createdAt), endedAt });
   }
   return runs;

@@ -21,11 +21,11 @@ export class InputFetch {
 
   constructor(
     private readonly job: RemoteJob,
-    private readonly line: AttemptFileSession,
+    private readonly session: AttemptFileSession,
     private readonly folder: TransferFolder,
   ) {}
 
-  /** @throws RefusalError; the failure of the line; file system errors. */
+  /** @throws RefusalError; the failure of the session; file system errors. */
   async fill(items: PartItems): Promise<void> {
     for (let tries = 1; ; tries += 1) {
       try {
@@ -42,7 +42,7 @@ export class InputFetch {
     for (const { start, items } of listBatches(areFiles ? texts.map(omitContent) : texts)) {
       for (let after: string | undefined, hasMore = true; hasMore;) {
         const request = { ask: 'inputs', from: from + start, items, areFiles, after } as const;
-        const reply = await this.line.ask(request, 'inputs', 'refused');
+        const reply = await this.session.ask(request, 'inputs', 'refused');
         if (reply.answer === 'refused') throw new RefusalError(reply.refusal);
         for (const input of reply.inputs) this.#add(inputs, input, after);
         after = reply.inputs.at(-1)?.path;
@@ -53,14 +53,14 @@ export class InputFetch {
   }
 
   async #listProject(): Promise<TransferInput[]> {
-    return this.job.settings?.transfer?.sendsProject === true ? this.line.guard(this.job.project.read()) : [];
+    return this.job.settings?.transfer?.sendsProject === true ? this.session.guard(this.job.project.read()) : [];
   }
 
   /** An entry below a link could lie anywhere on this machine. */
   #add(inputs: Map<string, TransferInput>, input: TransferInput, after = '/'): void {
     const { path, entry } = input;
     const known = inputs.get(path) ?? input;
-    if (path <= after) throw this.line.rejectReply();
+    if (path <= after) throw this.session.rejectReply();
     const hasFolder = dirname(path) === '/' || inputs.get(dirname(path))?.entry.kind === 'folder';
     if (!hasFolder || known.entry.kind !== entry.kind) throw new RefusalError({ kind: 'changed', path });
     if (inputs.set(path, known.mayChange ? known : input).size > transferInputsMax)
@@ -88,11 +88,11 @@ export class InputFetch {
   }
 
   async *#read(file: TransferInput): AsyncGenerator<Uint8Array> {
-    const { job, line } = this;
+    const { job, session } = this;
     for (const extent of listExtents(file, 0, Infinity)) {
       if (this.#fetched % aheadExtents === 0) {
         const next = this.#extents.slice(this.#fetched, this.#fetched + 2 * aheadExtents);
-        job.extents.prefetch(next, { isSoftware: false, isWanted: () => line.isOpen });
+        job.extents.prefetch(next, { isSoftware: false, isWanted: () => session.isOpen });
         job.extents.sendQueued();
       }
       this.#fetched += 1;
@@ -103,7 +103,7 @@ export class InputFetch {
 
   async #fetch(extent: WantedExtent): Promise<string> {
     const { path } = extent;
-    const answer = await this.line.guard(this.job.extents.fetch(extent, false));
+    const answer = await this.session.guard(this.job.extents.fetch(extent, false));
     if ('file' in answer) return answer.file;
     if ('refusal' in answer) throw new RefusalError(answer.refusal);
     if (answer.error === 'ENOENT') throw new RefusalError({ kind: 'changed', path });

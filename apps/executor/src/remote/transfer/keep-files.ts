@@ -34,13 +34,13 @@ export async function keepFiles(
   const { unfinished } = toFailedOnlyOutcome({ from: assignment.from, to }, failure);
   const request = { ...commit.request, done: [], failures: [failure], unfinished: [...unfinished] };
   const results = encodeResults({ ...commit, request, keepsOutput: false }, []);
-  // The refusal has closed the line of the part, and `begin` lets the service forget it.
-  const line = new AttemptFileSession(job, () => undefined);
-  line.attach(assignment, signal);
+  // The refusal has closed the session of the part, and `begin` lets the service forget it.
+  const session = new AttemptFileSession(job, () => undefined);
+  session.attach(assignment, signal);
   try {
-    await line.begin(noPrefetchPaths);
+    await session.begin(noPrefetchPaths);
     await returnChanges(
-      line,
+      session,
       kept.map(({ change, source }) => folder.addContent(change, source)),
       results,
     );
@@ -48,7 +48,7 @@ export async function keepFiles(
   } catch {
     return undefined;
   } finally {
-    line.close();
+    session.close();
   }
 }
 

@@ -64,7 +64,7 @@ export class TransferPart extends RemotePart {
 
   /** Announces the part to the file service. @throws like {@link readSettings}. */
   async announce(): Promise<void> {
-    const { mustRecover, clockOffsetMs } = await this.line.begin(noPrefetchPaths);
+    const { mustRecover, clockOffsetMs } = await this.session.begin(noPrefetchPaths);
     this.#clockOffsetMs = clockOffsetMs;
     if (!mustRecover) this.skipRecovery();
   }
@@ -76,9 +76,9 @@ export class TransferPart extends RemotePart {
     folders.set(worker, this.#folder);
     await mkdir(getTempFolder(worker.place.folder), { recursive: true }).catch((error: Error) => this.#fail(error));
     this.#items = await readPartItems(spec, assignment.from, items);
-    const filling = new InputFetch(job, this.line, this.#folder).fill(this.#items);
+    const filling = new InputFetch(job, this.session, this.#folder).fill(this.#items);
     await (this.meter?.measure(filling) ?? filling).catch((error: Error) => this.#fail(error));
-    this.line.check();
+    this.session.check();
     this.#hasStarted = true;
   }
 
@@ -106,7 +106,7 @@ export class TransferPart extends RemotePart {
 
   protected override checkResults(commit: Commit, worker: PooledWorker): void {
     const isFull = worker.exceeded?.limit === 'disk' || tryOr(() => readSpareBytes(worker.place.folder) < 0, false);
-    if (isFull || this.#isDiskFull) throw this.line.refuse({ kind: 'nodeDisk' });
+    if (isFull || this.#isDiskFull) throw this.session.refuse({ kind: 'nodeDisk' });
     this.#hasFailedItem = commit.request.failures.length > 0 || commit.request.fatal !== undefined;
     this.#trouble ??= commit.request.failures[0]?.message;
     super.checkResults(commit, worker);
@@ -117,14 +117,14 @@ export class TransferPart extends RemotePart {
     const leftover = await findLeftover(getTempFolder(worker.place.folder));
     // The folder is deleted with its worker, so the list can be incomplete.
     if (!worker.alive) throw new WorkerFilesLostError();
-    if (leftover !== undefined) throw this.line.refuse({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
+    if (leftover !== undefined) throw this.session.refuse({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
     // A mere message need not stop a file whose old version is saved. Many libraries print one when they look for an optional file.
     const isAtRisk = ({ change }: MountChange): boolean =>
       change.kind === 'expect' && change.seen !== undefined && (this.#hasFailedItem || !change.keepsOld);
     const replaced = changes.find(isAtRisk)?.change;
     if (replaced === undefined || this.#trouble === undefined) return changes;
     const detail = `would replace a file after an error there: ${this.#trouble.slice(0, 150)}`;
-    throw this.line.refuse({ kind: 'unsupported', path: replaced.path, detail });
+    throw this.session.refuse({ kind: 'unsupported', path: replaced.path, detail });
   }
 
   protected override interpret(refusal: RemoteRefusal): RemoteRefusal {
@@ -135,21 +135,21 @@ export class TransferPart extends RemotePart {
   #reportMissing(error: string): void {
     this.requestFallback({ kind: 'missing', detail: error });
     if (this.context.job.settings?.transfer?.sendsProject === true)
-      this.#reporting ??= this.line.ask({ ask: 'missing', error }, 'done').catch(() => undefined);
+      this.#reporting ??= this.session.ask({ ask: 'missing', error }, 'done').catch(() => undefined);
   }
 
   async #compare(): Promise<MountChange[]> {
     const folder = this.#folder!;
     let states = await folder.readStates(this.#clockOffsetMs);
     if (this.context.job.settings?.transfer?.keepsInputs)
-      states = restoreInputs(states, await findCopies(this.line, this.#items!, listChangedInputs(states)));
+      states = restoreInputs(states, await findCopies(this.session, this.#items!, listChangedInputs(states)));
     this.#states = states;
     return listTransferChanges(states, this.#isAlone).map((change) => folder.addContent(change));
   }
 
   /** If the part was refused because of a file that the job does not name, its files go into a new folder of the submitter. */
   async #keepFiles(commit: Commit): Promise<FilesKeptError | undefined> {
-    const refused = this.line.failure;
+    const refused = this.session.failure;
     const states = this.#states;
     if (!(refused instanceof RemoteRefusedError) || states === undefined || this.#hasFailedItem) return undefined;
     if (!concernsUnnamedFile(refused.refusal, states)) return undefined;
@@ -158,9 +158,9 @@ export class TransferPart extends RemotePart {
 
   #fail(error: Error): never {
     const { code = '', syscall } = error as NodeJS.ErrnoException;
-    if (error instanceof RefusalError) throw this.line.refuse(error.refusal);
-    if (syscall === undefined) throw this.line.fail(error);
-    if (/^E(NOSPC|DQUOT)$/.test(code)) throw this.line.refuse({ kind: 'nodeDisk' });
-    throw this.line.refuse({ kind: 'unsupported', detail: `has files that the disk there cannot hold (${code})` });
+    if (error instanceof RefusalError) throw this.session.refuse(error.refusal);
+    if (syscall === undefined) throw this.session.fail(error);
+    if (/^E(NOSPC|DQUOT)$/.test(code)) throw this.session.refuse({ kind: 'nodeDisk' });
+    throw this.session.refuse({ kind: 'unsupported', detail: `has files that the disk there cannot hold (${code})` });
   }
 }

@@ -100,11 +100,11 @@ export function plan(state: AssignerState, now: number): Plan {
   };
   state.outbox.loads.clear();
   resend(state, planned);
-  const copied = reviewJobs(state, planned, now);
+  const remoteJobs = reviewJobs(state, planned, now);
   const nodes = new NodeChooser(state, now);
-  assignParts(state, planned, nodes, copied, now);
+  assignParts(state, planned, nodes, remoteJobs, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
-  for (const job of copied) {
+  for (const job of remoteJobs) {
     planTakeBacks(state, job, now);
     explainIdleRemoteNodes(state, job);
   }
@@ -128,7 +128,7 @@ const isFull = ({ config }: AssignerState, { parts, attempts, sends }: Plan): bo
 
 /** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. Returns the jobs with remote nodes. */
 function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJob[] {
-  const copied: TrackedJob[] = [];
+  const remoteJobs: TrackedJob[] = [];
   for (const id of state.dirtyJobs.listDue(now)) {
     if (planned.parts.length >= state.config.batchMax) break;
     const job = state.jobs.get(id);
@@ -139,16 +139,22 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJo
     if (job.fits.limited.size > 0) job.fits.hasLocalNode = hasLocalNode(state, job, now);
     advanceJob(state, job, planned, now);
     updateReady(state, job, now);
-    if (job.fits.limited.size > 0) copied.push(job);
+    if (job.fits.limited.size > 0) remoteJobs.push(job);
   }
-  return copied;
+  return remoteJobs;
 }
 
 /**
  * Assigns parts to free slots. Each slot goes to the job that has used the least slot time in relation to its priority. If the next part of
  * this job fits nowhere, one node is reserved for it, and other work uses the other nodes.
  */
-function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, copied: TrackedJob[], now: number): void {
+function assignParts(
+  state: AssignerState,
+  planned: Plan,
+  nodes: NodeChooser,
+  remoteJobs: TrackedJob[],
+  now: number,
+): void {
   const cutJobs = new Set<TrackedJob>();
   const passed = new Map<TrackedPart, TrackedJob>();
   const assignNext = (job: TrackedJob, node: TrackedNode, isLoan = false): void => {
@@ -181,7 +187,7 @@ function assignParts(state: AssignerState, planned: Plan, nodes: NodeChooser, co
     updateReady(state, job, now);
   }
   state.ready.endSkips(now);
-  for (const job of copied)
+  for (const job of remoteJobs)
     planNextParts(state, job, now, {
       countItems: (node) => countNextItems(state, job, node),
       queue: (node) => isFull(state, planned) || assignNext(job, node),

@@ -8,7 +8,7 @@ import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedPart } from '../tracker/job-parts.js';
 
-/** Updates the agenda and `ready` after the job was checked. */
+/** Updates the dirty jobs and `ready` after the job was checked. */
 export function updateReady(state: AssignerState, job: TrackedJob, now: number): void {
   const { spec } = job.record;
   job.pending.endCooldowns(now);

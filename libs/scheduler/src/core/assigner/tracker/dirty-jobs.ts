@@ -19,7 +19,7 @@ export class DirtyJobs {
     return this.changed.size > 0 || this.nextReviewAt <= now;
   }
 
-  /** Returns the jobs that may need a step now. Each one stays on the agenda until {@link settle}. */
+  /** Returns the jobs that may need a step now. Each one stays dirty until {@link settle}. */
   listDue(now: number): JobId[] {
     for (let id = this.#reviews.peek(); id !== undefined && this.nextReviewAt <= now; id = this.#reviews.peek()) {
       this.#reviews.delete(id);
