@@ -16,11 +16,19 @@ const fresh = join(folder, 'this build');
 const records = [...(existsSync(releases) ? readdirSync(releases) : []).map((name) => join(releases, name)), fresh];
 const readJson = <T>(record: string, name: string) => JSON.parse(readFileSync(join(record, name), 'utf8')) as T;
 
+/** Divides the statements into quoted texts, words and signs. So their layout may change, but nothing else. */
+const ignoreLayout = (list: readonly Migration[]) =>
+  list.map((migration) => ({
+    ...migration,
+    statements: migration.statements.map((statement) => statement.match(/'[^']*'|"[^"]*"|--.*|\w+|\S/g)),
+  }));
+
 /** The record has the final text of each statement. So a change of a constant or a function that the statements use also shows. */
 function expectFrozen(record: string, current: readonly Migration[]): void {
   const released = readJson<Migration[]>(record, 'migrations.json');
+  const recorded = JSON.parse(JSON.stringify(current.slice(0, released.length))) as Migration[];
   // If this fails, undo the change, and append a new migration.
-  expect(JSON.parse(JSON.stringify(current.slice(0, released.length)))).toEqual(released);
+  expect(ignoreLayout(recorded)).toEqual(ignoreLayout(released));
 }
 
 beforeAll(async () => {
@@ -33,6 +41,14 @@ it('accepts an appended migration, but no changed, inserted or removed one', () 
   expectFrozen(fresh, [...migrations, next]);
   const changed = migrations.map(({ name, statements }) => ({ name, statements: statements.slice(1) }));
   for (const wrong of [changed, [next, ...migrations], []]) expect(() => expectFrozen(fresh, wrong)).toThrow();
+});
+
+it('accepts another layout of a statement, but no other type or default', () => {
+  const replace = (text: string, by: string) =>
+    migrations.map((one) => ({ ...one, statements: one.statements.map((statement) => statement.replace(text, by)) }));
+  expectFrozen(fresh, replace('create table jobs (', 'create  table\njobs('));
+  expect(() => expectFrozen(fresh, replace('items bigint', 'items integer'))).toThrow();
+  expect(() => expectFrozen(fresh, replace(`default ''`, `default ' '`))).toThrow();
 });
 
 describe.each(records.map((record) => [basename(record), record]))('the record of %s', (_, record) => {

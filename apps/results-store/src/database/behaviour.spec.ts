@@ -40,7 +40,9 @@ describe('the store in Postgres', () => {
     // values, because TypeORM does not support them.
     const wrong = upQueries
       .map(({ query }) => query)
-      .filter((query) => !/^(DROP INDEX|CREATE INDEX|ALTER TABLE "\w+" ALTER COLUMN "\w+" DROP DEFAULT)/.test(query));
+      .filter((query) => !/^(DROP INDEX|CREATE INDEX|ALTER TABLE "\w+" ALTER COLUMN "\w+" DROP DEFAULT)/.test(query))
+      // Only the migrations have comments and checks. TypeORM does not need them, and the text of a check depends on the age of the database.
+      .filter((query) => !/^(COMMENT ON .* IS NULL|ALTER TABLE "\w+" DROP CONSTRAINT "\w+_check")$/.test(query));
     expect(wrong).toEqual([]);
   });
 

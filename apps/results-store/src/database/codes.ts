@@ -5,7 +5,7 @@ import { type Sql, raw } from './sql.js';
 
 /**
  * Enums of the contracts, stored as small numbers because millions of rows contain them. Only append values, because stored rows keep their
- * numbers.
+ * numbers. A new value also needs a migration that extends the check constraints, the views and the comments of the columns.
  */
 export const partKinds: readonly PartKind[] = ['split', 'map', 'reduce', 'gather', 'main'];
 export const outputKinds: readonly OutputKind[] = ['map', 'shuffle', 'reduce', 'gather', 'main', 'command', 'files'];
@@ -43,7 +43,7 @@ export const decodeDurationSql = (column: string): Sql =>
   raw(`(case when ${column} < 0 then -1000 else 1 end * ${column})`);
 
 /**
- * The stored form of an attempt. SQL statements find the values by their position.
+ * The stored form of an attempt. SQL statements and the view `attempt_history` find the values by their position.
  * - Live: `[attempt, node, term, startedAt]`.
  * - Committed: also the duration in milliseconds. If the commit divided the part, also the outcome and the number of items. The times of a
  *   part's only attempt are 0, because other columns of the part contain them.

@@ -167,7 +167,8 @@ const toMigrationClass = ({ name, statements, convertRows }: Migration) =>
       const tables = statements.flatMap(
         (statement) => /^create table (?:if not exists )?(\w+)/.exec(statement)?.[1] ?? [],
       );
-      if (tables.length > 0) await runner.query(`drop table ${tables.join()}`);
+      // The views of later migrations go with their tables.
+      if (tables.length > 0) await runner.query(`drop table ${tables.join()} cascade`);
     }
   };
 

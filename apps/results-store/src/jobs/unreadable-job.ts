@@ -39,7 +39,8 @@ export function toUnreadableRecord(row: Columns, reason: string): JobRecord {
     message: `version ${softwareVersion} cannot read job ${job}: ${reason.slice(0, charsMax)}`,
     hint: `install the version that stored it, or run das ${finishedAt === null ? 'cancel' : 'delete'} ${job}`,
   };
-  const state = jobStateSchema.catch('failed').parse(row.state);
+  // A job without an end must not appear as ended. It could then be neither cancelled nor deleted.
+  const state = jobStateSchema.catch(finishedAt === null ? 'running' : 'failed').parse(row.state);
   const times = { createdAt, ...(finishedAt !== null && { finishedAt }) };
   return { spec, state, generation, sealed, items, cut, ...times, failure, isUnreadable: true };
 }

@@ -2,7 +2,9 @@
 import { type JobSpec, createOutdatedFailure } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type pg from 'pg';
-import { createIdentityTable, insertEndedJobs, now } from '../database/migrations.js';
+import { now } from '../database/current-time.js';
+import { createIdentityTable } from '../database/migrations/database-identity.js';
+import { insertEndedJobs } from '../database/migrations/ended-jobs.js';
 
 /** More than the number of fences that a cluster gives between two backups. */
 const fenceStep = 1_000_000;

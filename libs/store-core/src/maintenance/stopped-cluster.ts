@@ -1,7 +1,7 @@
 import { clusterToken, parsePolicy } from '@das/contracts';
 import type pg from 'pg';
 import { storeApplication } from '../database/database-client.js';
-import { now } from '../database/migrations.js';
+import { now } from '../database/current-time.js';
 import { MaintenanceError, checkHasCluster } from './session.js';
 
 const dayMs = 86_400_000;

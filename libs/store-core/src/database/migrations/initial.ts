@@ -1,0 +1,23 @@
+import type { Migration } from '../migration.js';
+import { accessTables } from './initial/access.js';
+import { coordinationTables } from './initial/coordination.js';
+import { jobTables } from './initial/jobs.js';
+import { objectTables } from './initial/objects.js';
+import { operationTables } from './initial/operation.js';
+import { outputTables } from './initial/outputs.js';
+import { partTables } from './initial/parts.js';
+
+/** The tables of version 0.1.0. Later migrations have renamed some columns. */
+export const initial: Migration = {
+  // Databases and backups record this name, so it must stay, although its digits were once a digest of the statements.
+  name: 'Initial_d58da05c_1763769600000',
+  statements: [
+    ...jobTables,
+    ...partTables,
+    ...outputTables,
+    ...objectTables,
+    ...coordinationTables,
+    ...accessTables,
+    ...operationTables,
+  ],
+};

@@ -1,0 +1,86 @@
+import { describeRelation, jobNo } from './describe.js';
+
+export const jobComments = [
+  describeRelation('table jobs', 'One row for each job. The view job_overview decodes it.', {
+    no: 'The number by which other tables refer to the job, because it is smaller than the ID.',
+    id: 'The ID that users see.',
+    state: 'One of submitted, splitting, running, gathering, succeeded, failed and cancelled.',
+    generation:
+      'Begins at 1. It increases when split() runs again and returns other items, so that the job starts over.',
+    sealed: 'True if the input is complete, so that the number of items is final.',
+    items: 'The number of items so far.',
+    cut: 'The number of items that the scheduler has divided into parts. The items from this index on have no part yet.',
+    retries: 'How often a failed item may run again.',
+    reduces: 'True if the script defines reduce().',
+    code: 'The SHA-256 digest of the script (see blobs.digest), or of the manifest of its bundle.',
+    spec: 'The specification of the job as JSON. Its type is text, because Postgres cannot decode JSON that contains a NUL character.',
+    failure: 'Why the job failed or was cancelled, as JSON with a code and a message. Otherwise null.',
+    created_at: 'The time of the submission (ms since 1970).',
+    touched_at: 'The last time at which the client sent input or renewed the lease of the job (ms since 1970).',
+    finished_at: 'The time at which the job ended (ms since 1970), or null if it has not ended.',
+    ran_landlock: 'True if a part has run in the weaker sandbox landlock.',
+    ran_none: 'True if a part has run with the sandbox none.',
+    gathers: 'True if the job has a gather step.',
+    command:
+      'For a command that runs once: its start and end as JSON, or {} until it has started. Null for other jobs.',
+    name: 'The name of the job in lists.',
+    input_of: 'For a retry of a job: the number of the job that has the input. Otherwise null.',
+    results_of: 'For a retry of a job: the numbers of the earlier jobs whose results it keeps. Otherwise null.',
+    kept: 'The number of items that need not run, because the job keeps their earlier results.',
+    next_start_at: 'For a job with a rate limit: the first start time that is not reserved yet (ms since 1970).',
+    rate_revision: 'How often the rate limit has been changed.',
+    is_sample: 'True for a sample, which runs only the first items of its input.',
+    is_paused: 'True while the job is paused.',
+    open_input: 'For an open job, which accepts items while it runs: its time limits as JSON. Otherwise null.',
+    added_at: 'The last time at which items were added (ms since 1970).',
+    is_kept: 'False if the job is deleted soon after its end, because it has the option keep: false.',
+    owner: 'The user who submitted the job.',
+    rejected: 'The number of committed items that the client counts as failed.',
+    retry_delay_ms:
+      'The option retryDelayMs, which sets the pause before a failed item runs again (ms). Null if it is not set.',
+    folder_digest: 'The SHA-256 digest (Base64) of the path of the folder from which the job was submitted, or null.',
+  }),
+  describeRelation('table deleted_jobs', 'Jobs that are deleted from jobs, but may still have rows in other tables.', {
+    no: 'The number that the job had in jobs.no.',
+  }),
+  describeRelation('table submission_keys', 'Idempotency keys, by which the store recognizes a repeated submission.', {
+    owner: 'The user who sent the key.',
+    key: 'The idempotency key.',
+    job: 'The ID of the job that the first submission created.',
+    digest: 'The digest of the submission, which a repetition must match. Null until the input is complete.',
+    created_at: 'The time of the first submission (ms since 1970).',
+  }),
+  describeRelation('table job_nodes', 'What each node has done for a job, and whether it may run the job.', {
+    items: 'The number of items in the commits of the node. Null before its first commit.',
+    fetched_bytes:
+      'The size of the files that the node has fetched for remote execution (bytes). Null for a local node.',
+    job_no: jobNo,
+    node: 'The ID of the node.',
+    fit: 'Whether and how the node may run the job, with the causes, as JSON. Null if the leader has saved nothing.',
+  }),
+  describeRelation(
+    'table events',
+    'The event log of each job, and the alerts of the cluster. Old events are deleted.',
+    {
+      seq: 'The position of the event. The events of one job become visible in this order.',
+      stored_at: 'The time at which the event was stored (ms since 1970).',
+      job: 'The ID of the job, or the word cluster for an alert.',
+      kind: 'The kind by which readers select events, such as state, log or stderr.',
+      key: 'Identifies the event within its job, so that a repetition is dropped. Null if its transaction adds it exactly once.',
+      event: 'The event as JSON.',
+    },
+  ),
+  describeRelation('table ended_jobs', 'The stream of the ended jobs of each user. A row outlives its job.', {
+    seq: 'The order in which the rows were inserted.',
+    no: 'The position in the stream of the owner, from 1. Null until a reader or the retention has seen the row.',
+    finished_at: 'The time at which the job ended (ms since 1970).',
+    owner: 'The user who submitted the job.',
+    job: 'The ID of the job.',
+    state: 'One of succeeded, failed and cancelled.',
+  }),
+  describeRelation('table ended_job_streams', 'The positions that the stream of each user has in ended_jobs.', {
+    owner: 'The user.',
+    deleted_no: 'The last position that the retention has deleted, or 0.',
+    last_no: 'The last position that was given to a row.',
+  }),
+];
