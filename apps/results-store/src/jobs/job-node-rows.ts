@@ -10,7 +10,8 @@ export type JobNodeWork = NodeWork & { readonly no: number };
 /** Adds to the sums of the nodes. Each job and node may appear once. The rows are locked in a fixed order, which prevents deadlocks. */
 export const createWorkUpsert = (rows: readonly JobNodeWork[]): Sql => sql`
   insert into job_nodes as n (job_no, node, items, fetched_bytes)
-  select * from ${toTable(rows, 'no int, node text, items bigint, "fetchedBytes" bigint')} order by no, node
+  select no, node, items, "fetchedBytes"
+  from ${toTable(rows, 'no int, node text, items bigint, "fetchedBytes" bigint')} order by no, node
   on conflict (job_no, node) do update set items = coalesce(n.items, 0) + excluded.items,
     fetched_bytes = coalesce(n.fetched_bytes + excluded.fetched_bytes, n.fetched_bytes, excluded.fetched_bytes)`;
 
@@ -20,7 +21,7 @@ export function createFitUpsert(fits: readonly (NodeFit & { readonly no: number 
     fits.map(({ no, node, ...saved }) => [`${no} ${node}`, { no, node, fit: JSON.stringify(saved) }]),
   );
   return sql`insert into job_nodes (job_no, node, fit)
-    select * from ${toTable([...rows.values()], 'no int, node text, fit text')} order by no, node
+    select no, node, fit from ${toTable([...rows.values()], 'no int, node text, fit text')} order by no, node
     on conflict (job_no, node) do update set fit = excluded.fit`;
 }
 

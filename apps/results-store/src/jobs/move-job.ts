@@ -50,7 +50,8 @@ export function moveJob(writeAtCommit: WriteAtCommit, job: FactsRow, to: JobStat
 
 function endOpenParts(writeAtCommit: WriteAtCommit, job: FactsRow): void {
   writeAtCommit(
-    sql`with gone as (delete from open_parts where job_no = ${job.no} returning *),
+    sql`with gone as (delete from open_parts where job_no = ${job.no}
+       returning job_no, generation, kind, from_item, to_item, tries, attempts),
      dropped as (delete from staged_outputs where job_no = ${job.no})
      insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure)
      select job_no, generation, kind, from_item, to_item, tries, attempts, ${cancelledCode}, 0, false, '' from gone`,

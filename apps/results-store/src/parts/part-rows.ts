@@ -29,7 +29,14 @@ export interface PartKey {
 const keyRecord = 'job_no int, generation smallint, kind smallint, from_item bigint, to_item bigint, tries smallint';
 const nameMatch = sql`p.generation = x.generation and p.kind = x.kind and p.from_item = x.from_item and p.to_item = x.to_item and p.tries = x.tries`;
 const keyMatch = sql`p.job_no = x.job_no and ${nameMatch}`;
-const keyOrder = sql`p.job_no, p.generation, p.kind, p.from_item, p.to_item, p.tries`;
+const keyColumns = sql`p.job_no, p.generation, p.kind, p.from_item, p.to_item, p.tries`;
+
+/** The columns of {@link OpenPartEntity}, for a statement that calls the table `p`. */
+export const openPartColumns = sql`${keyColumns}, p.attempts, p.staged, p.avoid, p.not_before, p.returns, p.needs_memory,
+  p.had_speculative_attempt, p.pin, p.last_remote_use`;
+/** The columns of {@link PartEntity}, for a statement that calls the table `p`. */
+export const endedPartColumns = sql`${keyColumns}, p.attempts, p.state, p.busy_ms, p.fatal, p.failure,
+  p.slot, p.queued_ms, p.start_ms, p.fetch_ms, p.assigned_at, p.ran_ms`;
 
 /** Returns the key of a part, or undefined if the ID is not valid. */
 export function toPartKey(jobNo: number, generation: number, part: PartId): PartKey | undefined {
@@ -115,8 +122,8 @@ const toFoundPart = (row: PartKeyEntity, part: StoredPart, staged: boolean): Fou
 /** Locks open parts in a fixed order, which prevents deadlocks. Omits parts that are not open. */
 export async function lockOpenParts(query: Query, keys: readonly PartKey[]): Promise<FoundPart[]> {
   const rows =
-    await query<OpenPartEntity>(sql`select p.* from ${toTable(keys, keyRecord)} join open_parts p on ${keyMatch}
-    order by ${keyOrder} for update of p`);
+    await query<OpenPartEntity>(sql`select ${openPartColumns} from ${toTable(keys, keyRecord)} join open_parts p on ${keyMatch}
+    order by ${keyColumns} for update of p`);
   return rows.map((row) => toFoundPart(row, fromOpenPartRow(row), row.staged));
 }
 
@@ -130,15 +137,15 @@ export async function lockPartsOfAttempts(query: Query, attempts: readonly Attem
     return key ? [{ ...key, job_id: job }] : [];
   });
   const rows =
-    await query<OpenPartEntity>(sql`select p.* from ${toTable(names, `${keyRecord}, job_id text`)} join jobs n on n.id = x.job_id
-    join open_parts p on p.job_no = n.no and ${nameMatch} order by ${keyOrder} for update of p`);
+    await query<OpenPartEntity>(sql`select ${openPartColumns} from ${toTable(names, `${keyRecord}, job_id text`)} join jobs n on n.id = x.job_id
+    join open_parts p on p.job_no = n.no and ${nameMatch} order by ${keyColumns} for update of p`);
   return rows.map((row) => toFoundPart(row, fromOpenPartRow(row), row.staged));
 }
 
 /** Returns open parts without locking them. Other transactions can still change these parts, unless the caller has locked the job. */
 export async function findOpenParts(query: Query, keys: readonly PartKey[]): Promise<FoundPart[]> {
   const rows = await query<OpenPartEntity>(
-    sql`select p.* from ${toTable(keys, keyRecord)} join open_parts p on ${keyMatch}`,
+    sql`select ${openPartColumns} from ${toTable(keys, keyRecord)} join open_parts p on ${keyMatch}`,
   );
   return rows.map((row) => toFoundPart(row, fromOpenPartRow(row), row.staged));
 }
@@ -146,7 +153,9 @@ export async function findOpenParts(query: Query, keys: readonly PartKey[]): Pro
 /** Returns ended parts. They never change. */
 export async function findEndedParts(query: Query, keys: readonly PartKey[]): Promise<FoundPart[]> {
   if (keys.length === 0) return [];
-  const rows = await query<PartEntity>(sql`select p.* from ${toTable(keys, keyRecord)} join parts p on ${keyMatch}`);
+  const rows = await query<PartEntity>(
+    sql`select ${endedPartColumns} from ${toTable(keys, keyRecord)} join parts p on ${keyMatch}`,
+  );
   return rows.map((row) => toFoundPart(row, fromEndedPartRow(row), false));
 }
 
@@ -206,17 +215,20 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
 }
 
 type OpenRows = readonly ReturnType<typeof toOpenPartJson>[];
-/* The inserts list their columns in the order of these records. */
 const openRecord = `${keyRecord}, attempts text, avoid text, not_before bigint, returns int, needs_memory boolean,
   had_speculative_attempt boolean, pin text, last_remote_use text`;
 const endedRecord = `${keyRecord}, attempts text, state smallint, busy_ms real, fatal boolean, failure text,
   slot smallint, queued_ms smallint, start_ms smallint, fetch_ms smallint, assigned_at bigint, ran_ms int`;
+const openInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory,
+  had_speculative_attempt, pin, last_remote_use`;
+const endedInsertColumns = sql`job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure,
+  slot, queued_ms, start_ms, fetch_ms, assigned_at, ran_ms`;
 
 /* The following statements write parts. They also work as common table expressions. */
 
 export const createOpenInsert = (rows: OpenRows): Sql => sql`
-  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid, not_before, returns, needs_memory, had_speculative_attempt, pin, last_remote_use)
-  select * from ${toTable(rows, openRecord)} on conflict do nothing`;
+  insert into open_parts (${openInsertColumns})
+  select ${openInsertColumns} from ${toTable(rows, openRecord)} on conflict do nothing`;
 
 export const createOpenUpdate = (rows: OpenRows): Sql =>
   sql`update open_parts p set attempts = x.attempts, returns = x.returns, had_speculative_attempt = x.had_speculative_attempt, pin = x.pin, last_remote_use = x.last_remote_use
@@ -226,6 +238,5 @@ export const createOpenDelete = (keys: readonly PartKey[]): Sql =>
   sql`delete from open_parts p using ${toTable(keys, keyRecord)} where ${keyMatch}`;
 
 export const createEndedInsert = (rows: readonly ReturnType<typeof toEndedPartJson>[]): Sql => sql`
-  insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure,
-    slot, queued_ms, start_ms, fetch_ms, assigned_at, ran_ms)
-  select * from ${toTable(rows, endedRecord)}`;
+  insert into parts (${endedInsertColumns})
+  select ${endedInsertColumns} from ${toTable(rows, endedRecord)}`;

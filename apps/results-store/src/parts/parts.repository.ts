@@ -26,7 +26,7 @@ import { Database } from '../database/database.service.js';
 import { type Sql, nowMs, sql } from '../database/sql.js';
 import { readJobNodes } from '../jobs/job-node-rows.js';
 import { type CountsRow, type FactsRow, createEndedCountsJoin, findJob, toFailures } from '../jobs/job-rows.js';
-import { fromOpenPartRow, fromEndedPartRow } from './part-rows.js';
+import { fromOpenPartRow, fromEndedPartRow, openPartColumns } from './part-rows.js';
 import { OpenPartEntity, PartEntity, type PartKeyEntity } from './part.entity.js';
 
 /** Reads the parts of a job. */
@@ -43,8 +43,8 @@ export class PartsRepository {
     if (range !== undefined) return loadRange(this.db, request, range);
     const [rows, nodes] = await Promise.all([
       this.db.query<OpenPartEntity & { readonly now: number }>(
-        sql`select *, ${nowMs} as now from open_parts where job_no = (select no from jobs where id = ${id}) and generation = ${generation}
-     and ${selectOpenPage(request)}`,
+        sql`select ${openPartColumns}, ${nowMs} as now from open_parts p
+     where job_no = (select no from jobs where id = ${id}) and generation = ${generation} and ${selectOpenPage(request)}`,
       ),
       request.after === undefined ? readJobNodes(this.db.query, id) : [],
     ]);
@@ -101,10 +101,11 @@ async function loadRange(
   { kind, from, to }: Range & { kind: PartKind },
 ) {
   const isInside = sql`kind = ${encodePartKind(kind)} and from_item >= ${from} and from_item < ${to} and to_item <= ${to}`;
-  const open = sql`open_parts where job_no = j.no and generation = j.generation and ${isInside}`;
+  const open = sql`open_parts p where job_no = j.no and generation = j.generation and ${isInside}`;
   const [row] = await db.query<RangeRow>(
-    sql`select e.*, ${nowMs} as now, (select count(*)::int from ${open}) as open,
-       (select json_agg(p) from (select * from ${open} and ${selectOpenPage(request)}) p) as parts
+    sql`select e.committed, e.failed, e.first_failure, e.fatal, ${nowMs} as now,
+       (select count(*)::int from ${open}) as open,
+       (select json_agg(page) from (select ${openPartColumns} from ${open} and ${selectOpenPage(request)}) page) as parts
      from jobs j ${createEndedCountsJoin(isInside)} where j.id = ${request.job} and j.generation = ${request.generation}`,
   );
   if (row === undefined) await findJob(db.query, request.job);

@@ -15,7 +15,7 @@ import { Database, type Query, type WriteAtCommit } from '../database/database.s
 import { type Sql, sql } from '../database/sql.js';
 import { type FactsRow, lockJob } from '../jobs/job-rows.js';
 import { selectCommitNumber } from '../outputs/output-rows.js';
-import { lockOpenParts, fromOpenPartRow, toPartKey } from './part-rows.js';
+import { lockOpenParts, fromOpenPartRow, openPartColumns, toPartKey } from './part-rows.js';
 import type { OpenPartEntity } from './part.entity.js';
 
 const runColumns = sql`job_no, generation, part_kind, part_from, part_to, part_tries, attempt, run`;
@@ -62,7 +62,7 @@ async function mayStillCommit(
   const name = parsePartId(part);
   if (name === undefined) return false;
   const rows = await db.query<OpenPartEntity>(
-    sql`select p.* from jobs j join open_parts p on p.job_no = j.no and p.generation = j.generation
+    sql`select ${openPartColumns} from jobs j join open_parts p on p.job_no = j.no and p.generation = j.generation
      where j.id = ${job} and j.generation = ${generation} and p.kind = ${encodePartKind(name.kind)}
        and p.from_item = ${name.from} and p.to_item = ${name.to} and p.tries = ${name.tries} for share of p`,
   );

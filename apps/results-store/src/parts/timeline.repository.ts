@@ -16,7 +16,7 @@ import { decodeDurationSql, encodeEndedState, encodePartKind, partKinds } from '
 import { Database, type Query } from '../database/database.service.js';
 import { type Sql, inline, nowMs, sql } from '../database/sql.js';
 import { requireRow } from '../jobs/job-rows.js';
-import { fromOpenPartRow, fromEndedPartRow } from './part-rows.js';
+import { endedPartColumns, fromOpenPartRow, fromEndedPartRow, openPartColumns } from './part-rows.js';
 import type { OpenPartEntity, PartEntity } from './part.entity.js';
 
 interface TimedJob {
@@ -125,7 +125,8 @@ async function readRecent(query: Query, job: TimedJob, times: JobTimes, since: n
 async function readOpen(query: Query, job: TimedJob): Promise<SlotAttempt[]> {
   const { no, generation } = job;
   const rows = await query<OpenPartEntity>(
-    sql`select * from open_parts where job_no = ${no} and generation = ${generation} and attempts like '%"%,"%' limit ${specialMax}`,
+    sql`select ${openPartColumns} from open_parts p
+      where job_no = ${no} and generation = ${generation} and attempts like '%"%,"%' limit ${specialMax}`,
   );
   return keepSelected(
     job,
@@ -134,7 +135,9 @@ async function readOpen(query: Query, job: TimedJob): Promise<SlotAttempt[]> {
 }
 
 async function readEnded(query: Query, job: TimedJob, condition: Sql, max: number) {
-  const rows = await query<PartEntity>(sql`select * from parts where ${usedSlot(job)} and ${condition} limit ${max}`);
+  const rows = await query<PartEntity>(
+    sql`select ${endedPartColumns} from parts p where ${usedSlot(job)} and ${condition} limit ${max}`,
+  );
   const end = { finishedAt: job.finished_at };
   return keepSelected(
     job,

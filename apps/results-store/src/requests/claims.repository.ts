@@ -5,7 +5,7 @@ import { Injectable } from '@nestjs/common';
 import { encodePartKind } from '../database/codes.js';
 import { Database } from '../database/database.service.js';
 import { type Sql, inline, sql } from '../database/sql.js';
-import { fromOpenPartRow, toPartKey } from '../parts/part-rows.js';
+import { fromOpenPartRow, openPartColumns, toPartKey } from '../parts/part-rows.js';
 import type { OpenPartEntity } from '../parts/part.entity.js';
 
 /** Time after the end of a job for which its nodes can still write its log, and fetch its objects for another job (ms). */
@@ -56,7 +56,8 @@ const selectPartOfItem = (item: number): Sql =>
 /** Returns whether the node may commit one of the selected open parts of the job. */
 async function checkRuns(db: Database, node: string, job: JobId, selection: Sql): Promise<ClaimVerdict> {
   const rows = await db.query<OpenPartEntity | { attempts: null }>(
-    sql`select p.* from jobs j left join lateral (select * from open_parts p where p.job_no = j.no and ${selection}) p on true
+    sql`select ${openPartColumns} from jobs j
+       left join lateral (select ${openPartColumns} from open_parts p where p.job_no = j.no and ${selection}) p on true
        where j.id = ${job}`,
   );
   if (rows.length === 0) return 'obsolete';
