@@ -112,7 +112,7 @@ describe.each(['running', 'cancelled'])('a %s job', (state) => {
   });
 
   it('is the same in job_overview as in the store', async () => {
-    const { createdAt, finishedAt = null, failure } = (await store.getJob({ job })).job;
+    const { createdAt, finishedAt = null, failure } = (await store.getJob({ job })).job!;
     const rows = await sql(`select job, state, items::int, ${toMs('created_at')} as "createdAt",
       ${toMs('finished_at')} as "finishedAt", failure_message as message from job_overview`);
     expect(rows).toEqual([{ job, state, items: 12, createdAt, finishedAt, message: failure?.message ?? null }]);
