@@ -361,7 +361,7 @@ export const folders = {
     remote: ['output'],
     environments: ['output', 'remote', 'workers'],
     attempts: ['code', 'commands', 'environments', 'files', 'output', 'remote', 'workers'],
-    inspection: ['code', 'environments', 'workers'],
+    inspection: ['code', 'environments', 'files', 'workers'],
     node: ['attempts', 'output', 'workers'],
   },
   'apps/results-store': {

@@ -2,7 +2,7 @@ import { Fault, type Range, limits } from '@das/contracts';
 import { type Clock, type JobId, formatBytes } from '@das/kernel';
 import { retry } from '@das/store-client';
 import type { ScriptObjectReply, ScriptObjectRequest } from '@das/workers';
-import { throwObjectFault } from '../inspection/inspection-error.js';
+import { throwObjectFault } from './inspection-error.js';
 import type { FileStorage } from './file-writer.js';
 import { Upload } from './upload.js';
 

@@ -4,7 +4,7 @@ import { Injectable } from '@nestjs/common';
 import { JobCode } from '../code/job-code.js';
 import { Workspaces } from '../environments/workspaces.js';
 import { WorkersService } from '../workers/workers.service.js';
-import { createInspectionFault, throwObjectFault } from './inspection-error.js';
+import { createInspectionFault, throwObjectFault } from '../files/inspection-error.js';
 
 type ParserField = 'folder' | 'venv' | 'python' | 'workspace' | 'submittedFrom';
 

@@ -1,10 +1,10 @@
 import type { Assignment, JobSpec, RemoteSettings } from '@das/contracts';
-import { RemoteRefusedError } from '../../remote/service-line.js';
+import { RemoteRefusedError } from '../../remote/attempt-file-session.js';
 import type { PartContext } from './part-context.js';
 import { PartSink } from './part-sink.js';
 
 const spec = { functions: {}, options: {}, command: {} } as JobSpec;
-const part = { kind: 'map', part: 'map:0-1', from: 0, to: 1, attempt: 1, copy: 'final' } as Assignment;
+const part = { kind: 'map', part: 'map:0-1', from: 0, to: 1, attempt: 1, remoteUse: 'final' } as Assignment;
 const context = {
   bounds: {},
   items: {},
