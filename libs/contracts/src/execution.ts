@@ -206,7 +206,7 @@ export const jobResult = defineKeyedAnnouncement(
   },
 );
 
-/** Notifies the leader that it should read this job again. The message may be lost, so the leader also polls. */
+/** Notifies the leader of a new or changed job. It reads the job again, unless the message has its record. The message may be lost, so the leader also polls. */
 export const jobChanged = defineAnnouncement(
   'store.job-changed',
   z.object({

@@ -454,7 +454,7 @@ describe('a take-back', () => {
     const leaderRef = { term: 1 } as never;
     shell.assign({ leaderRef, spec, assignments: [assignment] });
     await flushPromises();
-    shell.drop({ leaderRef, attempts: [assignment], isTakeBack: true });
+    shell.stopAttempts({ leaderRef, attempts: [assignment], isTakeBack: true });
     await flushPromises();
     return { shell, publish, discard: part.discard, exit: () => (exit(), flushPromises()) };
   }

@@ -73,9 +73,9 @@ export class AttemptStack {
     // The runners, from the outermost: logging, releasing, remote execution, tracing, script, work.
     // The order matters. The log stays open until the worker is released, because a command can print until it has ended. Remote execution begins
     // before the import, and returns its changes while the attempt still has the worker.
-    const copying = new RemoteRunner(addTracing(this.#createScriptRunner()), this.recall.current, this.items);
+    const remoteRunner = new RemoteRunner(addTracing(this.#createScriptRunner()), this.recall.current, this.items);
     const release = { pools: context.pools, items: assignment, early: this.early, command: this.command };
-    this.releasing = new ReleasingRunner(copying, { ...release, inputReads: this.#inputReads });
+    this.releasing = new ReleasingRunner(remoteRunner, { ...release, inputReads: this.#inputReads });
     this.logging = this.#addLogs(this.releasing);
   }
 

@@ -17,8 +17,8 @@ export class AttemptsController {
   }
 
   @HandlesRequest(stopAttempts)
-  drop(request: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
-    return this.shell.drop(request);
+  stop(request: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
+    return this.shell.stopAttempts(request);
   }
 
   @HandlesRequest(listNodeItems)

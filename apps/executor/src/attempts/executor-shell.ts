@@ -77,7 +77,7 @@ export class ExecutorShell {
     return { outcome: 'accepted', highestTerm };
   }
 
-  drop({ leaderRef, ...request }: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
+  stopAttempts({ leaderRef, ...request }: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
     const verdict = this.#handle({ kind: 'stopRequested', term: leaderRef.term, ...request });
     return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.state.highestTerm };
   }

@@ -16,7 +16,7 @@ import { type FactsRow, lockJobs } from '../jobs/job-rows.js';
 import { seal } from '../jobs/move-job.js';
 import { type NewOutput, createOutputInsert } from '../outputs/output-rows.js';
 import { CommitNumbers, endJobs, recordNodeWork, recordSandboxes } from './commit-jobs.js';
-import type { CommitOutcome, CommitReply, CommitRequest, CommitTask } from './commit-task.js';
+import type { AcceptedCommit, CommitReply, CommitRequest, CommitTask } from './commit-task.js';
 import {
   type FoundPart,
   createEndedInsert,
@@ -49,24 +49,24 @@ export async function prepareCommit(request: CommitRequest, raw: Uint8Array): Pr
 export async function commitBatch(db: Database, tasks: readonly CommitTask[]): Promise<(CommitReply | Error)[]> {
   const stored = await db.runTransaction(async (query, writeAtCommit) => {
     const ids = [...new Set(tasks.map(({ request }) => request.attempt.job))];
-    const moving = tasks.some(({ request }) => request.sealed !== undefined || request.mayEndJob === true);
+    const mayChangeJobState = tasks.some(({ request }) => request.sealed !== undefined || request.mayEndJob === true);
     const attempts = tasks.map(({ request }) => request.attempt);
     const [jobs, open] = await Promise.all([
-      lockJobs(query, ids, moving ? 'update' : 'key share'),
+      lockJobs(query, ids, mayChangeJobState ? 'update' : 'key share'),
       lockPartsOfAttempts(query, attempts),
     ]);
-    const parts = await withEnded(query, open, attempts, jobs);
-    const accepted: CommitOutcome[] = [];
+    const parts = await findPartsOfAttempts(query, open, attempts, jobs);
+    const accepted: AcceptedCommit[] = [];
     const replies: (CommitReply | Error)[] = [];
     for (const task of tasks) replies.push(await processCommit(query, task, jobs, parts, accepted));
     const numbers = new CommitNumbers(accepted);
-    await write(query, writeAtCommit, accepted, numbers);
-    const over = await endJobs(query, writeAtCommit, accepted);
-    return { replies, over, numbers };
+    await writeCommits(query, writeAtCommit, accepted, numbers);
+    const endedJobs = await endJobs(query, writeAtCommit, accepted);
+    return { replies, endedJobs, numbers };
   });
   const numbers = await stored.numbers.read();
   return stored.replies.map((reply, i) =>
-    reply instanceof Error ? reply : { ...reply, ...stored.over.get(tasks[i]), ...numbers.get(tasks[i]) },
+    reply instanceof Error ? reply : { ...reply, ...stored.endedJobs.get(tasks[i]), ...numbers.get(tasks[i]) },
   );
 }
 
@@ -76,7 +76,7 @@ const formatPartName = (jobNo: number, generation: number, part: string): string
  * Finds the parts of the given attempts. `open` contains the parts that are still open, which are already locked. This function reads the
  * ended parts. The keys of the returned map are created by `formatPartName`.
  */
-async function withEnded(
+async function findPartsOfAttempts(
   query: Query,
   open: readonly FoundPart[],
   attempts: readonly AttemptRef[],
@@ -99,7 +99,7 @@ async function processCommit(
   task: CommitTask,
   jobs: ReadonlyMap<JobId, FactsRow>,
   parts: ReadonlyMap<string, FoundPart>,
-  accepted: CommitOutcome[],
+  accepted: AcceptedCommit[],
 ): Promise<CommitReply | Error> {
   const { attempt } = task.request;
   const job = jobs.get(attempt.job);
@@ -151,15 +151,15 @@ async function repeatReply(
   };
 }
 
-async function write(
+async function writeCommits(
   query: Query,
   writeAtCommit: WriteAtCommit,
-  accepted: readonly CommitOutcome[],
+  accepted: readonly AcceptedCommit[],
   numbers: CommitNumbers,
 ): Promise<void> {
   if (accepted.length === 0) return;
   const gone = accepted.map(({ job, found }) => createPartKey(job.no, job.generation, found.part));
-  const collectRows = <T>(each: (accepted: CommitOutcome) => readonly T[]): T[] => accepted.flatMap(each);
+  const collectRows = <T>(each: (accepted: AcceptedCommit) => readonly T[]): T[] => accepted.flatMap(each);
   const settled = collectRows(({ job, decision }) =>
     decision.settled.map((part) => toEndedPartJson(createPartKey(job.no, job.generation, part), part)),
   );
@@ -168,8 +168,8 @@ async function write(
   // The counters are the last rows that the transaction may have to wait for, which prevents deadlocks.
   numbers.take(query);
   const outputs = createOutputInsert(collectRows((one) => collectOutputs(one, numbers.countLater(one))));
-  const moves = sql`with gone as (${createOpenDelete(gone)}), ended as (${createEndedInsert(settled)}) ${outputs}`;
-  writeAtCommit(moves, 'changesRows');
+  const commitStatement = sql`with gone as (${createOpenDelete(gone)}), ended as (${createEndedInsert(settled)}) ${outputs}`;
+  writeAtCommit(commitStatement, 'changesRows');
   const children = collectRows(({ job, decision }) =>
     decision.children.map((part) => toOpenPartJson(createPartKey(job.no, job.generation, part), part)),
   );
@@ -181,7 +181,7 @@ async function write(
   }
 }
 
-function collectOutputs({ task, job, decision }: CommitOutcome, laterCommits: number | undefined): NewOutput[] {
+function collectOutputs({ task, job, decision }: AcceptedCommit, laterCommits: number | undefined): NewOutput[] {
   const own = task.request.rows.flatMap((row, i): NewOutput[] => {
     const data = task.data[i];
     return data ? [{ job, row, failed: false, data, laterCommits }] : [];

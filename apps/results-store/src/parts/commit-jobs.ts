@@ -1,7 +1,7 @@
 import { type WeakSandbox, isWeak } from '@das/contracts';
 import { addNodeWork, completesJob, isWholeResult } from '@das/store-core';
 import type { WriteAtCommit, Query } from '../database/database.service.js';
-import type { CommitReply, CommitTask, CommitOutcome } from './commit-task.js';
+import type { CommitReply, CommitTask, AcceptedCommit } from './commit-task.js';
 import { type FactsRow, recordSandbox, toWeakSandboxes } from '../jobs/job-rows.js';
 import { type JobNodeWork, createWorkUpsert } from '../jobs/job-node-rows.js';
 import { createCommitNumbering } from '../outputs/output-rows.js';
@@ -11,12 +11,12 @@ import { moveJob, countParts } from '../jobs/move-job.js';
 export async function endJobs(
   query: Query,
   writeAtCommit: WriteAtCommit,
-  accepted: readonly CommitOutcome[],
+  accepted: readonly AcceptedCommit[],
 ): Promise<ReadonlyMap<CommitTask | undefined, Pick<CommitReply, 'ended' | 'whole'>>> {
   const over = new Map<CommitTask, Pick<CommitReply, 'ended' | 'whole'>>();
   // Check each job once, even if the batch contains several of its commits. The check sees the changes of all these commits.
   const last = new Map(accepted.filter(({ task }) => task.request.mayEndJob).map((one) => [one.job.no, one])).values();
-  const end = async ({ task, job, found }: CommitOutcome): Promise<void> => {
+  const end = async ({ task, job, found }: AcceptedCommit): Promise<void> => {
     const tally = await countParts(query, job);
     if (!completesJob(found.part.kind, job, tally)) return;
     moveJob(writeAtCommit, job, 'succeeded');
@@ -33,7 +33,7 @@ export async function endJobs(
  * Records which jobs ran parts in a weaker sandbox mode than `bwrap`. Updates the jobs in the order of their numbers, which prevents
  * deadlocks.
  */
-export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
+export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly AcceptedCommit[]): void {
   const firstUses = new Map<string, { readonly job: FactsRow; readonly layer: WeakSandbox }>();
   for (const { job, task } of accepted) {
     const layer = task.request.sandbox;
@@ -44,7 +44,7 @@ export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly
 }
 
 /** Adds the commits of jobs with node statistics to the sums of their nodes. */
-export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
+export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly AcceptedCommit[]): void {
   const sums = new Map<string, JobNodeWork>();
   for (const { job, task } of accepted) {
     const key = `${job.no} ${task.request.node}`;
@@ -56,10 +56,10 @@ export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly 
 
 /** The numbers of the commits in one transaction that store results of items. */
 export class CommitNumbers {
-  readonly #numbered: readonly CommitOutcome[];
+  readonly #numbered: readonly AcceptedCommit[];
   #counters: Promise<{ job_no: number; last_no: number }[]> = Promise.resolve([]);
 
-  constructor(accepted: readonly CommitOutcome[]) {
+  constructor(accepted: readonly AcceptedCommit[]) {
     this.#numbered = accepted.filter(({ decision }) => decision.hasResults);
   }
 
@@ -72,7 +72,7 @@ export class CommitNumbers {
   }
 
   /** Returns how many numbered commits of the same job follow this one. Returns undefined if it gets no number. */
-  countLater(outcome: CommitOutcome): number | undefined {
+  countLater(outcome: AcceptedCommit): number | undefined {
     const at = this.#numbered.indexOf(outcome);
     return at < 0 ? undefined : this.#numbered.slice(at + 1).filter(({ job }) => job.no === outcome.job.no).length;
   }

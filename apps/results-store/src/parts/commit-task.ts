@@ -14,7 +14,7 @@ export interface CommitTask {
 }
 
 /** The result of one commit in a batch. */
-export interface CommitOutcome {
+export interface AcceptedCommit {
   readonly task: CommitTask;
   readonly job: FactsRow;
   readonly found: FoundPart;

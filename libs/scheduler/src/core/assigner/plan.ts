@@ -21,7 +21,7 @@ import { createPart, decideNextStep } from './next-step.js';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import { type LiveAttempt, type TrackedNode, countFree } from './tracker/tracked-node.js';
-import type { Note, StopRequest, Outbox } from './tracker/outbox.js';
+import type { Note, StopRequest, PlanOutbox } from './tracker/outbox.js';
 import type { RangeRead } from './tracker/job-reads.js';
 import type { TrackedPart } from './tracker/job-parts.js';
 import { addAttempt, addPart, resizeAttempt } from './parts.js';
@@ -52,7 +52,7 @@ export interface Plan {
     }
   >;
   readonly ended: EndedAttempt[];
-  readonly fits: Outbox['unsavedFits'];
+  readonly fits: PlanOutbox['unsavedFits'];
   readonly sends: Send[];
   readonly drops: StopRequest[];
   readonly advances: Advance[];

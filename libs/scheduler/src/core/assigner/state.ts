@@ -5,7 +5,7 @@ import { GroupedQueue } from './queues/grouped-queue.js';
 import { DirtyJobs } from './tracker/dirty-jobs.js';
 import { FailureDetector } from './tracker/failure-detector.js';
 import { NodeRequests, NodeTable } from './tracker/node-table.js';
-import { Outbox } from './tracker/outbox.js';
+import { PlanOutbox } from './tracker/outbox.js';
 import { StopConfirmations } from './tracker/stops.js';
 import { JobTable } from './tracker/tracked-job.js';
 import type { ItemProgress, LiveAttempt } from './tracker/tracked-node.js';
@@ -21,7 +21,7 @@ export class AssignerState {
   readonly ready = new GroupedQueue<JobId>();
   /** Stragglers and speculative attempts that heartbeats have listed since the last plan. */
   readonly watched = new Map<LiveAttempt, ItemProgress>();
-  readonly outbox = new Outbox();
+  readonly outbox = new PlanOutbox();
   readonly stopping = new StopConfirmations(this.outbox);
   /** The remaining work of the last event, in pieces. It must be done before the next event or plan. */
   readonly deferred: Array<() => void> = [];

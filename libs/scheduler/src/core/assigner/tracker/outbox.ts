@@ -34,7 +34,7 @@ const fitsCharsMax = 64 * 1024;
 const stopsMax = 5_000;
 
 /** What the next plan must save, read or send. A request has a maximum size, so the rest follows in another plan, right after the save. */
-export class Outbox {
+export class PlanOutbox {
   readonly ending: EndedAttempt[] = [];
   readonly unsavedFits: Array<NodeFit & { readonly job: JobId }> = [];
   readonly loads = new Set<JobId>();
@@ -66,7 +66,7 @@ export class Outbox {
   }
 
   /** Takes the oldest unsaved states of nodes, as many as fit into one plan. */
-  takeFits(): Outbox['unsavedFits'] {
+  takeFits(): PlanOutbox['unsavedFits'] {
     let chars = 0;
     const end = this.unsavedFits.findIndex((fit) => (chars += JSON.stringify(fit).length) > fitsCharsMax);
     return this.unsavedFits.splice(0, end < 0 ? this.unsavedFits.length : Math.max(1, end));

@@ -1,6 +1,6 @@
 import { endlessGraceMs } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import type { Outbox } from './outbox.js';
+import type { PlanOutbox } from './outbox.js';
 import { Table } from './table.js';
 import type { LiveAttempt } from './tracked-node.js';
 
@@ -37,7 +37,7 @@ export class JobStop {
 
 /** For each ended job, the nodes that have not confirmed yet that they stopped its attempts. */
 export class StopConfirmations extends Table<JobId, Set<NodeId>> {
-  constructor(private readonly outbox: Outbox) {
+  constructor(private readonly outbox: PlanOutbox) {
     super();
   }
 

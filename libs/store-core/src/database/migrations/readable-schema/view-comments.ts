@@ -12,9 +12,10 @@ const partKey = {
   generation,
   part: 'The ID of the part, as in logs. For example, map:3-4~1 is the first retry of the item with the index 3.',
   kind: 'One of split, map, reduce, gather and main.',
-  from_item: 'The index of the first item, from 0. For reduce, it is the bucket, and for other steps 0.',
+  from_item:
+    'The index of the first item, from 0. Messages for people count items from 1. For reduce, it is the bucket, and for other steps 0.',
   to_item: 'The index after the last item.',
-  tries: 'How often the item has failed before.',
+  tries: 'How often the item has failed before. A lost attempt is no failure, and does not count.',
 };
 
 export const viewComments = [
