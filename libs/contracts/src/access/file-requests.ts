@@ -325,6 +325,7 @@ export const remoteSettingsSchema = z.object({
         .describe('the other host variables that the command names; omitted by version 0.2.0'),
       project: path.optional().describe('omitted if the job has none'),
       sendsProject: z.boolean().optional().describe('each part needs the reply to `project`'),
+      savesOldVersions: z.literal(true).optional().describe('the service obeys `keepsOld`, which 0.2.0 ignores'),
       movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
       keepsInputs: z.literal(true).optional().describe('all hosts discard removals, and the changes of `sentInputs`'),
     })

@@ -62,6 +62,7 @@ export function describeTransfer(
     project,
     sendsProject: findSentProject(manifest, rules) !== undefined,
     movesHome: outside.some((path) => contains(getUserFolder(manifest.variables), path)),
+    savesOldVersions: true,
     keepsInputs: manifest.transfer?.keepsInputs,
   };
 }
