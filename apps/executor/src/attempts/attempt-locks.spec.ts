@@ -13,12 +13,12 @@ const heldReply = {
   leftMs: 900_000,
 };
 
-function startLocks(message: (operation: string) => object) {
+function startLocks(reply: (operation: string) => object) {
   const clock = new FakeClock();
   const requests: unknown[] = [];
   const call = async ({ name }: { name: string }, body: unknown) => {
     requests.push([name, body]);
-    const said = message(name);
+    const said = reply(name);
     if (said instanceof Fault) throw said;
     return { body: said, raw: new Uint8Array() };
   };

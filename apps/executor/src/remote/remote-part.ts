@@ -34,7 +34,7 @@ export abstract class RemotePart {
   /** The worker that a failure of the session kills. */
   protected process: LaunchedProcess | undefined;
   #hasReturned = false;
-  #requestFallback: RemoteRefusal | undefined;
+  #fallbackReason: RemoteRefusal | undefined;
   /** Set when the part has ended. */
   #isFinal = false;
   #requests = 0;
@@ -91,7 +91,7 @@ export abstract class RemotePart {
 
   /** Makes the part fall back at its end, if the job has a local node. */
   requestFallback(refusal: RemoteRefusal): void {
-    this.#requestFallback = refusal;
+    this.#fallbackReason = refusal;
   }
 
   /** Returns the variables and the other settings of the submitter. @throws NodeIncompatibleError; StoppedError. */
@@ -217,6 +217,6 @@ export abstract class RemotePart {
     const { memory, processes } = await worker.readLimitHits();
     const detail = `reaches the limit of ${memory ? 'memory' : 'processes'} there`;
     if (memory || processes) throw this.session.refuse({ kind: 'unsupported', detail });
-    if (this.#requestFallback !== undefined) throw this.session.refuse(this.#requestFallback);
+    if (this.#fallbackReason !== undefined) throw this.session.refuse(this.#fallbackReason);
   }
 }

@@ -20,16 +20,16 @@ const missingVenvFault = (): Fault =>
 
 describe('a script that requires a virtual environment', () => {
   /** The reply of each executor, by the name of its node. */
-  let message: Record<string, () => unknown>;
+  let replies: Record<string, () => unknown>;
   let asked: string[];
   let clock: FakeClock;
   const inspect = (): Promise<unknown> => {
-    const nodes = { listCodeReaders: async () => Object.keys(message).map(parseNodeId) };
+    const nodes = { listCodeReaders: async () => Object.keys(replies).map(parseNodeId) };
     const call = async (operation: unknown, request: { venv?: string }, { node }: { node: string }) => {
       expect(operation === inspectScript).toBe(true);
       expect(request.venv).toBe('/srv/green');
       asked.push(node);
-      return { body: await message[node]?.() };
+      return { body: await replies[node]?.() };
     };
     const bus = { request: call } as unknown as ServiceBus;
     const log = { warn: () => undefined } as unknown as Logger;
@@ -45,13 +45,13 @@ describe('a script that requires a virtual environment', () => {
 
   it('is parsed on a node that has the environment', async () => {
     const other = refuses(missingVenvFault());
-    message = { 'node-1': other, 'node-2': other, 'node-3': other, 'node-4': other, 'node-5': () => ({ functions }) };
+    replies = { 'node-1': other, 'node-2': other, 'node-3': other, 'node-4': other, 'node-5': () => ({ functions }) };
     expect(await inspect()).toMatchObject({ functions });
-    expect(asked).toEqual(Object.keys(message));
+    expect(asked).toEqual(Object.keys(replies));
   });
 
   it('is rejected with the messages of all nodes if no node has the environment', async () => {
-    message = {
+    replies = {
       'node-1': refuses(missingVenvFault()),
       'node-2': refuses(new Fault('VENV_UNAVAILABLE', 'scripts may not read it')),
     };
@@ -65,7 +65,7 @@ describe('a script that requires a virtual environment', () => {
   });
 
   it('may be submitted again if a node did not reply', async () => {
-    message = {
+    replies = {
       'node-1': refuses(missingVenvFault()),
       'node-2': refuses(new Fault('SERVICE_UNAVAILABLE', 'no answer')),
     };
@@ -79,13 +79,13 @@ describe('a script that requires a virtual environment', () => {
     const answers: Array<() => void> = [];
     const late = () => new Promise((_, reject) => answers.push(() => reject(missingVenvFault())));
     const nodes = Array.from({ length: count }, (_, index) => [`node-${index + 2}`, late]);
-    message = { 'node-1': refuses(missingVenvFault()), ...Object.fromEntries(nodes) };
+    replies = { 'node-1': refuses(missingVenvFault()), ...Object.fromEntries(nodes) };
     return answers;
   };
 
   it('is inspected on a few nodes at a time, and a node without a reply does not delay the others', async () => {
     const answers = addSilentNodes(6);
-    message['node-8'] = () => ({ functions });
+    replies['node-8'] = () => ({ functions });
     const inspected = inspect();
     await flushPromises();
     expect(asked).toHaveLength(1 + apiLimits.venvNodesAtOnce);

@@ -34,10 +34,10 @@ export class FakeExecutor {
 /** Starts fake membership, election and telemetry services of a cluster with two nodes, for the API of `node-1`. */
 export async function startFakeCluster(bus: ServiceBus, leader: () => NodeId | undefined): Promise<void> {
   const alive = { state: 'alive', incarnation: 1, address: '127.0.0.1:2', version: '0.1.0', sinceMs: 5 } as const;
-  const message = { services: ['executor', 'membership'], labels: {} };
+  const announced = { services: ['executor', 'membership'], labels: {} };
   const members = [
-    { ...alive, ...message, node: parseNodeId('node-1'), restUrl: 'http://127.0.0.1:1', slots: 2 },
-    { ...alive, ...message, node: parseNodeId('node-2') },
+    { ...alive, ...announced, node: parseNodeId('node-1'), restUrl: 'http://127.0.0.1:1', slots: 2 },
+    { ...alive, ...announced, node: parseNodeId('node-2') },
   ];
   await bus.handle(listMembers, async () => ({ members }));
   const rows = members.map(({ node, ...report }) => ({ name: node, role: 'control' as const, report }));

@@ -28,7 +28,7 @@ export class InvariantChecker {
   #checks = 0;
   #mayCommit = false;
   /** The attempt of the current commit is live, and so is another attempt of its part. */
-  #hasConflictingJob = false;
+  #hasCompetingAttempt = false;
 
   constructor(
     private readonly label: string,
@@ -61,7 +61,7 @@ export class InvariantChecker {
     const attempt = part?.attempts.find((a) => a.attempt === number);
     const hasReturned = attempt?.end === 'nodeLost' && part?.kind !== 'split';
     this.#mayCommit = part !== undefined && isPartOpen(part) && (attempt?.state === 'live' || hasReturned);
-    this.#hasConflictingJob =
+    this.#hasCompetingAttempt =
       attempt?.state === 'live' && part?.attempts.some((a) => a !== attempt && a.state === 'live') === true;
   }
 
@@ -73,7 +73,7 @@ export class InvariantChecker {
     if (op === 'savePlan' || op === 'advanceJob') this.#checkLeaderWrite(act as Act<'savePlan' | 'advanceJob'>);
     if (op === 'commitPart' && (act as Act<'commitPart'>).reply?.outcome === 'committed' && !this.#mayCommit)
       this.fail('only a live or returned attempt commits', JSON.stringify((act as Act<'commitPart'>).request.attempt));
-    if (op === 'commitPart' && this.#hasConflictingJob) this.#checkRace(act as Act<'commitPart'>);
+    if (op === 'commitPart' && this.#hasCompetingAttempt) this.#checkRace(act as Act<'commitPart'>);
     if (op === 'savePlan') this.#checkSpeculativeAttempts(act as Act<'savePlan'>);
     for (const job of getChangedJobs(act)) this.#check(job, act);
   }

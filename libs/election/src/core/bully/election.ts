@@ -1,5 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import { listConflictingJobs } from '../elector/candidates.js';
+import { listCompetingNodes } from '../elector/candidates.js';
 import { isEligible, isDeferring } from '../elector/eligibility.js';
 import { announce, claim, getLeaderHint, withdraw } from '../elector/term.js';
 import type { StepContext } from '../elector/step-context.js';
@@ -54,11 +54,11 @@ export function sendElection(context: StepContext<BullyState>): void {
 function listObjectors(context: StepContext<BullyState>): NodeId[] {
   const { live, ignored, holder, termOver, config } = context.state;
   const lowest = isDeferring(context.state, context.now);
-  const conflictingJobs = listConflictingJobs(context);
+  const competitors = listCompetingNodes(context);
   const canObject = (node: NodeId): boolean =>
     node !== context.self &&
     context.now >= (ignored.get(node) ?? -Infinity) &&
-    ((conflictingJobs.has(node) && (lowest || outranks(node, context.self, config.priorities))) ||
+    ((competitors.has(node) && (lowest || outranks(node, context.self, config.priorities))) ||
       (node === holder && !termOver));
   return [...live].filter(canObject);
 }

@@ -39,7 +39,7 @@ export function hasTurn(context: StepContext): boolean {
 }
 
 /** Returns the nodes that may campaign at the same time as this node: the candidates, and the group of this node. */
-export function listConflictingJobs(context: StepContext): ReadonlySet<NodeId> {
+export function listCompetingNodes(context: StepContext): ReadonlySet<NodeId> {
   const { priorities } = context.state.config;
   const ranked = listContenders(context).sort((a, b) => (outranks(a, b, priorities) ? -1 : 1));
   const first = findGroup(context, ranked) * candidatesMax;

@@ -64,9 +64,9 @@ export class CommandWork implements Work {
     const { cluster, assignment, executor } = this.run;
     const { site, mutation } = cluster;
     const { journals } = this.#workspace;
-    const conflictingJobs = journals.listConflictingJobs(this.#journal);
-    for (const rival of conflictingJobs) rival.isFenced = true;
-    const findings = { journals: conflictingJobs.map(readJournal), boot: site.boot, isLost: false };
+    const conflictingJournals = journals.listConflictingJournals(this.#journal);
+    for (const rival of conflictingJournals) rival.isFenced = true;
+    const findings = { journals: conflictingJournals.map(readJournal), boot: site.boot, isLost: false };
     const plan = mutation.wrapRecovery?.(planRecovery) ?? planRecovery;
     const { finished, notes } = plan(assignment, findings);
     for (const { end, isFailure } of finished) this.#recovered.set(end, isFailure === true);

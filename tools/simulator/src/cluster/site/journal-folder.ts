@@ -39,7 +39,7 @@ export class JournalFolder {
   }
 
   /** Returns the other journals that can contain items of `own`. */
-  listConflictingJobs(own: JournalFile): JournalFile[] {
+  listConflictingJournals(own: JournalFile): JournalFile[] {
     return [...this.#files].filter((file) => file !== own && concernsPart(file.range, own.range));
   }
 
