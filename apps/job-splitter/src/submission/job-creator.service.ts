@@ -77,19 +77,19 @@ export class JobCreatorService {
     lines?: Uint8Array,
   ): Promise<JobRecord> {
     const more = { ...input, key: job.keyed?.getKey() };
-    return (await this.store.retry(apiLimits.storeTimeoutMs, () => this.#claim(job, more, lines))).job;
+    return (await this.store.retry(apiLimits.storeTimeoutMs, () => this.#storeUnderKey(job, more, lines))).job;
   }
 
   /** Stores a job whose items are still being uploaded. It starts when it is sealed. @throws the faults of {@link create}. */
   beginUpload(job: NewJob): Promise<Created> {
     const known = job.items !== undefined && { items: job.items, awaitsSeal: true };
     return this.store.retry(apiLimits.storeAwayMaxMs, () =>
-      this.#claim(job, { ...known, key: job.keyed?.getPartialKey() }),
+      this.#storeUnderKey(job, { ...known, key: job.keyed?.getPartialKey() }),
     );
   }
 
   /** Stores the job. If its idempotency key belongs to an unfinished upload whose node has stopped, abandons that upload to free the key. */
-  async #claim(job: NewJob, more: Omit<Create, 'spec' | 'codeText'>, lines?: Uint8Array): Promise<Created> {
+  async #storeUnderKey(job: NewJob, more: Omit<Create, 'spec' | 'codeText'>, lines?: Uint8Array): Promise<Created> {
     const { spec, codeText } = job;
     const all = [...(job.objects ?? []), ...(more.objects ?? [])];
     const objects = all.length === 0 ? {} : { objects: all };
