@@ -54,9 +54,10 @@ export class WorkRunner implements Runner {
       journal?.markReported();
       intent?.markWorker('reported');
     }
-    const isStopped = end.kind === 'gone' ? await this.#isShutdown(end.exit, request.signal) : early.isRequested;
+    const diedInShutdown = end.kind === 'gone' && (await this.#isShutdown(end.exit, request.signal));
     const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
-    const stop = { reason: stopper.reason, isStopped, isCut: items.files?.isCut === true };
+    const isCut = items.files?.isCut === true;
+    const stop = { reason: stopper.reason, finishesEarly: early.isRequested, diedInShutdown, isCut };
     const commit = await attempt.part.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });
     const isInterrupted = end.kind === 'gone' || (end.kind === 'ended' && end.isSpent === true);
     const pinsRest =

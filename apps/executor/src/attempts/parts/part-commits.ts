@@ -78,7 +78,7 @@ export abstract class PartCommits {
         // The worker exceeded the output limit, but finished before the executor could stop it. The output beyond the limit is missing, so
         // the part is treated as if the worker had been stopped.
         if (this.limit.over) return this.#toExitCommit({ code: 0, signal: null }, about);
-        if (about.isStopped === true) return this.#toStoppedCommit(range, about.busyMs, end.isSpent === true);
+        if (about.finishesEarly) return this.#toStoppedCommit(range, about.busyMs, end.isSpent === true);
         if (this.part.kind === 'map') return this.commit(this.#toMapOutcome(range, about), about.busyMs);
         return this.commit(toPartOutcome(range, range.to), about.busyMs, end.items);
       }
@@ -89,7 +89,7 @@ export abstract class PartCommits {
       case 'differs':
         return this.restart(end.reason);
       case 'gone':
-        if (about.isStopped !== true) return this.#toExitCommit(end.exit, about);
+        if (!about.diedInShutdown) return this.#toExitCommit(end.exit, about);
         if (this.#holdsFiles) throw new NothingFinishedError();
         return this.#toStoppedCommit(range, about.busyMs, true);
       default:

@@ -57,8 +57,10 @@ export interface RunDetails {
   readonly reason: StopReason | undefined;
   /** True if the part received only some of its items, because the files of the items are too large. */
   readonly isCut: boolean;
-  /** True if the worker was told to finish early, or has died in the shutdown of its node. */
-  readonly isStopped?: boolean;
+  /** True if the worker was told to finish early. */
+  readonly finishesEarly: boolean;
+  /** True if the worker has died in the shutdown of its node, which is no crash. */
+  readonly diedInShutdown: boolean;
   /** True if the kernel killed a process of the worker because the worker had reached its memory limit. */
   readonly memory: boolean;
 }
