@@ -35,15 +35,49 @@ const packageFolder =
 /** A header without a body occurs in source code. */
 const privateKey =
   /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY[^]{0,200}?[A-Za-z\d+/]{60}|PuTTY-User-Key-File-\d: \w|AGE-SECRET-KEY-1[A-Z\d]{58}/;
-const secretValue = /^(export )?[A-Z\d_]+_(KEY|PASS|PAT|DSN)=["']?[^\s"'$]|<(password|passphrase)>[^<$]/m;
+
+type Syntax = 'setting' | 'source' | 'shell' | 'variable';
+
+/**
+ * The endings of the names of secrets, and the patterns below in which each counts. They differ, because a name such as `SORT_KEY` is common
+ * in source code. The patterns for settings and for source code ignore case.
+ */
+const secretEndings: ReadonlyArray<readonly [endings: string, syntaxes: readonly Syntax[]]> = [
+  ['PASSWORD|SECRET|TOKEN', ['setting', 'source', 'shell']],
+  ['PASSWD|PASSPHRASE|CRED(ENTIAL)?S|(API|ACCESS)_?KEY', ['setting', 'source']],
+  ['_KEY|_PASS', ['setting', 'shell', 'variable']],
+  ['_PWD', ['setting', 'shell']],
+  ['_PAT', ['setting', 'variable']],
+  ['PASS|_CRED(ENTIAL)?|AUTH(ORIZATION)?|COOKIE|BEARER|_SAS|_PW|USERPWD?|(ACCOUNT|\\b)KEY', ['setting']],
+  ['WEBHOOK', ['shell']],
+  ['_DSN', ['variable']],
+];
+
+/** Returns the source of a pattern that matches the ending of a secret's name, followed by `rest`. */
+function joinEndings(syntax: Syntax, rest: RegExp): string {
+  const endings = secretEndings.filter(([, syntaxes]) => syntaxes.includes(syntax)).map(([ending]) => ending);
+  return `(${endings.join('|')})${rest.source}`;
+}
+
+const secretValue = new RegExp(
+  String.raw`^(export )?[A-Z\d_]+${joinEndings('variable', /=["']?[^\s"'$]/)}|<(password|passphrase)>[^<$]`,
+  'm',
+);
+const otherSignInSetting =
+  /^(--)?(pass|cookie) |bearer |(password|secret|token)\w*(\s*=\s*\S| to ')|\bsig=|create (\w+ ){0,3}secret|:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/;
 /** The settings of tools travel without an option, and have many languages. So a weak sign counts, even in a comment. */
-const secretInSetting =
-  /(pass(word|wd|phrase)?|secret|token|cred(ential)?s|_cred(ential)?|auth(orization)?|cookie|bearer|_pat|_sas|(_|user)pwd?|(api|access|account|_|\b)key)["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S|^(--)?(pass|cookie) |bearer |(password|secret|token)\w*(\s*=\s*\S| to ')|\bsig=|create (\w+ ){0,3}secret|:\/\/(?!git@)[^/\s@]+@|\/t\/[\w-]{8}|^(-u|(--)?(proxy-)?user[ =]).*:/im;
+const secretInSetting = new RegExp(
+  `${joinEndings('setting', /["'\]]{0,2}[ \t]*(?:[=:,(]|<-)\s*\S/)}|${otherSignInSetting.source}`,
+  'im',
+);
+const otherSignInSource = /bearer [\w.-]{8}|:\/\/[^/\s:@$]+:[^/\s@$]+@/;
 /** The weak signs would match most source code. So there, a secret is a long text under a telling name, or in a URL. */
-const secretInSource =
-  /(pass(word|wd|phrase)|secret|token|cred(ential)?s|(api|access)_?key)"?\s*(=>?|,)\s*"[^\s"$]{8,}"|bearer [\w.-]{8}|:\/\/[^/\s:@$]+:[^/\s@$]+@/i;
+const secretInSource = new RegExp(
+  `${joinEndings('source', /"?\s*(=>?|,)\s*"[^\s"$]{8,}"/)}|${otherSignInSource.source}`,
+  'i',
+);
 /** Matches an assignment in any shell, and the default in `${NAME:-default}`, even in a comment. */
-const secretInShell = /(TOKEN|SECRET|PASSWORD|WEBHOOK|_KEY|_PASS|_PWD)( ?= ?|:[-=]| )["']?[^\s"'$`]{8}/;
+const secretInShell = new RegExp(joinEndings('shell', /( ?= ?|:[-=]| )["']?[^\s"'$`]{8}/));
 /** Matches the start of a value that is empty, a reference, an object or a version; the special tokens of language models; the options of clang-tidy. */
 const harmless =
   /[=:](?=[ \t]*(["']?(\$[{(\w]|[~^]?\d+\.\d+\.)|null\b|true\b|false\b|""|''|\{))|(bos|eos|unk|pad|sep|cls|mask)_token|\bkey(?=:\s+['"]?[a-z]+(-[a-z\d]+)+\.[A-Z][A-Za-z]+['"]?,?\s+value:)/g;
