@@ -13,7 +13,7 @@ import { createAttemptTraceparent } from '@das/platform';
 import type { Overlap, Pages, Work, WorkerJournal } from '@das/workers';
 import type { AttemptContext } from './attempt-context.js';
 import { createObjectPages, createOutputPages } from './store-pages.js';
-import { startedItemsMax } from './parts/part-commits.js';
+import { startedItemsMax } from './parts/crash-outcomes.js';
 import type { RunRequest } from './runner.js';
 import type { PartInput } from './parts/part-input.js';
 import type { AttemptJournal } from './parts/attempt-journal.js';

@@ -1,6 +1,7 @@
 import type { Assignment, JobSpec, RemoteSettings } from '@das/contracts';
+import type { RunResult } from '@das/workers';
 import { RemoteRefusedError } from '../../remote/attempt-file-session.js';
-import type { PartContext } from './part-context.js';
+import type { PartContext, RunDetails } from './part-context.js';
 import { PartSink } from './part-sink.js';
 
 const spec = { functions: {}, options: {}, command: {} } as JobSpec;
@@ -26,4 +27,23 @@ it('names the error of the command if its files are refused, and no local node c
   await sink.addFailure(0, { code: 'COMMAND_FAILED', message });
 
   expect(readMessage(sink)).toBe(`${refusal}. Before that, ${message}`);
+});
+
+const gone = { kind: 'gone', exit: { code: null, signal: 'SIGTERM' } } as RunResult;
+const ended = { kind: 'ended' } as RunResult;
+
+it.each<[string, RunResult, Partial<RunDetails>, number[]]>([
+  ['a crash fails the running item', gone, {}, [0, 1]],
+  ['a crash during an early finish is still a crash', gone, { finishesEarly: true }, [0, 1]],
+  ['a death in a shutdown fails no further item', gone, { diedInShutdown: true }, [0]],
+  ['an early finish fails no further item', ended, { finishesEarly: true }, [0]],
+])('%s', async (_rule, end, details, failed) => {
+  const local = { ...part, to: 4, remoteUse: undefined };
+  const sink = new PartSink(spec, local, { ...context, readFetchedBytes: () => undefined });
+  await sink.addFailure(0, { code: 'COMMAND_FAILED', message: 'exit code 1' });
+
+  const { request } = await sink.toCommit(end, { busyMs: 1, item: 1, ...details } as RunDetails);
+
+  expect(request.failures.map(({ item }) => item)).toEqual(failed);
+  expect(request.unfinished).toEqual([{ from: failed.length, to: 4 }]);
 });

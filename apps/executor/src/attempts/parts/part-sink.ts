@@ -38,7 +38,8 @@ import { suggestOwnMachine } from '../../remote/own-machine-hint.js';
 import { RemoteRefusedError } from '../../remote/attempt-file-session.js';
 import { isPermanent } from '../../output/store-faults.js';
 import { Output, RefusedError } from '../../output/output.js';
-import { PartCommits, startedItemsMax } from './part-commits.js';
+import { startedItemsMax } from './crash-outcomes.js';
+import { PartCommits } from './part-commits.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
 /** Receives the output of a worker for one part. */
@@ -84,7 +85,7 @@ export class PartSink extends PartCommits implements WorkSink {
       const stored = await output.catch(toLostOutputFailure);
       if ('stdout' in stored) return add(stored);
       this.#skip(item);
-      this.failures.push({ ...this.withOrigin(stored), item, itemText: this.context.findItemText?.(item) });
+      this.failures.push({ ...this.commits.withOrigin(stored), item, itemText: this.context.findItemText?.(item) });
     });
   }
 
@@ -112,8 +113,8 @@ export class PartSink extends PartCommits implements WorkSink {
   toRecoveredCommit({ outcome, rows }: RecordedPart): Commit {
     this.output.addRows(rows);
     return outcome.fatal
-      ? this.toFatalCommit(outcome.fatal)
-      : this.commit(outcome, outcome.busyMs, outcome.sealed?.items);
+      ? this.commits.createFatal(outcome.fatal)
+      : this.commits.create(outcome, outcome.busyMs, outcome.sealed?.items);
   }
 
   /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */
@@ -128,23 +129,23 @@ export class PartSink extends PartCommits implements WorkSink {
   }
 
   #toKeptCommit(failure: ItemFailure): Commit {
-    const named = { ...this.withOrigin(failure), itemText: this.context.findItemText?.(failure.item) };
-    return this.commit(toFailedOnlyOutcome(this.part, named), 0);
+    const named = { ...this.commits.withOrigin(failure), itemText: this.context.findItemText?.(failure.item) };
+    return this.commits.create(toFailedOnlyOutcome(this.part, named), 0);
   }
 
   /** Returns the commit for a part that neither a remote node nor a local one can run. Each item gets its own part, so only the causes fail. */
   #toHomelessCommit({ message, hint: remedy, settings }: RemoteRefusedError): Commit {
     const { from, to } = this.part;
     const alone = { from, to: Math.min(to, from + startedItemsMax) };
-    if (to - from > 1) return this.commit(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
+    if (to - from > 1) return this.commits.create(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
     // The refusal can be a mere consequence: `cat missing >out` empties a file.
     const exit = this.failures.find(({ code }) => isCommandExit(code));
     const cause = exit === undefined ? '' : `. Before that, ${exit.message}`;
     const text = `${message}, and your machine takes no part in the job${cause}`.slice(0, limits.messageChars);
     const hint = suggestOwnMachine(this.spec, remedy, settings.transfer?.keepsInputs);
     const failure = { code: 'REMOTE_REFUSED', message: text, hint, item: from };
-    const failures = [{ ...this.withOrigin(failure), itemText: this.context.findItemText?.(from) }];
-    return this.commit({ done: [], failures, unfinished: [] }, 0);
+    const failures = [{ ...this.commits.withOrigin(failure), itemText: this.context.findItemText?.(from) }];
+    return this.commits.create({ done: [], failures, unfinished: [] }, 0);
   }
 
   #skip(item: number): void {
@@ -170,7 +171,7 @@ export class PartSink extends PartCommits implements WorkSink {
     const timeout =
       failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.spec.options.timeoutMs ?? 0);
     return {
-      ...this.withOrigin({ ...createScriptFailure(failure), ...timeout }),
+      ...this.commits.withOrigin({ ...createScriptFailure(failure), ...timeout }),
       item,
       ...(retry !== undefined && { retry }),
     };
@@ -181,7 +182,7 @@ export class PartSink extends PartCommits implements WorkSink {
     const limitHits = await this.context.stopper.readLimitHits();
     const explained = explainFailure(item, failure, limitHits, this.context.bounds.words);
     const wasKilled = limitHits.memory || failure.retry === 'memory';
-    return { ...this.withOrigin(this.withMemoryRetry(explained, wasKilled)), item };
+    return { ...this.commits.withOrigin(this.crashes.withMemoryRetry(explained, wasKilled)), item };
   }
 
   async #withOutput(failure: ItemFailure, ending?: ItemEnding): Promise<ItemFailure> {
