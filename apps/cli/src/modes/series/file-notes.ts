@@ -6,6 +6,7 @@ import { type NamedFile, NamedFiles } from '@das/remote-execution';
 import { formatCount } from '../../core/format.js';
 import { hasKeptItems } from './abandoned-jobs.js';
 import { type InDoubtItem, type InDoubtContext, mayRepeat, readInDoubtItems } from './in-doubt-items.js';
+import { formatNames, replaceControlCharacters } from './names.js';
 import { formatRerunLine } from './rerun-line.js';
 import { type EarlierRun, readItems, readResultTimes, readRuns } from './result-times.js';
 
@@ -20,7 +21,7 @@ export interface FileNotesContext extends InDoubtContext {
 
 const getChangeTime = ({ stats }: NamedFile): number => (stats.isFile() ? Number(stats.ctimeMs) : 0);
 const showItem = (item: unknown): string =>
-  (typeof item === 'string' ? item : JSON.stringify(item)).slice(0, 200).replace(/\p{Cc}/gu, ' ');
+  replaceControlCharacters((typeof item === 'string' ? item : JSON.stringify(item)).slice(0, 200));
 
 /** All methods throw file system errors, and the errors of requests. */
 export class FileNotes {
@@ -75,9 +76,9 @@ export class FileNotes {
     const changed = [...changeTimes].filter(([text, at]) => at > (resultTimes.get(text) ?? Infinity));
     const items = changed.map(([text]) => this.#files.parse(text));
     if (items.length === 0) return [];
-    const names = [...items.slice(0, namedMax).map(showItem), ...(items.length > namedMax ? ['…'] : [])];
+    const names = formatNames(items.map(showItem), namedMax);
     return [
-      `the input of ${formatCount(items.length, 'kept item')} has changed after the result: ${names.join(', ')}`,
+      `the input of ${formatCount(items.length, 'kept item')} has changed after the result: ${names}`,
       `to get new results, ${this.#formatAdvice(items)}`,
     ];
   }

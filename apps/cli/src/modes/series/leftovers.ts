@@ -24,6 +24,7 @@ import {
 import { uploadObject } from '../../client/upload-object.js';
 import { type OwnJobs, findJob } from './abandoned-jobs.js';
 import { findInterruptions } from './interruptions.js';
+import { formatNames } from './names.js';
 import { completeFlush, readUnflushed } from './unflushed.js';
 
 const shownPathsMax = 20;
@@ -64,9 +65,8 @@ export async function listInterrupted(
 /** Names the files because of which these items are in doubt. @throws file system errors. */
 export async function describeChangedInputs(manifests: ManifestFolder, id: string, inDoubt: Ranges): Promise<string> {
   const changed = findChangedInputs(await manifests.getIntents(id).readAll(), inDoubt, readInputStamp);
-  const paths = [...new Set(changed.map(([, path]) => path.replace(/\p{Cc}/gu, ' ')))].sort();
-  const rest = paths.length > shownPathsMax ? ` and ${paths.length - shownPathsMax} more` : '';
-  return `these inputs of interrupted items are missing or have changed, so check their outputs: ${paths.slice(0, shownPathsMax).join(', ')}${rest}`;
+  const paths = [...new Set(changed.map(([, path]) => path))].sort();
+  return `these inputs of interrupted items are missing or have changed, so check their outputs: ${formatNames(paths, shownPathsMax)}`;
 }
 
 /**
