@@ -62,22 +62,34 @@ interface SharedJob {
 }
 
 /** Only the cluster of the submitter's machine has hosts, so its node has received a sandbox job. */
-export const listSubmitterNodes = ({ workspace, contact }: SharedJob): readonly NodeId[] =>
+const listSubmitterNodes = ({ workspace, contact }: SharedJob): readonly NodeId[] =>
   workspace === undefined ? [contact] : (workspace.ownNodes ?? []);
 
 /** Sorts by items, the largest share first. `lab2` precedes `lab10`. */
-export const compareShares = (one: MachineShare, other: MachineShare): number =>
+const compareShares = (one: MachineShare, other: MachineShare): number =>
   other.items - one.items || one.name.length - other.name.length || (one.name < other.name ? -1 : 1);
 
 const sumItems = (shares: readonly MachineShare[]): number => shares.reduce((sum, { items }) => sum + items, 0);
 
-/** Returns the shares of the submitter's machine and of at most `max` others. A host appears even if it has never connected. */
-export function summarizeShares(job: SharedJob, ofNodes: readonly MachineShare[], max: number): Shares {
+/** Returns the shares of the submitter's nodes, and the sorted shares of the others. A host appears even if it has never connected. */
+export function divideShares(
+  job: SharedJob,
+  ofNodes: readonly MachineShare[],
+): Record<'own' | 'others', MachineShare[]> {
   const ownNodes = listSubmitterNodes(job);
   const hosts = listWantedHosts(job.options).map((name) => ({ name: name as NodeId, items: 0 }));
   const all = [...new Map([...hosts, ...ofNodes].map((share) => [share.name, share])).values()];
-  const items = sumItems(all.filter(({ name }) => ownNodes.includes(name)));
-  const others = all.filter(({ name }) => !ownNodes.includes(name)).sort(compareShares);
+  return {
+    own: all.filter(({ name }) => ownNodes.includes(name)),
+    others: all.filter(({ name }) => !ownNodes.includes(name)).sort(compareShares),
+  };
+}
+
+/** Returns the shares of the submitter's machine and of at most `max` others. */
+export function summarizeShares(job: SharedJob, ofNodes: readonly MachineShare[], max: number): Shares {
+  const ownNodes = listSubmitterNodes(job);
+  const { own, others } = divideShares(job, ofNodes);
+  const items = sumItems(own);
   const rest = others.slice(max);
   return {
     machines: [...ownNodes.slice(0, 1).map((name) => ({ name, isSubmitter: true, items })), ...others.slice(0, max)],

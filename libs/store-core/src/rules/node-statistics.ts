@@ -6,10 +6,8 @@ import {
   nodeStatisticsLimits,
   backlogMsMin,
   causeSchema,
-  compareShares,
+  divideShares,
   fitsAnySlot,
-  listSubmitterNodes,
-  listWantedHosts,
   onlyHostsHint,
   summarizeShares,
 } from '@das/contracts';
@@ -18,18 +16,15 @@ import type { JobNode } from './job-nodes.js';
 
 /** Returns what each machine has done for a job, and why it has not done more. A host appears even if it has never connected. */
 export function createNodeStatistics(job: JobRecord, stored: readonly JobNode[]): NodeStatistics {
-  const ownNodes = listSubmitterNodes(job.spec);
-  const hosts = listWantedHosts(job.spec.options).map((node): JobNode => ({ node: node as NodeId }));
-  const rows = [...new Map([...hosts, ...stored].map((row) => [row.node, row])).values()];
-  const own = rows.filter(({ node }) => ownNodes.includes(node));
-  const others = rows
-    .filter(({ node }) => !ownNodes.includes(node))
-    .sort((one, other) => compareShares(toShare(one), toShare(other)));
+  const shares = stored.map(toShare);
+  const { own, others } = divideShares(job.spec, shares);
+  const rows = new Map(stored.map((row) => [row.node, row]));
+  const getRow = (node: NodeId): JobNode => rows.get(node) ?? { node };
   return {
-    ...summarizeShares(job.spec, stored.map(toShare), nodeStatisticsLimits.machinesMax),
+    ...summarizeShares(job.spec, shares, nodeStatisticsLimits.machinesMax),
     causes: groupCauses([
-      ...own.map((row) => [row.node, listReturns(row)] as const),
-      ...others.map((row) => [row.node, listCauses(job, row)] as const),
+      ...own.map(({ name }) => [name, listReturns(getRow(name))] as const),
+      ...others.map(({ name }) => [name, listCauses(job, getRow(name))] as const),
     ]),
   };
 }
