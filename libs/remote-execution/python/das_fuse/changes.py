@@ -61,13 +61,17 @@ def wrap(change: JsonObject, node: Node | None = None) -> JsonObject:
 def check_writers(log: Log) -> None:
     """The kernel can hold the changes of a mapping until it is closed. So an open file could hide a forbidden write."""
     for node in log.changed:
-        if node.writers > 0 and not is_writable_zone(node.zone):
-            raise Refusal('unsupported', node.path, 'leaves a file open for writing')
+        if not is_writable_zone(node.zone):
+            check_closed(node)
+
+
+def check_closed(node: Node) -> None:
+    if node.writers > 0:
+        raise Refusal('unsupported', node.path, 'leaves a file open for writing')
 
 
 def check_node(node: Node) -> None:
-    if node.writers > 0:
-        raise Refusal('unsupported', node.path, 'leaves a file open for writing')
+    check_closed(node)
     if stat.S_IFMT(node.mode) not in (stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK):
         raise Refusal('unsupported', node.path, 'leaves a pipe or a socket')
     if node.mode & (stat.S_ISUID if node.is_folder else 0o7000):
