@@ -150,7 +150,7 @@ class Connection:
     def _find_restarted_nodes(self) -> None:
         """A local node has a new process after a restart, and gets no request until `das` has named that process."""
         endpoint = self.endpoint
-        is_down = endpoint.home is not None and not all(map(endpoint.is_running, endpoint.urls))
+        is_down = endpoint.home is not None and not endpoint.are_all_running()
         if is_down and time.monotonic() - self._refreshed_at >= REFRESH_PAUSE:
             self._refreshed_at = time.monotonic()
             self.endpoint = refresh_nodes(endpoint)

@@ -68,6 +68,9 @@ class Endpoint(NamedTuple):
         """Returns whether the process that had this address on this machine still runs."""
         return url in self.processes and self.processes[url].is_running()
 
+    def are_all_running(self) -> bool:
+        return all(map(self.is_running, self.urls))
+
 
 # The latest local cluster, by the folder and the variables with which it was found. `das` needs 0.2 s for each answer.
 _latest: dict[object, Endpoint] = {}
@@ -112,7 +115,7 @@ def connect_hosts(endpoint: Endpoint, hosts: str | Sequence[str]) -> dict[str, i
 def _find_default(token: str | None) -> Endpoint:
     key = (os.getcwd(), token, frozenset(os.environ.items()))
     found = _latest.get(key)
-    if found is None or not all(map(found.is_running, found.urls)):
+    if found is None or not found.are_all_running():
         found = _ask([], token)
         _latest.clear()
         _latest[key] = found
