@@ -1,6 +1,7 @@
 # @tier fast
 """Records in shared memory: their limits, and who can reach them."""
 
+import errno
 import os
 import pickle
 import sys
@@ -37,6 +38,15 @@ class ArenaTest(unittest.TestCase):
             names = list(threads.map(self.append, values))
         self.assertEqual(list(map(self.inbox.load, names)), values)
         self.assertEqual(os.fstat(self.file).st_blocks, 0)
+
+    def test_a_worker_tries_the_inbox_again_only_after_a_temporary_error(self):
+        self.addCleanup(job._probe_inbox.cache_clear)
+        for code, is_found_later in ((errno.EMFILE, True), (errno.ENOENT, False)):
+            job._probe_inbox.cache_clear()
+            with self.subTest(code), mock.patch.object(job, 'worker', mock.Mock(params=self.inbox.params)):
+                with mock.patch.object(job, 'open_file', side_effect=OSError(code, 'failed')):
+                    self.assertFalse(job._has_inbox())
+                self.assertEqual(job._has_inbox(), is_found_later)
 
     def test_a_full_arena_accepts_a_record_after_one_is_loaded(self):
         with mock.patch.object(arena, 'read_capacity', return_value=150_000):

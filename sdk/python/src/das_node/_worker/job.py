@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import pickle
 import reprlib
@@ -168,12 +169,26 @@ def encode_result(
     return wire.encode(value, dump_result, store, inline_max)
 
 
-@cache
 def _has_inbox() -> bool:
     """Returns whether this process can write to the shared memory of its client."""
-    with suppress(KeyError, OSError), open_file(worker.params['inbox'], os.O_WRONLY):
-        return True
-    return False
+    try:
+        return _probe_inbox()
+    except OSError:
+        return False
+
+
+@cache
+def _probe_inbox() -> bool:
+    """Raises `OSError` if descriptors or memory are short, so that the cache keeps only an answer that lasts."""
+    try:
+        with open_file(worker.params['inbox'], os.O_WRONLY):
+            return True
+    except KeyError:
+        return False
+    except OSError as error:
+        if error.errno in (errno.EMFILE, errno.ENFILE, errno.ENOMEM):
+            raise
+        return False
 
 
 class _InboxFull(Exception):
