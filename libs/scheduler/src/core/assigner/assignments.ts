@@ -1,6 +1,6 @@
 import type { Assignment, JobSpec, TimeSlice } from '@das/contracts';
 import { canEndWith } from '../first-assignment.js';
-import { getCutConfig, getGrownCutConfig, toBudgetMs } from './capacity/budget.js';
+import { calculateGrownTargetMs, getCutConfig, toBudgetMs } from './capacity/budget.js';
 import { countUsableSlots, needsJobSlots } from './conditions/usable-slots.js';
 import { calculateTargetMs } from './part-size.js';
 import type { AssignerState } from './state.js';
@@ -45,7 +45,7 @@ function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPar
   const rest = { partMs, ...(canStopBetweenItems(job.record.spec) && { partsMax }) };
   if (job.times.msPerItem === undefined) return { runMs: Math.min(firstMs, targetMs), ...rest };
   const items = part.to - part.from;
-  const longestMs = Math.max(targetMs, getGrownCutConfig(state, job, items).targetMs);
+  const longestMs = Math.max(targetMs, calculateGrownTargetMs(state, job, items));
   const expectedMs = Math.min(longestMs, Math.max(leastMs, items * job.times.msPerItem));
   return { runMs: sliceFactor * expectedMs, ...rest };
 }

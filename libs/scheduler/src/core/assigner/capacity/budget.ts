@@ -56,11 +56,18 @@ function mayGrowParts({ jobs }: AssignerState, { record: { spec }, fits }: Track
   return isClosedFunction && fits.limited.size === 0 && jobs.size === 1 && spec.options.halt === undefined;
 }
 
-/** Like {@link getCutConfig}, with a longer target while much work remains (ADR 132). `partItems` is the size of a part that is already cut. */
-export function getGrownCutConfig(state: AssignerState, job: TrackedJob, partItems = 0): CutConfig {
-  const config = getCutConfig(state, job);
+/**
+ * Returns the longer target duration that applies while much work remains (ms), or else 0 (ADR 132). `partItems` is the size of a part that
+ * is already cut.
+ */
+export function calculateGrownTargetMs(state: AssignerState, job: TrackedJob, partItems = 0): number {
   const firstItem = job.record.cut - partItems;
-  if (firstItem < job.record.items * earlyShare || !mayGrowParts(state, job)) return config;
-  const grownMs = Math.min(state.config.targetMsMax, estimateHalfBacklogMs(state, job, firstItem));
-  return { ...config, targetMs: Math.max(config.targetMs, grownMs) };
+  if (firstItem < job.record.items * earlyShare || !mayGrowParts(state, job)) return 0;
+  return Math.min(state.config.targetMsMax, estimateHalfBacklogMs(state, job, firstItem));
+}
+
+/** Like {@link getCutConfig}, with the target of {@link calculateGrownTargetMs} if that is longer. */
+export function getGrownCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
+  const config = getCutConfig(state, job);
+  return { ...config, targetMs: Math.max(config.targetMs, calculateGrownTargetMs(state, job)) };
 }
