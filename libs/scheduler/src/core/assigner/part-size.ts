@@ -45,15 +45,16 @@ export interface CutInput {
   readonly fixed: number | undefined;
   /** Number of items that a slot runs at the same time. The default is 1. */
   readonly itemsPerSlot?: number | undefined;
-  /** The result of `countBurstItems`. It replaces the estimate. */
-  readonly burstItems?: number | undefined;
+  /** Set for an open job: the idle slots that it can use, and the shortest duration of a part that the budget permits (ms). */
+  readonly open?: { readonly idleSlots: number; readonly budgetMs: number } | undefined;
 }
 
 /** Returns the number of items of the next part, from 1 to `remaining`. `remaining` must be at least 1. */
 export function calculatePartItems(input: CutInput, config: CutConfig): number {
   const bound = Math.min(input.remaining, config.itemsMax, countFittingItems(input, config));
   const { itemsPerSlot = 1 } = input;
-  const rounds = Math.max(1, Math.ceil((input.burstItems ?? estimatePartItems(input, config)) / itemsPerSlot));
+  const wanted = countBurstItems(input) ?? estimatePartItems(input, config);
+  const rounds = Math.max(1, Math.ceil(wanted / itemsPerSlot));
   return Math.max(1, Math.min(bound, input.fixed ?? rounds * itemsPerSlot));
 }
 
@@ -74,6 +75,23 @@ export function calculateTargetMs(
 
 function countFittingItems(input: CutInput, config: CutConfig): number {
   return input.bytesPerItem > 0 ? Math.floor(config.bytesMax / input.bytesPerItem) : Number.MAX_SAFE_INTEGER;
+}
+
+/** A shorter part would cost the services more time than it saves (ms). */
+const burstMsMin = 10;
+/** With more work for each slot, shrinking parts pay off, because they balance items of different lengths (ms). */
+const burstMsMax = 160;
+
+/**
+ * Divides a small backlog of an open job evenly among the idle slots, because its client often waits for all results before it sends more.
+ * Returns undefined if the usual size applies.
+ */
+function countBurstItems({ open, remaining, msPerItem, canStop }: CutInput): number | undefined {
+  if (open === undefined || msPerItem === undefined || !canStop) return undefined;
+  const share = Math.ceil(remaining / Math.max(1, open.idleSlots));
+  if (share * msPerItem > burstMsMax) return undefined;
+  const leastMs = Math.max(burstMsMin, open.budgetMs);
+  return Math.max(share, Math.round(leastMs / msPerItem));
 }
 
 function estimatePartItems(input: CutInput, config: CutConfig): number {

@@ -9,11 +9,10 @@ import {
   toAttemptKey,
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import { getGrownCutConfig } from './capacity/budget.js';
-import { countBurstItems } from './capacity/bursts.js';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
-import { countUsableSlots, needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
+import { countNextItems } from './capacity/next-items.js';
+import { needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
 import { planNextParts } from './remote/next-parts.js';
 import { explainIdleRemoteNodes } from './remote/idle-nodes.js';
 import { planTakeBacks } from './remote/take-backs.js';
@@ -25,10 +24,9 @@ import type { Note, StopRequest, PlanOutbox } from './tracker/outbox.js';
 import type { RangeRead } from './tracker/job-reads.js';
 import type { TrackedPart } from './tracker/job-parts.js';
 import { addAttempt, addPart, resizeAttempt } from './parts.js';
-import { toAssignment, canStopBetweenItems } from './assignments.js';
+import { toAssignment } from './assignments.js';
 import { applyFit } from './fit/reports.js';
 import { hasLocalNode, reviewFits } from './fit/verdict.js';
-import { calculatePartItems } from './part-size.js';
 import { finishDeferred } from './deferred.js';
 import { forgetReady, findNextPending, findPendingFor, updateReady } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
@@ -278,26 +276,6 @@ function addToPlan(
   });
   addSend(state, planned, job, part, live);
   updateReady(state, job, now);
-}
-
-function countNextItems(state: AssignerState, job: TrackedJob, { node }: TrackedNode): number {
-  const { record } = job;
-  const { itemsPerPart, itemsPerSlot } = record.spec.options;
-  const input = {
-    remaining: record.items - record.cut,
-    // A slow remote node gets a smaller share of the last items, so that it ends with the other nodes.
-    slots: countUsableSlots(state, job) / (job.fits.hasLocalNode ? (job.fits.scores.getPace(node) ?? 1) : 1),
-    openParts: job.parts.size,
-    msPerItem: job.times.msPerItem,
-    measuredItems: job.times.measuredItems,
-    bytesPerItem: job.input.bytesPerItem,
-    canStop: canStopBetweenItems(record.spec),
-    // The first items of a remote node wait for its files, and no recall frees the items behind them.
-    fixed: itemsPerPart ?? (job.fits.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),
-    itemsPerSlot,
-    burstItems: countBurstItems(state, job),
-  };
-  return calculatePartItems(input, getGrownCutConfig(state, job));
 }
 
 function cutPart(state: AssignerState, job: TrackedJob, items: number, planned: Plan, now: number): TrackedPart {

@@ -1,0 +1,36 @@
+import { getOpenInput } from '@das/contracts';
+import { canStopBetweenItems } from '../assignments.js';
+import { countUsableSlots } from '../conditions/usable-slots.js';
+import { type CutInput, calculatePartItems } from '../part-size.js';
+import type { AssignerState } from '../state.js';
+import type { TrackedJob } from '../tracker/tracked-job.js';
+import type { TrackedNode } from '../tracker/tracked-node.js';
+import { getBudgetMs, getGrownCutConfig } from './budget.js';
+
+/** Returns the number of items of the job's next part on a node. It collects the facts for the rules of {@link calculatePartItems}. */
+export function countNextItems(state: AssignerState, job: TrackedJob, { node }: TrackedNode): number {
+  const { record } = job;
+  const { itemsPerPart, itemsPerSlot } = record.spec.options;
+  const input = {
+    remaining: record.items - record.cut,
+    // A slow remote node gets a smaller share of the last items, so that it ends with the other nodes.
+    slots: countUsableSlots(state, job) / (job.fits.hasLocalNode ? (job.fits.scores.getPace(node) ?? 1) : 1),
+    openParts: job.parts.size,
+    msPerItem: job.times.msPerItem,
+    measuredItems: job.times.measuredItems,
+    bytesPerItem: job.input.bytesPerItem,
+    canStop: canStopBetweenItems(record.spec),
+    // The first items of a remote node wait for its files, and no recall frees the items behind them.
+    fixed: itemsPerPart ?? (job.fits.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),
+    itemsPerSlot,
+    open: describeOpenJob(state, job),
+  };
+  return calculatePartItems(input, getGrownCutConfig(state, job));
+}
+
+function describeOpenJob(state: AssignerState, job: TrackedJob): CutInput['open'] {
+  if (getOpenInput(job.record.spec) === undefined) return undefined;
+  const freeSlots = state.nodes.slots * job.crowding - state.nodes.liveAttempts;
+  const idleSlots = Math.min(freeSlots, countUsableSlots(state, job) - job.attempts.count);
+  return { idleSlots, budgetMs: getBudgetMs(state, job) };
+}
