@@ -43,10 +43,11 @@ export interface ManifestSource extends ClusterAccount {
 
 const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };
 
-/** Describes a job and the environment of this process, under a new key. @throws UsageError. */
+/** Describes a job and the environment of this process, under a new key. `included` comes from {@link expandIncludes}. @throws UsageError. */
 export async function createManifest(
   { spec, program, joblog }: Draft,
   source: ManifestSource,
+  included: readonly string[],
 ): Promise<WorkspaceManifest> {
   const { io, earlier, cluster, user } = source;
   const folder = earlier?.folder ?? io.cwd;
@@ -55,8 +56,7 @@ export async function createManifest(
   const { code, codeFolder, shellText } = describeProgram(program, earlier);
   // Only the file service uses these paths, but a wrong line must stop the submission.
   readSavedIncludes(getUserFolder(io.env));
-  const included = await Promise.all(source.include.map((path) => expandInclude(path, io)));
-  const include = [...(earlier?.grants.include ?? []), ...included.flat()];
+  const include = [...(earlier?.grants.include ?? []), ...included];
   const names = [...(earlier?.grants.variables ?? []), ...Object.keys(given)];
   checkRecalledVariables(names, variables);
   const transfer = inheritTransfer(earlier?.transfer, source.transfer);
@@ -147,6 +147,11 @@ function describeCommand(given: unknown, old: ManifestCode['command']): Manifest
   return { run, words: words ?? (run === old?.run ? old.words : []), once, stdin, values };
 }
 
+/** Returns the absolute paths of `--include`, each with its `:rw`. @throws UsageError. */
+export async function expandIncludes({ include, io }: Pick<ManifestSource, 'include' | 'io'>): Promise<string[]> {
+  return (await Promise.all(include.map((path) => expandInclude(path, io)))).flat();
+}
+
 /** A pattern stands for its current matches, as in a shell. Any other path need not exist yet. */
 async function expandInclude(given: string, io: ProcessIo): Promise<string[]> {
   const [, typed = '', ending = ''] = /^(.*?)(:rw)?$/s.exec(given)!;
@@ -159,12 +164,8 @@ async function expandInclude(given: string, io: ProcessIo): Promise<string[]> {
 }
 
 /** Returns a note for each path to read that does not exist. That is no error, because an item can create it. */
-export async function describeMissingIncludes({
-  include,
-  io,
-}: Pick<ManifestSource, 'include' | 'io'>): Promise<string[]> {
-  const paths = await Promise.all(include.filter((one) => !one.endsWith(':rw')).map((one) => expandInclude(one, io)));
-  const missing = paths.flat().filter((path) => !existsSync(path));
+export function describeMissingIncludes(included: readonly string[], io: ProcessIo): string[] {
+  const missing = included.filter((path) => !path.endsWith(':rw') && !existsSync(path));
   return missing.map((path) => {
     const advice = suggestSimilarPath(path, io) ?? 'check the name, or add :rw if items create it';
     return `--include names ${path}, which does not exist; ${advice}`;

@@ -38,6 +38,7 @@ import {
   type ManifestSource,
   createManifest,
   describeMissingIncludes,
+  expandIncludes,
   predictLackingProgram,
 } from './create-manifest.js';
 import { grantItems, readPathItems } from './item-grants.js';
@@ -107,8 +108,9 @@ export class WorkspaceMode implements JobMode {
 
   async submit(client: ClusterClient, given: Draft, submission: Submission): Promise<JobView> {
     const draft = await drainPipe(given, submission.signal);
-    const manifest = await createManifest(draft, this.source);
-    for (const text of await describeMissingIncludes(this.source)) this.note(text);
+    const included = await expandIncludes(this.source);
+    const manifest = await createManifest(draft, this.source, included);
+    for (const text of describeMissingIncludes(included, this.source.io)) this.note(text);
     const mayRunRemotely = await isTrusted({ io: this.source.io, options: this.options }, client, manifest.cluster);
     const id = toWorkspaceId(manifest.key);
     const { signal } = submission;
