@@ -33,6 +33,9 @@ export const settingPlaces =
   .config/{ruff,black,mypy,yamllint,shellcheckrc,rustfmt,latexmk,octave/octaverc}
   .config/{git,pip,uv,go,ccache,fontconfig,matplotlib,ImageMagick,snakemake,user-dirs.dirs} .local/share/pandoc`);
 
+/** The source code within the {@link settingPlaces}. People edit these packages, so no host may keep them as software. */
+export const sourceInSettings = /\/\.julia\/dev\/[^/]+\/(src|ext)\//;
+
 /** Downloaded models and other data. Scripts also keep their results there, so no change is discarded. */
 export const downloadPlaces =
   parsePlaces(`.cache/{torch,whisper,clip,ms-playwright} .cache/huggingface/{hub,transformers} .keras/models

@@ -2,7 +2,7 @@
 import type { FileEntry, PathFacts, Zone } from '@das/contracts';
 import { contains, getParent, listAncestors } from '../path-names.js';
 import { type FileUse, type TestedFile, isCredential, searchedBytesMax } from './credentials.js';
-import { sharedInHome } from './home-places.js';
+import { sharedInHome, sourceInSettings } from './home-places.js';
 import { isImportable } from './python-modules.js';
 
 /** The roles that a place can have. A role also covers all below the place, except for `allowedFile`, `stem` and `fresh`. */
@@ -62,8 +62,6 @@ const cacheInSoftware =
   /^\/var\/cache\/fontconfig|\/node_modules\/\.(cache|vite|vite-temp|vitest)(\/|$)|\/\.(package-cache(-mutate)?|global-cache|lock)$/;
 /** Hugging Face notes there which files a model lacks, also when it downloads nothing. */
 const cacheInDownloads = /\/huggingface\/hub\/[^/]+\/\.no_exist(\/|$)/;
-/** People edit these packages, so no host may keep them as software. */
-const sourceInSettings = /\/\.julia\/dev\/[^/]+\/(src|ext)\//;
 
 /** Returns the folder of the operating system that contains a path. */
 export const findSystemFolder = (path: string): string | undefined =>
