@@ -1,6 +1,6 @@
 // @tier ci
 import { needs } from '@das/testing/run';
-import { readLines, findProcesses, listDescendants, signalAll } from '../support/processes.js';
+import { readTitle, findProcesses, listDescendants, signalAll } from '../support/processes.js';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
 
@@ -41,12 +41,11 @@ it('each process has a short line in ps, with its node and its role', async () =
   const { local } = JSON.parse(stdout) as {
     local: { supervisor: Process; nodes: [{ process: Process; services: { name: string; process: Process }[] }] };
   };
-  const readLine = (pid: number): string => readLines(`/proc/${pid}/cmdline`).join(' ').replaceAll('\0', ' ').trim();
   const [node] = local.nodes;
-  expect(readLine(local.supervisor.pid)).toMatch(/^das: supervisor /);
+  expect(readTitle(local.supervisor.pid)).toMatch(/^das: supervisor /);
   expect(node.services).toHaveLength(6);
-  for (const { name, process } of node.services) expect(readLine(process.pid)).toMatch(`das: node-1: ${name} `);
-  const lines = listDescendants(node.process.pid).map(readLine);
+  for (const { name, process } of node.services) expect(readTitle(process.pid)).toMatch(`das: node-1: ${name} `);
+  const lines = listDescendants(node.process.pid).map(readTitle);
   expect(lines.filter((line) => line.length > 200)).toEqual([]);
   for (const role of ['reaper', 'fork server', 'sandbox', 'worker', 'JavaScript worker'])
     expect(lines).toContain(`das: node-1: ${role}`);

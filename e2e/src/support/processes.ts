@@ -42,9 +42,12 @@ export function listDescendants(...roots: number[]): number[] {
   return [...found];
 }
 
+/** Returns the command line of a process as `ps` shows it. */
+export const readTitle = (pid: number): string =>
+  readLines(`/proc/${pid}/cmdline`).join(' ').replaceAll('\0', ' ').trim();
+
 /** Returns the number of processes below `root` whose title ends with a role, such as `worker`. */
 export function countRole(root: number, role: string): number {
-  const readTitle = (pid: number): string => readLines(`/proc/${pid}/cmdline`).join(' ').replaceAll('\0', ' ').trim();
   return listDescendants(root).filter((pid) => readTitle(pid).endsWith(`: ${role}`)).length;
 }
 
