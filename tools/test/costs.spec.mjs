@@ -13,7 +13,7 @@ const toResult = (name, more) => ({ name, failures: [], skips: [], seconds: 2, .
 test('the report compares each tier that has tests with its budget', () =>
   assert.deepEqual(reportBudgets(suites, { ...costs, ci: { 'e2e/a.ts': 9_000 } }), [
     'The tier fast has a recorded cost of 0.0 minutes, and a budget of 4.5.',
-    'The tier ci has a recorded cost of 50.0 minutes, and a budget of 33.5.',
+    'The tier ci has a recorded cost of 50.0 minutes, and a budget of 38.',
   ]));
 
 test('the report names a file without a recorded cost', () =>
