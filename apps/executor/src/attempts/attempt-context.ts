@@ -16,7 +16,7 @@ import type { RemoteJobs } from '../remote/remote-jobs.js';
 import type { Environments } from '../environments/environment.js';
 import type { Workspaces } from '../environments/workspaces.js';
 
-/** What `AttemptFactory` passes to an attempt. `AttemptStack` gives each object of the attempt only the members that it uses. */
+/** What `AttemptFactory` passes to an attempt. `AttemptComponents` gives each object of the attempt only the members that it uses. */
 export interface AttemptContext {
   readonly node: NodeId;
   readonly createId: () => string;
@@ -33,7 +33,7 @@ export interface AttemptContext {
   readonly code: JobCode;
   readonly inputFiles: InputFiles;
   readonly fileSpool: FileSpool;
-  readonly ledger: OutputBudget;
+  readonly outputBudget: OutputBudget;
   readonly logs: JobLogsService;
   /** Chooses between a sandbox and the workspace of a job. */
   readonly environments: Environments;

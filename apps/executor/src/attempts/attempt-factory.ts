@@ -44,7 +44,7 @@ export class AttemptFactory {
     private readonly claims: CommandClaims,
     private readonly flusher: Flusher,
     private readonly fileSpool: FileSpool,
-    private readonly ledger: OutputBudget,
+    private readonly outputBudget: OutputBudget,
     private readonly logs: JobLogsService,
     private readonly outputStorage: OutputStorage,
   ) {
@@ -78,7 +78,7 @@ export class AttemptFactory {
       claims: this.claims,
       flusher: this.flusher,
       fileSpool: this.fileSpool,
-      ledger: this.ledger,
+      outputBudget: this.outputBudget,
       logs: this.logs,
       outputStorage: this.outputStorage,
       writePage: this.#writePage,

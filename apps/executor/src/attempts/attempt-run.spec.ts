@@ -76,7 +76,7 @@ function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<Attempt
     code: { ensure: async () => undefined, take: async () => ({ text: '', release: quiet }) },
     store: confirming,
     pools: { acquire: async () => worker, release: quiet },
-    ledger: new OutputBudget(1),
+    outputBudget: new OutputBudget(1),
     logs: new JobLogsService(new MemoryEventLog(), clock, quietLog),
     ...more,
   } as unknown as AttemptContext;

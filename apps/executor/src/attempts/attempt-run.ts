@@ -10,7 +10,7 @@ import type { RemoteAttempt } from './parts/remote-attempt.js';
 import { type Slot, throwIfStopped } from './runner.js';
 import type { DivisionListener } from './parts/part-recall.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
-import { AttemptStack } from './attempt-stack.js';
+import { AttemptComponents } from './attempt-components.js';
 import type { JobEnvironment } from '../environments/environment.js';
 import type { PartAttempt } from './parts/part-attempt.js';
 import { checkJobLimits, isWidened } from './job-limits.js';
@@ -19,23 +19,23 @@ import { checkJobLimits, isWidened } from './job-limits.js';
 export class AttemptRun {
   readonly #stop = new AbortController();
   readonly #progress = new ProgressMeter();
-  readonly #stack: AttemptStack;
+  readonly #components: AttemptComponents;
 
   constructor(
     private readonly context: AttemptContext,
     readonly spec: JobSpec,
     assignment: Assignment,
   ) {
-    this.#stack = new AttemptStack(context, spec, assignment, this.#stop.signal);
+    this.#components = new AttemptComponents(context, spec, assignment, this.#stop.signal);
   }
 
   /** After a recall, this is the attempt of the kept items. */
   get #attempt(): PartAttempt {
-    return this.#stack.recall.current;
+    return this.#components.recall.current;
   }
 
   get #remotePart(): JobEnvironment['remotePart'] {
-    return this.#stack.remoteAttempt.environment.remotePart;
+    return this.#components.remoteAttempt.environment.remotePart;
   }
 
   get assignment(): Assignment {
@@ -44,7 +44,7 @@ export class AttemptRun {
 
   /** Fetches the code and the first items, and writes the journal and the intent, in advance. */
   prepare(): void {
-    const { journal, intent, items, remoteAttempt } = this.#stack;
+    const { journal, intent, items, remoteAttempt } = this.#components;
     journal?.open().catch(() => undefined);
     this.context.code.ensure(this.spec).catch(() => undefined);
     items.prepare();
@@ -61,7 +61,7 @@ export class AttemptRun {
   async run(slot = 0, onDivided?: DivisionListener, held?: Slot): Promise<Commit> {
     const afterDivision: DivisionListener = (...division) => {
       this.#progress.restart(this.#attempt.beganMs);
-      this.#stack.intent?.narrow(this.assignment);
+      this.#components.intent?.narrow(this.assignment);
       onDivided?.(...division);
     };
     this.#attempt.slot = slot;
@@ -69,7 +69,7 @@ export class AttemptRun {
     try {
       // Without a local node, a part that misses the changes of the part before it could not fall back.
       const running = this.#runSteps(afterDivision, this.assignment.remoteUse === 'trial' ? held : undefined);
-      const commit = await this.#attempt.locks.guard(running).finally(() => this.#stack.remoteAttempt.end());
+      const commit = await this.#attempt.locks.guard(running).finally(() => this.#components.remoteAttempt.end());
       return this.#attempt.addTiming(commit);
     } catch (thrown) {
       const cause = this.#explain(thrown);
@@ -78,18 +78,18 @@ export class AttemptRun {
       if (commit !== undefined) return this.#attempt.addTiming(commit);
       throw error;
     } finally {
-      this.#stack.intent?.narrow();
+      this.#components.intent?.narrow();
     }
   }
 
-  /** Opens the environment and the input, and runs the stack in a worker. Needs no worker if an earlier attempt has left the results. */
+  /** Opens the environment and the input, and runs the chain of runners in a worker. Needs no worker if an earlier attempt has left the results. */
   async #runSteps(onDivided: DivisionListener, slot: Slot | undefined): Promise<Commit> {
     const { context, spec, assignment } = this;
-    const { remoteAttempt, items, journal } = this.#stack;
+    const { remoteAttempt, items, journal } = this.#components;
     const { signal } = this.#stop;
     checkJobLimits(spec, context);
     const environment = await remoteAttempt.start();
-    const intent = environment.remotePart === undefined ? this.#stack.intent : undefined;
+    const intent = environment.remotePart === undefined ? this.#components.intent : undefined;
     if (isWidened(spec, assignment, context)) context.pools.stopIdle();
     const [recovered] = await withSpan('items-read', {}, () =>
       Promise.all([
@@ -113,7 +113,7 @@ export class AttemptRun {
     onDivided: DivisionListener,
     slot: Slot | undefined,
   ): Promise<Commit> {
-    const { stopper, logging } = this.#stack;
+    const { stopper, logging } = this.#components;
     const { signal } = this.#stop;
     this.#attempt.enter('start');
     const worker = await this.#acquireWorker(environment);
@@ -155,7 +155,7 @@ export class AttemptRun {
 
   /** Returns the value for the outbox. First waits until the store has all output of a command, because the commit completes its job. */
   async finish(commit: Commit): Promise<FinishedAttempt> {
-    const { command, logging } = this.#stack;
+    const { command, logging } = this.#components;
     await waitUnlessStopped(this.#stop.signal, command?.waitUntilSent() ?? Promise.resolve());
     throwIfStopped(this.#stop.signal);
     return this.#attempt.finish(commit, logging.stored);
@@ -164,34 +164,34 @@ export class AttemptRun {
   /** Must be called when the store has replied to the commit. Deletes the records that no later attempt needs. */
   close(isCommitted: boolean): Promise<void> | undefined {
     this.#remotePart?.close(isCommitted);
-    void this.#stack.intent?.close(isCommitted);
-    return this.#stack.journal?.close(isCommitted);
+    void this.#components.intent?.close(isCommitted);
+    return this.#components.journal?.close(isCommitted);
   }
 
   /** Returns the progress of the attempt, for heartbeats. */
   getProgress(): AttemptProgress {
     return {
-      ...this.#progress.read(this.assignment, this.#stack.releasing.worker, this.context.clock.monotonic()),
+      ...this.#progress.read(this.assignment, this.#components.releasing.worker, this.context.clock.monotonic()),
       ...(this.#attempt.locks.isUsed && { usesLocks: true }),
       ...this.describeRemoteProgress(),
     };
   }
 
   describeRemoteProgress(): ReturnType<RemoteAttempt['describe']> {
-    return this.#stack.remoteAttempt.describe();
+    return this.#components.remoteAttempt.describe();
   }
 
   /** Returns undefined while the attempt has no worker. */
   get working(): WorkingAttempt | undefined {
     const { spec, assignment } = this;
-    const { worker } = this.#stack.releasing;
+    const { worker } = this.#components.releasing;
     const { itemMs = 0 } = this.getProgress();
     return worker && { spec, assignment, worker, itemMs };
   }
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */
   async stop(): Promise<void> {
-    const { releasing, command, journal, intent } = this.#stack;
+    const { releasing, command, journal, intent } = this.#components;
     const { worker } = releasing;
     this.#stop.abort();
     this.#attempt.part.output.drop();
@@ -207,7 +207,7 @@ export class AttemptRun {
 
   /** Discards a remote attempt, and resolves when its worker has exited. Returns undefined if the attempt must stay. */
   takeBack(): Promise<void> | undefined {
-    return this.#stack.remoteAttempt.discard() ? this.stop() : undefined;
+    return this.#components.remoteAttempt.discard() ? this.stop() : undefined;
   }
 
   /**
@@ -215,7 +215,7 @@ export class AttemptRun {
    * Returns false if the attempt has no such items, because it is a step or has not begun.
    */
   finishEarly(graceMs?: number): boolean {
-    return this.#stack.early.request(graceMs);
+    return this.#components.early.request(graceMs);
   }
 
   /** Makes a remote attempt give up soon if its file service has exited. */
@@ -228,7 +228,7 @@ export class AttemptRun {
    * Returns `unstarted: false` if the command may have started already. For all other parts, returns an empty object.
    */
   preventStart(): { readonly unstarted?: boolean } {
-    const { command } = this.#stack;
+    const { command } = this.#components;
     return command === undefined ? {} : { unstarted: command.preventStart() };
   }
 }

@@ -22,7 +22,7 @@ export interface RunRequest {
   readonly onDivided: DivisionListener;
 }
 
-/** Runs an attempt in a worker. Each feature wraps another runner, like a `BuildExecutor` of Buildbarn. ./attempt-stack.ts stacks them. */
+/** Runs an attempt in a worker. Each feature wraps another runner, like a `BuildExecutor` of Buildbarn. ./attempt-components.ts stacks them. */
 export interface Runner<Result = Commit> {
   run(request: RunRequest): Promise<Result>;
 }

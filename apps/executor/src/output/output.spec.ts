@@ -10,13 +10,13 @@ describe('the output of an attempt', () => {
   const attempt = { job: parseJobId('j'), generation: 1, part: 'gather:0-1' as PartId, attempt: 1 };
   const { signal } = new AbortController();
   const large = 1_000_000;
-  let ledger: OutputBudget;
+  let outputBudget: OutputBudget;
   let rows: StepRows;
   let output: Output;
   let requests: Array<{ body: { runId?: string }; resolve: (outcome: string) => void; reject: (error: Error) => void }>;
   beforeEach(() => {
     requests = [];
-    ledger = new OutputBudget(10 * large);
+    outputBudget = new OutputBudget(10 * large);
     rows = new StepRows('gather', 0);
     const ask: StoreClient['askUntilReply'] = (operation, body) =>
       new Promise((resolve, reject) => {
@@ -25,7 +25,7 @@ describe('the output of an attempt', () => {
           resolve({ body: { outcome }, raw: new Uint8Array() } as TypedReply<never>);
         requests.push({ body: body as { runId?: string }, resolve: answer, reject });
       });
-    output = new Output(rows, attempt, 'run-1', { askUntilReply: ask } as StoreClient, ledger, signal);
+    output = new Output(rows, attempt, 'run-1', { askUntilReply: ask } as StoreClient, outputBudget, signal);
   });
   const grow = (): void | Promise<void> => {
     rows.add(new Uint8Array(large));
@@ -35,28 +35,28 @@ describe('the output of an attempt', () => {
 
   it('counts as buffered from its first row until it is staged', async () => {
     void grow();
-    expect(ledger.bytes).toBe(large);
+    expect(outputBudget.bytes).toBe(large);
     await flushPromises();
     requests[0]?.resolve('staged');
     await flushPromises();
-    expect({ bytes: ledger.bytes, runId: requests[0]?.body.runId }).toEqual({ bytes: 0, runId: 'run-1' });
+    expect({ bytes: outputBudget.bytes, runId: requests[0]?.body.runId }).toEqual({ bytes: 0, runId: 'run-1' });
   });
 
   it('is released once if it is dropped while it is staged', async () => {
     void grow();
     await flushPromises();
     output.drop();
-    expect(ledger.bytes).toBe(0);
+    expect(outputBudget.bytes).toBe(0);
     requests[0]?.resolve('staged');
     await flushPromises();
-    expect(ledger.bytes).toBe(0);
+    expect(outputBudget.bytes).toBe(0);
   });
 
   it('is not counted after it is dropped, even if the worker sends more', async () => {
     output.drop();
     void grow();
     output.drop();
-    expect(ledger.bytes).toBe(0);
+    expect(outputBudget.bytes).toBe(0);
   });
 
   it.each([

@@ -39,7 +39,7 @@ export class Output {
     private readonly attempt: AttemptRef,
     private readonly runId: string,
     private readonly store: StoreClient,
-    private readonly ledger: OutputBudget,
+    private readonly outputBudget: OutputBudget,
     private readonly signal: AbortSignal,
   ) {}
 
@@ -112,7 +112,7 @@ export class Output {
   #count(bytes: number): void {
     if (this.#dropped) return;
     this.#countedBytes += bytes;
-    this.ledger.add(bytes);
+    this.outputBudget.add(bytes);
   }
 
   /** Stages the oldest rows that fit into one message. */

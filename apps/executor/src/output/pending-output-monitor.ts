@@ -19,20 +19,20 @@ export class PendingOutputMonitor {
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(LOGGER) private readonly log: Logger,
     private readonly settings: ExecutorSettings,
-    private readonly ledger: OutputBudget,
+    private readonly outputBudget: OutputBudget,
     private readonly outbox: Outbox,
   ) {}
 
   look(): PendingOutput {
-    const { ledger } = this;
+    const { outputBudget } = this;
     const folder = getSpoolFolder(this.settings, this.node);
     const { bytes: spooledBytes, bytesMax: spoolBytesMax, files: spooled, torn, trouble } = this.outbox.figures;
-    const memory = { memoryBytes: ledger.bytes, memoryBytesMax: ledger.bytesMax, full: ledger.full };
+    const memory = { memoryBytes: outputBudget.bytes, memoryBytesMax: outputBudget.bytesMax, full: outputBudget.full };
     const notice = describePendingOutput({ ...memory, spooledBytes, spoolBytesMax, trouble, folder });
     this.#logChange(notice);
     return {
-      memoryBytes: ledger.bytes,
-      full: ledger.full,
+      memoryBytes: outputBudget.bytes,
+      full: outputBudget.full,
       spooledBytes,
       spooled,
       torn,

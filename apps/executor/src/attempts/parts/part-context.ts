@@ -21,7 +21,7 @@ export interface PartContext {
   /** The sandbox mode of the worker. Undefined for a workspace job. */
   readonly sandbox: SandboxMode | undefined;
   readonly store: StoreClient;
-  readonly ledger: OutputBudget;
+  readonly outputBudget: OutputBudget;
   readonly locks: AttemptLocks;
   readonly objects: ScriptObjects;
   readonly starts: Pick<StartPermits, 'wait'>;

@@ -50,8 +50,8 @@ export class PartSink extends PartCommits implements WorkSink {
   constructor(spec: JobSpec, part: Assignment, context: PartContext) {
     super(spec, part, context);
     this.#rows = createRows(spec, part);
-    const { run, store, ledger, signal } = context;
-    this.output = new Output(this.#rows, this.ref, run, store, ledger, signal);
+    const { run, store, outputBudget, signal } = context;
+    this.output = new Output(this.#rows, this.ref, run, store, outputBudget, signal);
   }
 
   addResults(items: number, lines: Uint8Array): void | Promise<void> {

@@ -24,7 +24,7 @@ import { WorkRunner } from './work-runner.js';
 import { WorkerStopper } from './worker-stopper.js';
 
 /** Creates the objects of one attempt, and gives each one what it uses. None of them knows this class. */
-export class AttemptStack {
+export class AttemptComponents {
   /** Cancels the reads of the input and the lock requests that still wait. Aborted when the worker has finished or the attempt is stopped. */
   readonly #inputReads = new AbortController();
   readonly #bounds: EffectiveLimits;
@@ -119,7 +119,7 @@ export class AttemptStack {
       run: context.createId(),
       sandbox: getMode(spec) === 'sandbox' ? context.sandbox : undefined,
       store: context.store,
-      ledger: context.ledger,
+      outputBudget: context.outputBudget,
       objects: this.#createScriptObjects(),
       starts: this.early.withhold(new StartPermits(context.starts, assignment.job, inputSignal)),
       bounds: this.#bounds,
