@@ -56,7 +56,7 @@ it('no retry runs an interrupted item whose input has changed, and the printed l
   expect(person.readFiles()[held]).toBe('half');
 
   person.open();
-  const lines = second.stderr.match(/(?<= run: ).*das run.*/g) ?? [];
+  const lines = second.stderr.match(/(?<= run: ).*das (?:run|retry).*/g) ?? [];
   await person.terminal.shell(`echo ${held} > ${held}; ${lines.join('; ')}`);
   expect(await person.run(`das retry ${person.firstJob}`)).toMatchObject({ code: 0 });
   person.expectOnce(edit, ['a.txt', held]);
