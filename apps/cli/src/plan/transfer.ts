@@ -33,7 +33,7 @@ function checkPlaces(files: readonly string[], changesFolder = false): void {
       '--workdir cannot be combined with transfer options, because files keep their paths on a host',
       {
         field: '--workdir',
-        hint: 'omit it, because hosts use a private folder and clean up; to work in a folder of your project, run das there',
+        hint: 'omit it, because hosts use a private folder and clean up; to work in a folder of your project, change to it first',
       },
     );
   const moved = files.find((file) => file.replace(/^[./]+/, '').includes('/./'));
