@@ -16,7 +16,7 @@ import type { RemoteJobs } from '../remote/remote-jobs.js';
 import type { Environments } from '../environments/environment.js';
 import type { Workspaces } from '../environments/workspaces.js';
 
-/** What `AttemptFactory` passes to an attempt. `AttemptComponents` gives each object of the attempt only the members that it uses. */
+/** The services and settings that `AttemptFactory` passes to an attempt. `AttemptComponents` gives each object of the attempt only the members that it uses. */
 export interface AttemptContext {
   readonly node: NodeId;
   readonly createId: () => string;

@@ -18,7 +18,7 @@ export class CodeModule implements OnModuleInit {
     private readonly layers: PackageLayers,
   ) {}
 
-  /** The packages come second, because their folder is inside that of the bundles. */
+  /** The packages come second, because their folder is inside the folder of the bundles. */
   async onModuleInit(): Promise<void> {
     await this.bundles.open();
     await this.layers.open();

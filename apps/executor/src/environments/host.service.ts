@@ -7,7 +7,7 @@ import { WorkersService } from '../workers/workers.service.js';
 import { type Login, readLogin } from './login-variables.js';
 import type { OwnContext } from './own-environments.js';
 
-/** Describes this machine to the environments of workspace jobs, and lets them tell a job how it differs from the submitter's machine. */
+/** Describes this machine to the environments of workspace jobs, and lets them add a note to a job if it differs from the submitter's machine. */
 @Injectable()
 export class HostService implements OwnContext, OnModuleInit {
   #login: Login | undefined;

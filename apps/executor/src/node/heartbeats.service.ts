@@ -14,7 +14,7 @@ import { MachineMonitor } from './machine-monitor.js';
 import { NodeRecord } from './node-record.js';
 import { RetirementWatch, SupervisorReports, describeNodeRequests } from './supervisor-link.js';
 
-/** Tells the leader and the supervisor what this node offers, and which attempts it has. */
+/** Reports the capacity and the attempts of this node to the leader and to the supervisor. */
 @Injectable()
 export class HeartbeatsService {
   readonly #supervisor = new SupervisorReports();

@@ -1,11 +1,11 @@
 import { Injectable } from '@nestjs/common';
 
-/** Ends the requests that wait for an unavailable store and belong to no single attempt, such as the fetch of a script. */
+/** Cancels the requests that wait for an unavailable store and belong to no single attempt, such as the fetch of a script. */
 @Injectable()
 export class StopSignal {
   readonly #controller = new AbortController();
 
-  /** Is aborted during the shutdown, when the node has no attempts any more. */
+  /** Is aborted during the shutdown, when the node no longer has attempts. */
   get signal(): AbortSignal {
     return this.#controller.signal;
   }

@@ -17,7 +17,7 @@ export interface ValidatedSubmission {
   readonly submission: CheckedSubmission;
   /** For a retry: the ended job whose items the submission uses. */
   readonly earlier: EarlierJob | undefined;
-  /** What the person should know about the nodes of the job. */
+  /** Notes for the user about the nodes that the job names. */
   readonly placementNotes: readonly string[];
 }
 

@@ -15,7 +15,7 @@ export interface ImportLimit {
   readonly ended: LimitKind | undefined;
 }
 
-/** What a worker has reported before its exit. */
+/** The last report of a worker before its exit. */
 interface Received {
   /** The first item whose result has not been received. */
   readonly next: number;

@@ -52,7 +52,7 @@ describe('a changed file that the job does not name', () => {
   });
 
   it.each(['echo $1 >>runs/1/m', 'sed -i "\\$a$1" runs/1/m'])(
-    'gets no copy of what the job has written: %s',
+    'gets no backup if the job has written its content: %s',
     async (line) => {
       const host = await createAlone(byOverwrite, { setup: `${setup}; echo '${line}' >train` });
 
