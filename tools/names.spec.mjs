@@ -44,6 +44,8 @@ const documented = listWords(
   [reference, ...['docs/reference/settings.md', 'docs/reference/commands.md', ...composeFiles].map(read)].join(' '),
   variables,
 );
+// This name is an injection token of the NestJS module, and not an environment variable.
+documented.add('DAS_OPTIONS');
 const productSegments = listWords(`${product} ${files.join(' ')}`, segments);
 const toolingSegments = listWords(tooling, segments);
 

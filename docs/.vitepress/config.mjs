@@ -37,8 +37,10 @@ export default defineConfig({
     logo,
     nav: [
       { text: 'Tutorial', link: '/tutorial/first-job', activeMatch: '^/tutorial/' },
+      { text: 'Concepts', link: '/concepts/', activeMatch: '^/concepts/' },
       { text: 'Guides', link: '/guides/', activeMatch: '^/guides/' },
-      { text: 'Reference', link: '/reference/cli', activeMatch: '^/reference/' },
+      { text: 'Troubleshooting', link: '/troubleshooting' },
+      { text: 'Reference', link: '/reference/', activeMatch: '^/reference/' },
       ...(sourceUrl ? [{ text: 'Source', link: sourceUrl.replace('/blob/', '/tree/') }] : []),
     ],
     sidebar: createSidebar(docs),

@@ -1,4 +1,4 @@
-// The sidebar contains every page except the decision records, which describe earlier states. Its order is that of the lists and tables
+// The sidebar contains every page except the decision records, which describe earlier states. Its order follows the lists
 // in the nearest index.md; other pages follow by name.
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -8,14 +8,15 @@ const folderTitles = {
   'coming-from': 'Coming from',
   jobs: 'Run jobs',
   workloads: 'Real workloads',
-  cluster: 'Operate a cluster',
+  integrate: 'Use it from a program',
+  cluster: 'Machines and clusters',
 };
 
 const readTitle = (file) => /^# (.+)$/m.exec(readFileSync(file, 'utf8'))[1].replaceAll('`', '').replaceAll('<', '&lt;');
 
-/** Returns the targets of the links in the lists and tables of an index page, as absolute paths. */
+/** Returns the targets of the links in the lists of an index page, as absolute paths. */
 function readOrder(folder) {
-  const rows = readFileSync(join(folder, 'index.md'), 'utf8').match(/^(?:[-|]|\d+\.) .*/gm) ?? [];
+  const rows = readFileSync(join(folder, 'index.md'), 'utf8').match(/^(?:-|\d+\.) .*/gm) ?? [];
   return [...rows.join('\n').matchAll(/\]\(([^)#]+)/g)].map(([, link]) => join(folder, link));
 }
 

@@ -12,11 +12,16 @@ const headings = {
   jobs: 'Manage jobs',
   running: 'Running items',
   results: 'Results',
+  'open-jobs': 'Open jobs',
+  'ended-jobs': 'Ended jobs',
   objects: 'Objects',
   locks: 'Locks',
   cluster: 'Cluster',
   policies: 'Policies',
-  dashboard: 'Web page',
+  joining: 'Admit machines',
+  tokens: 'Tokens',
+  'file-service': 'Files of workspace jobs',
+  dashboard: 'Dashboard',
 };
 const modules = await Promise.all(
   Object.keys(headings).map((name) => import(`../../libs/contracts/dist/api/${name}.js`)),
@@ -30,7 +35,7 @@ Every node except a worker serves this API, and \`das status\` shows the address
 - **Token.** Send the token of the cluster in the header \`Authorization: Bearer TOKEN\`. It is in the file \`token\` in the home of the cluster.
 - **Jobs.** In a path, \`{id}\` is the ID of a job, or \`last\` for the newest one.
 - **Fields.** A field in bold is required in a request, and always present in a reply.
-- **Private** operations exist for the web page, and can change in any version. In the OpenAPI document, they have \`x-internal\`.
+- **Private** operations exist for the dashboard, and can change in any version. In the OpenAPI document, they have \`x-internal\`.
 - **Errors.** Each operation can reply with a [Problem](#problem) (\`application/problem+json\`). [Errors](errors.md) lists the codes with their HTTP status, and shows which requests you can repeat.`;
 
 const privateMark = '**Private.** ';

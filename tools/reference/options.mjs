@@ -4,7 +4,7 @@ import { formatFacts, formatSentence, formatText, joinBlocks } from './markdown.
 
 const introduction = `# Options of a job
 
-Each option is a flag of \`das run\` and \`das retry\`, a field in the form of the web page, and a field of a submission over REST
+Each option is a flag of \`das run\` and \`das retry\`, a field in the form of the dashboard, and a field of a submission over REST
 and NATS. In a submission, times are milliseconds and sizes are bytes. A job is refused if one of its options would have no effect. A retry
 keeps every option that it does not change. Rare options share the flags \`--set\` and \`--limit\`, which can be repeated. [\`das run\`](cli.md#das-run) has further flags, which name local files.`;
 

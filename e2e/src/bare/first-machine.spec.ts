@@ -39,7 +39,7 @@ beforeAll(async () => {
 });
 
 it('runs the first command of the README without another step, and restores a backup of its job', async () => {
-  const [first] = /^\.\/das run wc [^#]*/m.exec(readFileSync(join(clone, 'README.md'), 'utf8'))!;
+  const [first] = /^\.\/das run wc .*/m.exec(readFileSync(join(clone, 'README.md'), 'utf8'))!;
   const output = await run(`
     for name in git python3 ps curl xz cc sudo postgres; do if command -v $name; then exit 1; fi; done
     ${first} > ~/counts

@@ -79,9 +79,10 @@ describe('the package @das-node/client, installed in an empty folder', () => {
     await project.run([findProgram('jest'), '--rootDir', 'tested', '--config', 'tested/package.json'], getAccess());
   });
 
-  it('runs its README, and the NestJS example over REST and over NATS', async () => {
+  it('runs its README and its reference, and the NestJS example over REST and over NATS', async () => {
     cpSync(join(repository, 'examples/nest-client'), project.folder, { recursive: true });
-    await writeFiles(project.folder, { 'src/readme.ts': readProgram('sdk/typescript/README.md') });
+    const program = ['sdk/typescript/README.md', 'docs/reference/typescript.md'].map(readProgram).join('\n');
+    await writeFiles(project.folder, { 'src/readme.ts': program });
     await project.compile();
     expect(await project.run(['node', 'dist/readme.js'], getAccess())).toBe('1\n4\n9\n');
     const service = project.start(['node', 'dist/main.js'], {

@@ -1,5 +1,6 @@
 // @tier ci
 import { createTestFolder } from '@das/testing/folder';
+import { followSteps, listBlocks, listSteps, readPage } from '../pages/page.js';
 import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, shared, userHome, writeFiles } from '../support/harness.js';
 import { poolProject } from './pool-programs.js';
@@ -23,14 +24,21 @@ beforeAll(async () => {
 
 describe('the installed TypeScript client', () => {
   it('runs its guide on the local cluster, which it finds by itself', async () => {
-    const guide = readProgram('docs/guides/integrate/typescript.md');
-    const [module = '', program = ''] = guide.split('// main.ts');
+    const page = 'docs/guides/integrate/typescript.md';
+    const [module = '', program = ''] = readProgram(page).split('// main.ts');
     await writeFiles(project.folder, { 'words.ts': module, 'main.ts': program });
     await project.compile('--strict', '--module', 'nodenext', '--types', 'node', 'main.ts');
-    expect(await project.run(['node', 'main.js'], getEnv())).toBe(
-      "Map(2) { 'to' => 2, 'be' => 2 }\n1\n2\n10\n20\n30\n1 1\n{ ITEM_RAISED\n3\n6\nsucceeded\n",
-    );
+    const shown = listBlocks(readPage(page)).flatMap(({ language, code }) => (language === 'text' ? code : []));
+    expect(await project.run(['node', 'main.js'], getEnv())).toBe(shown.join(''));
   });
+
+  it.each(['docs/coming-from/bullmq.md', 'docs/coming-from/piscina.md'])('prints what %s shows', (page) =>
+    followSteps(
+      listSteps(readPage(page)),
+      project.folder,
+      (line) => project.start(['bash', '-c', line], getEnv()).ended,
+    ),
+  );
 
   it('runs the calls of a pool with the packages, files and variables of the program, which then just ends', async () => {
     const { stdout, value } = await run('calls.js');

@@ -21,10 +21,14 @@ export const listPages = (...patterns: readonly string[]): string[] =>
     .split('\n')
     .filter((file) => file.endsWith('.md'));
 
-/** Returns the text of a page, or of its section with the heading `## section`. `page` is relative to the repository. */
+/**
+ * Returns the text of a page, or of its section with the heading `## section` or `### section`. A section includes its subsections.
+ * `page` is relative to the repository.
+ */
 export function readPage(page: string, section?: string): string {
   const text = readFileSync(join(repository, page), 'utf8');
-  const found = section === undefined ? text : text.split(/^## /m).find((one) => one.startsWith(`${section}\n`));
+  const sections = [...text.split(/^## /m), ...text.split(/^###? /m)];
+  const found = section === undefined ? text : sections.find((one) => one.startsWith(`${section}\n`));
   if (found === undefined) throw new Error(`${page} has no section "${section}"`);
   return found;
 }

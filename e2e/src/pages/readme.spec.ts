@@ -1,5 +1,5 @@
 // @tier ci
-// ssh/readme.spec.ts runs the commands that need files or further machines.
+// The other examples of the README run in ssh/readme.spec.ts, client/nest-guide.spec.ts and systems/compose.spec.ts.
 import { needs } from '@das/testing/run';
 import { machineForTests } from './machine.js';
 import { followSteps, listBlocks, listSteps, readPage } from './page.js';
@@ -8,12 +8,20 @@ needs('python');
 
 describe('each page works alone in an empty folder (needs bubblewrap)', () => {
   const text = readPage('README.md');
+  const [firstCommand, firstOutput] = listBlocks(readPage('README.md', 'Try it')).map(({ code }) => code);
+  const firstLine = `ln -s $CLONE/examples && ${firstCommand!.trim().replace('./das', 'das')}`;
   // The first command of the page starts the cluster.
-  const openTerminal = machineForTests(`ln -s $CLONE/examples && ${/^\.\/(das run .*)/m.exec(text)![1]}`);
+  const openTerminal = machineForTests(firstLine);
 
-  it('README.md', async () => {
+  it('the first command of README.md prints the lines that it shows', async () => {
     const { folder, shell } = openTerminal();
-    await followSteps(listSteps(readPage('README.md', 'How it works')), folder, shell);
+    const output = firstOutput!.replace(/ in \S+ s:/, ' in …:');
+    await followSteps([{ files: {}, command: `${firstLine} 2>log && tail -n 1 log`, output }], folder, shell);
+  });
+
+  it.each(['Python', 'How it works'])('the section "%s" of README.md', async (section) => {
+    const { folder, shell } = openTerminal();
+    await followSteps(listSteps(readPage('README.md', section)), folder, shell);
   });
 
   it('runs only the missing item again', async () => {
@@ -22,12 +30,6 @@ describe('each page works alone in an empty folder (needs bubblewrap)', () => {
     await shell(`touch a c; das run 'echo {} >>runs; ls {}' ::: a b c; touch b`);
 
     expect(await shell(`${retry} && sort runs | xargs`)).toMatchObject({ code: 0, stdout: 'a\nb\nc\na b b c\n' });
-  });
-
-  it('shows lines of the example for NATS, which client/package.spec.ts runs', () => {
-    const { code } = listBlocks(text).find(({ language }) => language === 'ts')!;
-    const example = readPage('examples/nest-client/src/primes.controller.ts');
-    expect(example.replaceAll(/^ {4}/gm, '')).toContain(code);
   });
 
   it('the pages of the tutorial for one machine', async () => {

@@ -6,7 +6,7 @@ import { needs } from '@das/testing/run';
 import { machineForTests } from './machine.js';
 import { followSteps, listPages, listSteps, readPage } from './page.js';
 
-needs('dask', 'genomics', 'pandas', 'pillow', 'scikit-learn');
+needs('dask', 'genomics', 'jq', 'pandas', 'pillow', 'scikit-learn');
 
 const key = 'sk-of-the-guide';
 const countries: Readonly<Record<string, string>> = { '/1': 'BR', '/2': 'KE', '/3': 'NZ' };
@@ -24,10 +24,12 @@ const inputs: Readonly<Record<string, string>> = {
   'docs/guides/workloads/call-an-api.md': `API_KEY=${key}; printf '%s\\n' id,url 1,$SERVICE/1 2,$SERVICE/2 3,$SERVICE/3 > rows.csv`,
 };
 
-const pages = listPages('docs/guides', 'docs/coming-from').filter((page) => {
-  const text = readPage(page);
-  return listSteps(text).length > 0 && !text.includes('<!-- Tested by ');
-});
+const pages = listPages('docs/concepts', 'docs/guides', 'docs/coming-from', 'docs/troubleshooting.md').filter(
+  (page) => {
+    const text = readPage(page);
+    return listSteps(text).length > 0 && !text.includes('<!-- Tested by ');
+  },
+);
 
 describe('each page works alone in an empty folder (needs bubblewrap)', () => {
   const openTerminal = machineForTests();

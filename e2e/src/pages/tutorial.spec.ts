@@ -7,17 +7,17 @@ import { SshSite } from '../ssh/site.js';
 import { followSteps, listSteps, readPage } from './page.js';
 
 needs('python');
-const site = new SshSite({ servers: ['green'], detectors: {} });
+const site = new SshSite({ servers: ['lab1'], detectors: {} });
 
 const typeCommand = (command: string) => site.laptop.shell(`cd sentences; export DAS_SLOTS=2\n${command}`);
 
 const follow = (page: string, section?: string): Promise<void> =>
   followSteps(listSteps(readPage(page, section)), join(site.laptop.options.homes, 'ada/sentences'), typeCommand);
 
-const waitForGreen = (what: string, fits: (node: NodeView) => boolean): Promise<boolean> =>
-  until(`green ${what}`, async () => {
+const waitForHost = (what: string, fits: (node: NodeView) => boolean): Promise<boolean> =>
+  until(`lab1 ${what}`, async () => {
     const { nodes } = JSON.parse((await typeCommand('das status --json')).stdout) as { nodes: NodeView[] };
-    return nodes.some((node) => node.name === 'green' && fits(node));
+    return nodes.some((node) => node.name === 'lab1' && fits(node));
   });
 
 // The pages are one story, so each test continues where the previous one has ended.
@@ -28,20 +28,22 @@ describe('a new user', () => {
   it('processes real files', () => follow('docs/tutorial/real-files.md'));
   it('adds a second machine', () => follow('docs/tutorial/second-machine.md'), 300_000);
 
+  it('controls what that machine can access', () => follow('docs/guides/cluster/host-access.md'), 300_000);
+
   it('gets the complete result although the second machine is switched off during the job', async () => {
     const page = 'docs/tutorial/kill-a-machine.md';
-    const green = site.getServer('green');
+    const host = site.getServer('lab1');
     await follow(page, 'Start a slow job');
-    await waitForGreen('has work', ({ running }) => running > 0);
+    await waitForHost('has work', ({ running }) => running > 0);
     // Without its network, not even the closed connections of the machine inform the first one.
-    await green.run('ip link set eth0 down', 'root');
-    expect(green.signal('SIGKILL')).toBeGreaterThan(0);
-    await waitForGreen('is dead', ({ state }) => state === 'dead');
+    await host.run('ip link set eth0 down', 'root');
+    expect(host.signal('SIGKILL')).toBeGreaterThan(0);
+    await waitForHost('is dead', ({ state }) => state === 'dead');
     await follow(page, 'Pull the plug');
 
-    await green.run('ip link set eth0 up', 'root');
+    await host.run('ip link set eth0 up', 'root');
     await follow(page, 'Bring it back');
-    await waitForGreen('is alive again', ({ state }) => state === 'alive');
+    await waitForHost('is alive again', ({ state }) => state === 'alive');
     await follow(page, 'Clean up');
   }, 300_000);
 });
