@@ -16,7 +16,35 @@ const names = {
   'limits.wallMs': 'max_time',
 };
 /** The defaults that differ from the defaults of a job. */
-const fallbacks = { retries: 'one retry after a crash or a timeout, and none after an exception', venv: 'none' };
+const fallbacks = {
+  retries: 'one retry after a crash or a timeout, and none after an exception',
+  venv: 'none',
+  itemsPerPart: 'adjusted to batches of about 1 s',
+  'limits.logLinesPerSecond': '20000, or 4000 for `Cluster.run`',
+};
+/** The descriptions that replace the help texts of the flags, because a Python program has calls, workers and cores. */
+const descriptions = {
+  venv: 'for a sandbox: a virtual or conda environment on the nodes, in a folder that they permit for `read`',
+  env: 'environment variables for the calls; logs hide their values, and the cluster encrypts them',
+  timeoutMs:
+    'time after which a call is stopped with `CallTimeout` if it has neither ended nor called `worker.progress()`. Each `worker.progress()` starts this time again',
+  cpus: 'number of cores that are reserved for each worker, and the value of OMP_NUM_THREADS',
+  priority: 'weight of the job when several jobs compete for the cores',
+  itemsPerSlot:
+    'number of calls that each worker runs at the same time, for calls that mostly wait. Up to `max_workers` times this many calls then run at once',
+  rate: 'maximum rate at which calls start on all machines together, retries included, such as `100/s`, `20/m` or `500/h`',
+  speculativeAttempts: 'start an unusually slow call a second time if a core is free; the first result counts',
+  itemsPerPart: 'number of calls that the cluster gives to a worker as one batch',
+  'limits.memoryBytes':
+    'memory limit for each worker, including its child processes. The memory is also reserved, so a machine with 16 GiB runs at most two workers with `6G`',
+  'limits.cpuMs': 'CPU time limit for one call, rounded to seconds',
+  'limits.wallMs': 'time limit for one call. Unlike `call_timeout`, it also stops a call that reports progress',
+  'limits.itemOutputBytes':
+    'size limit for one result of a script that `Cluster.run` submits, as JSON. Large results of calls count towards `output_size` instead',
+  'limits.outputFileBytes': 'size limit for a large result of one call, together with the data of its `worker.put`',
+  'limits.logBytes': 'size limit for the printed output of one batch of calls',
+  'limits.logLinesPerSecond': 'maximum number of lines that one batch of calls prints per second',
+};
 
 /** The type of each unit, and how a value is written. */
 const units = {
@@ -35,16 +63,20 @@ const units = {
 
 /** The keywords that only the client knows. */
 const ownKeywords = [
-  ['sandbox', 'bool', 'With True, calls have only what you send (default: the policy `sandbox` of the cluster).'],
+  [
+    'sandbox',
+    'bool',
+    'With True, calls are isolated, and get only the files and environment variables that you name (default: False on Linux, unless the administrator of the cluster has changed that; True on other systems).',
+  ],
   [
     'include',
     units.paths[0],
-    'Paths that other machines may read, or with :rw change. A sandbox gets them in its working directory.',
+    'Further files and folders that other machines may read. Append `:rw` to a path to let them change it too. A sandbox gets copies in its working directory.',
   ],
   [
     'hosts',
     'str | Sequence[str]',
-    "Machines that also run the calls, as for `das run -S HOSTS`: `['lab1', '8/bob@lab2']`. They need only SSH.",
+    "Machines that you reach with SSH, and that also run calls, such as `['lab1', '8/bob@lab2']`. A number before a slash is the number of workers. `:` is your own machine, so `'0/:'` gives it no workers.",
   ],
   [
     'modules',
@@ -69,7 +101,8 @@ function toKeyword({ path, flag, help, fallback, range, ...field }) {
   if (!(unit in units)) throw new Error(`the unit ${unit} of ${flag} has no Python type: add it to ${import.meta.url}`);
   const [type, format] = units[unit];
   const facts = [format, range, `default: ${fallbacks[path] ?? fallback}`].filter(Boolean).join('; ');
-  const text = translate(`${help[0].toUpperCase()}${help.slice(1)} (${facts}).`);
+  const description = descriptions[path] ?? help;
+  const text = translate(`${description[0].toUpperCase()}${description.slice(1)} (${facts}).`);
   return { name: names[path] ?? toSnakeCase(flag), type, text, path, unit };
 }
 
@@ -100,7 +133,8 @@ from das_node.errors import publish
 class Options(TypedDict, total=False):
     """The keywords that \`Cluster\`, \`Cluster.map\` and \`Executor\` share. None is the same as an omitted keyword.
 
-    Each \`map\` and each executor is a job of its own. So a limit such as \`rate\` applies to each of them separately.
+    The limits \`rate\` and \`max_workers\` apply separately to each running \`map\` of a \`Cluster\`, and to its calls of
+    \`submit\` as a whole. In an \`Executor\`, all calls share one limit.
 
     Attributes:
 ${shared.map(formatEntry).join('\n')}

@@ -34,6 +34,7 @@ export function formatPython() {
   return joinBlocks(
     '# Python client',
     'These are the public names of the package `das_node`. [Call Python functions](../guides/integrate/python.md) shows their use.',
+    'A _call_ is one run of your function, and a _worker_ is a process that runs calls. A _node_ is a machine of the cluster. A _job_ is [a group of calls](python-calls.md#calls-and-jobs) that share their workers. Some names come from `das run`, in whose terms a call is an _item_, a batch of calls is a _part_, and a core is a _slot_.',
     entries.filter((entry) => !isError(entry)).map((entry) => formatEntry(entry, 2)),
     '## Errors and warnings',
     entries.filter(isError).map((entry) => formatEntry(entry, 3)),

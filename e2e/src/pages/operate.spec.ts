@@ -1,17 +1,27 @@
 // @tier release
 // These guides start and stop clusters, so they cannot share the cluster of run.spec.ts.
 import { needs } from '@das/testing/run';
+import { Namespace } from '../support/namespace.js';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
 
-needs('python');
+needs('python', 'root', 'iproute');
 
-describe.each(['docs/guides/cluster/start.md', 'docs/guides/cluster/backup.md'])('%s', (page) => {
-  const openTerminal = machineForTests('true');
+// The guide for a team uses fixed ports.
+const network = new Namespace('operator');
+beforeAll(() => network.open());
+afterAll(() => network.close());
+
+const pages = ['start', 'backup', 'team'].map((name) => `docs/guides/cluster/${name}.md`);
+
+describe.each(pages)('%s', (page) => {
+  const openTerminal = machineForTests('true', { network });
 
   it('works on a machine without a cluster', async () => {
     const { folder, shell } = openTerminal();
     try {
+      // team.md asks the reader for the address of the machine.
+      await shell('ADDR=127.0.0.1');
       await followSteps(listSteps(readPage(page)), folder, shell);
     } finally {
       await shell('das down');

@@ -16,10 +16,9 @@ const digestFiles = (folder: string): Promise<string> =>
 describe('"A second machine"', () => {
   const text = readPage('README.md', 'A second machine');
   const [{ command }] = listSteps(text) as [Step];
-  /** The command with the flags that the text mentions: two hosts, and no items on the laptop. */
-  const [withHosts, withoutLaptop] = [...text.matchAll(/`(-S [^`]*)`/g)].map(([, flag]) =>
-    command.replace('-S lab1', flag!),
-  );
+  /** The command with the two hosts that the text mentions. */
+  const withHosts = command.replace('-S lab1', /`(-S [^`]*)`/.exec(text)![1]!);
+  const withoutLaptop = command.replace('-S lab1', '-S 0/:,lab1');
 
   beforeAll(() =>
     site.laptop.run(`mkdir videos bin; cd videos

@@ -45,13 +45,15 @@ class Cluster:
 
     Without `url`, it uses `DAS_URL` or the cluster of this machine, which it starts if necessary. Raises `NotReachable`.
 
-    On Linux, calls run as workspace jobs: with the interpreter, `sys.path`, folder, variables and rights of this process.
+    On Linux, calls have no sandbox by default. They get the interpreter, `sys.path`, working directory,
+    environment variables and rights of this process.
 
     Args:
         url: The address of a node, or of several.
         token: By default `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or the token of the local cluster.
-        max_workers: How many workers each `map` may have, and the calls of `submit` together.
-        name: The name of the jobs in lists.
+        max_workers: The maximum number of worker processes, on all machines together. Each running `map` can have
+            this many workers. All calls of `submit` share one further set of this many workers.
+        name: The name under which `das jobs` and the dashboard show the calls. By default, the name of your script.
         options: The keywords of `Options`, such as `sandbox`, `memory` or `rate`. They apply to all calls.
     """
 
@@ -88,12 +90,19 @@ class Cluster:
 
     @property
     def slots(self) -> int:
-        """The slots of the live nodes, as they were at most 5 s ago. For a sandbox, a node needs this version of Python."""
+        """The number of cores that the cluster offers for calls, as it was at most 5 s ago.
+
+        With a sandbox, only the machines that have your minor version of Python count.
+        """
         return count_slots(self._mode.select_nodes(self._connection.list_nodes()), self._mode.hosts)
 
     @property
     def calls_by_machine(self) -> dict[str, int]:
-        """How many calls have returned or raised where: `{'lab1': 7, 'this machine': 5}`. A batch of joblib is one call."""
+        """The number of finished calls on each machine, such as `{'lab1': 7, 'this machine': 5}`.
+
+        Calls that have raised an exception count too, and a batch of joblib counts as one call.
+        Tracebacks and `das nodes` show `this machine` under its name in the cluster, by default `node-1`.
+        """
         return self._shares.read()
 
     @overload
@@ -136,9 +145,9 @@ class Cluster:
         name: str | None = None,
         **options: Unpack[Options],
     ) -> Results[Any]:
-        """Like the built-in `map`. Reads at most 10,000 items or 8 MiB ahead of the results, so the input may be endless.
+        """Like the built-in `map`. Reads at most 10,000 inputs or 8 MiB ahead of the results, so the input may be endless.
 
-        For a list or a range whose calls take less than 0.2 ms, the limit is 100,000 items.
+        For a list or a range whose calls take less than 0.2 ms, the limit is 100,000 inputs.
 
         Args:
             ordered: With False, results arrive as they complete.
@@ -165,16 +174,20 @@ class Cluster:
     def submit(self, fn: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
         """Schedules `fn(*args, **kwargs)`. The call may run more than once, for example if its node is lost.
 
-        The call has the values and the code of this moment. Ctrl-C during `result()` stops all submitted calls.
+        The call gets the arguments, the global variables and the code as they are at `submit`.
+        Ctrl-C during `result()` stops all submitted calls.
         """
         with self._lock:
             pool = self._submit_pool = self._submit_pool or self._create_submit_pool()
         return pool.submit(fn, args, kwargs)
 
     def put(self, value: T) -> Ref[T]:
-        """Stores a value once. A call that gets the `Ref` receives the value.
+        """Stores a large value once for many calls. Pass the returned `Ref` as an argument, and the call gets the value.
 
-        Do not change it: a worker passes it to all of its calls, and the `Ref` stores it again after a long pause.
+        Do not change the value in a call, because a worker passes the same object to all of its calls.
+
+        Do not change it in your program either. The cluster deletes a value that is no longer in use, and the next
+        call that needs the value uploads it again from the memory of your original arrays.
         """
         return Ref(encode(value, self._get_objects(self._mode), time.monotonic(), 0))
 
@@ -188,7 +201,7 @@ class Cluster:
     ) -> Job:
         """Submits a script or a folder, as `das run` does. Items and parameters must be JSON.
 
-        `options` are the keywords of `Cluster`, and the fields of a submission in snake case, such as `deadline_ms`.
+        `options` are the keywords of `Cluster`, and the job options of the REST API in snake case, such as `deadline_ms`.
         Archives always run in a sandbox.
         """
         path, entry = Path(os.path.abspath(script)), options.pop('entry', None)

@@ -68,12 +68,15 @@ class VersionMismatch(DasError):
 
 @publish
 class WorkspaceUnavailable(DasError):
-    """No node can run the workspace job, for example because all of them belong to another user."""
+    """No machine can run calls with your files and your Python, for example because all belong to another user."""
 
 
 @publish
 class WorkerCrashed(DasError, BrokenExecutor):
-    """The process of a call died twice, or its initializer failed. Other calls continue."""
+    """The worker of a call died twice, exceeded a limit such as `memory` or `max_time`, or failed in its initializer.
+
+    Other calls continue.
+    """
 
 
 @publish

@@ -27,10 +27,11 @@ T = TypeVar('T')
 
 @publish
 class Executor(futures.Executor):
-    """Replaces `ProcessPoolExecutor`. By default, it uses all slots of the cluster that `Cluster()` finds.
+    """Replaces `ProcessPoolExecutor`. By default, it uses all cores of the cluster that `Cluster()` finds.
 
     It has at most `max_workers` worker processes. Each of them first calls `initializer(*initargs)`.
-    `name` is the name of its jobs in lists. `options` replace the keywords of the cluster; see `Options`.
+    `das jobs` and the dashboard show its calls under `name`.
+    `options` replace the keywords of the cluster; see `Options`.
     """
 
     def __init__(
@@ -69,7 +70,7 @@ class Executor(futures.Executor):
         chunksize: int = 1,
         buffersize: int | None = None,
     ) -> Iterator[T]:
-        """Like the built-in `map`. Reads the iterables at once, or `buffersize` items ahead of the results.
+        """Like the built-in `map`. Reads the iterables at once, or `buffersize` inputs ahead of the results.
 
         `chunksize` has no effect, because the cluster groups the calls itself.
         """
@@ -84,7 +85,10 @@ class Executor(futures.Executor):
         return Results(feeder, timeout=timeout, on_end=lambda: self)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Accepts no further calls. Submitted calls still run, except unsent ones with `cancel_futures`."""
+        """Accepts no further calls. Submitted calls still run.
+
+        With `cancel_futures`, the calls that have not been sent to the cluster yet are cancelled.
+        """
         self._pool.close()
         if cancel_futures:
             self._pool.cancel_queued()

@@ -25,7 +25,7 @@ class Lock(Protocol):
     fence: int
 
     def renew(self, ttl: float | None = None) -> None:
-        """Restarts the TTL (s). Raises `LockLost` if the lock has expired."""
+        """Keeps the lock for another `ttl` seconds. Raises `LockLost` if the lock has expired."""
 
 
 if _das:

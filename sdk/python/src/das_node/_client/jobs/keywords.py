@@ -14,22 +14,24 @@ from das_node.errors import publish
 class Options(TypedDict, total=False):
     """The keywords that `Cluster`, `Cluster.map` and `Executor` share. None is the same as an omitted keyword.
 
-    Each `map` and each executor is a job of its own. So a limit such as `rate` applies to each of them separately.
+    The limits `rate` and `max_workers` apply separately to each running `map` of a `Cluster`, and to its calls of
+    `submit` as a whole. In an `Executor`, all calls share one limit.
 
     Attributes:
-        sandbox: With True, calls have only what you send (default: the policy `sandbox` of the cluster).
-        include: Paths that other machines may read, or with :rw change. A sandbox gets them in its working
-            directory.
-        hosts: Machines that also run the calls, as for `das run -S HOSTS`: `['lab1', '8/bob@lab2']`. They need only
-            SSH.
+        sandbox: With True, calls are isolated, and get only the files and environment variables that you name
+            (default: False on Linux, unless the administrator of the cluster has changed that; True on other systems).
+        include: Further files and folders that other machines may read. Append `:rw` to a path to let them change
+            it too. A sandbox gets copies in its working directory.
+        hosts: Machines that you reach with SSH, and that also run calls, such as `['lab1', '8/bob@lab2']`. A number
+            before a slash is the number of workers. `:` is your own machine, so `'0/:'` gives it no workers.
         modules: For a sandbox. `'auto'` sends the modules of your project. A list adds modules, files and folders.
             `()` sends none.
-        venv: With a sandbox: virtual or conda environment for the script, a folder that the nodes permit for `read`
+        venv: For a sandbox: a virtual or conda environment on the nodes, in a folder that they permit for `read`
             (default: none).
         network: Allow a sandbox job to use the network of the nodes (default: only jobs outside a sandbox have the
             network).
-        env: Variables of the job; logs hide their values, and the cluster encrypts them (names with values, or
-            names of variables of this process; default: outside a sandbox, the variables of your shell).
+        env: Environment variables for the calls; logs hide their values, and the cluster encrypts them (names with
+            values, or names of variables of this process; default: outside a sandbox, the variables of your shell).
         read: Folders or files of the nodes that a sandbox may read (default: none; outside a sandbox, all that you
             may read).
         write: Folders of the nodes that a sandbox may read, write and create (default: none; outside a sandbox, all
@@ -38,36 +40,42 @@ class Options(TypedDict, total=False):
             none after an exception).
         retry_delay: Pause before the first retry, which doubles with each retry (seconds; 0 to 10m; default: none,
             then 1s, 2s, up to 60s).
-        call_timeout: Time without progress after which an attempt is stopped (seconds; 100ms to 1d; default: none).
-        cpus: Number of slots that each worker occupies, and the value of OMP_NUM_THREADS (1 to 4096; default: 1).
+        call_timeout: Time after which a call is stopped with `CallTimeout` if it has neither ended nor called
+            `worker.progress()`. Each `worker.progress()` starts this time again (seconds; 100ms to 1d; default: none).
+        cpus: Number of cores that are reserved for each worker, and the value of OMP_NUM_THREADS (1 to 4096;
+            default: 1).
         gpus: Number of GPUs that each worker has for itself (0 to 64; default: 0).
         labels: Labels that a node must have (DAS_LABELS, name or id), each with its permitted values, or none for
             any (default: all nodes).
-        priority: Weight of the job when jobs share the slots (1 to 1000; default: 100).
-        items_per_slot: Number of calls that each worker runs at the same time, if they mostly wait; it multiplies
-            `max_workers` (1 to 200; default: 1).
-        rate: Maximum number of calls that start in the whole job, retries included, like 100/s, 20/m or 500/h
-            (default: no limit).
-        speculative_attempts: Start an unusually slow call once more if a slot is free; the first result counts
+        priority: Weight of the job when several jobs compete for the cores (1 to 1000; default: 100).
+        items_per_slot: Number of calls that each worker runs at the same time, for calls that mostly wait. Up to
+            `max_workers` times this many calls then run at once (1 to 200; default: 1).
+        rate: Maximum rate at which calls start on all machines together, retries included, such as `100/s`, `20/m`
+            or `500/h` (default: no limit).
+        speculative_attempts: Start an unusually slow call a second time if a core is free; the first result counts
             (default: on for a sandbox job without `network`, writable folders, `gpus` and `rate`; otherwise off).
-        items_per_part: Number of calls in a part (1 to 1000000; default: adjusted to parts of about 1 s).
-        memory: Memory limit for a worker and its child processes; the worker occupies the slots for this share of
-            its node (bytes, or a size such as '4G'; 32M to 1T; default: the node's limit).
-        cpu_time: CPU time limit for one call or step, rounded to seconds (seconds; 1s to 1d; default: none).
-        max_time: Time limit for one call or step (seconds; 100ms to 1d; default: none).
+        items_per_part: Number of calls that the cluster gives to a worker as one batch (1 to 1000000; default:
+            adjusted to batches of about 1 s).
+        memory: Memory limit for each worker, including its child processes. The memory is also reserved, so a
+            machine with 16 GiB runs at most two workers with `6G` (bytes, or a size such as '4G'; 32M to 1T; default:
+            the node's limit).
+        cpu_time: CPU time limit for one call, rounded to seconds (seconds; 1s to 1d; default: none).
+        max_time: Time limit for one call. Unlike `call_timeout`, it also stops a call that reports progress
+            (seconds; 100ms to 1d; default: none).
         processes: Maximum number of processes and threads of a worker at the same time (1 to 32768; default: the
             node's limit).
         file_size: Size limit for each written file (bytes, or a size such as '4G'; 1K to 1T; default: the node's
             limit).
         scratch: With a sandbox: size limit for all files of a worker, except its output files (bytes, or a size
             such as '4G'; 1M to 1T; default: the node's limit).
-        item_output: Size limit for the result of one call, or one line of a step, as JSON (bytes, or a size such as
-            '4G'; 1 to 16M; default: 16M).
-        output_size: Size limit for the files that one call returns, and for its objects of das.put (bytes, or a
-            size such as '4G'; 1 to 1T; default: 10G).
-        log_size: Size limit for the printed output of one attempt (bytes, or a size such as '4G'; 0 to 64M;
+        item_output: Size limit for one result of a script that `Cluster.run` submits, as JSON. Large results of
+            calls count towards `output_size` instead (bytes, or a size such as '4G'; 1 to 16M; default: 16M).
+        output_size: Size limit for a large result of one call, together with the data of its `worker.put` (bytes,
+            or a size such as '4G'; 1 to 1T; default: 10G).
+        log_size: Size limit for the printed output of one batch of calls (bytes, or a size such as '4G'; 0 to 64M;
             default: 1000000).
-        log_rate: Maximum number of lines that one attempt prints per second (1 to 100000; default: 4000).
+        log_rate: Maximum number of lines that one batch of calls prints per second (1 to 100000; default: 20000, or
+            4000 for `Cluster.run`).
     """
 
     sandbox: bool | None

@@ -23,7 +23,11 @@ POLL_PAUSE_MAX = 0.5
 
 @publish
 class Job:
-    """A job of the cluster. A workspace job ends with this program. `Cluster.job(id)` finds it again."""
+    """A job of the cluster, as `Cluster.run` and `Cluster.job` return it.
+
+    A job that `Cluster.run` has started without a sandbox stops when your program ends. A job in a sandbox continues,
+    and a later program can get its results with `Cluster.job(id)`.
+    """
 
     def __init__(
         self, connection: Connection, view: JobView, *, is_own: bool, manifest: Manifest | None = None
