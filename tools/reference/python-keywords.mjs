@@ -19,12 +19,15 @@ const names = {
 const fallbacks = {
   retries: 'one retry after a crash or a timeout, and none after an exception',
   venv: 'none',
+  retryDelayMs: 'the first retry starts at once, and later pauses grow from 1 to 60 seconds',
   itemsPerPart: 'adjusted to batches of about 1 s',
   'limits.logLinesPerSecond': '20000, or 4000 for `Cluster.run`',
 };
 /** The descriptions that replace the help texts of the flags, because a Python program has calls, workers and cores. */
 const descriptions = {
-  venv: 'for a sandbox: a virtual or conda environment on the nodes, in a folder that they permit for `read`',
+  venv: 'for a sandbox: the path of a virtual or conda environment that exists on the nodes. In a cluster that other machines can reach, each node must permit that folder with DAS_ALLOW_READ',
+  placement:
+    "run calls only on nodes with these labels, which an administrator sets with DAS_LABELS. For example, `{'gpu': ['a100', 'h100']}` accepts both values, `{'gpu': []}` accepts any value, and `{'name': 'lab1'}` selects one node",
   env: 'environment variables for the calls; logs hide their values, and the cluster encrypts them',
   timeoutMs:
     'time after which a call is stopped with `CallTimeout` if it has neither ended nor called `worker.progress()`. Each `worker.progress()` starts this time again',
@@ -53,7 +56,7 @@ const units = {
   rate: ['str'],
   switch: ['bool'],
   toggle: ['bool'],
-  duration: ['float', 'seconds'],
+  duration: ['float', 'a number of seconds'],
   size: ['int | str', "bytes, or a size such as '4G'"],
   path: ['str | Path'],
   paths: ['Sequence[str | Path]'],
@@ -96,11 +99,17 @@ const translate = (text) =>
     .replaceAll(/\bitem(s?)\b/g, 'call$1')
     .replaceAll('an call', 'a call');
 
+const secondsOf = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86_400 };
+
+/** Python takes durations only as numbers, so `100ms to 10m` becomes `0.1 to 600`. */
+const toSeconds = (range) => range?.replaceAll(/(\d+)(ms|[smhd])\b/g, (_, count, unit) => count * secondsOf[unit]);
+
 function toKeyword({ path, flag, help, fallback, range, ...field }) {
   const unit = { venv: 'path', concurrency: 'count' }[path] ?? field.unit;
   if (!(unit in units)) throw new Error(`the unit ${unit} of ${flag} has no Python type: add it to ${import.meta.url}`);
   const [type, format] = units[unit];
-  const facts = [format, range, `default: ${fallbacks[path] ?? fallback}`].filter(Boolean).join('; ');
+  const bounds = unit === 'duration' ? toSeconds(range) : range;
+  const facts = [format, bounds, `default: ${fallbacks[path] ?? fallback}`].filter(Boolean).join('; ');
   const description = descriptions[path] ?? help;
   const text = translate(`${description[0].toUpperCase()}${description.slice(1)} (${facts}).`);
   return { name: names[path] ?? toSnakeCase(flag), type, text, path, unit };

@@ -13,7 +13,14 @@ import { Project } from './project.js';
 
 needs('nest-project', 'nodejs-newest');
 const waitMs = 300_000;
-const guide = readPage('docs/guides/integrate/nestjs.md');
+// Each page continues the application of the previous page.
+const guide = [
+  'docs/guides/integrate/nestjs.md',
+  'docs/guides/integrate/nestjs-jobs.md',
+  'docs/guides/integrate/nestjs-production.md',
+]
+  .map((page) => readPage(page))
+  .join('\n');
 const running = clusterForTests({ nodes: 1 });
 const project = new Project(join(createTestFolder(), 'primes'));
 let env: NodeJS.ProcessEnv;
@@ -56,6 +63,9 @@ describe('the guide to NestJS, in a new project from the Nest CLI', () => {
     'passes its test with CommonJS and Jest, after the change that it describes',
     async () => {
       const { code: fileOption } = listBlocks(guide).find(({ code }) => code.startsWith('file: require'))!;
+      // The last root module of the guide has no pool, so this test restores the one for production.
+      const { code: rootModule } = listBlocks(guide).find(({ code }) => code.includes('DasModule.forRootAsync'))!;
+      await writeFiles(project.folder, { 'src/app.module.ts': rootModule });
       const names = [
         'app.module.ts',
         ...readdirSync(join(project.folder, 'src/primes')).map((name) => `primes/${name}`),

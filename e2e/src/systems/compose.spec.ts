@@ -32,7 +32,7 @@ function useCluster(compose: string) {
 }
 
 describe('the demo', () => {
-  const [start = '', ask = ''] = listCommands('README.md', 'A DAS job in containers');
+  const [start = '', ask = ''] = listCommands('README.md', 'The AtomSpace demo in containers');
   const compose = 'docker compose --env-file demo.env';
   const { das, readJson, listNodes } = useCluster(compose);
   // With 40 ms for each of the 2,000 answers, the job is still running when the leader is killed.

@@ -51,8 +51,8 @@ class Cluster:
     Args:
         url: The address of a node, or of several.
         token: By default `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or the token of the local cluster.
-        max_workers: The maximum number of worker processes, on all machines together. Each running `map` can have
-            this many workers. All calls of `submit` share one further set of this many workers.
+        max_workers: The maximum number of worker processes, on all machines together. The limit applies separately
+            to each running `map`, and to all calls of `submit` together.
         name: The name under which `das jobs` and the dashboard show the calls. By default, the name of your script.
         options: The keywords of `Options`, such as `sandbox`, `memory` or `rate`. They apply to all calls.
     """
@@ -100,7 +100,8 @@ class Cluster:
     def calls_by_machine(self) -> dict[str, int]:
         """The number of finished calls on each machine, such as `{'lab1': 7, 'this machine': 5}`.
 
-        Calls that have raised an exception count too, and a batch of joblib counts as one call.
+        Calls that have raised an exception count too, but calls that end with `WorkerCrashed` or `CallTimeout` do not.
+        A batch of joblib counts as one call.
         Tracebacks and `das nodes` show `this machine` under its name in the cluster, by default `node-1`.
         """
         return self._shares.read()

@@ -73,9 +73,10 @@ class WorkspaceUnavailable(DasError):
 
 @publish
 class WorkerCrashed(DasError, BrokenExecutor):
-    """The worker of a call died twice, exceeded a limit such as `memory` or `max_time`, or failed in its initializer.
+    """A call has ended without a result, and without an exception of its own. Other calls continue.
 
-    Other calls continue.
+    The message gives the cause: the worker died twice, exceeded a limit such as `memory` or `max_time`, or failed in
+    its initializer. Or the call needed a file that other machines may not use, and your machine runs no calls.
     """
 
 

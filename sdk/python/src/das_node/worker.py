@@ -1,6 +1,7 @@
 """Helpers for functions that run both in a worker and on your own machine.
 
-In a worker, this module has all names of the module `das`. Elsewhere, `params` is empty, and `job` and `node` are None.
+In a call, `worker.job` is the ID of the job, and `worker.node` names the machine. Outside a call, both are None.
+A call can also use the other helpers that scripts get with `import das`, such as `worker.attempt`.
 """
 
 from __future__ import annotations

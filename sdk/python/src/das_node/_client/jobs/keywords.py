@@ -26,8 +26,8 @@ class Options(TypedDict, total=False):
             before a slash is the number of workers. `:` is your own machine, so `'0/:'` gives it no workers.
         modules: For a sandbox. `'auto'` sends the modules of your project. A list adds modules, files and folders.
             `()` sends none.
-        venv: For a sandbox: a virtual or conda environment on the nodes, in a folder that they permit for `read`
-            (default: none).
+        venv: For a sandbox: the path of a virtual or conda environment that exists on the nodes. In a cluster that
+            other machines can reach, each node must permit that folder with DAS_ALLOW_READ (default: none).
         network: Allow a sandbox job to use the network of the nodes (default: only jobs outside a sandbox have the
             network).
         env: Environment variables for the calls; logs hide their values, and the cluster encrypts them (names with
@@ -38,15 +38,17 @@ class Options(TypedDict, total=False):
             that you may write).
         retries: Number of retries of a failed call (0 to 100; default: one retry after a crash or a timeout, and
             none after an exception).
-        retry_delay: Pause before the first retry, which doubles with each retry (seconds; 0 to 10m; default: none,
-            then 1s, 2s, up to 60s).
+        retry_delay: Pause before the first retry, which doubles with each retry (a number of seconds; 0 to 600;
+            default: the first retry starts at once, and later pauses grow from 1 to 60 seconds).
         call_timeout: Time after which a call is stopped with `CallTimeout` if it has neither ended nor called
-            `worker.progress()`. Each `worker.progress()` starts this time again (seconds; 100ms to 1d; default: none).
+            `worker.progress()`. Each `worker.progress()` starts this time again (a number of seconds; 0.1 to 86400;
+            default: none).
         cpus: Number of cores that are reserved for each worker, and the value of OMP_NUM_THREADS (1 to 4096;
             default: 1).
         gpus: Number of GPUs that each worker has for itself (0 to 64; default: 0).
-        labels: Labels that a node must have (DAS_LABELS, name or id), each with its permitted values, or none for
-            any (default: all nodes).
+        labels: Run calls only on nodes with these labels, which an administrator sets with DAS_LABELS. For example,
+            `{'gpu': ['a100', 'h100']}` accepts both values, `{'gpu': []}` accepts any value, and `{'name': 'lab1'}`
+            selects one node (default: all nodes).
         priority: Weight of the job when several jobs compete for the cores (1 to 1000; default: 100).
         items_per_slot: Number of calls that each worker runs at the same time, for calls that mostly wait. Up to
             `max_workers` times this many calls then run at once (1 to 200; default: 1).
@@ -59,9 +61,9 @@ class Options(TypedDict, total=False):
         memory: Memory limit for each worker, including its child processes. The memory is also reserved, so a
             machine with 16 GiB runs at most two workers with `6G` (bytes, or a size such as '4G'; 32M to 1T; default:
             the node's limit).
-        cpu_time: CPU time limit for one call, rounded to seconds (seconds; 1s to 1d; default: none).
-        max_time: Time limit for one call. Unlike `call_timeout`, it also stops a call that reports progress
-            (seconds; 100ms to 1d; default: none).
+        cpu_time: CPU time limit for one call, rounded to seconds (a number of seconds; 1 to 86400; default: none).
+        max_time: Time limit for one call. Unlike `call_timeout`, it also stops a call that reports progress (a
+            number of seconds; 0.1 to 86400; default: none).
         processes: Maximum number of processes and threads of a worker at the same time (1 to 32768; default: the
             node's limit).
         file_size: Size limit for each written file (bytes, or a size such as '4G'; 1K to 1T; default: the node's
