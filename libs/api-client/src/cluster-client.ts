@@ -4,7 +4,7 @@ import { selectAddresses } from './addresses.js';
 import { type Reply, readErrorText } from './body.js';
 import { type HttpInit, Client, joinUrl } from './client.js';
 import { NoClusterError, ProblemError, describeError, explainCertificateError, parseProblem } from './errors.js';
-import { callAfterSilence, responseTimeoutMs, watchNode } from './node-watch.js';
+import { callAfterSilence, responseTimeoutMs, uploadTimeoutMs, watchNode } from './node-watch.js';
 
 /** Maximum time for retries while no node responds (ms). It is long enough for a node to restart. */
 const failoverMs = 30_000;
@@ -68,7 +68,7 @@ export class ClusterClient extends Client<Reply> {
       try {
         // The last node of a round is the only hope, unless another one has replied with 503.
         const isLastHope = allTried && (limitMs === failoverMs || this.#urls.length === 1);
-        const response = await this.#sendOnce(joinUrl(url, target), init, isLastHope ? undefined : url);
+        const response = await this.#sendOnce(url, target, init, isLastHope);
         this.#reportNode(first);
         this.#succeededAt = this.clock.monotonic();
         return response;
@@ -186,16 +186,21 @@ export class ClusterClient extends Client<Reply> {
     this.#searching = false;
   }
 
-  /** `watched` is the node of the request, if the request may leave it early for a node that responds. */
-  async #sendOnce(url: string, init: HttpInit, watched: string | undefined): Promise<Reply> {
+  /**
+   * Unless the node at `url` is the last hope, the request may leave it early for a node that responds. An upload can take minutes on a
+   * healthy node, so its time limit is long, and the client always watches the node instead.
+   */
+  async #sendOnce(url: string, target: string, init: HttpInit, isLastHope: boolean): Promise<Reply> {
     const late = new AbortController();
-    const cancel = callAfterSilence(this.clock, responseTimeoutMs, () =>
-      late.abort(new Error(`no response within ${responseTimeoutMs / 1000} s`)),
-    );
-    const unwatch = watched === undefined ? undefined : watchNode(this, watched, () => late.abort());
+    const giveUp = (afterMs: number): void => late.abort(new Error(`no response within ${afterMs / 1000} s`));
+    const isUpload = typeof init.body === 'object';
+    const limitMs = isUpload ? uploadTimeoutMs : responseTimeoutMs;
+    const cancel = callAfterSilence(this.clock, limitMs, () => giveUp(limitMs));
+    const onLost = (hasOther: boolean): void => (hasOther ? late.abort() : giveUp(responseTimeoutMs));
+    const unwatch = isLastHope && !isUpload ? undefined : watchNode(this, url, onLost);
     try {
       const headers = { ...this.headers, ...init.headers };
-      const response = await this.request(url, {
+      const response = await this.request(joinUrl(url, target), {
         ...init,
         headers,
         signal: AbortSignal.any([late.signal, ...(init.signal ? [init.signal] : [])]),

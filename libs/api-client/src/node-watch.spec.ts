@@ -1,7 +1,7 @@
 import { api } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { ClusterClient } from './cluster-client.js';
-import { callAfterSilence, responseTimeoutMs } from './node-watch.js';
+import { callAfterSilence, quietMs, responseTimeoutMs, uploadTimeoutMs } from './node-watch.js';
 
 it('reads the response that has arrived while the process was suspended', async () => {
   const clock = new FakeClock();
@@ -25,4 +25,51 @@ it('reports silence on time, and can be cancelled until then', () => {
   cancel();
   clock.advance(1);
   expect(fire).toHaveBeenCalledTimes(1);
+});
+
+describe('an upload that takes longer than a response may', () => {
+  /** Starts an upload to a single node. The node responds to the checks of the client while `node.isLive` is true. */
+  function startUpload() {
+    const clock = new FakeClock();
+    const client = new ClusterClient({ urls: ['http://a'], token: 't' }, clock);
+    const node = { isLive: true, respond: (): void => undefined };
+    jest.spyOn(client, 'request').mockImplementation(
+      (_, { body, signal }) =>
+        new Promise((resolve, reject) => {
+          const respond = () => resolve(new Response('{}'));
+          signal?.addEventListener('abort', () => reject(signal.reason as Error));
+          if (body !== undefined) node.respond = respond;
+          else if (node.isLive) respond();
+        }),
+    );
+    const reply = client.call(api.putObject, { sha256: '0'.repeat(64) }, { upload: new Blob(['bytes']) });
+    const outcome = reply.catch((error: Error) => error.message);
+    const wait = async (ms: number): Promise<void> => {
+      for (let waitedMs = 0; waitedMs < ms; waitedMs += 1_000) {
+        clock.advance(1_000);
+        await new Promise(setImmediate);
+      }
+    };
+    return { node, outcome, wait };
+  }
+
+  it('continues while the node is live', async () => {
+    const { node, outcome, wait } = startUpload();
+    await wait(3 * responseTimeoutMs);
+    node.respond();
+    expect(await outcome).toEqual({});
+  });
+
+  it('fails soon after the node has stopped responding', async () => {
+    const { node, outcome, wait } = startUpload();
+    node.isLive = false;
+    await wait(quietMs + responseTimeoutMs);
+    expect(await outcome).toContain('no response within 20 s');
+  });
+
+  it('has a limit, in case only its own connection is broken', async () => {
+    const { outcome, wait } = startUpload();
+    await wait(uploadTimeoutMs);
+    expect(await outcome).toContain('no response within 900 s');
+  });
 });

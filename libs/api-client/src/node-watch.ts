@@ -9,6 +9,8 @@ export const quietMs = 3_000;
 export const compareAfterMs = 3_000;
 /** If a node does not start to respond within this time (ms), the client considers it unavailable, even if it knows no better one. */
 export const responseTimeoutMs = 20_000;
+/** The same time for a request with a form or with bytes, whose upload counts too (ms). It permits 100 MB on a link of 1 Mbit/s. */
+export const uploadTimeoutMs = 900_000;
 /** Time in which a process reads what has arrived while it was suspended (ms). */
 const catchUpMs = 1_000;
 
