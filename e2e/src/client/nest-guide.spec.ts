@@ -41,9 +41,13 @@ async function stopApplication(): Promise<void> {
   application = undefined;
 }
 
+/** Vitest gives a test 5 s, which a busy machine can exceed. */
+const adaptLine = (line: string): string =>
+  line.replace('3000', env['PORT']!).replace('npm test -- ', `npm test -- --testTimeout=${waitMs} `);
+
 /** Runs a line of the guide. `npm start` replaces the running application, and continues as in a second terminal. */
 async function runLine(line: string): Promise<Ended> {
-  if (!line.endsWith('npm start')) return project.start(['bash', '-c', line.replace('3000', env['PORT']!)], env).ended;
+  if (!line.endsWith('npm start')) return project.start(['bash', '-c', adaptLine(line)], env).ended;
   await stopApplication();
   const started = (application = project.start(['setsid', 'bash', '-c', line], env));
   const isListening = () => fetch(`http://localhost:${env['PORT']}`).then(Boolean, () => false);
@@ -78,7 +82,7 @@ describe('the guide to NestJS, in a new project from the Nest CLI', () => {
       await writeFiles(join(project.folder, 'commonjs'), {
         ...Object.fromEntries(names.map((name) => [name, convert(name)])),
         'package.json': JSON.stringify({
-          jest: { cacheDirectory: '<rootDir>/cache', transform: { '\\.ts$': 'ts-jest' } },
+          jest: { testTimeout: waitMs, cacheDirectory: '<rootDir>/cache', transform: { '\\.ts$': 'ts-jest' } },
         }),
         'tsconfig.json': JSON.stringify({ extends: '../tsconfig.json', compilerOptions }),
       });
