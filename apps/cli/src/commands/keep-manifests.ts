@@ -18,7 +18,7 @@ import {
   readSavedIncludes,
   toWorkspaceId,
 } from '@das/remote-execution';
-import { CliClient } from '../client/cli-client.js';
+import { CliClient, hasHosts } from '../client/cli-client.js';
 import type { Context } from '../context.js';
 import { findJob } from '../modes/series/abandoned-jobs.js';
 import { LateChangeError, checkLateChanges } from '../modes/series/late-changes.js';
@@ -155,12 +155,15 @@ class ManifestWriter {
 
   async #serve({ manifest, stop }: Kept, job: string): Promise<void> {
     await sleep(this.context.clock, serveAfterMs, stop.signal);
-    if (stop.signal.aborted) return;
+    // A job that has already ended needs no files. But its program must still learn that a host cannot take part.
+    const hasEnded = stop.signal.aborted;
+    if (hasEnded && !hasHosts(this.context.options.home)) return;
     try {
       const { serveProgram, adviseProgram } = await import('./serve-files.js');
       const client = await this.#createClient();
       const served = [this.context, client, { ...manifest, job }, stop.signal] as const;
-      await Promise.all([serveProgram(...served), adviseProgram(...served)]);
+      const serving = hasEnded ? undefined : serveProgram(...served);
+      await Promise.all([serving, adviseProgram(...served)]);
     } catch (error) {
       if (stop.signal.aborted) return;
       const remedy = `To serve them again, run \`das job resume ${job}\``;
