@@ -2,8 +2,10 @@
 // It needs neither Docker nor root, and deletes its cluster at the end.
 import { spawn } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { delimiter, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { providePortableProgram } from '@das/binary-installer';
+import { findShellProgram } from '@das/platform/basics';
 import { provideWebsocketClient, startDasServer } from './das-quality.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -44,6 +46,14 @@ async function start() {
   });
 }
 
+/** Returns a value for PATH that has python3. A job uses the Python of its caller, so a machine without one gets that of the nodes. */
+async function providePythonPath() {
+  const { env } = process;
+  if (findShellProgram('python3', root, env.PATH) !== undefined) return env.PATH;
+  const { folder } = await providePortableProgram('python', { env, signal: interrupt.signal });
+  return [env.PATH, join(folder, 'bin')].join(delimiter);
+}
+
 function printRanking() {
   console.log(
     `\nThe best ${shownAnswers} of ${answers} answers, by the share of letters that their names have in common:`,
@@ -66,9 +76,10 @@ async function runDemo() {
   console.log(`Ready in ${formatSeconds(Date.now() - starting)}: ${cluster.urls.join('  ')}\n`);
   const script = 'examples/das-quality/das_quality.py';
   const command = ['run', script, '--param', `url=${server.url}`, '--param', `cpu_ms=${cpuMs}`];
+  const variables = { PATH: await providePythonPath(), PYTHONPATH: packages, PYTHONDONTWRITEBYTECODE: '1' };
   console.log(`$ das ${command.join(' ')}`);
   const running = Date.now();
-  await runDas([...command, '--output', output], { PYTHONPATH: packages, PYTHONDONTWRITEBYTECODE: '1' });
+  await runDas([...command, '--output', output], variables);
   const wallMs = Date.now() - running;
   printRanking();
   console.log();
