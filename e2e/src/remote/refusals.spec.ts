@@ -28,10 +28,8 @@ describe('an item that fails remotely runs again locally', () => {
     const { prelude, readNotes, release } = holdLocally(site);
     const ended = run(prelude);
     try {
-      await until('lab-2 has a mount', async () => site.hasMount());
-      const mountedAt = Date.now();
-      await until('lab-2 returns a part', async () =>
-        (await site.listAttempts()).some(({ endedAt = 0 }) => endedAt > mountedAt),
+      await until('lab-2 returns a failed item', async () =>
+        (await site.listAttempts()).some(({ reason }) => reason?.includes('failed there')),
       );
     } finally {
       release();

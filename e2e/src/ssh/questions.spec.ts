@@ -69,7 +69,7 @@ it('the host helps in the first run after the answers, and after "always" the ne
 }, 400_000);
 
 it('earlier keys are no answer, and earlier output cannot hide the question', async () => {
-  const conceal = String.raw`printf '\e[8m\e(0'`;
+  const conceal = String.raw`printf '\e[8m\e(0HIDDEN\n'`;
   await type(`until [ -e go ]; do sleep 0.1; done; ${conceal}; ${run} ${items}; echo exit $?`);
   await tmux('send-keys a Enter a');
   await site.laptop.run('touch project/go');
@@ -77,7 +77,9 @@ it('earlier keys are no answer, and earlier output cannot hide the question', as
   expect(await readScreen()).toContain('was discarded');
   const styled = await tmux('capture-pane -p -e');
   const before = styled.slice(0, styled.indexOf('needs to read'));
-  expect(before.lastIndexOf('[0m')).toBeGreaterThanOrEqual(before.lastIndexOf('[8m'));
+  const concealedAt = before.lastIndexOf('\x1b[8m');
+  expect(concealedAt).toBeGreaterThanOrEqual(0);
+  expect(before.lastIndexOf('\x1b[0m')).toBeGreaterThan(concealedAt);
   await type('');
   await waitFor(hint);
   await finishWithoutGrant();
