@@ -23,6 +23,8 @@ interface ClusterAddress {
   readonly ca?: string | undefined;
 }
 
+const hasUpload = ({ body }: HttpInit): boolean => typeof body === 'object';
+
 /** Sends requests to one node of a cluster. If that node is unavailable, sends them to the next node. */
 export class ClusterClient extends Client<Reply> {
   readonly #urls: string[];
@@ -58,7 +60,7 @@ export class ClusterClient extends Client<Reply> {
    * @throws ProblemError, NoClusterError.
    */
   protected async send(target: string, init: HttpInit): Promise<Reply> {
-    const began = this.clock.monotonic();
+    let began = this.clock.monotonic();
     const first = this.current;
     let refused: NoClusterError | undefined;
     let limitMs = failoverMs;
@@ -76,6 +78,8 @@ export class ClusterClient extends Client<Reply> {
         init.signal?.throwIfAborted();
         if (thrown instanceof ProblemError && thrown.problem.status !== 503) throw thrown;
         if (thrown instanceof ProblemError) limitMs = unavailableMs;
+        // A healthy upload can take longer than the time for retries, so that time begins with its first failure.
+        if (tries === 1 && hasUpload(init)) began = this.clock.monotonic();
         refused ??= explainCertificateError(url, thrown);
         if (allTried) this.#checkRetry(thrown, began, limitMs, refused);
         this.leaveNode(url);
@@ -193,11 +197,12 @@ export class ClusterClient extends Client<Reply> {
   async #sendOnce(url: string, target: string, init: HttpInit, isLastHope: boolean): Promise<Reply> {
     const late = new AbortController();
     const giveUp = (afterMs: number): void => late.abort(new Error(`no response within ${afterMs / 1000} s`));
-    const isUpload = typeof init.body === 'object';
+    const isUpload = hasUpload(init);
     const limitMs = isUpload ? uploadTimeoutMs : responseTimeoutMs;
     const cancel = callAfterSilence(this.clock, limitMs, () => giveUp(limitMs));
     const onLost = (hasOther: boolean): void => (hasOther ? late.abort() : giveUp(responseTimeoutMs));
-    const unwatch = isLastHope && !isUpload ? undefined : watchNode(this, url, onLost);
+    const patienceMs = isUpload ? responseTimeoutMs : 0;
+    const unwatch = isLastHope && !isUpload ? undefined : watchNode(this, url, onLost, patienceMs);
     try {
       const headers = { ...this.headers, ...init.headers };
       const response = await this.request(joinUrl(url, target), {

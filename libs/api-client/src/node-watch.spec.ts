@@ -32,13 +32,15 @@ describe('an upload that takes longer than a response may', () => {
   function startUpload() {
     const clock = new FakeClock();
     const client = new ClusterClient({ urls: ['http://a'], token: 't' }, clock);
-    const node = { isLive: true, respond: (): void => undefined };
+    const node = { isLive: true, isRefusing: false, respond: (): void => undefined, reset: (): void => undefined };
     jest.spyOn(client, 'request').mockImplementation(
       (_, { body, signal }) =>
         new Promise((resolve, reject) => {
           const respond = () => resolve(new Response('{}'));
+          const reset = () => reject(new Error('ECONNRESET'));
           signal?.addEventListener('abort', () => reject(signal.reason as Error));
-          if (body !== undefined) node.respond = respond;
+          if (body !== undefined) Object.assign(node, { respond, reset });
+          else if (node.isRefusing) reset();
           else if (node.isLive) respond();
         }),
     );
@@ -50,12 +52,40 @@ describe('an upload that takes longer than a response may', () => {
         await new Promise(setImmediate);
       }
     };
-    return { node, outcome, wait };
+    return { client, node, outcome, wait };
   }
 
   it('continues while the node is live', async () => {
     const { node, outcome, wait } = startUpload();
     await wait(3 * responseTimeoutMs);
+    node.respond();
+    expect(await outcome).toEqual({});
+  });
+
+  it('continues after a check that was refused', async () => {
+    const { node, outcome, wait } = startUpload();
+    node.isRefusing = true;
+    await wait(2 * quietMs);
+    node.isRefusing = false;
+    await wait(responseTimeoutMs);
+    node.respond();
+    expect(await outcome).toEqual({});
+  });
+
+  it('fails if the checks are refused for as long as a response may take', async () => {
+    const { node, outcome, wait } = startUpload();
+    node.isRefusing = true;
+    await wait(quietMs + responseTimeoutMs);
+    expect(await outcome).toContain('no response within 20 s');
+  });
+
+  it('is repeated if its connection breaks late', async () => {
+    const { client, node, outcome, wait } = startUpload();
+    // A client retries only in a cluster that has responded before.
+    await client.call(api.listNodes, {});
+    await wait(3 * responseTimeoutMs);
+    node.reset();
+    await wait(quietMs);
     node.respond();
     expect(await outcome).toEqual({});
   });

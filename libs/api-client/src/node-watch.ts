@@ -35,16 +35,21 @@ interface Nodes {
  * Watches the node at `url` while the caller waits for it. An open connection proves nothing, because a machine without power closes no
  * connection. Calls `onLost` at most once: with true if another node responds and this one does not, and with false if no node responds.
  * The nodes are compared because a short timeout alone would also expire if this machine is busy, or this process was suspended.
+ * @param patienceMs The time for which checks may be refused before `onLost(false)`. A proxy can refuse one while it still serves the caller.
  * @returns a function that ends the watch.
  */
-export function watchNode(nodes: Nodes, url: string, onLost: (hasOther: boolean) => void): Cancel {
+export function watchNode(nodes: Nodes, url: string, onLost: (hasOther: boolean) => void, patienceMs = 0): Cancel {
   let cancel: Cancel;
+  let respondedAt = nodes.clock.monotonic();
   const check = async (): Promise<void> => {
     const stop = new AbortController();
     cancel = () => stop.abort();
     const responding = await findResponding(nodes, url, stop.signal);
     if (stop.signal.aborted) return;
-    if (responding === url) wait();
+    const now = nodes.clock.monotonic();
+    if (responding === url) respondedAt = now;
+    const isPatient = responding === undefined && now - respondedAt < patienceMs;
+    if (responding === url || isPatient) wait();
     else onLost(responding !== undefined);
   };
   const wait = (): void => {
