@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatShellWords, tryOr } from '@das/kernel';
 import { until } from '@das/testing';
@@ -23,15 +23,21 @@ export interface VirtualMachineOptions {
 
 type User = 'bob' | 'root';
 
+/** Some cloud machines offer KVM without support by the processor (PVM). The kernel of Debian hangs there. */
+const canUseKvm = (): boolean =>
+  tryOr(() => {
+    closeSync(openSync('/dev/kvm', 'r+'));
+    return /\b(vmx|svm)\b/.test(readFileSync('/proc/cpuinfo', 'utf8'));
+  }, false);
+
 /**
  * Returns the options of QEMU for the processor. It emulates the vector instructions of newer models slowly. With `-icount`, an instruction
  * takes 1 ns on the clock of the machine. So its timeouts and periodic tasks are those of a slow computer, however busy the real one is.
  */
 const chooseProcessor = (): string[] =>
-  tryOr(() => {
-    closeSync(openSync('/dev/kvm', 'r+'));
-    return ['-accel', 'kvm', '-cpu', 'host'];
-  }, ['-accel', 'tcg,thread=single', '-cpu', 'Nehalem', '-icount', 'shift=0']);
+  canUseKvm()
+    ? ['-accel', 'kvm', '-cpu', 'host']
+    : ['-accel', 'tcg,thread=single', '-cpu', 'Nehalem', '-icount', 'shift=0'];
 
 const listLogs = 'find /home/bob/.local/state/das /home/bob/.cache/das/ssh/nodes -name "*.log" -o -path "*/run/log"';
 
