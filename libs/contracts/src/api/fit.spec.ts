@@ -18,3 +18,7 @@ it('accepts a machine with the next release, but not one that is two releases ap
   for (const version of [`${major}.${minor + 2}.0`, 'unknown'])
     expect(check(version)).toThrow(`"${version}", and the cluster ${softwareVersion}`);
 });
+
+it('refuses a machine with 0.2.0, whose messages have the old names', () => {
+  expect(() => checkFit({ clock: now, version: '0.2.0' }, now)).toThrow(`"0.2.0", and the cluster ${softwareVersion}`);
+});

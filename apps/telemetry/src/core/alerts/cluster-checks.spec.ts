@@ -2,7 +2,7 @@ import { parseNodeId } from '@das/kernel';
 import { type CheckedFacts, type CheckedNode, findCheckProblems, listFindings } from './cluster-checks.js';
 
 const day = 86_400_000;
-const base = { address: '10.0.0.1:1', version: '0.2.0', services: ['results-store'], freeDiskBytes: 1e9 };
+const base = { address: '10.0.0.1:1', version: '0.3.0', services: ['results-store'], freeDiskBytes: 1e9 };
 const healthy = {
   ...{ now: 30 * day, isSuperuser: false, isLocal: true, hasTls: false, connectionsMax: 100, poolSize: 8 },
   ...{ retentionMs: 7 * day, bytes: 1e7, oldestJobAt: 29 * day, backupAt: null, unusedTokens: [] },
@@ -39,9 +39,10 @@ it.each<[Change, string, string | undefined]>([
     'warning expiry: the credential of b has 48 hours',
     'CREDENTIAL_EXPIRES',
   ],
-  [{ version: '0.3.1' }, 'warning versions: the nodes run 0.2.0, 0.3.1', 'VERSIONS_DIFFER'],
+  [{ version: '0.4.1' }, 'warning versions: the nodes run 0.3.0, 0.4.1', 'VERSIONS_DIFFER'],
   [{ version: '1.0.0' }, 'warning versions', 'VERSIONS_DIFFER'],
-  [{ version: '0.4.0' }, 'fault versions', 'VERSIONS_DIFFER'],
+  [{ version: '0.5.0' }, 'fault versions', 'VERSIONS_DIFFER'],
+  [{ version: '0.2.0' }, 'fault versions: the nodes run 0.2.0, 0.3.0; run `das down`', 'VERSIONS_DIFFER'],
   [{ oldestJobAt: 23 * day }, 'warning safety: no backup', undefined],
   [{ backupAt: 22 * day }, 'warning safety: no backup', 'DATA_AT_RISK'],
   [{ bytes: 1e9 }, 'warning safety: at the present rate', 'DATA_AT_RISK'],

@@ -117,7 +117,11 @@ function checkCaExpiry({ nodes, database: { now } }: CheckedFacts): Flaw {
 function checkVersions({ nodes }: CheckedFacts): Flaw[] {
   const versions = [...new Set(nodes.flatMap(({ version }) => version ?? []))].sort();
   const isFault = versions.some((one) => versions.some((other) => !areVersionsCompatible(one, other)));
-  const message = `the nodes run ${versions.join(', ')}; install one version on all machines, and run \`das cluster restart --rolling\``;
+  // A rolling restart needs versions that can work together.
+  const remedy = isFault
+    ? 'run `das down` on all machines, install one version, and start them again'
+    : 'install one version on all machines, and run `das cluster restart --rolling`';
+  const message = `the nodes run ${versions.join(', ')}; ${remedy}`;
   return [versions.length > 1 && { isFault, message }];
 }
 
