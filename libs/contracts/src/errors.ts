@@ -64,6 +64,7 @@ export const errorCodes = {
   JOB_UNREADABLE: { status: 409, retryable: false, title: 'This version cannot read the stored job' },
   JOB_RESTARTED: { status: 409, retryable: false, title: 'The job restarted with different items' },
   CURSOR_EXPIRED: { status: 410, retryable: false, title: 'The stream of ended jobs cannot continue at the cursor' },
+  RESULTS_DELETED: { status: 410, retryable: false, title: 'The items and results of the job are deleted' },
   RETRY_NOTHING: { status: 409, retryable: false, title: 'No item is left to run again' },
   RETRY_NO_INPUT: { status: 409, retryable: false, title: 'The items of the job are not complete' },
   DELETION_UNCONFIRMED: { status: 409, retryable: false, title: 'The change would delete jobs' },

@@ -181,7 +181,7 @@ export const jobOptionsSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      'if false, the job is deleted with its items, results and objects once it has ended and nobody has followed it for a minute; a job with a log or with rejected results loses only its objects',
+      'if false, the job is deleted with its items, results and objects once it has ended and nobody has followed it for a minute; of a job with a log or with rejected results, the log, the counts and the failures stay',
     ),
   objects: z
     .array(digestSchema)

@@ -1,4 +1,4 @@
-import { type FileItem, type JobRecord, readItems, splitPages } from '@das/contracts';
+import { Fault, type FileItem, type JobRecord, readItems, splitPages } from '@das/contracts';
 import type { StoreClient } from '@das/store-client';
 import { type BytesPage, readPages } from '../shared/read-pages.js';
 import { parseCursor } from './results/cursor.js';
@@ -23,12 +23,20 @@ export async function readItemTexts(
   for (let i = 0; i < items.length;) {
     const from = items[i] ?? 0;
     const to = findEnd(items, i);
-    const { body, raw } = await store.ask(readItems, { job, generation, from, to });
+    const page = await store.ask(readItems, { job, generation, from, to }).catch(ignoreDeleted);
+    if (page === undefined) break;
+    const { body, raw } = page;
     const lines = new TextDecoder().decode(raw).split('\n');
     if (body.to <= from) i += 1;
     for (; (items[i] ?? body.to) < body.to; i += 1) texts.set(items[i] ?? 0, lines[(items[i] ?? 0) - from] ?? '');
   }
   return texts;
+}
+
+/** The failures of a job stay readable after its items are deleted. */
+function ignoreDeleted(thrown: unknown): undefined {
+  if (thrown instanceof Fault && thrown.code === 'RESULTS_DELETED') return undefined;
+  throw thrown;
 }
 
 /**

@@ -5,7 +5,7 @@ import { MoreThan } from 'typeorm';
 import { decompress } from '../database/compression.js';
 import { Database } from '../database/database.service.js';
 import { inline, sql } from '../database/sql.js';
-import { findJob } from '../jobs/job-rows.js';
+import { findJob, requireData } from '../jobs/job-rows.js';
 import { findInput } from '../jobs/retries.js';
 import { BlobEntity } from '../objects/blob.entity.js';
 import { BlockCache } from './block-cache.js';
@@ -42,7 +42,7 @@ export class ItemsRepository {
   }
 
   async listBlocks({ job: id, generation, after }: RequestOf<typeof listBlocks>): Promise<ReplyOf<typeof listBlocks>> {
-    const job = await findJob(this.db.query, id);
+    const job = requireData(id, await findJob(this.db.query, id));
     const input = await findInput(this.db.query, job);
     const rows = await this.db.withEntityManager((entities) =>
       entities.find(BlockEntity, {
@@ -87,7 +87,7 @@ function findHeads(db: Database, request: RequestOf<typeof readItems>): Promise<
        where ${ofInput} and to_item > ${from}
          and to_item <= coalesce((select min(to_item) from blocks where ${ofInput} and to_item >= ${to}), ${to})
        order by to_item limit ${inline(blocksPerReadMax)}) head
-     where j.id = ${request.job} and j.generation = ${generation}::bigint order by head."to"`,
+     where j.id = ${request.job} and j.generation = ${generation}::bigint and not j.has_only_log order by head."to"`,
   );
 }
 
@@ -97,7 +97,7 @@ async function readPage(
   { job, from, to }: RequestOf<typeof readItems>,
   heads: readonly HeadRow[],
 ): Promise<WithRaw<ReplyOf<typeof readItems>>> {
-  if (heads.length === 0) await findJob(db.query, job);
+  if (heads.length === 0) requireData(job, await findJob(db.query, job));
   // The first block does not count, because most of its items may come before `from`.
   let bytes = -(heads[0]?.bytes ?? 0);
   const wanted = heads.filter((head) => (bytes += head.bytes) - head.bytes < limits.pageBytesMax);

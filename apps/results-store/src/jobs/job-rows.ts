@@ -40,13 +40,14 @@ export interface FactsRow extends JobFacts {
   /** Number of the job that has the input, if this job continues another one. */
   readonly input_of: number | null;
   readonly kept: number;
+  readonly has_only_log: boolean;
   readonly touchedAt: number;
   readonly addedAt: number;
   /** Time on the clock of the database when the row was read (ms). */
   readonly now: number;
 }
 const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, reduces, gathers,
-  finished_at, ran_landlock, ran_none, input_of, kept, ${nowMs} as now,
+  finished_at, ran_landlock, ran_none, input_of, kept, has_only_log, ${nowMs} as now,
   open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt", retry_delay_ms as "retryDelayMs"`;
 
 export type RecordRow = FactsRow &
@@ -100,6 +101,14 @@ export async function findRecord(query: Query, id: JobId): Promise<JobRecord | u
 export function requireRow<T>(id: JobId, row: T | undefined): T {
   if (row === undefined) throw new Fault('JOB_NOT_FOUND', `job ${id} does not exist`);
   return row;
+}
+
+/** Without this check, such a job would seem to have no results. @throws Fault RESULTS_DELETED. */
+export function requireData<T extends Pick<JobEntity, 'has_only_log'>>(id: JobId, row: T): T {
+  if (!row.has_only_log) return row;
+  throw new Fault('RESULTS_DELETED', `the items and results of job ${id} are deleted, because it has keep: false`, {
+    hint: `its program has received the results; das logs ${id} still shows the log`,
+  });
 }
 
 /** Returns a placeholder if the job cannot be read. Otherwise one such job would make each reply that contains it invalid. */

@@ -48,6 +48,8 @@ export class JobEntity {
   @Column('bigint') rejected!: number;
   /** The option `keep`. Retention sets it for a job that stays because of its log or its rejected results. */
   @Column('boolean') is_kept!: boolean;
+  /** True if the items and results of a job with `keep: false` are deleted, or are being deleted. */
+  @Column('boolean') has_only_log!: boolean;
   /** For a retry: the job that has the input, the earlier jobs whose results are kept, and the number of items with such results. */
   @Column('int', { nullable: true }) input_of!: number | null;
   @Column('int', { array: true, nullable: true }) results_of!: number[] | null;

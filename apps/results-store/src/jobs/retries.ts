@@ -2,7 +2,7 @@ import { Fault, type JobSpec } from '@das/contracts';
 import type { Query } from '../database/database.service.js';
 import { raw, sql } from '../database/sql.js';
 import { encodeEndedState, encodePartKind } from '../database/codes.js';
-import type { FactsRow } from './job-rows.js';
+import { type FactsRow, requireData } from './job-rows.js';
 
 /**
  * Advisory lock that protects the references from retries to the jobs that they continue. The transaction that creates a retry takes the
@@ -22,11 +22,14 @@ const isGap = raw(
  * Connects a new job with the ended job that it continues.
  * If `items` is `all`, the new job uses the same input and runs all items again. Otherwise, it keeps the existing results, and each range
  * without a result becomes an open part. The items after the last part are divided into parts later, as in a new job.
- * @throws Fault JOB_NOT_FOUND if the ended job was deleted.
+ * @throws Fault JOB_NOT_FOUND if the ended job was deleted; RESULTS_DELETED.
  */
 async function continueJob(query: Query, no: number, { of, items }: NonNullable<JobSpec['retry']>): Promise<void> {
-  const [before] = await query<{ no: number }>(sql`select no from jobs where id = ${of} and finished_at is not null`);
+  const [before] = await query<Pick<FactsRow, 'no' | 'has_only_log'>>(
+    sql`select no, has_only_log from jobs where id = ${of} and finished_at is not null`,
+  );
   if (before === undefined) throw new Fault('JOB_NOT_FOUND', `job ${of} does not exist`);
+  requireData(of, before);
   if (items === 'all') {
     await query(
       sql`update jobs n set input_of = coalesce(b.input_of, b.no) from jobs b where n.no = ${no} and b.no = ${before.no}`,

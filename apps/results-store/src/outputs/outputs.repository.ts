@@ -5,7 +5,7 @@ import { decodeCode, encodeOutputKind, outputKinds } from '../database/codes.js'
 import { decompress } from '../database/compression.js';
 import { Database, waitForStandbySql } from '../database/database.service.js';
 import { type Sql, empty, inline, nowMs, sql } from '../database/sql.js';
-import { type FactsRow, requireRow } from '../jobs/job-rows.js';
+import { type FactsRow, requireData, requireRow } from '../jobs/job-rows.js';
 import type { JobEntity } from '../jobs/job.entity.js';
 
 interface OutputRecord {
@@ -28,7 +28,7 @@ const rowsPerReadMax = 4_096;
 
 /** The job, joined with one row of output. `from` is null if there is no such row. */
 type FoundOutput = Pick<FactsRow, 'state' | 'generation'> &
-  Pick<JobEntity, 'results_of'> &
+  Pick<JobEntity, 'results_of' | 'has_only_log'> &
   (OutputRecord | { readonly from: null });
 
 /**
@@ -46,7 +46,7 @@ const getOrder = (byCommit: boolean): Sql => (byCommit ? sql`commit_no, from_ite
  * the page is complete.
  */
 const createOutputSql = (job: string, skipFailed: boolean, mayFitMore: boolean, rows: Sql, byCommit: boolean) => sql`
-  select j.state, j.generation, j.results_of, ${confirmedSql} as confirmed, page.* from jobs j left join lateral (
+  select j.state, j.generation, j.results_of, j.has_only_log, ${confirmedSql} as confirmed, page.* from jobs j left join lateral (
     select kind, bucket, from_item as "from", to_item as "to", seq, bytes, filled, failed, compressed, commit_no as commit,
       case when filled <= ${inline(limits.pageBytesMax)} or filled = bytes or ${mayFitMore} then data end as data from (
       select *, sum(bytes) over (order by ${getOrder(byCommit)} rows unbounded preceding) as filled from (
@@ -108,7 +108,7 @@ export class OutputsRepository {
       const found: FoundOutput[] = await this.db.query(
         createOutputSql(request.job, inSql, request.skipFailed && !inSql, source, byCommit),
       );
-      const { state, generation, results_of: earlier } = requireRow(request.job, found[0]);
+      const { state, generation, results_of: earlier } = requireData(request.job, requireRow(request.job, found[0]));
       if (earlier !== null && isOutputOfItems(request) && !isContinued) {
         isContinued = true;
         continue;

@@ -81,6 +81,28 @@ describe('the retention of the store', () => {
     expect(await store.deleteOld(limits.unkeptJobMs)).toHaveLength(2);
   });
 
+  it('keeps only the log of a job with keep: false, and says so to every reader of its data', async () => {
+    const job = await s.createWithItems(createLines(0, 3), 3, { options: { keep: false } });
+    await s.commit(job, (await s.assign(job, [0, 3]))[0]!);
+    await s.advance(job, 'succeeded');
+    await sql(`insert into events (job, kind, event) values ('${job}', 'log', '{}')`);
+    const countData = () => sql('select ((select count(*) from blocks) + (select count(*) from outputs))::int as n');
+    expect(await countData()).toEqual([{ n: 2 }]);
+    const ms = 2 * limits.unkeptJobMs;
+    await sql(`update jobs set finished_at = finished_at - ${ms}, touched_at = touched_at - ${ms}`);
+    expect(await store.deleteOld(hourMs)).toEqual([]);
+    expect(await countData()).toEqual([{ n: 0 }]);
+    expect(await sql(`select job from events where kind = 'log'`)).toEqual([{ job }]);
+    expect(await store.getJob({ job })).toMatchObject({ job: { state: 'succeeded', items: 3 } });
+    for (const read of [
+      () => store.readOutput({ job, kind: 'map', bucket: 0, skipFailed: false }),
+      () => store.readItems({ job, generation: 1, from: 0, to: 3 }),
+      () => store.listBlocks({ job, generation: 1, after: -1 }),
+      () => s.create(createJobSpec({ retry: { of: job, items: 'all' } })),
+    ])
+      await expect(read()).rejects.toMatchObject({ code: 'RESULTS_DELETED' });
+  });
+
   it('keeps an expired job while a retry refers to it directly or indirectly', async () => {
     const first = await s.create();
     await store.cancelJob({ job: first, reason: 'enough' });

@@ -3,16 +3,27 @@ import type { JobId } from '@das/kernel';
 import type { ObjectStorage } from '@das/objects';
 import { pages } from '@das/store-core';
 import { Inject, Injectable } from '@nestjs/common';
-import { Any, type EntityManager, type EntityTarget, type FindOptionsWhere, IsNull, type ObjectLiteral } from 'typeorm';
+import {
+  Any,
+  type EntityManager,
+  type EntityTarget,
+  type FindOptionsWhere,
+  IsNull,
+  Not,
+  type ObjectLiteral,
+} from 'typeorm';
+import { encodeOutputKind } from '../database/codes.js';
 import { Database } from '../database/database.service.js';
 import { isOlderThan } from '../database/sql.js';
 import { jobTables } from '../entities.js';
+import { BlockEntity } from '../inputs/block.entity.js';
 import { IdempotencyKeyEntity } from '../jobs/idempotency-key.entity.js';
 import { JobEntity } from '../jobs/job.entity.js';
 import { lockReferences } from '../jobs/retries.js';
 import { BlobEntity } from '../objects/blob.entity.js';
 import { OBJECT_STORAGE } from '../objects/object-storage.module.js';
 import { JobObjectEntity } from '../objects/object.entity.js';
+import { OutputEntity } from '../outputs/output.entity.js';
 import { refersTo } from '../policies/expired-jobs.js';
 import { DeletedJobEntity } from './deleted-job.entity.js';
 import { deleteObjects, expireObjects } from './unused-objects.js';
@@ -88,6 +99,9 @@ export class RetentionRepository {
       if (stop?.aborted === true) break;
       await repeat(1, async () => Number(await clearSome(this.db, no)));
     }
+    const uncleared = { select: { no: true }, where: { is_kept: false, has_only_log: true } };
+    for (const { no } of await this.db.withEntityManager((entities) => entities.find(JobEntity, uncleared)))
+      await repeat(1, async () => Number(await this.db.withEntityManager((entities) => clearData(entities, no))));
     const idle = { finished_at: IsNull(), state: 'submitted' as const, touched_at: isOlderThan(uploadDropMs) };
     for (const { no, id } of await this.db.withEntityManager((all) =>
       all.find(JobEntity, { select: { no: true, id: true }, where: idle }),
@@ -149,11 +163,25 @@ async function hideJobs(entities: EntityManager, jobs: readonly JobKey[]): Promi
 /** Matches a `job` that its owner may want to inspect after its end. */
 const hasReport = `(job.rejected > 0 or exists (select from events where events.job = job.id and kind in ('log', 'stderr')))`;
 
-/** Gives a job with `keep: false` the retention of other jobs. Its objects still expire, because they can be large. */
-async function keepWithoutObjects(entities: EntityManager, job: JobEntity): Promise<void> {
+/** Makes the items and results of a job with `keep: false` unreadable. {@link clearData} then deletes them. */
+async function keepOnlyLog(entities: EntityManager, job: JobEntity): Promise<void> {
   await expireObjects(entities, job);
   await entities.delete(JobObjectEntity, { job_no: job.no });
-  await entities.update(JobEntity, { no: job.no }, { is_kept: true });
+  await entities.update(JobEntity, { no: job.no }, { has_only_log: true });
+}
+
+/** The output of a command that runs once is its log. */
+const isResult = { kind: Not(encodeOutputKind('command')) };
+
+/**
+ * Deletes some of the items and results of a job that has only its log. Returns true if rows may be left. When none are left, the job gets
+ * the retention of other jobs.
+ */
+async function clearData(entities: EntityManager, no: number): Promise<boolean> {
+  if ((await deleteSome(entities, BlockEntity, { job_no: no })) === rowsPerStatementMax) return true;
+  if ((await deleteSome(entities, OutputEntity, { job_no: no, ...isResult })) === rowsPerStatementMax) return true;
+  await entities.update(JobEntity, { no }, { is_kept: true });
+  return false;
 }
 
 /** Hides old jobs that no other job refers to. Old jobs, samples and jobs with `keep: false` have separate searches, each with an index. */
@@ -174,9 +202,9 @@ function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
       selectOlder(limits.unkeptJobMs)
         .addSelect('job.code')
         .andWhere({ touched_at: isOlderThan(limits.unkeptJobMs) })
-        .andWhere(`not job.is_kept and ${condition}`)
+        .andWhere(`not job.is_kept and not job.has_only_log and ${condition}`)
         .getMany();
-    for (const job of await selectUnkept(hasReport)) await keepWithoutObjects(entities, job);
+    for (const job of await selectUnkept(hasReport)) await keepOnlyLog(entities, job);
     const unkept = await selectUnkept(`not ${hasReport}`);
     for (const job of unkept) await expireObjects(entities, job);
     await hideJobs(entities, unkept);

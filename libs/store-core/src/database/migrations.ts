@@ -2,11 +2,19 @@ import type { Migration } from './migration.js';
 import { databaseIdentity } from './migrations/database-identity.js';
 import { endedJobs } from './migrations/ended-jobs.js';
 import { initial } from './migrations/initial.js';
+import { logOnlyJobs } from './migrations/log-only-jobs.js';
 import { readableSchema } from './migrations/readable-schema.js';
 import { standardNames } from './migrations/standard-names.js';
 
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
-export const migrations: readonly Migration[] = [initial, databaseIdentity, endedJobs, standardNames, readableSchema];
+export const migrations: readonly Migration[] = [
+  initial,
+  databaseIdentity,
+  endedJobs,
+  standardNames,
+  readableSchema,
+  logOnlyJobs,
+];
 
 /** The table in which TypeORM records the migrations that have run. */
 export const migrationsTable = 'das_migrations';
