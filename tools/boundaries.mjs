@@ -62,7 +62,7 @@ export const projects = {
   },
   'libs/sent-files': {
     das: ['kernel', 'contracts', 'platform', 'bundles', 'remote-execution'],
-    npm: ['strip-json-comments', 'tinyglobby'],
+    npm: ['ignore', 'strip-json-comments', 'tinyglobby'],
     node: true,
   },
   'libs/workers': {

@@ -4,17 +4,25 @@ import {
   plainVariables,
   sessionVariables,
 } from '../../libs/remote-execution/dist/core/environment/session-variables.js';
+import { basicVariables } from '../../libs/remote-execution/dist/core/environment/basic-variables.js';
 import { joinBlocks } from './markdown.mjs';
 
 const formatNames = (names) => `\`${names.replaceAll(' ', '`, `')}\``;
 
+const formatGroups = (groups) =>
+  Object.entries(groups)
+    .map(([group, names]) => `- **${group}:** ${formatNames(names)}`)
+    .join('\n');
+
 export const formatVariables = () =>
   joinBlocks(
-    '# Variables of a session',
+    '# Environment variables',
+    '## Basic variables',
+    'If a program passes the option `env` to the TypeScript client or to the Python client, its workers get the variables that this option names. Outside a sandbox, they also get the following ones, because processes need them to start and to find their software. Workers on your own machine also keep the [settings](settings.md) of `das`.',
+    formatGroups(basicVariables),
+    '## Variables of a session',
     '`das retry` and `--resume` [compare your variables](jobs.md#changed-variables) with those of the earlier job. They ignore the [settings](settings.md) of `das` and the following ones, unless the command or `--env` names them. `*` stands for any text.',
-    Object.entries(sessionVariables)
-      .map(([group, names]) => `- **${group}:** ${formatNames(names)}`)
-      .join('\n'),
+    formatGroups(sessionVariables),
     'Sessions also set the following variables, but people use their names for data too, as in `TEMP=300 das run ./simulate.sh`. So they are compared like any other, unless they hold what a session would put there:',
     plainVariables.map(({ names, text }) => `- ${formatNames(names.join(' '))}: ${text}`).join('\n'),
     `These variables cause only a note: ${formatNames(notedVariables)}.`,

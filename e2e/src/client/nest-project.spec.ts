@@ -45,9 +45,7 @@ describe('a new project from the Nest CLI, on one machine', () => {
     } finally {
       application.child.kill();
     }
-    expect(await application.ended).toMatchObject({
-      stderr: expect.stringContaining('variables of .env: DATABASE_PASSWORD.'),
-    });
+    expect((await application.ended).stderr).not.toContain('DasWarning');
     expect((await running.node(1).call('GET /v1/jobs', {})).jobs).toMatchObject([{ state: 'succeeded' }]);
   });
 

@@ -105,11 +105,22 @@ await bare.close();
 print({ results, warnings });`;
 
 const secrets = `${head}
-process.loadEnvFile();
-const readBoth = () => [process.env.PASSWORD ?? null, process.env.WIDTH ?? null];
+Object.assign(process.env, { PASSWORD: 'redis://:pw@cache', WIDTH: '5' });
+const readBoth = () => [process.env.PASSWORD ?? null, process.env.WIDTH ?? null, process.env.MARK ?? null];
 const results = [];
 for (const options of [{}, { env: ['WIDTH'] }, { include: ['.env'] }]) results.push(await das.pool(readBoth, { name: 'secrets', ...options }).run());
 print(results);`;
+
+/** Compares the error of a call with that of the local function, in both kinds of workers. */
+const maskedError = `${head}
+process.env.DATABASE_URL = '//ada:hunter2-hunter2@db';
+const connectToDatabase = () => new URL(process.env.DATABASE_URL);
+const describe = ({ name, message, input }) => [name, message, input];
+const outcomes = [];
+for (const sandbox of [false, true])
+  outcomes.push(await das.pool(connectToDatabase, { name: 'masked', sandbox, env: ['DATABASE_URL'] }).run().catch(describe));
+try { connectToDatabase(); } catch (error) { outcomes.push(describe(error)); }
+print(outcomes);`;
 
 const traces = `${head}
 import './tracing.js';
@@ -136,7 +147,8 @@ await Promise.all(Array.from({ length: 200 }, callAll));
 print({ settled, wrong });`;
 
 export const poolProject = {
-  '.env': 'PASSWORD=hunter2-hunter2\nWIDTH=5\n',
+  '.env': '  # a comment\nPASSWORD=redis://:pw@cache\nWIDTH=5\n',
+  'masked-error.js': maskedError,
   'work.js': work,
   'traced-work.js': "import './tracing.js'; export * from './work.js';",
   'tracing.js': `import { NodeSDK, tracing } from '@opentelemetry/sdk-node';

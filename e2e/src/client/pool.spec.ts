@@ -100,8 +100,8 @@ describe('the installed TypeScript client', () => {
   });
 
   it('keeps a job with the variables of a private .env on its own nodes, unless an option grants them', async () => {
-    const all = ['hunter2-hunter2', '5'];
-    expect((await run('secrets.js')).value).toEqual([all, [null, '5'], all]);
+    const all = ['redis://:pw@cache', '5', ' set'];
+    expect((await run('secrets.js')).value).toEqual([all, [null, '5', null], all]);
     const { jobs } = await running.node(1).call('GET /v1/jobs', {});
     const ids = jobs.filter(({ name }) => name === 'secrets').map(({ id }) => id);
     const submissions = await Promise.all(
@@ -112,6 +112,17 @@ describe('the installed TypeScript client', () => {
       undefined,
       { name: ['node-1', 'node-2'] },
     ]);
+  });
+
+  it('stores the error of a call without the values of `env`, but gives its caller the original', async () => {
+    const [inWorkspace, inSandbox, local] = (await run('masked-error.js')).value as unknown[];
+    expect(local).toEqual(['TypeError', 'Invalid URL', '//ada:hunter2-hunter2@db']);
+    expect({ inWorkspace, inSandbox }).toEqual({ inWorkspace: local, inSandbox: local });
+    const { jobs } = await running.node(1).call('GET /v1/jobs', {});
+    const sessions = jobs.filter(({ name }) => name === 'masked');
+    const stored = await Promise.all(sessions.map(({ id }) => running.node(1).results(id)));
+    expect(stored).toEqual([expect.stringContaining('Invalid URL'), expect.stringContaining('Invalid URL')]);
+    expect(stored.join()).not.toContain('hunter2');
   });
 
   it('runs each call in the trace of its own caller', async () => {

@@ -21,6 +21,7 @@ export { deleteOldest } from './oldest.js';
 export { formatBytes, formatDuration, formatShellWords, markSender, toOneLine } from './format.js';
 export { isNestedDeeper } from './json-depth.js';
 export { isSimilar } from './similar.js';
+export { listSecretSpellings, maskedNamesVariable, secretPieceChars } from './secret-spellings.js';
 export { containsToken, isHiddenEntry, isSecretName, isSecretSetting, secretBackupMark } from './private-settings.js';
 export { type TransitionTable, isTerminal, move } from './transitions.js';
 export {

@@ -31,10 +31,11 @@ export {
   listUnmetAttributes,
 } from './core/process-attributes.js';
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
-export { credentialPlaces } from './core/remote/credentials.js';
+export { credentialPlaces, namesCredentialPlace } from './core/remote/credentials.js';
+export { isEnvironmentName } from './core/remote/environment-files.js';
 export { type NeededPath, selectUnresolved } from './core/remote/needed-paths.js';
 export { explainRefusal, suggestReturn } from './core/remote/refusals.js';
-export { combineVariables, isLocalVariable } from './core/variables.js';
+export { combineVariables, isLocalVariable, selectJobVariables } from './core/variables.js';
 export { readNodeFingerprint, readMachineFingerprint } from './machine/read-fingerprint.js';
 export { readProcessSettings } from './machine/read-attributes.js';
 export { ManifestFolder, createWorkspaceKey, toWorkspaceId } from './manifests/manifest-folder.js';
@@ -65,9 +66,16 @@ export { type NamedFile, NamedFiles, readInputStamp } from './machine/named-file
 export { IntentFolder } from './manifests/intent-folder.js';
 export { Flusher } from './service/flusher.js';
 export { JournalFolder } from './manifests/journal-folder.js';
-export { type ManifestRequest, manifestRequestSchema } from './manifests/schema.js';
+export { type ManifestRequest, type ProgramFacts, manifestRequestSchema } from './manifests/schema.js';
 export { ItemPaths } from './manifests/item-paths.js';
 export { findCredentials, isCredentialFile } from './machine/find-credentials.js';
+export {
+  listNearEnvironmentFiles,
+  searchEnvironmentFiles,
+  searchedNamesMax,
+} from './machine/find-environment-files.js';
+export { readProject } from './machine/read-path-rules.js';
+export { resolveLinks } from './machine/resolve-links.js';
 export { readSavedIncludes } from './machine/saved-includes.js';
 export { findLinkedFiles, toInodeKey } from './service/job-rules.js';
 export { ReturnedParts, endManifest } from './service/returned-parts.js';

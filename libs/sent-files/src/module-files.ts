@@ -30,17 +30,26 @@ export function placeModules(graph: ImportGraph, folder: string, included: reado
 const findCommonFolder = (folder: string, paths: readonly string[]): string =>
   paths.some((path) => isOutside(relative(folder, path))) ? findCommonFolder(dirname(folder), paths) : folder;
 
+interface Sending {
+  readonly env: Env;
+  /** The current folder, and the absolute paths that the user has named. */
+  readonly named: readonly string[];
+  /** The option that has selected the files. */
+  readonly field: string;
+  /** Receives a message about the private files of each package, which are omitted. */
+  readonly note?: ((text: string) => void) | undefined;
+}
+
 /**
- * Returns all files of a bundle, including its packages. `named` are the current folder, and the absolute paths that the user has named.
- * `field` is the option that has selected the files.
+ * Returns all files of a bundle, including its packages.
  * @throws UsageError if a file may not be sent; InvalidBundleError; file system errors.
  */
 export async function addPackageFiles(
   { root, files, packages }: CodeFiles,
-  { env, named, field }: { readonly env: Env; readonly named: readonly string[]; readonly field: string },
+  { env, named, field, note }: Sending,
 ): Promise<FoundFile[]> {
   const imports = packages.map(({ name, by }) => ({ name, by: { path: relative(root, by), full: by } }));
-  const packageFiles = await findPackageFiles(imports, followLinks(getUserFolder(env)));
+  const packageFiles = await findPackageFiles(imports, { home: followLinks(getUserFolder(env)), named, note });
   const sent = [...packageFiles, ...files];
   const search = { named, packages: new Set(packageFiles.map(({ full }) => full)) };
   await checkSentFiles(

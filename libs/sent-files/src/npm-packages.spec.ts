@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { followImports } from './imports.js';
@@ -74,6 +74,46 @@ describe('the npm packages of a script', () => {
       'node_modules/a': 'store/a/node_modules/a',
       'node_modules/b': 'store/b',
     });
+  });
+
+  describe('that are linked from a monorepo', () => {
+    const hidden = ['.netrc', 'conf/.ssh/config', 'conf/db.env', 'key.txt', 'own/a.js'];
+    const notes: string[] = [];
+
+    async function listSent(named: readonly string[] = []): Promise<string[]> {
+      const code = placeModules(followImports(join(root, 'app/job.js')), join(root, 'app'), []);
+      const sending = { env: { HOME: root }, named, field: '', note: (text: string) => notes.push(text) };
+      const found = await addPackageFiles({ ...code, files: [] }, sending);
+      return found.map(({ path }) => path.replace('node_modules/a/', '')).sort();
+    }
+
+    beforeEach(() => {
+      install('repo/a');
+      write('app/job.js', "require('a')");
+      for (const name of [...hidden, '.env.example', 'index.js', 'dump.sql', 'data/a.csv']) write(`repo/a/${name}`);
+      write('repo/.dasignore', '*.sql');
+      write('repo/a/.dasignore', '/data');
+      chmodSync(join(root, 'repo/a/key.txt'), 0o600);
+      chmodSync(join(root, 'repo/a/own'), 0o700);
+      mkdirSync(join(root, 'node_modules'));
+      symlinkSync(join(root, 'repo/a'), join(root, 'node_modules/a'));
+    });
+
+    it('lack their private and their ignored files, and a note names the private ones', async () => {
+      expect(await listSent()).toEqual(['.env.example', 'index.js', 'package.json']);
+      expect(notes.at(-1)).toContain(hidden.join(', '));
+    });
+
+    it('have a private file that the user names', async () => {
+      expect(await listSent([join(root, 'repo/a/key.txt')])).toContain('key.txt');
+    });
+  });
+
+  it('lack the environment files of an installed copy, but keep its files with any mode', async () => {
+    install('node_modules/a');
+    chmodSync(join(root, 'node_modules/a/package.json'), 0o600);
+    write('node_modules/a/.env.local', 'A=1');
+    expect(await findLayout({ 'job.js': "require('a')" })).toEqual({ 'node_modules/a': 'node_modules/a' });
   });
 
   it('can be named in --include, although the default rules exclude them', async () => {

@@ -1,11 +1,10 @@
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
 import { dirname, join, posix, relative } from 'node:path';
-import { type FoundFile, InvalidBundleError, defaultRules, isOutside } from '@das/bundles';
+import { type FoundFile, InvalidBundleError, isOutside } from '@das/bundles';
 import { limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { isCredentialFile } from '@das/remote-execution';
-import { glob } from 'tinyglobby';
+import { describeWithheld, listPackageFiles } from './package-files.js';
 
 /** A package, and the file that imports it. */
 export interface PackageImport {
@@ -13,24 +12,31 @@ export interface PackageImport {
   readonly by: FoundFile;
 }
 
+/** The context of a search for the files of packages. */
+interface PackageSearch {
+  /** The real path of the user's folder. */
+  readonly home: string;
+  /** The absolute paths that the user has named. A private file among them is sent. */
+  readonly named?: readonly string[];
+  /** Receives a message about the private files of each package. */
+  readonly note?: ((text: string) => void) | undefined;
+}
+
 /** The packages of a bundle: the real folder on disk for each path in the bundle. */
 type Layout = Map<string, string>;
-
-/** Dependencies are placed separately. A linked package is a project, so it can contain the hidden files that the default rules exclude. */
-const ignore = [
-  'node_modules/**',
-  ...defaultRules.filter((name) => name.startsWith('.')).map((name) => `**/${name}/**`),
-];
 
 /** Returns whether a package is installed on this machine, where a file in `folder` finds it. */
 export const isInstalled = (name: string, folder: string): boolean => listCandidates(folder, name).some(isPackage);
 
 /**
  * Returns the files of imported packages, with their dependencies. A package that is not installed is omitted, because it can be optional.
- * Otherwise the worker reports it. `home` is the real path of the user's folder.
+ * Otherwise the worker reports it.
  * @throws InvalidBundleError; file system errors.
  */
-export async function findPackageFiles(imports: readonly PackageImport[], home: string): Promise<FoundFile[]> {
+export async function findPackageFiles(
+  imports: readonly PackageImport[],
+  { home, named = [], note }: PackageSearch,
+): Promise<FoundFile[]> {
   const layout = await placeImports(imports);
   const found: FoundFile[] = [];
   // The loop also visits the packages that it adds.
@@ -41,10 +47,9 @@ export async function findPackageFiles(imports: readonly PackageImport[], home: 
         'a package with a folder of its own',
       );
     for (const name of await listDependencies(real)) await placeDependency(layout, name, path, real);
-    // A linked package is a project of the user, so it can have a file such as `.env.production`.
-    const isPrivate = (file: string): boolean => !real.includes('/node_modules/') && isCredentialFile(join(real, file));
-    for (const file of await glob('**', { cwd: real, dot: true, followSymbolicLinks: false, ignore }))
-      if (!isPrivate(file)) found.push({ path: `${path}/${file}`, full: join(real, file) });
+    const { sent, withheld } = listPackageFiles(real, named);
+    for (const file of sent) found.push({ path: `${path}/${file}`, full: join(real, file) });
+    if (withheld.length > 0) note?.(describeWithheld(real, withheld));
   }
   return found;
 }

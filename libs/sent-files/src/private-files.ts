@@ -1,8 +1,15 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
-import { join, resolve, sep } from 'node:path';
+import { basename, join, resolve, sep } from 'node:path';
 import { UsageError } from '@das/kernel';
 import { type Env, getUserFolder } from '@das/platform/basics';
-import { findCredentials, findLinkedFiles, isCredentialFile, listAncestors, toInodeKey } from '@das/remote-execution';
+import {
+  findCredentials,
+  findLinkedFiles,
+  isCredentialFile,
+  isEnvironmentName,
+  listAncestors,
+  toInodeKey,
+} from '@das/remote-execution';
 
 /** Matches the home of a cluster, and the variables of a process, such as DAS_TOKEN. */
 const privatePattern = /\/\.das\/|^\/proc\/.+\/environ$/;
@@ -30,10 +37,10 @@ export async function checkSentFiles(
   for (const path of paths) {
     const refusal = findRefusal(path);
     if (refusal === undefined) continue;
-    throw new UsageError(refusal, {
-      field,
-      hint: 'leave the file out; if the job needs it, copy it to another folder, and send the copy',
-    });
+    const hint = isEnvironmentFile(path)
+      ? 'list it in .dasignore; if the job needs the file, submit a script instead of its folder, and name exactly that file in --include'
+      : 'leave the file out; if the job needs it, copy it to another folder, and send the copy';
+    throw new UsageError(refusal, { field, hint });
   }
 }
 
@@ -51,6 +58,8 @@ export async function createSendingTest(
     // Data is not searched, because a false match would stop the job.
     const isSearched = search?.packages?.has(String(path)) === false || real.startsWith(hidden);
     const isNamed = (search?.named.includes(real) ?? real === path) || search?.packages?.has(String(path));
+    if (!isNamed && isEnvironmentFile(path, real))
+      return `${String(path)} is an environment file, so it is sent only if you name it`;
     const hasKeys =
       privatePattern.test(real) ||
       listAncestors(resolve(real)).some((place) => places.has(place)) ||
@@ -63,6 +72,11 @@ export async function createSendingTest(
     return `${subject} ${reason}`;
   };
 }
+
+/** A link counts with both of its names. */
+const isEnvironmentFile = (path: string | Buffer, real = followLinks(path)): boolean =>
+  [String(path), real].some((one) => isEnvironmentName(basename(one))) &&
+  statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 
 /** Returns a test for files that have another hard link in one of these places. */
 function createHardLinkTest(places: readonly string[]): (path: string) => boolean {

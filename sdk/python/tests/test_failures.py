@@ -8,6 +8,7 @@ import pytest
 from helpers import TIMEOUT, create_name, hold, is_held, wait_until
 
 from das_node import Cluster, DasError, Executor, Refused, RemoteError, SessionLost, WorkerCrashed, worker
+from das_node._transfer import wire
 
 
 def throw(error):
@@ -133,3 +134,19 @@ def test_a_job_that_somebody_cancels_loses_its_calls_but_not_later_ones(cluster)
 def test_a_refused_session_fails_its_calls(cluster):
     with Cluster(labels={'missing': 'label'}) as nowhere:
         assert nowhere.submit(abs, 1).exception(TIMEOUT).code == 'NODE_NONE_FITS'
+
+
+def test_the_cluster_stores_an_exception_without_the_values_of_env(cluster):
+    secret = 'postgres://ada:hunter2-hunter2@db'
+
+    def connect():
+        raise ValueError(f'cannot reach {os.environ["DATABASE_URL"]}', worker.job)
+
+    with Cluster(env={'DATABASE_URL': secret}) as own:
+        error = own.submit(connect).exception(TIMEOUT)
+        assert error.args[0] == f'cannot reach {secret}' and secret in str(error.__cause__)
+    job = cluster.job(error.args[1])
+    [text] = job.results()
+    pickled, *texts = wire.decode(text.split()[0].partition(wire.ERROR_MARK)[2], None)
+    stored = str([wire.decode(pickled, None), *texts])
+    assert 'cannot reach *****' in stored and 'hunter2' not in stored

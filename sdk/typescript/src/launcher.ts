@@ -2,6 +2,7 @@
 import type { JobOptions } from '@das/contracts';
 import type { CodeFacts } from './hints.js';
 import { getTag } from './pool/records.js';
+import type { Secrets } from './pool/secrets.js';
 import { createSubmission } from './submission.js';
 import type { Code, PlaceOptions, Script } from './types.js';
 
@@ -34,6 +35,8 @@ export type Grant = { readonly texts: readonly string[] } | { readonly items: re
 export interface StartedJob {
   readonly id: string;
   readonly facts: CodeFacts;
+  /** For the job of a pool: the values of the option `env`. */
+  readonly secrets?: Secrets;
   /** The headers of the requests that add items. */
   readonly headers: Readonly<Record<string, string>>;
   /** Permits other machines to use the paths that items name. Call it before the items are sent. Never fails. */

@@ -78,7 +78,10 @@ export interface PlaceOptions {
   readonly sandbox?: boolean | undefined;
   /** Files and folders that other machines may read although they are private, such as `.env`. A sandbox gets a copy of them. */
   readonly include?: readonly string[] | undefined;
-  /** Grants environment variables to a sandbox, or variables of a private `.env` to workers. Pass their names, or an object with values. */
+  /**
+   * The only environment variables that the workers get, apart from basic ones such as `PATH`. Pass their names, or an object with values.
+   * Without this option, a sandbox gets none. Other workers get all, so a file such as `.env` in the project keeps them on this machine.
+   */
   readonly env?: readonly string[] | Readonly<Record<string, string>> | undefined;
 }
 

@@ -3,13 +3,14 @@ import { createInterface } from 'node:readline';
 import { abandonJob } from '@das/api-client';
 import { isJobEnded } from '@das/contracts';
 import { identifySelf, resolveEndpoint } from '@das/cluster-home';
-import { type Cancel, getErrorMessage, succeeds, tryOr } from '@das/kernel';
+import { type Cancel, UsageError, getErrorMessage, succeeds, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import {
   ItemPaths,
   type WorkspaceManifest,
   ManifestFolder,
   type ManifestRequest,
+  type ProgramFacts,
   createWorkspaceKey,
   endManifest,
   manifestRequestSchema,
@@ -19,11 +20,13 @@ import {
   toWorkspaceId,
 } from '@das/remote-execution';
 import { CliClient, hasHosts } from '../client/cli-client.js';
+import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';
 import { findJob } from '../modes/series/abandoned-jobs.js';
 import { LateChangeError, checkLateChanges } from '../modes/series/late-changes.js';
 import { startBackgroundService } from '../modes/serving/background.js';
 import { tidyJobs } from '../modes/tidy.js';
+import { PrivacyCheck, type ProgramJob, type ProgramPlacement, placeLocally } from './program-placement.js';
 import { ClusterClients } from './up/cluster-clients.js';
 
 /** Time after the submission at which the file service of a job starts (ms). A shorter job pays nothing for it. */
@@ -73,10 +76,13 @@ async function answerLine(writer: ManifestWriter, line: string): Promise<object>
   try {
     return { number: sent?.number, ...(await writer.answer(manifestRequestSchema.parse(sent))) };
   } catch (error) {
-    const hint =
-      error instanceof LateChangeError ? 'no item has started; list the items again, and repeat the call' : undefined;
-    return { number: sent?.number, error: getErrorMessage(error), hint };
+    return { number: sent?.number, error: getErrorMessage(error), hint: findHint(error) };
   }
+}
+
+function findHint(error: unknown): string | undefined {
+  if (error instanceof LateChangeError) return 'no item has started; list the items again, and repeat the call';
+  return error instanceof UsageError ? error.details.hint : undefined;
 }
 
 class ManifestWriter {
@@ -87,6 +93,7 @@ class ManifestWriter {
   #writing: Promise<unknown> = Promise.resolve();
   /** The time of the last check of each folder (ms since 1970). A program that lives on can repeat a refused call. */
   readonly #checkedAt = new Map<string, number>();
+  readonly #privacy = new PrivacyCheck();
 
   constructor(private readonly context: Context) {
     this.#manifests = new ManifestFolder(context.io.env);
@@ -119,9 +126,9 @@ class ManifestWriter {
     fields,
     isSession,
     startedAt,
-  }: Extract<ManifestRequest, { action: 'create' }>): Promise<{ readonly key: string }> {
-    // Only the file service uses these paths, but a wrong line must stop the submission.
-    readSavedIncludes(this.#manifests.home);
+    program,
+  }: Extract<ManifestRequest, { action: 'create' }>): Promise<{ readonly key: string } & ProgramPlacement> {
+    const placement = await this.#place(fields, program);
     const { folder } = fields;
     await checkLateChanges(this.context, folder, this.#checkedAt.get(folder) ?? startedAt).finally(() =>
       this.#checkedAt.set(folder, this.context.clock.now()),
@@ -140,7 +147,17 @@ class ManifestWriter {
     const release = await this.#manifests.create(manifest, this.context.clock);
     const paths = new ItemPaths(manifest, this.#manifests.getGrants(toWorkspaceId(manifest.key)));
     this.#kept.set(manifest.key, { manifest, isSession, paths, release, stop: new AbortController() });
-    return { key: manifest.key };
+    return { key: manifest.key, ...placement };
+  }
+
+  async #place(job: ProgramJob, program: ProgramFacts | undefined): Promise<ProgramPlacement> {
+    // A wrong line among these paths must stop every submission.
+    const savedIncludes = readSavedIncludes(this.#manifests.home);
+    const privacy = program && this.#privacy.check(job, program, savedIncludes);
+    if (program === undefined || privacy === undefined) return { nodes: null };
+    const { options, io } = this.context;
+    const client = await this.#createClient();
+    return placeLocally(privacy, program, await listOwnNodes(client.endpoint, options, io), client);
   }
 
   async #bind(kept: Kept, job: string): Promise<void> {

@@ -81,7 +81,7 @@ export async function openBundle(
     if (!whole) entry = code.entry;
     const field = code.entry === undefined ? '--include' : 'SCRIPT';
     const named = [cwd, path, ...include.map((name) => resolve(dirname(path), name))];
-    return readBundle(await addPackageFiles(code, { env, named, field }), code.entry);
+    return readBundle(await addPackageFiles(code, { env, named, field, note }), code.entry);
   });
   for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
@@ -157,14 +157,15 @@ export async function withIncludedFiles(
   if (include === undefined && program === undefined) return code;
   const remarks: string[] = [];
   const find = async (): Promise<readonly FoundFile[]> => {
-    const files = await findIncludedFiles(folder, include ?? [], (text) => remarks.push(text));
+    const note = (text: string): void => void remarks.push(text);
+    const files = await findIncludedFiles(folder, include ?? [], note);
     const named = [folder, program?.full ?? [], include ?? []].flat().map((name) => resolve(folder, name));
     // The program itself is the text of the job, and runs from the top of the bundle.
     const isInProject = program && createProjectTest(program.full, { cwd: folder, env });
     const isWanted = (path: string): boolean => !isOutside(relative(folder, path)) && isInProject?.(path) === true;
     const graph = followScript(program?.full, undefined, isWanted);
     const code = placeModules({ ...graph, modules: graph.modules.slice(1) }, folder, files);
-    return addPackageFiles(code, { env, named, field: program === undefined ? '--include' : 'SCRIPT' });
+    return addPackageFiles(code, { env, named, note, field: program === undefined ? '--include' : 'SCRIPT' });
   };
   return { ...(await withFiles(code, await withUsageError('--include', find, '--include'), '--include')), remarks };
 }

@@ -71,7 +71,7 @@ export async function createManifest(
     params: { ...earlier?.params, ...toPlainJson((spec['params'] ?? {}) as LocalJobRecord['params']) },
     shellText,
     isDetached: source.isDetached,
-    grants: { include: [...new Set(include)], variables: [...new Set(names)] },
+    grants: { ...earlier?.grants, include: [...new Set(include)], variables: [...new Set(names)] },
     // The transfer options have no effect on a script with functions.
     transfer: code.language === 'command' ? transfer : transfer && { ...transfer, keepsInputs: undefined },
     place: await readMachineFingerprint(folder).catch(({ code }: NodeJS.ErrnoException) => {

@@ -9,7 +9,7 @@ import {
   listLowerLimits,
   readProcessSettings,
 } from '@das/remote-execution';
-import { SecretMask, noMask } from '../workers/script-variables.js';
+import { SecretMask, nameMaskedVariables, noMask } from '../workers/script-variables.js';
 import type { JobEnvironment } from './environment.js';
 
 export interface OwnContext {
@@ -58,6 +58,7 @@ export async function createOwnEnvironment(
     ...createVariables(settings, spec.options.cpus),
     DAS_JOB: spec.job,
     DAS_NODE: context.node,
+    ...(spec.command === undefined && nameMaskedVariables(settings.secrets)),
   };
   const interpreter = path === undefined ? undefined : { path, flags: settings.interpreterFlags, folder, variables };
   const lowerLimits = listLowerLimits(settings.limits, nodeSettings.limits);

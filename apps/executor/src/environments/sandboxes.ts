@@ -5,6 +5,7 @@ import { NODE_ID } from '@das/platform';
 import { createThreadEnvironment } from '@das/sandbox';
 import { Inject, Injectable } from '@nestjs/common';
 import { JobLogsService } from '../output/job-logs.service.js';
+import { nameMaskedVariables } from '../workers/script-variables.js';
 import { VariablesService } from '../workers/variables.service.js';
 import { WorkersService } from '../workers/workers.service.js';
 import type { Environments, JobEnvironment } from './environment.js';
@@ -30,11 +31,12 @@ export class Sandboxes implements Environments {
     // The job must know about this, because it can change a result.
     if (sandbox.lacksProc) await this.logs.note(spec.job, 'proc', `on ${this.node}, ${sandboxWarning}`);
     const { env, mask } = this.variables.open(spec);
+    const masked = spec.command === undefined && nameMaskedVariables(Object.keys(env ?? {}));
     const grantFolders = (read ?? write) && (() => folders.grant(spec.job, { read, write }));
     return {
       binding: { network, venv, grantFolders },
       script: {
-        env: { ...(cpus !== undefined && createThreadEnvironment(cpus)), ...env },
+        env: { ...(cpus !== undefined && createThreadEnvironment(cpus)), ...env, ...masked },
         ...(write !== undefined && { umask: nodeUmask }),
       },
       mask,

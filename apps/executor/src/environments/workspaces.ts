@@ -10,6 +10,7 @@ import {
   ManifestFolder,
   ReturnedParts,
   findRecordMismatch,
+  selectJobVariables,
 } from '@das/remote-execution';
 import { Inject, Injectable } from '@nestjs/common';
 import type { Environments, JobEnvironment } from './environment.js';
@@ -125,8 +126,9 @@ export class Workspaces implements Environments {
     return { interpreter: { path, folder, variables: createVariables(settings) }, codeFolder };
   }
 
-  #toSettings({ manifest, shares }: CheckedManifest): OwnSettings {
+  #toSettings({ manifest: whole, shares }: CheckedManifest): OwnSettings {
     const { env, sharedStorage } = this;
+    const manifest = { ...whole, variables: selectJobVariables(whole) };
     const ofHost = shares === 'files' && { otherHost: env, variables: sharedStorage.extendPath(manifest) };
     return { ...manifest, secrets: manifest.grants.variables, ...ofHost };
   }

@@ -1,4 +1,5 @@
 import type { Failure, JobSpec, Variables } from '@das/contracts';
+import { listSecretSpellings, maskedNamesVariable, secretPieceChars } from '@das/kernel';
 import { type Env, type SecretBox, StartError } from '@das/platform';
 import { NodeIncompatibleError } from '@das/workers';
 
@@ -7,6 +8,10 @@ export interface OpenedVariables {
   readonly env?: Variables;
   readonly mask: SecretMask;
 }
+
+/** Returns the variable that lets the script of a pool mask the same values in the errors that it returns as results (ADR 157). */
+export const nameMaskedVariables = (names: readonly string[]): Variables =>
+  names.length === 0 ? {} : { [maskedNamesVariable]: names.join(' ') };
 
 /** Combines the variables of a job with the variables that this node passes to all jobs. */
 export class ScriptVariables {
@@ -43,10 +48,6 @@ export class ScriptVariables {
   }
 }
 
-/** Shorter values are not hidden. Otherwise a variable like DEBUG=1 would make the log unreadable. */
-const secretCharsMin = 6;
-/** Workers shorten the texts of a failure, possibly in the middle of a value. So every piece of this length is hidden there. */
-const pieceChars = 12;
 const replacement = '***';
 
 type Span = readonly [from: number, to: number];
@@ -65,9 +66,7 @@ export class SecretMask {
   #pieces: ReadonlySet<string> | undefined;
 
   constructor(values: readonly string[]) {
-    // Logs consist of lines, so each line of a value is a secret of its own.
-    const lines = values.flatMap((value) => value.split(/[\r\n]/)).map((line) => line.trim());
-    this.#secrets = [...new Set(lines.filter((line) => line.length >= secretCharsMin).flatMap(listSpellings))];
+    this.#secrets = [...new Set(values.flatMap(listSecretSpellings))];
   }
 
   /** With `latin1`, each character of a chunk stands for one byte. */
@@ -103,19 +102,15 @@ export class SecretMask {
   /** Hides the secrets in a complete text, also where the text was cut in the middle of a secret. */
   #hideInText(text: string): string {
     const pieces = (this.#pieces ??= new Set(this.#secrets.flatMap(listPieces)));
-    const spans = listPieces(text).flatMap((piece, at): Span[] => (pieces.has(piece) ? [[at, at + pieceChars]] : []));
+    const spans = listPieces(text).flatMap((piece, at): Span[] =>
+      pieces.has(piece) ? [[at, at + secretPieceChars]] : [],
+    );
     return replaceSpans(text, [...spans, ...findSpans(text, this.#secrets)]);
   }
 }
 
-/** Returns a secret as it appears in plain text, in JSON and in a URL. */
-function listSpellings(secret: string): string[] {
-  const wellFormed = Buffer.from(secret).toString();
-  return [wellFormed, JSON.stringify(secret).slice(1, -1), encodeURIComponent(wellFormed)];
-}
-
 const listPieces = (text: string): string[] =>
-  Array.from({ length: text.length - pieceChars + 1 }, (_, at) => text.slice(at, at + pieceChars));
+  Array.from({ length: text.length - secretPieceChars + 1 }, (_, at) => text.slice(at, at + secretPieceChars));
 
 function findSpans(text: string, secrets: readonly string[]): Span[] {
   const spans: Span[] = [];

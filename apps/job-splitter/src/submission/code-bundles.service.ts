@@ -50,6 +50,16 @@ export class CodeBundlesService {
   }
 
   /**
+   * Like {@link find}, but a bundle that lacks an object counts as missing, so that the client sends all of it again. Objects have their own
+   * lifetime, which this request renews. @throws Fault CODE_NOT_FOUND.
+   */
+  async findWhole(digest: string, caller: Caller): Promise<StoredBundle> {
+    const bundle = await this.find(digest, caller);
+    if ((await this.#findMissingObject(bundle, caller)) !== undefined) throw createBundleNotFoundFault(digest);
+    return bundle;
+  }
+
+  /**
    * Stores the content of an archive unless the caller has stored it before.
    * @throws Fault CODE_INVALID if the archive is not valid; the store's faults.
    */
@@ -64,13 +74,16 @@ export class CodeBundlesService {
   }
 
   /** @throws Fault OBJECT_NOT_FOUND if an object of the bundle is not stored. */
-  async checkObjects({ objects }: StoredBundle, caller: Caller): Promise<void> {
-    const found = new Set(
-      (await this.objects.open(caller).find(objects.map(({ digest }) => digest))).map(({ sha256 }) => sha256),
-    );
-    const missing = objects.find(({ digest }) => !found.has(digest));
+  async checkObjects(bundle: StoredBundle, caller: Caller): Promise<void> {
+    const missing = await this.#findMissingObject(bundle, caller);
     if (missing !== undefined)
       throw createObjectNotFoundFault(missing.digest, `the file ${missing.path} of the bundle`);
+  }
+
+  async #findMissingObject({ objects }: StoredBundle, caller: Caller): Promise<BundleFile | undefined> {
+    const stored = await this.objects.open(caller).find(objects.map(({ digest }) => digest));
+    const found = new Set(stored.map(({ sha256 }) => sha256));
+    return objects.find(({ digest }) => !found.has(digest));
   }
 
   /** Returns undefined if the bundle is missing or damaged, so that the client sends it again. */

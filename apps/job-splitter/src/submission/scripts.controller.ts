@@ -47,6 +47,6 @@ export class ScriptsController {
 
   @Serves(api.findCode)
   async findCode({ digest }: RequestOf<typeof api.findCode>, { caller }: Call) {
-    return { digest, ...(await this.bundles.find(digest, caller)).size };
+    return { digest, ...(await this.bundles.findWhole(digest, caller)).size };
   }
 }

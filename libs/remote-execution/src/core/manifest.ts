@@ -61,6 +61,8 @@ interface Grants {
   readonly include: readonly string[];
   /** The names of `--env`. */
   readonly variables: readonly string[];
+  /** Set by the option `env` of a client: besides `variables`, the workers get only the basic ones. */
+  readonly hasOnlyNamedVariables?: boolean | undefined;
 }
 
 /** `--host-programs`, and the transfer options of GNU parallel. The paths are as typed, and can have placeholders. */
@@ -116,7 +118,7 @@ export interface WorkspaceManifest extends LocalJobRecord {
   readonly interpreterFlags?: readonly string[] | undefined;
   /** Replaces `sys.path` of a Python worker. */
   readonly modulePath?: readonly string[] | undefined;
-  /** The complete environment. */
+  /** The complete environment of the submitter. `selectJobVariables` returns the part that workers get. */
   readonly variables: Variables;
   readonly umask: number;
   readonly limits: ProcessLimits;

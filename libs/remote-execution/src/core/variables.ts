@@ -1,10 +1,12 @@
 import { type Variables, settingNames } from '@das/contracts';
 import { containsToken } from '@das/kernel';
+import { isBasicVariable } from './environment/basic-variables.js';
 import { listMentionedVariables } from './named-variables.js';
 import type { WorkspaceManifest } from './manifest.js';
 
 /** The variables that a worker sets for each job, part or item. The submitter has them only if it is an item itself. */
-const ofWorker = /^(DAS_(WORKER(_FOLDER)?|JOB|NODE|PART|ATTEMPT|PARAM_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
+const ofWorker =
+  /^(DAS_(WORKER(_FOLDER)?|JOB|NODE|PART|ATTEMPT|MASKED_VARIABLES|PARAM_\w+)|PARALLEL_(SEQ|JOBSLOT)|TRACEPARENT)$/;
 /** These variables describe the host, so another host has its own. */
 const ofHost = /^(SLURM_\w+|TMPDIR|CUDA_VISIBLE_DEVICES)$/;
 
@@ -44,6 +46,17 @@ export const isDasVariable = (name: string): boolean =>
 /** Returns whether a variable belongs to `das` or to one login session, so that it is useless elsewhere. */
 export const isLocalVariable = (name: string): boolean =>
   isDasVariable(name) || ofSession.some((pattern) => pattern.test(name));
+
+/**
+ * Returns the variables of the submitter that the workers of a job get. The manifest keeps the others, because they can name places with
+ * credentials, as `KUBECONFIG` does. The variables of `das` let a local item reach its cluster, and never leave this machine.
+ */
+export function selectJobVariables({ variables, grants }: Pick<WorkspaceManifest, 'variables' | 'grants'>): Variables {
+  if (grants.hasOnlyNamedVariables !== true) return variables;
+  const isKept = (name: string): boolean =>
+    grants.variables.includes(name) || isBasicVariable(name) || isDasVariable(name);
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => isKept(name)));
+}
 
 /**
  * Returns the variables that reach a remote worker. `granted` are the names of `--env`. Secrets travel too, because a program that reads a missing

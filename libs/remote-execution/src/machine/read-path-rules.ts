@@ -9,6 +9,7 @@ import { contains } from '../core/path-names.js';
 import { findProject } from '../core/project.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
 import { findCredentials, locateInHome } from './find-credentials.js';
+import { listNearEnvironmentFiles } from './find-environment-files.js';
 import { findEnvironments } from './find-environments.js';
 import { readUser } from './read-fingerprint.js';
 import { LinkResolver, resolveLinks } from './resolve-links.js';
@@ -61,6 +62,8 @@ export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): 
     follow,
     isNarrow,
   });
+  // An environment file can be a link to a file with any name.
+  const environmentFiles = listNearEnvironmentFiles(resolveLinks(folder), root).map(resolveLinks);
   const stored = [...downloadPlaces, ...cachePlaces];
   return {
     software: software.filter((path) => !writable.some((outer) => contains(outer, path))),
@@ -68,7 +71,7 @@ export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): 
     root,
     home,
     sealed: secrets.flatMap(({ sealed }) => sealed),
-    credential: secrets.flatMap(({ credential }) => credential),
+    credential: [...secrets.flatMap(({ credential }) => credential), ...environmentFiles],
     listed: locate([...settingPlaces, ...stored]).filter(isNarrow),
     cache: [...follow([join(own[0]!, '.cache')]), ...locate(['.cache/', ...stored]).filter(isNarrow)],
     rebuilt: locate(cachePlaces).filter(isNarrow),

@@ -41,7 +41,11 @@ export const localJobRecordSchema = z.object({
       log: z.object({ bytes: z.int(), head: z.string(), lacksLines: z.boolean().optional() }).optional(),
     })
     .optional(),
-  grants: z.object({ include: z.array(path), variables: z.array(z.string()) }),
+  grants: z.object({
+    include: z.array(path),
+    variables: z.array(z.string()),
+    hasOnlyNamedVariables: z.boolean().optional(),
+  }),
   transfer: z
     .object({
       when: hostProgramsSchema.shape.when,
@@ -93,6 +97,19 @@ export const manifestSchema = localJobRecordSchema.extend({
     .optional(),
 }) satisfies z.ZodType<WorkspaceManifest>;
 
+/** What decides whether the job of a program may leave this machine (ADR 157). */
+const programFactsSchema = z.object({
+  /** The folder of the main script. */
+  folder: path.optional(),
+  /** The files that the interpreter has loaded by itself, as with `node --env-file`. They can have any name. */
+  environmentFiles: z.array(path).default([]),
+  /** The values of the label `name` in the option `placement`. */
+  nodeNames: z.array(z.string()).optional(),
+  /** The option `hosts`. */
+  hosts: z.record(z.string(), z.number().nullable()).optional(),
+});
+export type ProgramFacts = z.infer<typeof programFactsSchema>;
+
 /**
  * The requests of a program to `das keep-manifests`. `end` keeps the local record of a manifest, and `remove` keeps nothing. After `detach`, a
  * background process is the client of the job.
@@ -103,6 +120,8 @@ export const manifestRequestSchema = z.discriminatedUnion('action', [
     /** By default, a job gets the mask and the limits that `das keep-manifests` has inherited. */
     fields: manifestSchema.omit({ key: true, place: true, attributes: true }).partial({ umask: true, limits: true }),
     isSession: z.boolean(),
+    /** A client of version 0.3.0 omits it, and chooses the nodes itself. */
+    program: programFactsSchema.optional(),
     /** The time at which the program has loaded its client (ms since 1970). */
     startedAt: z.number().optional(),
   }),

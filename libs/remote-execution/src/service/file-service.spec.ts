@@ -21,6 +21,25 @@ it('describes the job, and reports each node once', async () => {
   expect(home.events).toEqual([{ node: 'lab-2', workFolders: [home.at('p')] }]);
 });
 
+it('sends only the named and the basic variables of a client with the option env, but protects the places that the others name', async () => {
+  home.write({ 'p/cluster.yaml': 'a' });
+  await home.open({
+    variables: { ...variables, NODE_ENV: 'test', NODE_AUTH_TOKEN: 'stays', KUBECONFIG: home.at('p/cluster.yaml') },
+    grants: { include: [], variables: ['TOKEN'], hasOnlyNamedVariables: true },
+  });
+  const sent = { HOME: home.path, LANG: 'de_DE', NODE_ENV: 'test', TOKEN: 'travels' };
+  expect(await home.ask(request)).toHaveProperty('settings.variables', sent);
+  expect(await home.read('p/cluster.yaml')).toBe('refused: read');
+});
+
+it('keeps the file to which an environment file is a link, unless --include names the link', async () => {
+  home.write({ 'p/settings/local': 'A=1', 'p/.env': '-> p/settings/local' });
+  await home.open();
+  expect(await home.read('p/settings/local')).toBe('refused: read');
+  await home.open({ grants: { include: [home.at('p/.env')], variables: [] } });
+  expect(await home.read('p/settings/local')).toBe('A=1');
+});
+
 it('refuses a node with another processor', async () => {
   await home.open();
   expect(await home.ask({ ...request, arch: 'vax' })).toMatchObject({ refusal: { kind: 'unsupported' } });

@@ -3,7 +3,7 @@ import type { RemoteSettings, FileReply, FileRequest, JobAttempt } from '@das/co
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import type { WorkspaceManifest } from '../core/manifest.js';
-import { explainWithheld, selectRemoteVariables } from '../core/variables.js';
+import { explainWithheld, selectJobVariables, selectRemoteVariables } from '../core/variables.js';
 import { type ManifestFolder, readSalt } from '../manifests/manifest-folder.js';
 import { removeStagedLeftovers } from '../manifests/staging-journal.js';
 import { AccessHints } from './access-hints.js';
@@ -88,7 +88,11 @@ export class FileService {
   ) {
     const { manifests, findNodes, tokens, note, submitter, clock = new SystemClock() } = options;
     const salt = readSalt(manifests);
-    const { variables, withheld } = selectRemoteVariables(manifest.variables, manifest.grants.variables, tokens);
+    const { variables, withheld } = selectRemoteVariables(
+      selectJobVariables(manifest),
+      manifest.grants.variables,
+      tokens,
+    );
     if (withheld.length > 0) note(formatTokenNote(withheld));
     this.#obstacle = explainWithheld(manifest, variables, tokens);
     this.#inspector = new Inspector(rules, salt, tokens);

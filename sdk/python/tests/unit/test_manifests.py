@@ -28,6 +28,8 @@ for request in map(json.loads, filter(str.strip, sys.stdin)):
     if request['action'] == 'bind':
         print('{{"event":"note","message":"a node has left"}}', file=sys.stderr, flush=True)
     reply = dict(number=request['number'], key=json.dumps(facts))
+    if not os.path.exists('old'):
+        reply['nodes'] = None
     print(json.dumps(reply, separators=(',', ':')), flush=True)
 """
 
@@ -40,7 +42,7 @@ class ManifestWriter(ClientTest):
         self.addCleanup(manifests._writers.leave)
 
     def create_manifest(self):
-        return manifests.Manifest(ENDPOINT, {}, is_session=False)
+        return manifests.Manifest(ENDPOINT, {}, {}, is_session=False)
 
     def test_the_first_manifest_starts_das_which_ends_with_the_program(self):
         first, second = self.create_manifest(), self.create_manifest()
@@ -50,6 +52,10 @@ class ManifestWriter(ClientTest):
         self.assertIs(first._writer, second._writer)
         manifests._writers.leave()
         self.assertEqual(first._writer._process.returncode, 0)
+
+    def test_an_older_das_is_refused_because_it_would_send_all_variables(self):
+        (self.folder / 'below/old').touch()
+        self.assertRaisesRegex(WorkspaceUnavailable, 'older than this client', self.create_manifest)
 
     def test_a_note_of_das_is_a_warning(self):
         with self.assertWarnsRegex(DasWarning, 'a node has left'):

@@ -7,7 +7,7 @@ from unittest import mock
 
 from support import ClientTest
 
-from das_node import Cluster, Executor
+from das_node import Cluster, DasWarning, Executor
 from das_node._client.jobs.options import parse_size, to_job_options
 from das_node._client.jobs.sandbox import Sandbox
 from das_node._client.jobs.submission import get_trace_headers
@@ -39,6 +39,17 @@ class Submission(ClientTest):
             (self.folder / 'extra' / name).write_text('')
         files = Sandbox(None, {}, [], [self.folder / 'extra']).get_bundle([]).files
         self.assertEqual([name for name in files if name.startswith('extra')], ['extra/code.py', 'extra/table.csv'])
+
+    def test_a_sandbox_gets_an_environment_file_only_if_it_is_named(self):
+        folder = self.folder / 'below/conf'
+        folder.mkdir()
+        for name in ('example.env', 'prod.env', 'prod.env.bak', '.env'):
+            (folder / name).write_text('REDIS_URL=redis://:pw@cache')
+        (folder / 'link.txt').symlink_to('.env')
+        with self.assertWarnsRegex(DasWarning, 'does not get the environment file'):
+            files = Sandbox(None, {}, [folder], ()).get_bundle([]).files
+        self.assertEqual([name for name in files if name.startswith('conf')], ['conf/example.env'])
+        self.assertIn('conf/prod.env', Sandbox(None, {}, [folder / 'prod.env'], ()).get_bundle([]).files)
 
     def test_an_included_file_keeps_its_path_in_a_sandbox(self):
         file = self.folder / 'below/data/table.csv'

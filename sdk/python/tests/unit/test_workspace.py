@@ -121,7 +121,7 @@ class WorkspaceMode(ClientTest):
             'code': {'language': 'python', 'filename': 'job.py', 'digest': digest},
             'codeFolder': str(self.folder),
             'folder': os.getcwd(),
-            'grants': {'include': [os.path.abspath('data')], 'variables': ['MORE']},
+            'grants': {'include': [os.path.abspath('data')], 'variables': ['MORE'], 'hasOnlyNamedVariables': True},
             'interpreter': sys.executable,
             'params': {'n': 2},
             'umask': 0o027,

@@ -10,6 +10,9 @@ import type { Env } from './discovery.js';
 interface Message {
   readonly number?: number;
   readonly key?: string;
+  /** The only nodes that may run a new job, or null for all nodes. */
+  readonly nodes?: readonly string[] | null;
+  readonly note?: string;
   readonly error?: string;
   readonly hint?: string;
   readonly event?: string;

@@ -5,9 +5,8 @@ import { type Launch, type StartedJob, describeCode, isGenerated, isText, toStar
 import { readTraceHeaders } from '../pool/tracing.js';
 import type { ConnectOptions } from '../types.js';
 import { watchJob } from './job-watcher.js';
-import { listPrivateVariables } from './private-variables.js';
 import { createSandboxSubmission } from './sandbox-submission.js';
-import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
+import { type ProcessContext, selectVariables } from './process-context.js';
 import { Warnings } from './warnings.js';
 import { type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
 
@@ -79,19 +78,10 @@ export class NodeLauncher {
     return this.#workspaceJobs.close();
   }
 
-  /** A variable that the code lacks can silently give way to a default, so each of them is named once. */
+  /** A variable that the code lacks can silently give way to a default. */
   #checkVariables({ options }: Launch, processContext: ProcessContext): void {
-    if (options.env === undefined) return;
-    const { values, missing } = selectVariables(options.env, processContext);
-    for (const name of missing)
+    for (const name of selectVariables(options.env, processContext).missing)
       this.#warnings.warn(`the option env names ${name}, but this program has no such environment variable`);
-    const withheld = listPrivateVariables(processContext, resolveIncludes(options, processContext)).filter(
-      (name) => !Object.hasOwn(values, name),
-    );
-    if (withheld.length > 0)
-      this.#warnings.warn(
-        `the workers do not get these variables of .env: ${withheld.join(', ')}. If the code reads one, add it to the option env`,
-      );
   }
 
   /** Only the call itself can take a text out of the sandbox. */

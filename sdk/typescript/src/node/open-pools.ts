@@ -8,7 +8,7 @@ import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
 import { findModuleFile } from './module-file.js';
 import type { NodeLauncher } from './node-launcher.js';
-import { readProcessContext } from './process-context.js';
+import { readProcessContext, selectVariables } from './process-context.js';
 
 /** The pools of one client. */
 export class OpenPools {
@@ -24,11 +24,12 @@ export class OpenPools {
   open(given: PoolSource | URL | string, options: PoolOptions): Caller {
     if (this.#isClosed) throw new DOMException('the client is closed', 'AbortError');
     const source = typeof given === 'object' && !isUrl(given) ? given : { file: findModuleFile(given) };
-    const launch = describeSession(source, options);
     const processContext = readProcessContext();
+    const secrets = selectVariables(options.env, processContext).values;
+    const launch = describeSession(source, options);
     const pool = new Dispatcher(
       this.connection,
-      (signal) => this.launcher.launch(launch, processContext, signal),
+      async (signal) => ({ ...(await this.launcher.launch(launch, processContext, signal)), secrets }),
       options,
     );
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);

@@ -1,4 +1,5 @@
-import { resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname, isAbsolute, resolve } from 'node:path';
 import { readEnvironment } from '@das/platform/basics';
 import type { PlaceOptions } from '../types.js';
 import type { Env } from './discovery.js';
@@ -10,6 +11,22 @@ export interface ProcessContext {
 }
 
 export const readProcessContext = (): ProcessContext => ({ folder: process.cwd(), variables: readEnvironment() });
+
+/** Node.js has resolved the paths of `--env-file` against the first working directory. */
+const firstFolder = process.cwd();
+
+/** Returns the folder of the main script, and the files that `node --env-file` has loaded. */
+export function readProgramSources(): { readonly folder: string | undefined; readonly environmentFiles: string[] } {
+  const script = process.argv[1] ?? '';
+  const flags = [...process.execArgv.join('\0').matchAll(/(?:^|\0)--env[-_]file([-_]if[-_]exists)?[=\0]([^\0]+)/g)];
+  const loaded = flags.filter(
+    ([, ifExists, path = '']) => ifExists === undefined || existsSync(resolve(firstFolder, path)),
+  );
+  return {
+    folder: isAbsolute(script) ? dirname(script) : undefined,
+    environmentFiles: loaded.map(([, , path = '']) => resolve(firstFolder, path)),
+  };
+}
 
 /** Returns the absolute paths for the option `include`. The hints of the cluster write the home folder as `~`. */
 export const resolveIncludes = ({ include = [] }: PlaceOptions, { folder, variables }: ProcessContext): string[] =>

@@ -1,5 +1,4 @@
 /* Packs the code of a sandbox job with the files that it needs, by the same rules as `das run --sandbox`. It needs no `das`. */
-import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { ProblemError } from '@das/api-client';
 import { type LocalBundle, encodeBundle, readBundle } from '@das/bundles';
@@ -15,7 +14,7 @@ import {
 import { functionFile, toSubmittedCode } from '../code.js';
 import type { Connection } from '../connection.js';
 import { type GeneratedScript, type Launch, isGenerated, isText, isUrl } from '../launcher.js';
-import { storeObject } from '../pool/objects.js';
+import { storeFile } from '../pool/objects.js';
 import { type PackedCode, assembleSubmission, createSubmission } from '../submission.js';
 import type { Script } from '../types.js';
 import { findModuleFile } from './module-file.js';
@@ -57,7 +56,7 @@ async function packOwnCode(
   const paths = resolveIncludes({ include }, packing.processContext);
   const placed = placeModules(graph, folder, await findIncludedFiles(folder, paths, packing.warn));
   const named = [folder, ...(file === undefined ? [] : [file]), ...paths];
-  const files = await addPackageFiles(placed, { env: variables, named, field: 'include' });
+  const files = await addPackageFiles(placed, { env: variables, named, field: 'include', note: packing.warn });
   const entry = relative(placed.root, typeof code === 'string' ? code : join(folder, functionFile));
   const generated = typeof code === 'string' ? [] : [code.createText(relative(folder, file ?? folder))];
   const inputs = generated.map((text) => ({ path: entry, executable: false, data: Buffer.from(text) }));
@@ -82,15 +81,18 @@ function followGenerated({ module, source = '' }: GeneratedScript, folder: strin
     : { modules: [], configuration: [], packages: [] };
 }
 
-/** If the cluster has the bundle already, the submission contains only its digest. */
+/**
+ * If the cluster has the bundle already, the submission contains only its digest. Its large files are separate objects with their own
+ * lifetime, so they are checked in both cases.
+ */
 async function sendBundle(bundle: LocalBundle, entry: string, { connection, signal }: Packing): Promise<PackedCode> {
   const fields = { language: 'javascript', filename: functionFile, entry };
+  for (const { sha256, path } of bundle.objects) await storeFile(connection, sha256, path, signal);
   try {
     await connection.call(api.findCode, { digest: bundle.digest }, { signal });
     return { fields: { ...fields, bundle: bundle.digest } };
   } catch (thrown) {
     if (!(thrown instanceof ProblemError) || thrown.problem.status !== 404) throw thrown;
   }
-  for (const { path } of bundle.objects) await storeObject(connection, await readFile(path), signal);
   return { fields, archive: new Blob([...encodeBundle(bundle)]) };
 }

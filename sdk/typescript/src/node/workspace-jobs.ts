@@ -1,14 +1,14 @@
 import type { Credentials } from '@das/cluster-home';
 import { type JobView, api, workspaceKeyHeader } from '@das/contracts';
 import { succeeds } from '@das/kernel';
+import type { ProgramFacts } from '@das/remote-execution';
 import type { Connection } from '../connection.js';
 import { WorkspaceError, hasCode } from '../errors.js';
 import { type Grant, type Launch, type StartedJob, describeCode } from '../launcher.js';
 import { assembleSubmission } from '../submission.js';
 import type { Env } from './discovery.js';
 import { ManifestWriter } from './manifest-writer.js';
-import { listPrivateVariables } from './private-variables.js';
-import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
+import { type ProcessContext, readProgramSources, resolveIncludes, selectVariables } from './process-context.js';
 import { describeWorkspaceCode } from './workspace-code.js';
 
 /** A cluster, and the environment variables with which `das` finds it. */
@@ -39,22 +39,25 @@ export class WorkspaceJobs {
     signal: AbortSignal,
   ): Promise<StartedJob> {
     if (process.platform !== 'linux') throw new WorkspaceError('this machine does not run Linux');
-    const privateNames = listPrivateVariables(processContext, resolveIncludes(launch.options, processContext));
-    const spec = await this.#describeJob(launch, privateNames, signal);
     const writer = this.#findWriter();
     const { submitted, manifest } = await describeWorkspaceCode(launch.code, processContext);
     const { cluster, database, user } = await this.connection.call(api.getJobDefaults, {}, { signal });
     const fields = {
       ...manifest,
-      ...describeInheritance(launch, processContext, privateNames),
+      ...describeInheritance(launch, processContext),
       cluster,
       database,
       user,
     };
-    const { key = '' } = await writer.ask({ action: 'create', fields, isSession: launch.lifetime === 'session' });
+    const request = { fields, isSession: launch.lifetime === 'session', program: describeProgram(launch) };
+    const { key = '', nodes, note } = await writer.ask({ action: 'create', ...request });
+    if (note !== undefined) this.warn(note);
     const headers = { [workspaceKeyHeader]: key };
     const grant = (given: Grant) => grantPaths(writer, key, given);
     try {
+      // An older `das` would send all variables to other machines.
+      if (nodes === undefined) throw new WorkspaceError('the command `das` is older than this client', 'update `das`');
+      const spec = this.#describeJob(launch, nodes);
       await grant({ items: launch.lines ?? [] });
       const { id } = await submit(assembleSubmission(spec, { fields: submitted }, launch.lines), headers);
       await writer.ask({ action: 'bind', key, job: id });
@@ -71,22 +74,15 @@ export class WorkspaceJobs {
     await this.#writer?.close();
   }
 
-  /** Returns the fields of the submission. A job with private variables stays on this machine, unless the option `env` selects among them. */
-  async #describeJob(launch: Launch, privateNames: readonly string[], signal: AbortSignal): Promise<object> {
-    const { sandbox: _, include: __, env, ...options } = launch.options;
+  /** Returns the fields of the submission. `nodes` are the only nodes that may run the job, or null for all nodes. */
+  #describeJob(launch: Launch, nodes: readonly string[] | null): object {
+    const { sandbox: _, include: __, env: ___, ...options } = launch.options;
     const ownNodes = this.cluster.ownNodes.slice(0, ownNodesMax);
-    const spec = { ...options, ...(ownNodes.length > 0 && { ownNodes }) };
-    if (privateNames.length === 0 || env !== undefined) return spec;
-    const reason = `this program has environment variables from a private .env file (${privateNames.join(', ')})`;
-    const hint =
-      "name those that the code needs in the option env, such as env: ['NAME'] or env: []; include: ['.env'] grants all";
-    const allowed = ownNodes.filter((name) => options.placement?.['name']?.includes(name) ?? true);
-    if (allowed.length === 0 || allowed.every((name) => options.hosts?.[name] === 0))
-      throw new WorkspaceError(reason, hint);
-    const { nodes } = await this.connection.call(api.listNodes, {}, { signal });
-    if (nodes.some(({ name }) => !ownNodes.includes(name)))
-      this.warn(`other machines do not help, because ${reason}; ${hint}`);
-    return { ...spec, placement: { ...options.placement, name: allowed } };
+    return {
+      ...options,
+      ...(ownNodes.length > 0 && { ownNodes }),
+      ...(nodes !== null && { placement: { ...options.placement, name: nodes } }),
+    };
   }
 
   #findWriter(): ManifestWriter {
@@ -104,21 +100,23 @@ async function grantPaths(writer: ManifestWriter, key: string, given: Grant): Pr
   if (texts.length + items.length > 0) await succeeds(writer.ask({ action: 'grant', key, texts, items }));
 }
 
-/** With the option `env`, the job has only the private variables that it names, so that it has the same ones on all machines. */
-function describeInheritance(
-  { options, lifetime }: Launch,
-  processContext: ProcessContext,
-  privateNames: readonly string[],
-) {
+/** With the option `env`, the workers of all machines get the same variables, so that a call behaves the same everywhere. */
+function describeInheritance({ options, lifetime }: Launch, processContext: ProcessContext) {
   const { values } = selectVariables(options.env, processContext);
-  const inherited = Object.entries(processContext.variables).filter(
-    ([name]) => options.env === undefined || !privateNames.includes(name),
-  );
   return {
     folder: processContext.folder,
-    variables: { ...(Object.fromEntries(inherited) as Record<string, string>), ...values },
+    variables: { ...(processContext.variables as Record<string, string>), ...values },
     params: (options.params ?? {}) as Record<string, unknown>,
-    grants: { include: resolveIncludes(options, processContext), variables: Object.keys(values) },
+    grants: {
+      include: resolveIncludes(options, processContext),
+      variables: Object.keys(values),
+      hasOnlyNamedVariables: options.env !== undefined,
+    },
     isDetached: lifetime === 'detached',
   };
+}
+
+/** Returns the facts from which `das` decides whether the job may leave this machine (ADR 157). */
+function describeProgram({ options }: Launch): ProgramFacts {
+  return { ...readProgramSources(), nodeNames: options.placement?.['name'], hosts: options.hosts };
 }

@@ -1,5 +1,6 @@
 /* The large buffers of calls and results are objects: bytes in the cluster, named by their SHA-256. */
 import { subtle } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
 import { type ClusterClient, readWithFailover } from '@das/api-client';
 import { api } from '@das/contracts';
 
@@ -7,9 +8,26 @@ import { api } from '@das/contracts';
 export async function storeObject(client: ClusterClient, bytes: Uint8Array, signal: AbortSignal): Promise<string> {
   // Unlike `createHash`, this does not block the event loop of a web server.
   const sha256 = Buffer.from(await subtle.digest('SHA-256', bytes)).toString('hex');
-  const missing = await client.call(api.findMissingObjects, { sha256: [sha256] }, { signal });
-  if (missing.sha256.length > 0) await client.call(api.putObject, { sha256 }, { upload: new Blob([bytes]), signal });
+  if (await isMissing(client, sha256, signal))
+    await client.call(api.putObject, { sha256 }, { upload: new Blob([bytes]), signal });
   return sha256;
+}
+
+/** Stores a file with a known digest. It is read only if the cluster lacks it. @throws ProblemError, NoClusterError; file system errors. */
+export async function storeFile(
+  client: ClusterClient,
+  sha256: string,
+  path: string,
+  signal: AbortSignal,
+): Promise<void> {
+  if (await isMissing(client, sha256, signal))
+    await client.call(api.putObject, { sha256 }, { upload: new Blob([await readFile(path)]), signal });
+}
+
+/** The request also renews the lifetime of an object that exists. */
+async function isMissing(client: ClusterClient, sha256: string, signal: AbortSignal): Promise<boolean> {
+  const missing = await client.call(api.findMissingObjects, { sha256: [sha256] }, { signal });
+  return missing.sha256.length > 0;
 }
 
 /** @throws ProblemError, NoClusterError. */

@@ -8,6 +8,7 @@ import { isInputClosed, openInput } from '../map.js';
 import type { Call } from './call.js';
 import { isError } from './error-values.js';
 import { loadObject, storeObject } from './objects.js';
+import { restoreSecrets } from './secrets.js';
 import { countBytes, decodeValue } from './values.js';
 import { type CallItem, type Outcome, type StoredValue, inlineValue, loadValue, storeValue } from './wire.js';
 
@@ -156,7 +157,7 @@ export class Session {
       const outcome = line.value as Outcome;
       const encoded = await loadValue(outcome, (digest) => loadObject(this.connection, digest, this.#stop.signal));
       this.totals.bytes += countBytes(encoded);
-      const value = decodeValue(encoded);
+      const value = decodeValue(restoreSecrets(encoded, outcome.masked, this.job.secrets ?? {}));
       if (outcome.isThrown !== true) return call.resolve(value);
       if (isError(value)) explainError(value, this.job.facts);
       call.reject(value);

@@ -1,4 +1,5 @@
 /* The items and results of the jobs of a pool. The client and the worker come from one package, so this format has no versions. */
+import type { MaskedSpans } from './secrets.js';
 import type { TraceHeaders } from './tracing.js';
 import type { EncodedValue } from './values.js';
 
@@ -23,6 +24,8 @@ export interface CallItem extends StoredValue {
 /** The result of an item. For the cluster, an exception is an ordinary result. */
 export interface Outcome extends StoredValue {
   readonly isThrown?: boolean;
+  /** Set if a thrown value has contained secrets. */
+  readonly masked?: MaskedSpans | undefined;
 }
 
 /** Returns a value as it fits into an item, or undefined if it needs objects. */

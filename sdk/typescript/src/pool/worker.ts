@@ -1,5 +1,7 @@
 /* Runs the calls of a pool in a worker: it decodes the arguments, calls the target, and encodes the outcome. */
 import { readFileSync } from 'node:fs';
+import { readEnvironment } from '@das/platform/basics';
+import { maskSecrets, selectSecrets } from './secrets.js';
 import type { Target } from './targets.js';
 import { runInTrace } from './tracing.js';
 import { type EncodedValue, decodeValue, encodeThrown, encodeValue } from './values.js';
@@ -23,6 +25,8 @@ export function createMap(das: WorkerApi, load: () => Promise<Target>): (item: C
     loading = undefined;
     throw thrown;
   };
+  // The module can change its variables later, but the client has only these values.
+  const secrets = selectSecrets(readEnvironment());
   const readObject = async (digest: string) => readFileSync(await das.object(digest));
   const store = (value: EncodedValue) => storeValue(value, (bytes) => das.put(bytes));
   return async (item) => {
@@ -35,7 +39,8 @@ export function createMap(das: WorkerApi, load: () => Promise<Target>): (item: C
       result = encodeValue(await runInTrace(item.trace, () => target.call(item.name, args)), 'result');
     } catch (thrown) {
       if (das.attempt <= das.params.retries && !(thrown instanceof das.Fail)) throw thrown;
-      return { ...(await store(encodeThrown(thrown))), isThrown: true };
+      const { value, spans } = maskSecrets(encodeThrown(thrown), secrets);
+      return { ...(await store(value)), isThrown: true, masked: spans };
     }
     return store(result);
   };

@@ -1,12 +1,13 @@
 /* Compares the environment of a job with that of its continuation (ADR 121). */
 import type { Environment, WorkspaceManifest } from '../manifest.js';
-import { combineVariables } from '../variables.js';
+import { combineVariables, selectJobVariables } from '../variables.js';
 import { shellVariables, toFunctionName } from '../named-variables.js';
 import { isNotedVariable, isSessionVariable, listPlainData } from './session-variables.js';
 
 /** Describes the environment of a job without the values of its variables. `digest` must be salted. */
 export function describeEnvironment(manifest: WorkspaceManifest, digest: (text: string) => string): Environment {
-  const { variables, umask, interpreter, place } = manifest;
+  const { umask, interpreter, place } = manifest;
+  const variables = selectJobVariables(manifest);
   const digests = Object.entries(combineVariables({ submitted: variables, defaults: {} }))
     .filter(([name]) => !shellVariables.has(name))
     .map(([name, value]) => [name, value === '' ? '' : digest(`${name}=${value}`)] as const);

@@ -1,6 +1,7 @@
 /* The one list and the one test for credentials. Remote execution and uploads to a sandbox share them (ADR 122). */
 import { containsToken, isSecretSetting, secretBackupMark } from '@das/kernel';
 import { getName } from '../path-names.js';
+import { copyEnding, isEnvironmentName } from './environment-files.js';
 import { parsePlaces } from './home-places.js';
 
 /** A file up to this size is searched whole (bytes). */
@@ -28,8 +29,6 @@ const codeName = /\.([cm]?[jt]sx?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$
 const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|config|properties|tfvars|xml)$/;
 /** Conda and Conan save variables in such files, which a shell reads. */
 const shellName = /\.((ba|c|z|fi)?sh|ps1)$/;
-/** Editors and people add these endings to a copy, which has the secrets of its original. */
-const copyEnding = /(?<=.)(~|\.(bak|backup|old|orig|save|sw[op]))$/;
 const packageFolder =
   /^\/(usr(?!\/(src|local\/etc))|nix)\/|\/((site|dist)-packages|node_modules|pkgs|pkg\/mod|registry|R|texmf-dist)\//;
 /** A header without a body occurs in source code. */
@@ -97,7 +96,10 @@ export interface TestedFile {
 /** `source`: the person's own code among the settings of a tool. */
 export type FileUse = 'software' | 'setting' | 'source' | 'data';
 
-/** Returns whether a file contains a private key or a secret of `das`. Outside installed packages, secret names and settings count too. */
+/**
+ * Returns whether a file contains a private key or a secret of `das`. Outside installed packages, environment files, secret names and
+ * settings count too.
+ */
 export function isCredential(
   path: string,
   { bytes, readHead, tokens = [] }: TestedFile,
@@ -106,6 +108,7 @@ export function isCredential(
   const isSoftware = use === 'software';
   const name = getName(path).replace(copyEnding, '');
   const isPackage = isSoftware && packageFolder.test(path);
+  if (!isPackage && isEnvironmentName(getName(path))) return true;
   // Only real code is exempt, because no program imports a copy.
   if (!isPackage && secretName.test(name) && !codeName.test(getName(path))) return true;
   const head = decodeSwapFile(readHead?.() ?? '');

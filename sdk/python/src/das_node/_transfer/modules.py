@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dis
 import os
+import re
 import sys
 import sysconfig
 import time
@@ -16,6 +17,8 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, Literal, NamedTuple, Union
 
+from das_node.errors import warn
+
 from .bundle import ENTRY, Bundle
 
 Modules = Union[Sequence[Union[ModuleType, str, Path]], Literal['auto']]
@@ -25,6 +28,12 @@ Arrange = Callable[[Mapping[str, Path]], tuple[bytes, Mapping[str, bytes]]]
 OWN_PACKAGE = 'das_node'
 # Each `submit` asks for the bundle. After a check of its files, the next one waits this time per file (s).
 CHECK_PAUSE = 20e-6
+# The names of environment files and of their backups, without templates such as `example.env` (ADR 157).
+ENVIRONMENT_NAME = re.compile(
+    r'(?!(example|sample|template)\.env$|.*[-_.](example|sample|template|dist)$)'
+    r'(\.env(rc|[-_~.].*)|.*\.env(~|\.(bak|backup|old|orig|save|sw[op]))?)',
+    re.IGNORECASE | re.DOTALL,
+)
 
 
 class Cached(NamedTuple):
@@ -111,7 +120,7 @@ class Project:
 def list_files(unit: Path, with_data: bool = False) -> Iterator[tuple[str, Path]]:
     """Yields the files of a module or a folder, each with its path in a bundle.
 
-    Omits hidden files, caches, and what cannot be read as a file, such as pipes and broken links.
+    Omits hidden files, environment files, caches, and what cannot be read as a file, such as pipes and broken links.
     """
     if not unit.is_dir():
         if unit.exists():
@@ -123,8 +132,13 @@ def list_files(unit: Path, with_data: bool = False) -> Iterator[tuple[str, Path]
             folders.clear()
             continue
         for name in files:
-            if name[0] != '.' and (with_data or name.endswith('.py')) and Path(folder, name).is_file():
-                yield Path(folder, name).relative_to(unit.parent).as_posix(), Path(folder, name)
+            path = Path(folder, name)
+            if name[0] == '.' or not (with_data or name.endswith('.py')) or not path.is_file():
+                continue
+            if any(map(ENVIRONMENT_NAME.fullmatch, (name, path.resolve().name))):
+                warn(f'the sandbox does not get the environment file {path}. To send it, name that file in include=')
+            else:
+                yield path.relative_to(unit.parent).as_posix(), path
 
 
 def list_included(paths: Sequence[Path], root: Path) -> dict[str, Path]:

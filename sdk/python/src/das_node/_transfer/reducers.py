@@ -130,7 +130,7 @@ class _ResultPickler(Pickler):
         return super().reducer_override(value)
 
 
-def dump_result(value: object, protocol: int, buffer_callback: Callable[[Any], bool]) -> bytes:
+def dump_result(value: object, protocol: int, buffer_callback: Callable[[Any], bool] | None = None) -> bytes:
     """Pickles a result that the standard pickler refuses."""
     file = io.BytesIO()
     _ResultPickler(file, protocol, buffer_callback).dump(value)

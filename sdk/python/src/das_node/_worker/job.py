@@ -24,6 +24,7 @@ from das_node._transfer.lost_state import watch
 from das_node._transfer.namespace import create_main, keep, kept, map_object
 from das_node._transfer.preparation import apply_preparation
 from das_node._transfer.reports import pending, run_filtered, start_reporting, take_report
+from das_node._transfer.secrets import mask_dumps, reveal, select_secrets
 from das_node._transfer.settings import apply_settings
 from das_node._transfer.shared_arrays import NotShared, load_shared
 from das_node._transfer.shared_memory import open_file
@@ -41,6 +42,8 @@ SHARED_GLOBALS = 'with items_per_slot, a call may have seen the global variables
 # With `items_per_slot`, calls run in threads. All of them must wait for the one run of the initializer.
 _preparing = threading.Lock()
 CALL_CHARS_MAX = 300
+# The values of `env=`. A call can change its variables later, but the client has only these.
+_secrets: dict[str, str] = {}
 
 
 def run_item(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
@@ -100,8 +103,8 @@ def _run(function_text: str, arguments: str | tuple[Any, ...], guard: AbstractCo
     except BaseException as error:
         if has_retry(error):
             raise
-        outcome = wire.ERROR_MARK + encode_result(describe(error, function, args, kwargs))
-    return take_report(encode_error, encode_result) + outcome if pending else outcome
+        outcome = wire.ERROR_MARK + encode_masked(describe(error, function, args, kwargs))
+    return take_report(encode_error, encode_masked) + outcome if pending else outcome
 
 
 def _map_argument(name: str) -> object:
@@ -136,6 +139,7 @@ def prepare_process() -> Exception | None:
     create_main()
     take_key()
     if worker.is_worker():
+        _secrets.update(select_secrets(os.environ))
         start_reporting()
         watch.begin(worker.params.get('pool'))
         preparation, log_files = wire.decode(worker.params['preparation'], map_object)
@@ -159,14 +163,22 @@ def store_object(data: bytes | pickle.PickleBuffer) -> str:
 
 
 def encode_result(
-    value: object, store: Callable[[Any], str] = store_object, inline_max: int = RESULT_INLINE_MAX
+    value: object,
+    store: Callable[[Any], str] = store_object,
+    inline_max: int = RESULT_INLINE_MAX,
+    secrets: Mapping[str, str] | None = None,
 ) -> str:
     try:
-        return wire.encode(value, pickle.dumps, store, inline_max)
+        return wire.encode(value, mask_dumps(pickle.dumps, secrets), store, inline_max)
     except (pickle.PicklingError, AttributeError, TypeError):
         from das_node._transfer.reducers import dump_result
 
-    return wire.encode(value, dump_result, store, inline_max)
+    return wire.encode(value, mask_dumps(dump_result, secrets), store, inline_max)
+
+
+def encode_masked(value: object) -> str:
+    """Returns the text of an exception or a report, which can quote a secret by accident."""
+    return encode_result(value, secrets=_secrets)
 
 
 def _has_inbox() -> bool:
@@ -227,12 +239,12 @@ def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> 
 
 def encode_error(error: BaseException, message: str) -> str | None:
     """Returns the text of an exception, or None if it does not survive pickling."""
-    with suppress(BaseException):
-        pickled = encode_result(error)
+    with suppress(BaseException), reveal(_secrets):
+        pickled = encode_masked(error)
         wire.decode(pickled, map_object)
         return pickled
-    with suppress(BaseException):
-        pickled = encode_result(WithoutInit(error))
+    with suppress(BaseException), reveal(_secrets):
+        pickled = encode_masked(WithoutInit(error))
         if str(wire.decode(pickled, map_object)) == message:
             return pickled
     return None

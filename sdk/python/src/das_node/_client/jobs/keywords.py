@@ -30,8 +30,10 @@ class Options(TypedDict, total=False):
             other machines can reach, each node must permit that folder with DAS_ALLOW_READ (default: none).
         network: Allow a sandbox job to use the network of the nodes (default: only jobs outside a sandbox have the
             network).
-        env: Environment variables for the calls; logs hide their values, and the cluster encrypts them (names with
-            values, or names of variables of this process; default: outside a sandbox, the variables of your shell).
+        env: The only environment variables of the calls, besides basic ones such as PATH and HOME; logs hide their
+            values, and the cluster encrypts them. Without it, an environment file such as `.env` keeps all calls on
+            your machine (names with values, or names of variables of this process; default: outside a sandbox, the
+            variables of your shell).
         read: Folders or files of the nodes that a sandbox may read (default: none; outside a sandbox, all that you
             may read).
         write: Folders of the nodes that a sandbox may read, write and create (default: none; outside a sandbox, all

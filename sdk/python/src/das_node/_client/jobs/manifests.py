@@ -38,10 +38,20 @@ STARTED_AT = time.time() * 1000
 class Manifest:
     """The manifest of one job. Raises `WorkspaceUnavailable` if there is no `das`, and `DasError` if it fails."""
 
-    def __init__(self, endpoint: Endpoint, fields: Mapping[str, Any], *, is_session: bool) -> None:
+    def __init__(
+        self, endpoint: Endpoint, fields: Mapping[str, Any], program: Mapping[str, Any], *, is_session: bool
+    ) -> None:
         self._writer = _writers.find(endpoint)
-        self._key = self._writer.ask('create', fields=fields, isSession=is_session, startedAt=STARTED_AT)['key']
+        reply = self._writer.ask('create', fields=fields, program=program, isSession=is_session, startedAt=STARTED_AT)
+        self._key = reply['key']
+        # An older `das` would send all variables to other machines.
+        if 'nodes' not in reply:
+            self.remove()
+            raise WorkspaceUnavailable('the command `das` is older than this client', hint='update `das`')
         self.headers = {KEY_HEADER: self._key}
+        # The only nodes that may run the job, or None for all nodes. The notes give the reason.
+        self.nodes: list[str] | None = reply['nodes']
+        self.notes: list[str] = [reply['note']] if 'note' in reply else []
 
     def bind(self, job: str) -> None:
         """Adds the job that the cluster has accepted. From now on, the manifest is valid for no other job."""

@@ -37,6 +37,8 @@ class Mode(Protocol):
 
     # The nodes that the keyword `hosts` names.
     hosts: Container[str]
+    # The names and values of the keyword `env`.
+    variables: Mapping[str, str]
 
     def capture(self) -> ProcessContext | None:
         """Returns what a call inherits if it is made now. It is the same object while nothing changes."""

@@ -41,6 +41,7 @@ class Sandbox:
         self._connection = connection
         self._options = options
         self.hosts: Container[str] = options.get('hosts') or ()
+        self.variables: Mapping[str, str] = options.get('env', {})
         self._include = include
         self._folder = Path.cwd()
         self._project = Project(modules, _arrange, self._list_included)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import shutil
+import sys
 from collections.abc import Container, Iterable, Mapping, Sequence
 from hashlib import sha256
 from pathlib import Path
@@ -20,6 +21,7 @@ from das_node._transfer.modules import Project
 from das_node.errors import DasError, Refused
 
 from .manifests import Manifest
+from .notes import show_notes
 from .options import merge_options
 from .process_context import ProcessContext, describe_process_context, read_process_context
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
@@ -42,10 +44,14 @@ class WorkspaceMode:
         self._connection = connection
         self._options = dict(options)
         self.hosts: Container[str] = options.get('hosts') or ()
-        self._variables: dict[str, str] = dict(self._options.pop('env', {}))
-        if not all(isinstance(text, str) for pair in self._variables.items() for text in pair):
+        self.variables: Mapping[str, str] = dict(self._options.pop('env', {}))
+        if not all(isinstance(text, str) for pair in self.variables.items() for text in pair):
             raise TypeError('the names and values of env= must be strings')
-        self._grants = {'include': list(map(str, include)), 'variables': list(self._variables)}
+        self._grants = {
+            'include': list(map(str, include)),
+            'variables': list(self.variables),
+            'hasOnlyNamedVariables': 'env' in options,
+        }
         self._project = Project('auto', _arrange)
         self._known: ProcessContext | None = None
 
@@ -65,7 +71,7 @@ class WorkspaceMode:
     def submit_session(
         self, spec: Mapping[str, Any], bundle: Bundle, process_context: ProcessContext | None, trace: Mapping[str, str]
     ) -> Accepted:
-        fields = describe_process_context(process_context or self.capture(), {**self._variables, **describe_key()})
+        fields = describe_process_context(process_context or self.capture(), {**self.variables, **describe_key()})
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
         fields['interpreterFlags'] = list_interpreter_flags()
         code, parts = attach_bundle(self._connection, bundle)
@@ -76,7 +82,7 @@ class WorkspaceMode:
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part], texts: Iterable[str] = ()
     ) -> Accepted:
         folder, filename, language, text = read_script(script, entry)
-        fields = describe_process_context(self.capture(), self._variables)
+        fields = describe_process_context(self.capture(), self.variables)
         fields['code'] = {'language': language, 'filename': filename, 'digest': sha256(text.encode()).hexdigest()}
         fields['codeFolder'] = str(folder)
         if language == 'python':
@@ -103,8 +109,11 @@ class WorkspaceMode:
         if own_nodes := list(connection.endpoint.own_nodes[:64]):
             spec = {**spec, 'ownNodes': own_nodes}
         content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}
-        manifest = Manifest(connection.endpoint, content, is_session=is_session)
+        manifest = Manifest(connection.endpoint, content, _describe_program(spec), is_session=is_session)
         try:
+            show_notes(connection, manifest.notes)
+            if manifest.nodes is not None:
+                spec = {**spec, 'placement': {**spec.get('placement', {}), 'name': manifest.nodes}}
             manifest.grant(texts)
             view = submit_job(connection, spec, fields['folder'], parts, {**trace, **manifest.headers})
             manifest.bind(view['id'])
@@ -114,6 +123,17 @@ class WorkspaceMode:
                 raise to_error({'code': error.code, 'message': error.args[0]}) from None
             raise
         return Accepted(view, manifest)
+
+
+def _describe_program(spec: Mapping[str, Any]) -> dict[str, Any]:
+    """Returns the facts from which `das` decides whether a job may leave this machine (ADR 157)."""
+    script = getattr(sys.modules.get('__main__'), '__file__', None)
+    facts = {
+        'folder': script and os.path.dirname(os.path.abspath(script)),
+        'nodeNames': spec.get('placement', {}).get('name'),
+        'hosts': spec.get('hosts'),
+    }
+    return {name: value for name, value in facts.items() if value}
 
 
 def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:

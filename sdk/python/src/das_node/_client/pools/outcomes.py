@@ -5,13 +5,14 @@ from __future__ import annotations
 import linecache
 import re
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 from das_node._client.jobs.output import Cell, warn_again
 from das_node._transfer import wire
 from das_node._transfer.logs import deliver_records
 from das_node._transfer.lost_state import read_state_changes
+from das_node._transfer.secrets import reveal
 from das_node.errors import RemoteError, RemoteTraceback
 
 from .inbox import Inbox
@@ -28,11 +29,17 @@ class ChunkOutcome(NamedTuple):
     errors: dict[int, BaseException]
 
 
-def decode_outcome(text: str, store: Inbox, cell: Cell = None) -> tuple[Any, BaseException | None]:
+def decode_outcome(
+    text: str, store: Inbox, cell: Cell = None, secrets: Mapping[str, str] | None = None
+) -> tuple[Any, BaseException | None]:
     """Returns the result and the exception of a call. A result that cannot be unpickled becomes an exception.
 
     Raises the warnings of the call again. In a notebook, they appear under `cell`. Its log records reach the handlers.
+    `secrets` are the variables whose values the worker has masked.
     """
+    if secrets and text[0] in (wire.REPORT_MARK, wire.ERROR_MARK):
+        with reveal(secrets):
+            return decode_outcome(text, store, cell)
     if text[0] == wire.REPORT_MARK:
         return _decode_reported(text, store, cell)
     try:

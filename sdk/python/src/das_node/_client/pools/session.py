@@ -58,6 +58,7 @@ class Session:
         self._connection = launcher.connection
         self._objects = launcher.objects
         self._shares = launcher.shares
+        self._secrets = launcher.mode.variables
         self._inbox = inbox
         self._on_change = on_change
         self._put_back = put_back
@@ -230,6 +231,6 @@ class Session:
     def _decode(self, call: Call, text: str) -> tuple[Any, BaseException | None]:
         if text[0] == REPORT_MARK:
             self._watcher.catch_up()
-        value, error = decode_outcome(text, self._inbox, call.owner.cell)
+        value, error = decode_outcome(text, self._inbox, call.owner.cell, self._secrets)
         self._watcher.raised += error is not None
         return value, error

@@ -1,0 +1,65 @@
+/* Finds the environment files from which a program can have loaded its variables (ADR 157). All functions throw file system errors. */
+import { type Dirent, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { decodeExactly, encodeExactly } from '@das/bundles';
+import { contains, listAncestors } from '../core/path-names.js';
+import { isEnvironmentName } from '../core/remote/environment-files.js';
+import { tryRead } from './try-read.js';
+
+/** The search of a project gives up after this number of files and folders, so that it delays the first call by less than a second. */
+export const searchedNamesMax = 250_000;
+
+/** These folders contain installed packages or the history of the project, and not its settings. */
+const unsearchedFolders = new Set(['node_modules', 'site-packages', '__pycache__', '.git', '.hg', '.svn']);
+/** A folder with one of these entries is a virtual environment or a conda environment. */
+const installationMarkers = new Set(['pyvenv.cfg', 'conda-meta']);
+
+interface Entry {
+  readonly name: string;
+  readonly path: string;
+  readonly isFolder: boolean;
+}
+
+function listEntries(folder: string): Entry[] {
+  const options = { withFileTypes: true, encoding: 'buffer' as BufferEncoding } as const;
+  const entries: Dirent[] = tryRead(() => readdirSync(encodeExactly(folder), options)) ?? [];
+  return entries.map((entry) => {
+    const name = decodeExactly(entry.name as unknown as Buffer);
+    return { name, path: `${folder === '/' ? '' : folder}/${name}`, isFolder: entry.isDirectory() };
+  });
+}
+
+/** Follows links, because a program that loads the file does so too. Password managers provide `.env` as a named pipe. */
+const isLoadable = (path: string): boolean => tryRead(() => statSync(encodeExactly(path)))?.isDirectory() === false;
+
+const selectEnvironmentFiles = (entries: readonly Entry[]): string[] =>
+  entries.filter(({ name, path }) => isEnvironmentName(name) && isLoadable(path)).map(({ path }) => path);
+
+/**
+ * Returns the environment files in `folder` and in its parents within `project`. Libraries such as python-dotenv also look for a `.env`
+ * in all folders above the project.
+ */
+export function listNearEnvironmentFiles(folder: string, project: string | undefined): string[] {
+  return listAncestors(folder).flatMap((parent) =>
+    contains(project ?? folder, parent)
+      ? selectEnvironmentFiles(listEntries(parent))
+      : [join(parent, '.env')].filter(isLoadable),
+  );
+}
+
+/** Returns the environment files in all folders of a project, or undefined if it has more than `namesMax` files and folders. */
+export function searchEnvironmentFiles(project: string, namesMax = searchedNamesMax): string[] | undefined {
+  const folders = [project];
+  const found: string[] = [];
+  let names = 0;
+  // The loop also visits the folders that it adds.
+  for (const folder of folders) {
+    const entries = listEntries(folder);
+    names += entries.length;
+    if (names > namesMax) return undefined;
+    for (const path of selectEnvironmentFiles(entries)) found.push(path);
+    if (folder !== project && entries.some(({ name }) => installationMarkers.has(name))) continue;
+    for (const { name, path, isFolder } of entries) if (isFolder && !unsearchedFolders.has(name)) folders.push(path);
+  }
+  return found;
+}

@@ -1,0 +1,77 @@
+/* Selects the files of one npm package. No import has asked for most of them, so the rules for unnamed files apply (ADR 148). */
+import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { defaultRules, ignoreFile } from '@das/bundles';
+import { isCredentialFile, isEnvironmentName, listAncestors, namesCredentialPlace } from '@das/remote-execution';
+import ignore from 'ignore';
+import { followLinks } from './private-files.js';
+
+/** The paths are relative to the package. */
+export interface PackageFiles {
+  readonly sent: readonly string[];
+  /** The private files that no rule excludes, so that the user may expect them in the sandbox. */
+  readonly withheld: readonly string[];
+}
+
+/** The other default rules, such as `venv`, can match the code of a package. */
+const hiddenNames: ReadonlySet<string> = new Set(defaultRules.filter((name) => name.startsWith('.')));
+/** Maximum number of files that a note names. */
+const shownMax = 5;
+
+/**
+ * Returns the files of the package in the real folder `root`, without its dependencies, which are placed separately. Follows no link.
+ * A private file is sent only if it is among the `named` paths. @throws file system errors.
+ */
+export function listPackageFiles(root: string, named: readonly string[]): PackageFiles {
+  // The modes and the content of an installed package say nothing about secrets: the umask can be 077, and tests contain keys.
+  const isLinked = !root.includes('/node_modules/');
+  const isIgnored = isLinked ? readIgnoreRules(root) : () => false;
+  const granted = new Set(named.map((path) => followLinks(path)));
+  const sent: string[] = [];
+  const withheld: string[] = [];
+  for (const path of listFiles(root, '')) {
+    if (granted.has(join(root, path))) sent.push(path);
+    else if (hiddenNames.has(basename(path)) || isIgnored(path)) continue;
+    else if (hasPrivateName(path) || (isLinked && isPrivate(root, path))) withheld.push(path);
+    else sent.push(path);
+  }
+  return { sent, withheld };
+}
+
+function* listFiles(root: string, below: string): Generator<string> {
+  for (const entry of readdirSync(join(root, below), { withFileTypes: true })) {
+    const path = join(below, entry.name);
+    if (entry.isFile()) yield path;
+    else if (entry.isDirectory() && path !== 'node_modules' && !hiddenNames.has(entry.name))
+      yield* listFiles(root, path);
+  }
+}
+
+/** Package managers also install a copy of a local folder, with all its files. So this rule applies to installed packages too. */
+const hasPrivateName = (path: string): boolean => isEnvironmentName(basename(path)) || namesCredentialPlace(path);
+
+/** The mode of `root` does not count, because the user's code imports that folder. */
+function isPrivate(root: string, path: string): boolean {
+  for (let part = path; part !== '.'; part = dirname(part))
+    if ((statSync(join(root, part)).mode & 0o044) === 0) return true;
+  return isCredentialFile(join(root, path));
+}
+
+/** Returns a test for the paths that the `.dasignore` of the package excludes, or that of a folder above it, such as a monorepo. */
+function readIgnoreRules(root: string): (path: string) => boolean {
+  const all = listAncestors(root).flatMap((folder) => {
+    const file = join(folder, ignoreFile);
+    if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return [];
+    return { prefixLength: join(folder, '/').length, rules: ignore().add(readFileSync(file, 'utf8')) };
+  });
+  return (path) => all.some(({ prefixLength, rules }) => rules.ignores(join(root, path).slice(prefixLength)));
+}
+
+/** Returns the note about the private files of a package. */
+export function describeWithheld(root: string, paths: readonly string[]): string {
+  const names = `${paths.slice(0, shownMax).join(', ')}${paths.length > shownMax ? ', …' : ''}`;
+  return (
+    `the sandbox does not get ${names} of the package in ${root}, because such files can contain credentials, or only their owner ` +
+    `can read them. If the code needs one, add --include ${join(root, paths[0] ?? '')}`
+  );
+}
