@@ -14,6 +14,7 @@ import { AttemptComponents } from './attempt-components.js';
 import type { JobEnvironment } from '../environments/environment.js';
 import type { PartAttempt } from './parts/part-attempt.js';
 import { checkJobLimits, isWidened } from './job-limits.js';
+import { splitGraceMs } from './worker-stopper.js';
 
 /** Controls one attempt on this node, from reading its items to the reply of the store. */
 export class AttemptRun {
@@ -196,7 +197,7 @@ export class AttemptRun {
     this.#stop.abort();
     this.#attempt.part.output.drop();
     if (command === undefined) {
-      await worker?.cancel();
+      await worker?.cancel(this.assignment.kind === 'split' ? splitGraceMs : undefined);
       void intent?.close(false);
       return journal?.close(false);
     }

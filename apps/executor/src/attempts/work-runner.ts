@@ -84,7 +84,8 @@ export class WorkRunner implements Runner {
     try {
       throwIfStopped(signal);
       if (work.kind === 'map') early.open(worker.runtime, work.overlap !== undefined);
-      const end = await recall.run(worker, work, onDivided);
+      const running = recall.run(worker, work, onDivided);
+      const end = await (work.kind === 'split' ? stopper.guardSplit(worker, running) : running);
       throwIfStopped(signal);
       return end;
     } finally {

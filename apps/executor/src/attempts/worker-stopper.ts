@@ -1,4 +1,4 @@
-import type { LimitKind, PooledWorker, RuntimeWorker, Work } from '@das/workers';
+import type { LimitKind, PooledWorker, RunResult, RuntimeWorker, Work } from '@das/workers';
 import type { Cancel, Clock } from '@das/kernel';
 
 /** The reason why the executor stopped a worker. */
@@ -7,12 +7,15 @@ export type StopReason = 'importing' | 'stuck' | LimitKind;
 /** Minimum timeout for the import of a script (ms). The timeout of a job can be shorter, because it is chosen for the run time of an item. */
 const importMsMin = 60_000;
 const checkMsMax = 1_000;
+/** Time in which a stopped `split` can release what it has opened, such as a query on a server (ms). It allows a few requests. */
+export const splitGraceMs = 2_000;
 
 /** Stops the worker of one attempt when it reaches a time limit, and stores the reason. */
 export class WorkerStopper {
   #reason: StopReason | undefined;
   #item: number | undefined;
   #worker: PooledWorker | undefined;
+  #isSplitting = false;
 
   constructor(
     private readonly clock: Clock,
@@ -37,11 +40,27 @@ export class WorkerStopper {
     this.#worker = worker;
   }
 
-  /** Kills the worker immediately, and stores the reason. Further calls do not change the reason. */
+  /** Stops the worker, and stores the reason. Further calls do not change the reason. Only `split` gets time to clean up. */
   stop(reason: StopReason, item?: number): void {
     if (this.#reason === undefined) this.#item = item;
     this.#reason ??= reason;
-    this.#worker?.kill();
+    if (this.#isSplitting) void this.#worker?.cancel(splitGraceMs);
+    else this.#worker?.kill();
+  }
+
+  /** Awaits a run of `split`. If the run is given up, the script can clean up before its worker ends. */
+  async guardSplit(worker: PooledWorker, running: Promise<RunResult>): Promise<RunResult> {
+    this.#isSplitting = true;
+    try {
+      const end = await running;
+      // A script that was stopped at a limit can still return, but its items are then incomplete.
+      return this.#reason === undefined ? end : { kind: 'gone', exit: await worker.process.exited };
+    } catch (error) {
+      await worker.cancel(splitGraceMs);
+      throw error;
+    } finally {
+      this.#isSplitting = false;
+    }
   }
 
   /** Maximum time of the import (ms). Infinity if the job has no timeout. */

@@ -10,6 +10,7 @@ import sys
 import types
 
 from . import child_imports, failures, objects, retrying
+from .channel import Closed
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
 from .output_folder import find_output_dir
@@ -84,7 +85,17 @@ class Script:
         return lambda *arguments: self.wait(function(*arguments, *extra))
 
     def wait(self, awaitable: Any) -> Any:
-        return self.get_loop().run_until_complete(awaitable)
+        import asyncio
+
+        loop = self.get_loop()
+        task = asyncio.ensure_future(awaitable, loop=loop)
+        try:
+            return loop.run_until_complete(task)
+        except Closed:
+            # A cancellation has interrupted the event loop. The coroutine learns of it as usual in asyncio.
+            task.cancel()
+            loop.run_until_complete(asyncio.wait([task]))
+            raise
 
     def get_loop(self) -> AbstractEventLoop:
         """Returns the event loop of the worker. All parts use the same event loop, so that a connection or another
@@ -107,6 +118,13 @@ class Script:
                 yield self.wait(iterator.__anext__())
             except StopAsyncIteration:
                 return
+
+    def close(self, iterable: object) -> None:
+        """Runs the `finally` blocks of a generator that has not ended."""
+        if inspect.isgenerator(iterable):
+            iterable.close()
+        elif inspect.isasyncgen(iterable):
+            self.wait(iterable.aclose())
 
     def drain(self, generator: object) -> list[object]:
         return list(self.each(generator))

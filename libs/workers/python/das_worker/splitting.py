@@ -147,18 +147,29 @@ class Blocks:
 
 
 def split(channel: Channel, script: Script, state: State, items_max: int | None) -> int:
-    """Runs `split` until it has yielded all items, or `items_max` of them. Returns their number."""
-    stored = stored_blocks(channel)
-    items = unpack_table(call_with_params(script, 'split', script.functions['split']))
-    check_items(items)
-    with Blocks(channel, stored) as blocks:
-        for item in script.each(items):
-            state.advance()
-            blocks.add(to_bytes(encode(item)))
-            if blocks.items == items_max:
-                break
-        blocks.finish()
-    return blocks.items
+    """Runs `split` until it has yielded all items, or `items_max` of them. Returns their number. However it ends, the
+    script can release what it has opened, such as a query on a server."""
+    items = None
+    try:
+        state.is_interruptible = True
+        if state.are_results_discarded:
+            raise Closed
+        stored = stored_blocks(channel)
+        items = unpack_table(call_with_params(script, 'split', script.functions['split']))
+        check_items(items)
+        # This reference delays the end of the generator until no signal can interrupt its clean-up.
+        elements = script.each(items)
+        with Blocks(channel, stored) as blocks:
+            for item in elements:
+                state.advance()
+                blocks.add(to_bytes(encode(item)))
+                if blocks.items == items_max:
+                    break
+            blocks.finish()
+        return blocks.items
+    finally:
+        state.is_interruptible = False
+        script.close(items)
 
 
 def check_items(items: object) -> None:

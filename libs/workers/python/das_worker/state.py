@@ -9,6 +9,8 @@ import os
 import signal
 from contextvars import ContextVar
 
+from .channel import Closed
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from asyncio import Future
@@ -40,6 +42,8 @@ class State:
         self.cancelled = False
         # Set for functions that run locally. A shutdown also ends the programs that they call, so no later result may count.
         self.exits_in_shutdown = False
+        # Set while `split` runs. A cancellation then raises `Closed` in the script, so that its `finally` blocks run.
+        self.is_interruptible = False
         # The limit of CPU time for each item (ms).
         self.cpu_ms: float | None = None
         # The process groups of the commands that run at the moment.
@@ -83,6 +87,10 @@ class State:
         for group in list(self.commands):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(group, signal.SIGTERM)
+        if self.is_interruptible and self.are_results_discarded:
+            # A second signal must not interrupt the clean-up.
+            self.is_interruptible = False
+            raise Closed
 
     def leave_to_parent(self) -> None:
         """Called in a process that the script forked. That process must not report progress, and must not handle the
