@@ -48,9 +48,9 @@ function removeGroups() {
   rmdirSync(root);
 }
 
-/** Returns an archive with the two files of the job, and with the package that the Python of the nodes may lack. */
+/** Returns an archive with the files of the job, and with the package that the Python of the nodes may lack. */
 async function packCode() {
-  const job = ['-C', join(repository, 'examples/das-quality'), 'das_quality.py', 'das_query.py'];
+  const job = ['-C', join(repository, 'examples/das-quality'), 'das_quality.py', 'das_query.py', 'das_router.py'];
   const library = ['-C', await provideWebsocketClient(), 'websocket'];
   return new Blob([execFileSync('tar', ['-c', '--exclude=__pycache__', ...job, ...library])]);
 }

@@ -56,11 +56,11 @@ async function providePythonPath() {
 
 function printRanking() {
   console.log(
-    `\nThe best ${shownAnswers} of ${answers} answers, by the share of letters that their names have in common:`,
+    `\nThe best ${shownAnswers} of ${answers} answers, by an example score that compares the spelling of their names:`,
   );
   for (const line of readFileSync(output, 'utf8').split('\n', shownAnswers)) {
-    const { quality, names } = JSON.parse(line);
-    console.log(`  ${quality.toFixed(3)}  ${names.join(' ')}`);
+    const { score, expression } = JSON.parse(line);
+    console.log(`  ${score.toFixed(3)}  ${expression}`);
   }
 }
 

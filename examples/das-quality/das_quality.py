@@ -1,10 +1,12 @@
 """Score every answer of one query to a remote DAS server, and rank the best 100.
 
-`split` sends the query and yields an item per answer. `map` scores one answer without the network, and `gather` ranks
-the scores. To use another score, edit `map`. The protocol of the server is in das_query.py.
+To use your own score, edit only `score`. The cluster calls the other functions: `split` sends the query and yields an
+item per answer, `map` scores one answer without the network, and `gather` ranks the scores.
 """
 
 import heapq
+import math
+import numbers
 import re
 import time
 
@@ -15,37 +17,52 @@ SYMBOL = re.compile(r'(\(\s*)?(?:"((?:[^"\\]|\\.)*)"|([^\s()"]+))')
 PARAMS = {
     "url": {"type": "string", "description": "URL of the server, such as http://127.0.0.1:40009"},
     "query": {"type": "string", "default": "(Similarity $a $b)", "description": "the query, in MeTTa"},
+    "options": {"type": "object", "default": {}, "description": "further parameters of DAS, such as context"},
+    "timeout_s": {"type": "number", "minimum": 1, "default": 120, "description": "longest silence of the server"},
     "cpu_ms": {"type": "number", "minimum": 0, "default": 0, "description": "CPU time for each answer, for benchmarks"},
 }
 
 
+def score(answer):
+    """Return a number for one answer. Higher numbers rank first. README.md shows the fields of an answer.
+
+    This score is only an example, and compares spelling: it is the share of letters that neighboring names have in
+    common. It says nothing about the meaning or the truth of an answer.
+    """
+    names = [name for group in answer["metta_expressions"] for text in group for name in list_names(text)]
+    shares = [compare_letters(one, other) for one, other in zip(names, names[1:])]
+    return round(sum(shares) / len(shares), 6) if shares else 0.0
+
+
 def split(params):
     """Yield the answers as they arrive. An incomplete result raises an error, so `gather` never ranks one."""
-    # The import is here, so that the workers that only run `map` do not need the package websocket-client.
+    # The imports are here, because `map` needs neither a worker's module `das` nor the package websocket-client.
+    import das
     from das_query import stream_answers
 
-    yield from stream_answers(params["url"], params["query"])
+    yield from stream_answers(params["url"], params["query"], params["options"], params["timeout_s"], das.attempt)
 
 
 def map(answer, params):
-    """Score one answer from 0 to 1, by the share of letters that its neighboring names have in common.
-
-    README.md shows the fields of an answer. `gather` needs the fields "quality" and "handle" of the result.
-    """
+    """Return the line of the ranking for one answer."""
     started = time.thread_time()
-    names = [name for group in answer["metta_expressions"] for text in group for name in list_names(text)]
-    shares = [compare_letters(one, other) for one, other in zip(names, names[1:])]
+    value = score(answer)
+    if not isinstance(value, numbers.Real) or not math.isfinite(value):
+        raise TypeError(f"The function score must return a finite number, but it has returned {value!r:.100}.")
     burn_until(started + params["cpu_ms"] / 1000)
     return {
+        "score": value,
+        "variables": answer["assignment_metta"],
+        "expression": " ".join(text for group in answer["metta_expressions"] for text in group),
         "handle": " ".join(handle for group in answer["handles"] for handle in group),
-        "names": names,
-        "quality": round(sum(shares) / len(shares), 6) if shares else 0.0,
     }
 
 
 def gather(results):
-    """Return the best 100 answers. Equal scores are ordered by handle, because the order of the answers varies."""
-    return heapq.nsmallest(BEST, results, key=lambda score: (-score["quality"], score["handle"]))
+    """Return the best 100 lines. The order of the answers varies, so it must not decide between equal scores."""
+    return heapq.nsmallest(
+        BEST, results, key=lambda line: (-line["score"], line["handle"], sorted(line["variables"].items()))
+    )
 
 
 def list_names(expression):

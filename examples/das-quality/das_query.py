@@ -1,196 +1,167 @@
-"""Read all answers of a MeTTa query from a DAS server (https://github.com/singnet/das).
+"""Read all answers of a MeTTa query from a DAS server, and check that none is missing.
 
-An HTTP request starts an execution of the query, and a WebSocket delivers its answers in numbered chunks. Release 1.2.0
-and the branch master use different messages for this. ../das-server/recordings has examples of both.
+Inside the server, the answers travel in bundles. The server drops a bundle that is too large, and still reports
+success. So this module asks for small bundles, and lets a second query count the answers.
 """
 
 import contextlib
-import http.client
 import json
+import re
 import shlex
-import sys
-import time
-import urllib.error
-import urllib.request
 
-try:
-    from websocket import ABNF, WebSocketException, create_connection
-except ImportError:
-    raise ImportError(
-        "The job needs the Python package websocket-client to read the answers. "
-        f"Install it with `{shlex.quote(sys.executable)} -m pip install websocket-client`. "
-        "For the system's Python on Debian and Ubuntu, use `sudo apt install python3-websocket`."
-    ) from None
+from das_router import EXECUTIONS, Execution, QueryError, RefusedError, send_command, warn
 
-EXECUTIONS = "/command-router/executions"
 # With these parameters, the server reads and writes MeTTa, and sends all answers instead of some, or their number.
 PARAMETERS = {"use_metta_as_query_tokens": True, "populate_metta_mapping": True, "max_answers": 0, "count_flag": False}
-# The pause before each attempt. A request or a stream fails if none of these attempts makes progress.
-PAUSES_S = (0, 0.2, 0.5, 1, 2)
-REQUEST_TIMEOUT_S = 10
-# The socket is silent while the server searches, so only a long silence suggests that the connection is lost.
-SILENCE_TIMEOUT_S = 120
-# The longest real reply, which lists the parameters, has less than 1 KB.
-REPLY_BYTES_MAX = 65536
+# The number of answers in a bundle, for the first, the second and each later attempt. The server's default is 1,000.
+BUNDLE_SIZES = (100, 10, 1)
+# With these options, a query changes the importance of atoms. The count must not do that a second time.
+ATTENTION_OPTIONS = ("attention_update", "attention_correlation")
+# A comment, a string or another symbol of MeTTa.
+TOKEN = re.compile(r';.*|"(?:[^"\\]|\\.)*"|[^\s()";]+')
 
 
-class QueryError(Exception):
-    """The query has no complete result. The caller must discard the answers that it has received."""
+def stream_answers(url, query, options=None, timeout_s=120, attempt=1):
+    """Yield each answer of `query` once, also if the connection drops. Raise `QueryError` unless all have arrived.
 
-
-class RefusedError(QueryError):
-    """The server has replied with the status 400, so it does not understand the request."""
-
-
-def stream_answers(url, query):
-    """Yield each answer of `query` once, also if the connection drops. Raise `QueryError` unless all have arrived."""
-    if not url.startswith(("http://", "https://")):
-        raise QueryError(f"The URL {url!r} must begin with http:// or https://, as in http://127.0.0.1:40009.")
+    `options` are further parameters of DAS. `timeout_s` limits the time between two messages of the server. A higher
+    `attempt` selects smaller bundles. The query is cancelled on the server if this generator fails or is closed.
+    """
+    options = options or {}
+    check_request(url, query, options)
     url = url.rstrip("/")
-    request = {"command": "query", "params": {"query": {"syntax": "metta", "tokens": [query]}, **PARAMETERS}}
+    bundle_size = BUNDLE_SIZES[min(attempt, len(BUNDLE_SIZES)) - 1]
+    params = {"query": {"syntax": "metta", "tokens": [query]}, **PARAMETERS, "max_bundle_size": bundle_size, **options}
     try:
-        execution = send_command(url, request, "execution_id")
+        execution = Execution(url, {"command": "query", "params": params})
     except RefusedError as refusal:
         # Release 1.2.0 names the fields that it misses. Any other refusal is about the request itself.
         if "command_type" not in str(refusal):
             raise
         execution = None
-    yield from read_answers(url, execution) if execution else query_release_1_2(url, query)
+    if execution:
+        yield from query_master(execution, params, timeout_s)
+    else:
+        yield from query_release_1_2(url, query, options, timeout_s)
 
 
-def query_release_1_2(url, query):
+def check_request(url, query, options):
+    """Raise `QueryError` for a request that cannot give the right answers."""
+    if not url.startswith(("http://", "https://")):
+        raise QueryError(f"The URL {url!r} must begin with http:// or https://, as in http://127.0.0.1:40009.")
+    for name in options:
+        if name in (*PARAMETERS, "query", "max_bundle_size"):
+            raise QueryError(f"The job sets {name} itself, so that it gets all answers. Remove it from the options.")
+    for token in TOKEN.findall(query):
+        # DAS makes this replacement so that %a can stand for the variable $a, which is harmless.
+        if "%" in token and not re.fullmatch(r";.*|%[^%]+", token):
+            raise QueryError(
+                f"The query cannot find {token}, because a DAS server replaces each % with $. "
+                "Put a variable in its place, and compare the value of that variable in the function score."
+            )
+
+
+def query_master(execution, params, timeout_s):
+    """Yield the answers of an execution while the server counts them in a second one, and then compare the numbers."""
+    url = execution.url
+    unchanged = {name: value for name, value in params.items() if name not in ATTENTION_OPTIONS}
+    count_command = {"command": "query", "params": {**unchanged, "count_flag": True}}
+    counting = first_count = None
+    with execution, contextlib.ExitStack() as stack:
+        # The answers must not wait for a busy server to accept the count. If this count fails, the second one decides.
+        with contextlib.suppress(QueryError):
+            counting = stack.enter_context(Execution(url, count_command, may_repeat=False))
+        yield from read_answers(execution, timeout_s)
+        if counting:
+            with contextlib.suppress(QueryError):
+                first_count = read_count(counting, timeout_s)
+    counts = [] if first_count is None else [first_count]
+    if first_count is None or execution.total < first_count:
+        with Execution(url, count_command) as counting:
+            counts.append(read_count(counting, timeout_s))
+    compare_counts(url, execution.total, counts, params["max_bundle_size"])
+
+
+def read_count(execution, timeout_s):
+    """Return the result of a query with `count_flag`. The server has kept its messages, so it can be read late."""
+    for _ in execution.read_chunks(timeout_s):
+        pass
+    return execution.total
+
+
+def compare_counts(url, received, counts, bundle_size):
+    """Raise `QueryError` if fewer answers have arrived than each count has found. Warn of any other difference."""
+    facts = f"the server at {url} has sent {received} answers, but has counted {' and then '.join(map(str, counts))}"
+    if received < min(counts):
+        advice = (
+            "Each retry of split asks for smaller bundles, so allow two retries: --set retries=2."
+            if bundle_size > 1
+            else "Even single answers were lost, so exclude the longest expressions, or check the server."
+        )
+        raise QueryError(
+            f"The result is incomplete: {facts}. It drops bundles of answers that are too large, "
+            f"and this attempt had bundles of {bundle_size}. {advice}"
+        )
+    if any(count != received for count in counts):
+        warn(f"The knowledge base has probably changed during the query: {facts}. The job ranks those that were sent.")
+
+
+def query_release_1_2(url, query, options, timeout_s):
     """Yield the answers of a server that has one set of parameters for all its clients."""
-    check_shared_parameters(url)
-    execution = send_command(url, {"command_type": "query", "command_text": query}, "execution_id")
-    yield from read_answers(url, execution)
+    check_shared_parameters(url, options)
+    with Execution(url, {"command_type": "query", "command_text": query}) as execution:
+        yield from read_answers(execution, timeout_s)
     # Another client may have set max_answers after the first check, and a result that was cut looks complete.
-    check_shared_parameters(url)
+    check_shared_parameters(url, options)
+    warn(
+        f"Answers can be missing. The server at {url} has sent {execution.total}, but it drops bundles of long answers "
+        "without an error. With release 1.2.0, a count would change the parameters of all clients, so the job cannot "
+        "check this number. A server of the branch master allows that check."
+    )
 
 
-def check_shared_parameters(url):
-    """Raise `QueryError` with the requests that correct the parameters, if they differ from `PARAMETERS`."""
+def check_shared_parameters(url, options):
+    """Raise `QueryError` with the requests that correct the parameters, if they differ from those of the job."""
     lines = send_command(url, {"command_type": "get", "command_text": "params"}, "result").splitlines()
+    current = dict(line.partition(": ")[::2] for line in lines)
     commands = []
-    for name, value in PARAMETERS.items():
-        if f"{name}: {json.dumps(value)}" not in lines:
-            body = json.dumps({"command_type": "set", "command_text": f"param {name} {json.dumps(value)}"})
+    for name, value in {**PARAMETERS, **options}.items():
+        if name not in current:
+            raise QueryError(f"The server at {url} has no parameter {name}. It has: {', '.join(current)}.")
+        text = value if isinstance(value, str) else json.dumps(value)
+        if parse_value(current[name]) != parse_value(text):
+            body = json.dumps({"command_type": "set", "command_text": f"param {name} {text}"})
             commands.append(shlex.join(["curl", "-H", "Content-Type: application/json", "-d", body, url + EXECUTIONS]))
     if commands:
         raise QueryError(
-            f"With its current parameters, the server at {url} does not return all answers in MeTTa. "
+            f"The server at {url} has other parameters than the job needs. "
             "They apply to all its HTTP clients, so the job does not change them. To change them, run:\n"
             + "\n".join(commands)
         )
 
 
-def read_answers(url, execution):
-    """Yield the answers of an execution. A failed one closes its socket normally too, so only the status counts."""
+def parse_value(text):
+    """Return the value of a parameter of release 1.2.0, which writes 0.5 as 0.500000, and strings without quotes."""
+    with contextlib.suppress(ValueError):
+        return json.loads(text)
+    return text
+
+
+def read_answers(execution, timeout_s):
+    """Yield the answers of an execution. Raise `QueryError` if the server reports another number than it has sent."""
     count = 0
-    for event in follow_events(url, execution):
-        status = event.get("status")
-        if "seq" in event:
-            answers = event.get("answers", event.get("data"))
-            if not isinstance(answers, list) or not all(map(has_metta, answers)):
-                raise QueryError(f"The server at {url} has sent answers without MeTTa: {json.dumps(answers):.200}")
-            count += len(answers)
-            yield from answers
-        elif status == "error":
-            raise QueryError(f"The query has failed on the server at {url}: {event.get('message')}")
-        elif status == "aborted":
-            raise QueryError(f"The query was cancelled on the server at {url}. Run the job again.")
-        elif status == "completed":
-            if event.get("total_items") == count:
-                return
-            raise QueryError(
-                f"The result is incomplete: the server at {url} reports {event.get('total_items')} answers, "
-                f"but has sent {count}. Run the job again."
-            )
+    for answers in execution.read_chunks(timeout_s):
+        if not isinstance(answers, list) or not all(map(has_metta, answers)):
+            raise QueryError(f"The server at {execution.url} has sent answers without MeTTa: {json.dumps(answers):.200}")
+        count += len(answers)
+        yield from answers
+    if execution.total != count:
+        raise QueryError(
+            f"The result is incomplete: the server at {execution.url} reports {execution.total} answers, "
+            f"but has sent {count}. Run the job again."
+        )
 
 
 def has_metta(answer):
     """Return whether an answer contains the text of its expressions."""
     return isinstance(answer, dict) and any(answer.get("metta_expressions", []))
-
-
-def follow_events(url, execution):
-    """Yield the statuses, and each chunk once and in order, until the caller stops.
-
-    Each connection replays the stream from its start. A new query would not help here, because its order differs.
-    """
-    next_seq = 1
-    pauses = list(PAUSES_S)
-    while pauses:
-        time.sleep(pauses.pop(0))
-        try:
-            for event in receive_events(url, execution):
-                if "seq" not in event:
-                    yield event
-                elif event["seq"] == next_seq:
-                    next_seq += 1
-                    pauses = list(PAUSES_S)
-                    yield event
-                elif event["seq"] > next_seq:
-                    raise ValueError(f"chunk {next_seq} is missing")
-        except (OSError, ValueError, WebSocketException) as error:
-            reason = error
-    raise QueryError(
-        f"The result is incomplete: {len(PAUSES_S)} connections in a row to {url} brought no new answer ({reason}). "
-        "Check the server, and run the job again."
-    )
-
-
-def receive_events(url, execution):
-    """Yield the messages of one connection, without the envelope of master. Its end raises `ConnectionError`."""
-    address = f"ws{url.removeprefix('http')}/command-router/ws/{execution}"
-    # `json` validates the UTF-8 anyway, and the library would do it byte by byte in Python.
-    socket = create_connection(address, timeout=REQUEST_TIMEOUT_S, skip_utf8_validation=True)
-    with contextlib.closing(socket):
-        socket.settimeout(SILENCE_TIMEOUT_S)
-        while True:
-            opcode, data = socket.recv_data()
-            if opcode == ABNF.OPCODE_CLOSE:
-                # The reason follows a code of two bytes (RFC 6455, section 5.5.1).
-                raise ConnectionError(f"the server closed the stream early: {data[2:].decode(errors='replace')}")
-            message = json.loads(data)
-            event = message.get("params", message) if isinstance(message, dict) else None
-            if not isinstance(event, dict) or not isinstance(event.get("seq", 0), int):
-                raise ValueError(f"a message has an unknown format: {data[:200]!r}")
-            yield event
-
-
-def send_command(url, command, field):
-    """Return one field of the reply to a command. Our commands only read, so it is safe to repeat a failed one."""
-    for pause in PAUSES_S:
-        time.sleep(pause)
-        try:
-            status, text = post(url + EXECUTIONS, command)
-        except (OSError, http.client.HTTPException) as error:
-            reason = error
-            continue
-        if status < 500 and status != http.HTTPStatus.TOO_MANY_REQUESTS:
-            return parse_reply(url, status, text, field)
-        reason = f"{status} {text:.200}"
-    raise QueryError(f"The server at {url} is not available after {len(PAUSES_S)} attempts: {reason}")
-
-
-def parse_reply(url, status, text, field):
-    """Return one field of a reply. Raise `QueryError` if the reply lacks it."""
-    if status == http.HTTPStatus.BAD_REQUEST:
-        raise RefusedError(f"The server at {url} has refused the request: {text:.500}")
-    with contextlib.suppress(ValueError, KeyError, TypeError):
-        return json.loads(text)[field]
-    raise QueryError(
-        f"The reply of {url + EXECUTIONS} is unexpected: {status} {text[:200]!r}. "
-        "Check that the URL is that of the command router of a DAS server, whose default port is 40009."
-    )
-
-
-def post(url, body):
-    """Send one request with a JSON body, and return the status and the text of the reply."""
-    request = urllib.request.Request(url, json.dumps(body).encode(), {"Content-Type": "application/json"})
-    try:
-        response = urllib.request.urlopen(request, timeout=REQUEST_TIMEOUT_S)
-    except urllib.error.HTTPError as error:
-        response = error
-    with response:
-        return response.status, response.read(REPLY_BYTES_MAX).decode(errors="replace")

@@ -8,6 +8,7 @@ import time
 import unittest
 from collections import Counter, defaultdict
 from pathlib import Path
+from unittest import mock
 
 EXAMPLES = Path(__file__).resolve().parent.parent
 
@@ -84,15 +85,22 @@ class DasQuality(unittest.TestCase):
     job = load("das-quality/das_quality.py")
 
     def score(self, expression, cpu_ms=0):
-        return self.job.map({"handles": [["1"]], "metta_expressions": [[expression]]}, {"cpu_ms": cpu_ms})
+        answer = {"assignment_metta": {"a": "b"}, "handles": [["1"]], "metta_expressions": [[expression]]}
+        return self.job.map(answer, {"cpu_ms": cpu_ms})
 
-    def test_scores_an_answer_from_itself(self):
-        score = self.score('(Similarity "human" "humor")')
-        self.assertEqual(score, {"handle": "1", "names": ["human", "humor"], "quality": 0.428571})
-        self.assertEqual(self.score("(Alone a)")["quality"], 0.0)
+    def test_shows_the_score_the_variables_and_the_expression_first(self):
+        text = '(Similarity "human" "humor")'
+        expected = [("score", 0.428571), ("variables", {"a": "b"}), ("expression", text), ("handle", "1")]
+        self.assertEqual(list(self.score(text).items()), expected)
+        self.assertEqual(self.score("(Alone a)")["score"], 0.0)
+
+    def test_refuses_a_score_that_is_no_finite_number(self):
+        for value in (None, "1", float("nan")):
+            with mock.patch.object(self.job, "score", return_value=value), self.assertRaisesRegex(TypeError, "finite"):
+                self.score("(Alone a)")
 
     def test_finds_names_at_any_depth_with_and_without_quotes(self):
-        self.assertEqual(self.score('(Says "a (b)" (Likes c (Concept "d")))')["names"], ["a (b)", "c", "d"])
+        self.assertEqual(self.job.list_names('(Says "a (b)" (Likes c (Concept "d")))'), ["a (b)", "c", "d"])
 
     def test_burns_as_much_cpu_time_as_told(self):
         started = time.thread_time()
@@ -100,9 +108,9 @@ class DasQuality(unittest.TestCase):
         self.assertGreaterEqual(time.thread_time() - started, 0.02)
 
     def test_ranks_the_best_hundred(self):
-        scores = [{"handle": f"{i:03}", "quality": i % 10 / 10} for i in range(300)]
-        ranked = self.job.gather(scores)
-        self.assertEqual(ranked, sorted(scores, key=lambda s: (-s["quality"], s["handle"]))[:100])
+        scores = [{"handle": f"{i // 20:02}", "variables": {"a": f"{i:03}"}, "score": i % 10 / 10} for i in range(300)]
+        ranked = self.job.gather(scores[::-1])
+        self.assertEqual(ranked, sorted(scores, key=lambda s: -s["score"])[:100])
         self.assertEqual(self.job.gather([]), [])
 
 

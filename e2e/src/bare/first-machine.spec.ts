@@ -62,7 +62,7 @@ it('runs the demo on three nodes, and downloads all that it needs', async () => 
   // The new folder hides the programs that the other tests have downloaded.
   const output = await run('DAS_PROGRAMS_DIR=~/demo-programs npm run demo');
   expect(output).toContain('downloading Postgres 17, Python, bubblewrap and nats-server');
-  expect(output).toMatch(/The best 10 of 2000 answers.*\n(?: {2}[01]\.\d{3} {2}\w+ \w+\n){10}/);
+  expect(output).toMatch(/The best 10 of 2000 answers.*\n(?: {2}[01]\.\d{3} {2}\(Similarity "\w+" "\w+"\)\n){10}/);
   expect(output).toContain('All processes are stopped.');
 });
 

@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import {
   listAnswers,
   readRecording,
+  type RecordedAnswer,
   type RecordedRequest,
-  type Version,
+  recordingNames,
 } from '../../../examples/das-server/src/testing/recordings.js';
 import { repository } from '../support/harness.js';
 import type { Step, Stream } from './replay-server.js';
@@ -11,13 +12,13 @@ import type { Step, Stream } from './replay-server.js';
 export { listAnswers };
 
 export const exampleFolder = join(repository, 'examples/das-quality');
-export const recordings = { master: readRecording('master'), '1.2.0': readRecording('1.2.0') };
+export const recordings = Object.fromEntries(recordingNames.map((name) => [name, readRecording(name)]));
 
 /** A recorded query. */
 export interface Case {
   readonly query: string;
-  /** The requests before the stream. */
-  readonly start: readonly RecordedRequest[];
+  /** All other steps that the job needs. The first one is its first request. */
+  readonly start: readonly [RecordedRequest, ...Step[]];
   readonly stream: Stream;
 }
 
@@ -25,7 +26,7 @@ export interface Case {
 export const editStep = <S extends Step>(step: S, from: string, to: string): S =>
   JSON.parse(JSON.stringify(step).replace(from, () => to)) as S;
 
-export const defaultParameters = recordings['1.2.0']['default parameters']![0] as RecordedRequest;
+export const defaultParameters = recordings['1.2.0']!['default parameters']![0] as RecordedRequest;
 /** The parameters of release 1.2.0 after the two recorded `set` commands. */
 export const mettaParameters = ['use_metta_as_query_tokens', 'populate_metta_mapping'].reduce(
   (step, name) => editStep(step, `${name}: false`, `${name}: true`),
@@ -33,33 +34,53 @@ export const mettaParameters = ['use_metta_as_query_tokens', 'populate_metta_map
 );
 
 /** Returns the request of master. Unlike the client of the recordings, the job must not rely on the server's defaults. */
-const createRequest = (query: string) => ({
+const createRequest = (query: string, isCount = false) => ({
   command: 'query',
   params: {
     query: { syntax: 'metta', tokens: [query] },
     use_metta_as_query_tokens: true,
     populate_metta_mapping: true,
     max_answers: 0,
-    count_flag: false,
+    count_flag: isCount,
   },
 });
 
+/** Returns the recorded exchange of a count, for another query and another result. `id` is the ID of its execution. */
+export function createCount(query: string, count: number, id = 'exec-count'): [RecordedRequest, Stream] {
+  const recorded = JSON.stringify(recordings['lost-answers']!['the same query, counted']);
+  const edited = recorded.replaceAll('1002', String(count)).replaceAll(/exec-\w{32}/g, id);
+  const [request, stream] = JSON.parse(edited) as [RecordedRequest, Stream];
+  return [{ ...request, request: createRequest(query, true) }, stream];
+}
+
+/** The number of answers that the knowledge base had, for the cases in which fewer were sent. */
+const trueCounts: Readonly<Record<string, number>> = {
+  max_answers: 14,
+  '1,002 long answers, of which 1,000 are lost': 1_002,
+};
+
+/** Returns the ID of the execution of a stream. */
+export const getExecutionId = ({ websocket }: Stream): string => websocket.split('/').at(-1)!;
+
 /** Returns a recorded case. `parameters` are the successive replies of release 1.2.0 to the command `get`. */
-export function readCase(version: Version, name: string, parameters = [mettaParameters]): Case {
-  const exchanges = recordings[version][name]!;
+export function readCase(version: string, name: string, parameters = [mettaParameters]): Case {
+  const exchanges = recordings[version]![name]!;
   const first = exchanges[0] as RecordedRequest;
   const stream = exchanges.find((exchange) => 'websocket' in exchange)!;
-  if (version === 'master') {
+  if (version !== '1.2.0') {
     const query = (first.request as ReturnType<typeof createRequest>).params.query.tokens.join(' ');
-    return { query, start: [{ ...first, request: createRequest(query) }], stream };
+    const count = createCount(query, trueCounts[name] ?? listAnswers([stream]).length);
+    return { query, start: [{ ...first, request: createRequest(query) }, ...count], stream };
   }
   const query = (first.request as { command_text: string }).command_text;
-  const refusal = recordings[version]['the request of master']![0] as RecordedRequest;
+  const refusal = recordings[version]!['the request of master']![0] as RecordedRequest;
   return { query, start: [{ ...refusal, request: createRequest(query) }, ...parameters, first], stream };
 }
 
 /** Its messages are the status `running`, three chunks, and the status `completed`. */
 export const longCase = readCase('master', '250 answers, from another knowledge base');
+
+export const engineDownCase = readCase('engine-down', 'the query engine is down, and the socket never ends');
 
 /** Returns a stream that ends after `count` messages. Without a fault, it closes normally. */
 export const cutStream = (stream: Stream, count: number, fault?: Stream['fault']): Stream => ({
@@ -77,13 +98,19 @@ export function rotateAnswers(stream: Stream, count: number): Stream {
   return rotated;
 }
 
-/** Ranks the answers of `(Similarity $v1 $v2)` in a serial loop that shares no code with the job. */
-export function rankSerially(stream: Stream): object[] {
-  const scores = listAnswers([stream]).map(({ assignment_metta: { v1, v2 }, handles }) => {
-    const names = [v1!.slice(1, -1), v2!.slice(1, -1)];
-    const letters = [...new Set(names.join(''))];
-    const common = letters.filter((letter) => names.every((name) => name.includes(letter)));
-    return { handle: String(handles), names, quality: Number((common.length / letters.length).toFixed(6)) };
+function compareLetters(one: string, other: string): number {
+  const letters = [...new Set(one + other)];
+  return letters.filter((letter) => one.includes(letter) && other.includes(letter)).length / letters.length;
+}
+
+/** Ranks answers whose names are all in quotes, in a serial loop that shares no code with the job. */
+export function rankSerially(answers: readonly RecordedAnswer[]): object[] {
+  const lines = answers.map(({ assignment_metta: variables, metta_expressions: expressions, handles }) => {
+    const expression = expressions.flat().join(' ');
+    const names = expression.split('"').filter((_, index) => index % 2 === 1);
+    const shares = names.slice(1).map((name, index) => compareLetters(names[index]!, name));
+    const score = Number((shares.reduce((sum, share) => sum + share) / shares.length).toFixed(6));
+    return { score, variables, expression, handle: handles.flat().join(' ') };
   });
-  return scores.sort((a, b) => b.quality - a.quality || (a.handle < b.handle ? -1 : 1)).slice(0, 100);
+  return lines.sort((a, b) => b.score - a.score || (a.handle < b.handle ? -1 : 1)).slice(0, 100);
 }

@@ -1,26 +1,34 @@
 // @tier ci
-import { cpSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { runDasWith, startProcess } from '../support/command-line.js';
-import { clusterForTests, parseLines, repository, shared, type TestCluster, until } from '../support/harness.js';
+import type { RecordedAnswer } from '../../../examples/das-server/src/testing/recordings.js';
+import { runDas, runDasWith } from '../support/command-line.js';
+import { clusterForTests, parseLines, shared, type TestCluster, until } from '../support/harness.js';
+import { ask } from './ask.js';
 import {
   cutStream,
   defaultParameters,
   editStep,
+  engineDownCase,
   exampleFolder,
+  getExecutionId,
+  listAnswers,
   longCase,
   rankSerially,
   readCase,
   rotateAnswers,
 } from './cases.js';
 import { ReplayServer } from './replay-server.js';
+import { startStandIn } from './stand-in.js';
 
 needs('websocket-client');
 
 const folder = createTestFolder();
 beforeAll(() => cpSync(exampleFolder, folder, { recursive: true }));
+
+const sandbox = ['--sandbox', '--include', 'das_query.py', '--include', 'das_router.py'];
 
 function runJob(running: TestCluster, url: string, query: string, ...flags: string[]) {
   const words = ['run', 'das_quality.py', '--param', `url=${url}`, '--param', `query=${query}`, ...flags];
@@ -34,11 +42,12 @@ describe('das run das_quality.py', () => {
   it.each([
     ['master', longCase],
     ['1.2.0', readCase('1.2.0', 'all similarities')],
-  ])('ranks the answers of %s as a serial loop does, despite a drop', async (_, { query, start, stream }) => {
+  ])('ranks the answers of %s as a serial loop does, despite a drop', async (version, { query, start, stream }) => {
     await using server = await ReplayServer.start([...start, cutStream(stream, 2, 'drop'), stream]);
-    const { code, stdout } = await runJob(running, server.url, query);
+    const { code, stdout, stderr } = await runJob(running, server.url, query);
     expect(code).toBe(0);
-    expect(parseLines(stdout)).toEqual(rankSerially(stream));
+    expect(stderr.includes('warning: Answers can be missing')).toBe(version === '1.2.0');
+    expect(parseLines(stdout)).toEqual(rankSerially(listAnswers([stream])));
   });
 
   it.each([
@@ -59,23 +68,65 @@ describe('das run das_quality.py', () => {
     await using server = await ReplayServer.start(executions.flat());
     const ended = await runJob(running, server.url, query);
     expect(ended).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('The result is incomplete') });
-    expect(server.requests.length).toBeLessThan(executions.length);
+    expect(server.requests.length).toBeLessThan(2 * executions.length);
   });
 
   it('gets the ranking of a real server from the stand-in, in a sandbox with the network', async () => {
     const { query, stream } = readCase('master', 'all similarities');
-    const program = join(repository, 'examples/das-server/dist/main.js');
-    const server = startProcess([process.execPath, program, '--port', '0'], folder, process.env);
-    try {
-      const url = await until('the server listens', async () => /(http:\S+)\n/.exec(server.stdout())?.[1]);
-      const sandbox = ['--sandbox', '--include', 'das_query.py', '--retries', '1'];
-      expect((await runJob(running, url, query, ...sandbox)).stderr).toContain('--network');
-      const { stdout } = await runJob(running, url, query, ...sandbox, '--network');
-      expect(parseLines(stdout)).toEqual(rankSerially(stream));
-    } finally {
-      server.child.kill();
-      await server.ended;
-    }
+    await using server = await startStandIn();
+    expect((await runJob(running, server.url, query, ...sandbox, '--retries', '1')).stderr).toContain('--network');
+    const { stdout } = await runJob(running, server.url, query, ...sandbox, '--network');
+    expect(parseLines(stdout)).toEqual(rankSerially(listAnswers([stream])));
+  });
+
+  it('gets the answers of lost bundles with smaller bundles, and ranks each answer once', async () => {
+    // The server loses the first bundle of 100, and sends the last 20 answers.
+    const names = Array.from(
+      { length: 120 },
+      (_, index) => `(Text "t${index}" "${'t1'.repeat(index < 100 ? 500 : 1)}")`,
+    );
+    const file = join(folder, 'texts.metta');
+    writeFileSync(file, names.join('\n'));
+    await using whole = await startStandIn(['--metta', file]);
+    await using losing = await startStandIn(['--metta', file, '--bundle-bytes', '100000']);
+    const query = '(Text $a $b)';
+    const stderr = expect.stringContaining('has sent 20 answers, but has counted 120 and then 120');
+    expect(await runJob(running, losing.url, query, '--retries', '1')).toEqual({ code: 1, stdout: '', stderr });
+    const { answers } = await ask(whole.url, query);
+    const { stdout } = await runJob(running, losing.url, query);
+    expect(parseLines(stdout)).toEqual(rankSerially(answers as RecordedAnswer[]));
+  });
+
+  it('fails if the engine of the stand-in is down', async () => {
+    await using server = await startStandIn(['--engine-down']);
+    const ended = await runJob(running, server.url, '(A $a)', '--param', 'timeout_s=1', '--retries', '1');
+    expect(ended).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('no message for 1 s') });
+  });
+
+  describe.each([
+    ['the workspace', []],
+    ['a sandbox', [...sandbox, '--network']],
+  ])('in %s cancels its query and its count', (_, flags) => {
+    const { query, start, stream } = engineDownCase;
+    const both = ['exec-count', getExecutionId(stream)];
+    const submit = async (url: string, ...more: string[]) =>
+      (await runJob(running, url, query, '--detach', ...flags, ...more)).stdout.trim();
+
+    it('if the job is cancelled', async () => {
+      await using server = await ReplayServer.start([...start, stream]);
+      const job = await submit(server.url);
+      await until('the job reads the stream', async () => server.isStreaming);
+      await runDas(running, folder, 'cancel', job);
+      await until('both are cancelled', async () => both.every((id) => server.cancelled.includes(id)));
+    });
+
+    it('if it makes no progress', async () => {
+      await using server = await ReplayServer.start([...start, stream]);
+      // On a busy machine, an attempt can end before it has sent the query, so there are many.
+      const job = await submit(server.url, '--set', 'progress-timeout=1s', '--retries', '9');
+      await until('both are cancelled', async () => both.every((id) => server.cancelled.includes(id)));
+      await runDas(running, folder, 'cancel', job);
+    });
   });
 });
 
@@ -95,7 +146,7 @@ describe('a node that is killed during split', () => {
 
     const { code, stdout } = await ended;
     expect(code).toBe(0);
-    expect(parseLines(stdout)).toEqual(rankSerially(stream));
+    expect(parseLines(stdout)).toEqual(rankSerially(listAnswers([stream])));
     const { items } = await running.node(victim === 'node-1' ? 2 : 1).view('last');
     expect(items).toMatchObject({ total: 250, committed: 250 });
   });

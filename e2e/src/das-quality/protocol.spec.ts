@@ -1,12 +1,13 @@
 // @tier ci
-// Runs examples/das-quality/das_query.py against the recordings of real servers, without a cluster.
+// Runs the client of examples/das-quality against the recordings of real servers, without a cluster.
 import { needs } from '@das/testing/run';
-import { startProcess } from '../support/command-line.js';
+import { ask, replay, run } from './ask.js';
 import {
   cutStream,
   defaultParameters,
   editStep,
-  exampleFolder,
+  engineDownCase,
+  getExecutionId,
   listAnswers,
   longCase,
   mettaParameters,
@@ -17,63 +18,23 @@ import { ReplayServer, type Step, type Stream } from './replay-server.js';
 
 needs('websocket-client', 'curl');
 
-const run = (...words: string[]) => startProcess(words, exampleFolder, process.env).ended;
-
-/** Resolves with all answers, or with the message of the error. `setup` is Python code that runs first. */
-async function ask(url: string, query: string, setup = ''): Promise<unknown> {
-  const program = `import json, sys, das_query
-das_query.PAUSES_S = (0, 0, 0)
-${setup}
-try:
-    print(json.dumps(list(das_query.stream_answers(*sys.argv[1:]))))
-except das_query.QueryError as error:
-    print(json.dumps(str(error)))`;
-  const { stdout, stderr } = await run('/usr/bin/python3', '-Bc', program, url, query);
-  expect(stderr).toBe('');
-  return JSON.parse(stdout);
-}
-
-async function replay(query: string, steps: readonly Step[], setup?: string): Promise<unknown> {
-  await using server = await ReplayServer.start(steps);
-  return await ask(server.url, query, setup);
-}
-
-describe.each([
-  ['master', ['all similarities', 'one variable', 'and', 'or', 'no answer']],
-  ['1.2.0', ['all similarities', 'one variable', 'no answer']],
-] as const)('the client of %s', (version, names) => {
-  it.each(names)('returns the answers of the case "%s"', async (name) => {
-    const { query, start, stream } = readCase(version, name);
-    expect(await replay(query, [...start, stream])).toEqual(listAnswers([stream]));
-  });
-
-  it('repeats no answer after a dropped connection', async () => {
-    const { query, start, stream } = readCase(version, 'all similarities');
-    expect(await replay(query, [...start, cutStream(stream, 2, 'drop'), stream])).toEqual(listAnswers([stream]));
-  });
-});
-
-it.each([
-  ['master', 'invalid MeTTa', /has failed.*MettaParser error/s],
-  ['1.2.0', 'invalid MeTTa', /has failed.*MettaParser error/s],
-  ['master', 'cancelled', /was cancelled/],
-  ['master', 'count_flag', /answers without MeTTa: \["14"\]/],
-  ['1.2.0', 'without populate_metta_mapping', /answers without MeTTa/],
-] as const)('the client of %s fails in the case "%s"', async (version, name, error) => {
-  const { query, start, stream } = readCase(version, name);
-  expect(await replay(query, [...start, stream])).toMatch(error);
+it.each(['master', '1.2.0'])('the client of %s repeats no answer after a dropped connection', async (version) => {
+  const { query, start, stream } = readCase(version, 'all similarities');
+  const { answers } = await replay(query, [...start, cutStream(stream, 2, 'drop'), stream]);
+  expect(answers).toEqual(listAnswers([stream]));
 });
 
 describe('a stream', () => {
   const { query, start, stream } = longCase;
   const omit = (index: number): Stream => ({ ...stream, messages: stream.messages.toSpliced(index, 1) });
-  const forgotten = { ...(recordings.master['unknown execution']![1] as Stream), websocket: stream.websocket };
+  const forgotten = { ...(recordings['master']!['unknown execution']![1] as Stream), websocket: stream.websocket };
 
   it('survives any number of drops while it makes progress, with one query', async () => {
     const drops = [0, 2, 1, 3, 2, 4].map((count) => cutStream(stream, count, 'drop'));
     await using server = await ReplayServer.start([...start, ...drops, stream]);
-    expect(await ask(`${server.url}/`, query)).toEqual(listAnswers([stream]));
-    expect(server.requests).toHaveLength(1);
+    expect(await ask(`${server.url}/`, query)).toEqual({ answers: listAnswers([stream]), stderr: '' });
+    expect(server.requests).toMatchObject([{ params: { count_flag: false } }, { params: { count_flag: true } }]);
+    expect(server.cancelled).toEqual([]);
   });
 
   it.each([
@@ -84,21 +45,52 @@ describe('a stream', () => {
     ['is lost in a restart of the server', [cutStream(stream, 2, 'drop'), forgotten], 'Execution not found'],
     ['has an unknown message', [editStep(stream, '"seq":2', '"seq":"two"')], 'unknown format'],
   ])('is incomplete if it %s', async (_, streams, reason) => {
-    expect(await replay(query, [...start, ...streams])).toMatch(new RegExp(`^The result is incomplete.*${reason}`));
+    expect((await replay(query, [...start, ...streams])).error).toMatch(
+      new RegExp(`^The result is incomplete.*${reason}`),
+    );
   });
 
-  it('is incomplete if it stays silent', async () => {
-    const steps = [...start, cutStream(stream, 2, 'silence')];
-    expect(await replay(query, steps, 'das_query.SILENCE_TIMEOUT_S = 0.05')).toMatch(/incomplete.*timed out/);
+  it('is incomplete if only pings follow its first answers', async () => {
+    const { error } = await replay(query, [...start, cutStream(stream, 2, 'silence')], { timeout_s: 0.1 });
+    expect(error).toMatch(/incomplete.*no message for 0.1 s.*--param timeout_s=1\./);
+  });
+});
+
+describe('a query that the job gives up is cancelled', () => {
+  const { query, start, stream } = longCase;
+  const release = readCase('1.2.0', 'all similarities');
+
+  it.each([
+    ['a silence', engineDownCase, engineDownCase.stream, 0.1],
+    ['too many drops', longCase, cutStream(stream, 2, 'drop'), 120],
+  ])('with its count, after %s', async (_, given, failing, timeout_s) => {
+    await using server = await ReplayServer.start([...given.start, failing]);
+    await ask(server.url, given.query, { timeout_s });
+    expect(server.cancelled).toEqual(['exec-count', getExecutionId(failing)]);
+  });
+
+  it('on release 1.2.0', async () => {
+    await using server = await ReplayServer.start([...release.start, cutStream(release.stream, 1, 'drop')]);
+    await ask(server.url, release.query);
+    expect(server.cancelled).toEqual([getExecutionId(release.stream)]);
+  });
+
+  it('if the caller stops reading, and the first answer does not wait for the count', async () => {
+    const [request, count, counted] = start as [Step, Step, Stream];
+    await using server = await ReplayServer.start([request, count, cutStream(counted, 1, 'silence'), stream]);
+    const program =
+      'import sys, das_query; found = das_query.stream_answers(*sys.argv[1:]); next(found); found.close()';
+    expect(await run('/usr/bin/python3', '-Bc', program, server.url, query)).toMatchObject({ code: 0, stderr: '' });
+    expect(server.cancelled).toEqual(['exec-count', getExecutionId(stream)]);
   });
 });
 
 describe('the request of a query', () => {
   const { query, start, stream } = longCase;
-  const failWith = (status: number): Step => ({ ...start[0]!, status, response: { error: 'the reason' } });
+  const failWith = (status: number): Step => ({ ...start[0], status, response: { error: 'the reason' } });
 
   it('is repeated while the server is busy', async () => {
-    expect(await replay(query, [failWith(503), failWith(429), ...start, stream])).toHaveLength(250);
+    expect((await replay(query, [failWith(503), failWith(429), ...start, stream])).answers).toHaveLength(250);
   });
 
   it.each([
@@ -106,11 +98,31 @@ describe('the request of a query', () => {
     [400, /has refused.*the reason/],
     [404, /404.*command router/],
   ])('explains the status %i', async (status, error) => {
-    expect(await replay(query, [failWith(status)])).toMatch(error);
+    expect((await replay(query, [failWith(status)])).error).toMatch(error);
   });
 
   it('needs an HTTP URL', async () => {
-    expect(await ask('localhost:40009', query)).toContain('must begin with http://');
+    expect((await ask('localhost:40009', query)).error).toContain('must begin with http://');
+  });
+
+  it('has the options of the user, but only the answers update the attention', async () => {
+    const withOptions = (step: Step, options: string) => editStep(step, '"max_answers"', `${options},"max_answers"`);
+    const [request, count, counted] = start as [Step, Step, Stream];
+    const steps = [withOptions(request, '"context":"zoo","attention_update":1'), withOptions(count, '"context":"zoo"')];
+    const options = { context: 'zoo', attention_update: 1 };
+    expect((await replay(query, [...steps, counted, stream], { options })).answers).toHaveLength(250);
+  });
+
+  it.each(['max_answers', 'max_bundle_size', 'query'])('must not have the option %s', async (name) => {
+    expect((await replay(query, [], { options: { [name]: 1 } })).error).toContain(`The job sets ${name} itself`);
+  });
+
+  it.each([
+    ['(Label 50% $b)', 'cannot find 50%'],
+    ['(Label "%a" $b)', 'cannot find "%a"'],
+    ['(Label %a $b) ; 100%', 'command router'],
+  ])('may have a percent sign only for a variable: %s', async (text, error) => {
+    expect((await replay(text, [])).error).toContain(error);
   });
 });
 
@@ -120,10 +132,10 @@ describe('the shared parameters of release 1.2.0', () => {
 
   it('change only if the user runs the commands in the error', async () => {
     const { query, start } = readCase('1.2.0', 'all similarities', [defaultParameters]);
-    const changes = ['set parameters', 'set the second parameter'].flatMap((name) => recordings['1.2.0'][name]!);
+    const changes = ['set parameters', 'set the second parameter'].flatMap((name) => recordings['1.2.0']![name]!);
     await using server = await ReplayServer.start([...start, ...changes]);
-    const [, ...commands] = String(await ask(server.url, query)).split('\n');
-    expect(server.requests).toEqual([start[0]!.request, defaultParameters.request]);
+    const [, ...commands] = (await ask(server.url, query)).error!.split('\n');
+    expect(server.requests).toMatchObject([start[0].request, defaultParameters.request]);
     const { stdout } = await run('sh', '-c', commands.join('\n'));
     expect(stdout).toMatch(/updated: 'use_metta_as_query_tokens'.*updated: 'populate_metta_mapping'/);
   });
@@ -134,13 +146,24 @@ describe('the shared parameters of release 1.2.0', () => {
     ['change after the first check', [mettaParameters, limited], 'param max_answers 0'],
   ])('stop the job if they %s', async (_, parameters, command) => {
     const { query, start, stream } = readCase('1.2.0', 'all similarities', parameters);
-    expect(await replay(query, [...start, stream])).toContain(command);
+    expect((await replay(query, [...start, stream])).error).toContain(command);
+  });
+
+  it('must equal the options of the user', async () => {
+    const { query, start, stream } = readCase('1.2.0', 'all similarities');
+    const askWith = (options: object) => {
+      const refusal = editStep(start[0], '"max_answers"', `${JSON.stringify(options).slice(1, -1)},"max_answers"`);
+      return replay(query, [refusal, ...start, stream], { options });
+    };
+    expect((await askWith({ context: 'context', elitism_rate: 0.01 })).answers).toHaveLength(14);
+    expect((await askWith({ context: 'zoo' })).error).toContain('param context zoo');
+    expect((await askWith({ colour: 1 })).error).toContain('has no parameter colour');
   });
 });
 
 it('only split needs websocket-client, and its error has the command that installs it', async () => {
   // With -S, Python finds no installed package.
-  const program = 'import das_quality; print("loaded"); next(das_quality.split({}))';
+  const program = 'import sys, das_quality; print("loaded"); sys.modules["das"] = sys; next(das_quality.split({}))';
   expect(await run('/usr/bin/python3', '-SBc', program)).toMatchObject({
     stdout: 'loaded\n',
     stderr: expect.stringContaining('/usr/bin/python3 -m pip install websocket-client'),

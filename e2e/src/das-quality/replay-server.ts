@@ -10,13 +10,22 @@ import type { RecordedRequest, RecordedStream } from '../../../examples/das-serv
 export type Stream = RecordedStream & { readonly fault?: 'drop' | 'silence' };
 export type Step = RecordedRequest | Stream;
 
+/** A real server sends a ping every 30 s. With this interval, they arrive within the shortest timeout of a test. */
+const pingIntervalMs = 5;
+
+/** The recordings were made with the default size of bundles, and are replayed for any size. */
+const normalize = (body: unknown): unknown =>
+  JSON.parse(JSON.stringify(body ?? null, (key, value: unknown) => (key === 'max_bundle_size' ? undefined : value)));
+
 /**
  * Plays the server of a recording. A request gets the first unused step that has the same path and body. If all of these are used, it
  * gets the last one again, so a failure lasts through all retries.
  */
 export class ReplayServer {
-  /** The bodies of all HTTP requests. */
+  /** The bodies of all HTTP requests, except cancellations. */
   readonly requests: unknown[] = [];
+  /** The IDs of the executions that the client has cancelled. */
+  readonly cancelled: string[] = [];
   readonly #used = new Set<Step>();
   readonly #server = createServer((request, response) => void this.#reply(request, response));
   readonly #sockets = new WebSocketServer({ server: this.#server });
@@ -38,6 +47,10 @@ export class ReplayServer {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
+  get isStreaming(): boolean {
+    return this.#sockets.clients.size > 0;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     for (const socket of this.#sockets.clients) socket.terminate();
     await once(this.#server.close(), 'close');
@@ -51,10 +64,15 @@ export class ReplayServer {
 
   async #reply(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = await json(request);
+    const cancelled = /([^/]+)\/cancel$/.exec(request.url ?? '')?.[1];
+    if (cancelled !== undefined) {
+      this.cancelled.push(cancelled);
+      response.end(JSON.stringify({ execution_id: cancelled, status: 'cancel_requested' }));
+      return;
+    }
     this.requests.push(body);
-    // The copies have the same prototypes, although Jest and Node.js have their own `Object`.
     const isSame = (step: RecordedRequest): boolean =>
-      step.path === request.url && isDeepStrictEqual(structuredClone(step.request), structuredClone(body));
+      step.path === request.url && isDeepStrictEqual(normalize(step.request), normalize(body));
     const step = this.#take(this.steps.filter((one) => 'path' in one).filter(isSame));
     response.writeHead(step?.status ?? 404).end(JSON.stringify(step?.response));
   }
@@ -62,9 +80,11 @@ export class ReplayServer {
   async #sendStream(socket: WebSocket, path: string | undefined): Promise<void> {
     const streams = this.steps.filter((step) => 'websocket' in step);
     const { messages, close, fault } = this.#take(streams.filter(({ websocket }) => websocket === path))!;
+    const pinging = setInterval(() => socket.ping(), pingIntervalMs);
+    socket.on('close', () => clearInterval(pinging));
     const send = promisify<string>(socket.send.bind(socket));
     for (const message of messages) await send(JSON.stringify(message));
     if (fault === 'drop') socket.terminate();
-    else if (fault === undefined) socket.close(close.code, close.reason);
+    else if (fault === undefined && close) socket.close(close.code, close.reason);
   }
 }

@@ -39,9 +39,9 @@ describe('the demo', () => {
   const env = { SCORE_CPU_MS: '40', DAS_PIP_SOURCE: '/wheels', COMPOSE_FILE: 'docker-compose.yml:.das/wheels.json' };
   // The build ignores this folder. Any other new file would make it start again, without a network.
   const project = join(engine.clone, '.das');
-  const serialLoop = `import json, das_quality as job
-params = {"url": "http://das-server:40009", "query": "(Similarity $a $b)", "cpu_ms": 0}
-print(json.dumps(job.gather(job.map(answer, params) for answer in job.split(params))))`;
+  const serialLoop = `import json, das_query, das_quality as job
+answers = das_query.stream_answers("http://das-server:40009", "(Similarity $a $b)")
+print(json.dumps(job.gather(job.map(answer, {"cpu_ms": 0}) for answer in answers)))`;
 
   const waitForRunningJob = (scoresMin: number) =>
     until(

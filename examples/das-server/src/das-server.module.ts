@@ -4,7 +4,8 @@ import type { NestExpressApplication } from '@nestjs/platform-express';
 import { ErrorFilter } from './error.filter.js';
 import { ExecutionsController } from './executions/executions.controller.js';
 import { ExecutionsGateway } from './executions/executions.gateway.js';
-import { ExecutionsService, SERVER_SETTINGS, type ServerSettings } from './executions/executions.service.js';
+import { ExecutionsService } from './executions/executions.service.js';
+import { SERVER_SETTINGS, type ServerSettings } from './executions/settings.js';
 import { PingController } from './ping.controller.js';
 
 /** The longest query fits, even if JSON escapes each of its characters. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { INestApplication } from '@nestjs/common';
 import { WebSocket } from 'ws';
 import { AtomTable } from './core/atom-table.js';
+import { bundleBytesDefault } from './core/bundles.js';
 import { parseMetta } from './core/metta.js';
 import { createServer } from './das-server.module.js';
 import { executionsMax, ExecutionsService, runningMax } from './executions/executions.service.js';
@@ -20,12 +21,12 @@ const recording = readRecording('master');
 const similarities = recording['all similarities']!;
 const animals = buildTable({ files: [join(__dirname, '../animals.metta')], similarities: 0, seed: 1 });
 /** With this latency, a query runs until it is cancelled. */
-const foreverMs = 3_600_000;
+const foreverMs = Infinity;
 const idPattern = /exec-\w{32}/g;
 let app: INestApplication;
 
 async function startServer(table = animals, latencyMs = 0): Promise<void> {
-  app = await createServer({ table, latencyMs });
+  app = await createServer({ table, latencyMs, bundleBytesMax: bundleBytesDefault });
   await app.listen(0, '127.0.0.1');
 }
 
@@ -73,6 +74,15 @@ async function expectSameReplies(recorded: readonly Exchange[]): Promise<Exchang
   return exchanges;
 }
 
+const listExpressions = (exchanges: readonly Exchange[]): string[] =>
+  listAnswers(exchanges).flatMap((answer) => answer.metta_expressions.flat());
+
+function createTable(expressions: readonly string[]): AtomTable {
+  const table = new AtomTable();
+  for (const expression of parseMetta(expressions.join(' '))) table.add(expression);
+  return table;
+}
+
 describe('the server replies as the recorded master does', () => {
   const {
     'the same stream, read again after its end': again = [],
@@ -94,10 +104,7 @@ describe('the server replies as the recorded master does', () => {
   });
 
   it('with several chunks', async () => {
-    const table = new AtomTable();
-    const texts = listAnswers(many).flatMap((answer) => answer.metta_expressions.flat());
-    for (const expression of parseMetta(texts.join(' '))) table.add(expression);
-    await startServer(table);
+    await startServer(createTable(listExpressions(many)));
     await expectSameReplies(many);
   });
 
@@ -114,13 +121,66 @@ describe('the server replies as the recorded master does', () => {
   });
 });
 
+describe('the server has the faults and the rules of the recorded master', () => {
+  const { andnot = [], chain = [], ...refused } = readRecording('operators');
+
+  it.each(Object.entries(refused))('refuses the case "%s"', async (_, recorded) => {
+    await startServer();
+    await expectSameReplies(recorded);
+  });
+
+  it.each([[andnot], [chain]])('says which operators it lacks', async (recorded) => {
+    await startServer();
+    expect(JSON.stringify(await repeat(recorded))).toContain('lacks the operators andnot and chain');
+  });
+
+  it('finds no string with a percent sign', async () => {
+    const cases = Object.values(readRecording('percent-sign'));
+    await startServer(createTable(listExpressions(cases.flat())));
+    for (const recorded of cases) await expectSameReplies(recorded);
+  });
+
+  it('loses a large bundle, but counts its answers, and sends them in small bundles', async () => {
+    const [lost = [], counted = []] = Object.values(readRecording('lost-answers'));
+    const arrived = listExpressions(lost);
+    const others = Array.from({ length: 1_000 }, (_, index) => arrived[0]!.replace(/"t\d+"/, `"u${index}"`));
+    await startServer(createTable([...others, ...arrived]));
+    await expectSameReplies(lost);
+    await expectSameReplies(counted);
+    const small = JSON.stringify(lost).replace('"max_answers"', '"max_bundle_size":100,$&');
+    expect(listAnswers(await repeat(JSON.parse(small) as Exchange[]))).toHaveLength(1_002);
+  });
+
+  it('sends only pings while its engine is down', async () => {
+    const [start, stream, status] = Object.values(readRecording('engine-down'))[0] as [
+      RecordedRequest,
+      RecordedStream,
+      RecordedRequest,
+    ];
+    await startServer(animals, foreverMs);
+    const intervals = jest.spyOn(globalThis, 'setInterval');
+    const id = JSON.stringify(await sendRequest(start)).match(idPattern)![0];
+    const socket = new WebSocket((await app.getUrl()) + stream.websocket.replace(idPattern, id));
+    const messages: RecordedMessage[] = [];
+    socket.on('message', (data: Buffer) => messages.push(JSON.parse(data.toString()) as RecordedMessage));
+    await once(socket, 'message');
+    const [sendPing] = intervals.mock.calls.findLast(([, ms]) => ms === 30_000)!;
+    intervals.mockRestore();
+    sendPing();
+    await once(socket, 'ping');
+    const reply = await sendRequest({ ...status, path: status.path.replace(idPattern, id) });
+    expect(toOutline([{ ...stream, messages }, reply])).toEqual(toOutline([stream, status]));
+    socket.terminate();
+  });
+});
+
 describe('the limits of the server', () => {
   const withQuery = (query: string): Exchange[] =>
     JSON.parse(JSON.stringify(similarities).replace('(Similarity $v1 $v2)', query)) as Exchange[];
 
   it('end a query with too many answers before it sends any', async () => {
     await startServer();
-    const exchanges = await repeat(withQuery('(and ($a $b $c) ($d $e $f) ($g $h $i) ($j $k $l))'));
+    const exchanges = await repeat(withQuery('(and (and ($a $b $c) ($d $e $f)) (and ($g $h $i) ($j $k $l)))'));
     expect(listAnswers(exchanges)).toEqual([]);
     expect(exchanges[2]).toMatchObject({ response: { error_message: expect.stringContaining('100000 answers') } });
   });

@@ -12,7 +12,8 @@ async function serve(options: Options): Promise<void> {
     similarities: options.generate ?? 0,
     seed: options.seed,
   });
-  const app = await createServer({ table, latencyMs: options.latency });
+  const latencyMs = options['engine-down'] ? Infinity : options.latency;
+  const app = await createServer({ table, latencyMs, bundleBytesMax: options['bundle-bytes'] });
   await app.listen(options.port, options.host);
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void app.close());
   const url = await app.getUrl();

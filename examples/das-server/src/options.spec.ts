@@ -6,6 +6,8 @@ describe('parseOptions', () => {
       metta: [],
       seed: 1,
       latency: 0,
+      'bundle-bytes': 4_194_304,
+      'engine-down': false,
       host: '127.0.0.1',
       port: 40009,
       help: false,

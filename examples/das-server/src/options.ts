@@ -1,16 +1,19 @@
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
+import { bundleBytesDefault } from './core/bundles.js';
 import { similaritiesMax } from './core/generate.js';
 
 export const usage = `das-server - a stand-in for a DAS server, with a knowledge base in memory
 
-  --metta FILE     MeTTa file to load; can be repeated (default: the animals, unless --generate is set)
-  --generate N     generate a knowledge base with N Similarity links, 1 to ${similaritiesMax}
-  --seed N         seed of the generated links (default: 1)
-  --latency MS     time for which each query is silent before its answers, 0 to 60000 (default: 0)
-  --host ADDRESS   address to listen on (default: 127.0.0.1)
-  --port N         port to listen on; 0 selects a free port (default: 40009)
-  --help           show this help
+  --metta FILE       MeTTa file to load; can be repeated (default: the animals, unless --generate is set)
+  --generate N       generate a knowledge base with N Similarity links, 1 to ${similaritiesMax}
+  --seed N           seed of the generated links (default: 1)
+  --latency MS       time for which each query is silent before its answers, 0 to 60000 (default: 0)
+  --bundle-bytes N   size above which a bundle of answers is lost without an error (default: ${bundleBytesDefault})
+  --engine-down      accept queries and send pings, but never answer
+  --host ADDRESS     address to listen on (default: 127.0.0.1)
+  --port N           port to listen on; 0 selects a free port (default: 40009)
+  --help             show this help
 `;
 
 const schema = z.object({
@@ -18,6 +21,8 @@ const schema = z.object({
   generate: z.coerce.number().int().min(1).max(similaritiesMax).optional(),
   seed: z.coerce.number().int().default(1),
   latency: z.coerce.number().min(0).max(60_000).default(0),
+  'bundle-bytes': z.coerce.number().int().min(1).default(bundleBytesDefault),
+  'engine-down': z.boolean().default(false),
   host: z.string().min(1).default('127.0.0.1'),
   port: z.coerce.number().int().min(0).max(65_535).default(40009),
   help: z.boolean().default(false),
@@ -50,6 +55,8 @@ function readArgs(args: readonly string[]): Record<string, unknown> {
         generate: text,
         seed: text,
         latency: text,
+        'bundle-bytes': text,
+        'engine-down': { type: 'boolean' },
         host: text,
         port: text,
         help: { type: 'boolean' },

@@ -14,9 +14,11 @@ const jobFolder = new URL('../../das-quality/', import.meta.url);
 
 /** One answer of the server, with the score that das_quality.py has given it. */
 interface Score {
+  readonly score: number;
+  /** The value of each variable of the query, in MeTTa. */
+  readonly variables: Record<string, string>;
+  readonly expression: string;
   readonly handle: string;
-  readonly names: string[];
-  readonly quality: number;
 }
 
 /** Where a person can see what a job has done. `trace` is omitted if the cluster has no Jaeger. */
@@ -62,7 +64,7 @@ async function readScript(): Promise<Script> {
   return {
     language: 'python',
     text: await read('das_quality.py'),
-    files: { 'das_query.py': await read('das_query.py') },
+    files: { 'das_query.py': await read('das_query.py'), 'das_router.py': await read('das_router.py') },
   };
 }
 

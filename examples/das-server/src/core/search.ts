@@ -1,6 +1,6 @@
 import type { Atom, AtomTable } from './atom-table.js';
 import type { Term } from './metta.js';
-import { type Query, QueryError } from './query.js';
+import { isVariable, type Query, QueryError } from './query.js';
 
 /** One way in which a query matches. */
 export interface Answer {
@@ -17,7 +17,7 @@ export interface SearchLimits {
 }
 
 /** A real server sends this many answers in one message. */
-const answersPerChunk = 100;
+export const answersPerChunk = 100;
 /** After this many steps, the caller can serve other requests. */
 const stepsPerTurn = 2_000;
 
@@ -74,8 +74,6 @@ function* solve(table: AtomTable, [goal, ...rest]: readonly Query[], partial: An
     for (const clause of goal.clauses) yield* solve(table, [clause, ...rest], partial);
   }
 }
-
-const isVariable = (symbol: string): boolean => symbol.startsWith('$');
 
 /** Returns the atom for which a symbol or an assigned variable stands. */
 function findValue(table: AtomTable, term: Term, { assignment }: Answer): Atom | undefined {

@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setImmediate as yieldTurn, setTimeout as sleep } from 'node:timers/promises';
-import type { AtomTable } from '../core/atom-table.js';
+import { dropLargeBundles } from '../core/bundles.js';
 import { parseQuery } from '../core/query.js';
 import { type Answer, chooseLimits, search } from '../core/search.js';
 import { formatAnswer, type Outcome, parseParameters, type QueryParameters } from './messages.js';
+import type { ServerSettings } from './settings.js';
 
 /**
  * One run of a query. It only counts the answers, and repeats the search for each reader of its stream. The order is always the same, so
@@ -17,13 +19,11 @@ export class Execution {
   #outcome: Outcome | undefined;
   #parameters: QueryParameters | undefined;
 
-  /** Starts the search after `latencyMs`. */
   constructor(
-    private readonly table: AtomTable,
+    private readonly settings: ServerSettings,
     params: unknown,
-    latencyMs: number,
   ) {
-    this.#ended = this.#run(params, latencyMs);
+    this.#ended = this.#run(params);
   }
 
   get isRunning(): boolean {
@@ -59,12 +59,14 @@ export class Execution {
     yield wrap('execution_status', this.#outcome);
   }
 
-  async #run(params: unknown, latencyMs: number): Promise<void> {
+  async #run(params: unknown): Promise<void> {
     const { signal } = this.#cancellation;
+    const { latencyMs } = this.settings;
     const startedMs = performance.now();
     try {
       this.#parameters = parseParameters(params);
-      await sleep(latencyMs, undefined, { signal });
+      await (latencyMs === Infinity ? once(signal, 'abort') : sleep(latencyMs, undefined, { signal }));
+      signal.throwIfAborted();
       let count = 0;
       for await (const chunk of this.#search(this.#parameters, signal)) count += chunk.length;
       const durationMs = Math.round(performance.now() - startedMs);
@@ -87,7 +89,11 @@ export class Execution {
 
   async *#search(parameters: QueryParameters, signal: AbortSignal): AsyncGenerator<Answer[]> {
     const query = parseQuery(parameters.query.tokens.join(' '));
-    for (const chunk of search(this.table, query, chooseLimits(this.table), parameters.max_answers || Infinity)) {
+    const { table, bundleBytesMax } = this.settings;
+    const found = search(table, query, chooseLimits(table), parameters.max_answers || Infinity);
+    const limits = { answers: parameters.max_bundle_size, bytesMax: bundleBytesMax };
+    // A count travels as one number, so it includes the answers that would be lost.
+    for (const chunk of parameters.count_flag ? found : dropLargeBundles(found, limits)) {
       if (chunk.length > 0) yield chunk;
       await yieldTurn(undefined, { signal });
     }

@@ -10,6 +10,8 @@ const streamPath = /^\/command-router\/ws\/([^/?]+)/;
 const closeCodes = { normal: 1000, policyViolation: 1008 };
 /** Clients have nothing to send on a stream. */
 const incomingBytesMax = 1_024;
+/** A real router sends pings at this interval, even if its query engine is down. */
+const pingIntervalMs = 30_000;
 
 /** Serves the streams of executions. It uses `ws` directly, because the path of a Nest gateway cannot contain an ID. */
 @Injectable()
@@ -36,6 +38,8 @@ export class ExecutionsGateway implements OnModuleInit, OnModuleDestroy {
   async #sendStream(id: string, socket: WebSocket): Promise<void> {
     const closed = new AbortController();
     socket.on('close', () => closed.abort());
+    const pinging = setInterval(() => socket.ping(), pingIntervalMs);
+    socket.on('close', () => clearInterval(pinging));
     socket.on('error', () => socket.terminate());
     const send = promisify<string>(socket.send.bind(socket));
     try {

@@ -5,17 +5,8 @@ import {
   type OnModuleDestroy,
   ServiceUnavailableException,
 } from '@nestjs/common';
-import type { AtomTable } from '../core/atom-table.js';
 import { Execution } from './execution.js';
-
-export interface ServerSettings {
-  readonly table: AtomTable;
-  /** The time for which each query is silent before its search begins (ms). */
-  readonly latencyMs: number;
-}
-
-/** The injection token of {@link ServerSettings}. */
-export const SERVER_SETTINGS = Symbol('ServerSettings');
+import { SERVER_SETTINGS, type ServerSettings } from './settings.js';
 
 /** Maximum number of running executions. They share one thread. */
 export const runningMax = 16;
@@ -35,7 +26,7 @@ export class ExecutionsService implements OnModuleDestroy {
     if (this.#executions.size - ended.length >= runningMax)
       throw new ServiceUnavailableException(`${runningMax} queries are running already. Try again later.`);
     if (this.#executions.size >= executionsMax && ended[0]) this.#executions.delete(ended[0].id);
-    const execution = new Execution(this.settings.table, params, this.settings.latencyMs);
+    const execution = new Execution(this.settings, params);
     this.#executions.set(execution.id, execution);
     return execution;
   }

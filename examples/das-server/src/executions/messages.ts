@@ -14,6 +14,9 @@ const parametersSchema = z.strictObject({
   /** 0 requests all answers. */
   max_answers: z.int().min(0).default(0),
   count_flag: z.boolean().default(false),
+  max_bundle_size: z.int().min(1).default(1_000),
+  /** Selects the importances of a real server. Here they are 0 in every context. */
+  context: z.string().min(1).optional(),
 });
 
 export type QueryParameters = z.output<typeof parametersSchema>;

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export interface RecordedRequest {
@@ -24,15 +24,19 @@ export interface RecordedMessage {
 export interface RecordedStream {
   readonly websocket: string;
   readonly messages: readonly RecordedMessage[];
-  readonly close: { readonly code: number; readonly reason: string };
+  /** Missing if the stream never ended. */
+  readonly close?: { readonly code: number; readonly reason: string };
 }
 
 export type Exchange = RecordedRequest | RecordedStream;
-export type Version = 'master' | '1.2.0';
+
+const folder = join(__dirname, '../../recordings');
+/** The names of all recordings. All except `1.2.0` are from master. */
+export const recordingNames = readdirSync(folder).map((file) => file.replace(/\.json$/, ''));
 
 /** Returns the exchanges with a real server, by the name of the case. */
-export const readRecording = (version: Version): Record<string, Exchange[]> =>
-  JSON.parse(readFileSync(join(__dirname, `../../recordings/${version}.json`), 'utf8')) as Record<string, Exchange[]>;
+export const readRecording = (name: string): Record<string, Exchange[]> =>
+  JSON.parse(readFileSync(join(folder, `${name}.json`), 'utf8')) as Record<string, Exchange[]>;
 
 /** Returns the answers in all streams of a case. */
 export const listAnswers = (exchanges: readonly Exchange[]): RecordedAnswer[] =>
