@@ -48,7 +48,7 @@ function printing(): PooledWorker {
   return worker as PooledWorker;
 }
 
-/** A worker whose script makes no progress. It exits when it is killed. */
+/** A worker whose script makes no progress. It exits when it is killed or cancelled. */
 function silent(killed: () => void): PooledWorker {
   let gone: (end: RunResult) => void = quiet;
   const worker = printing();
@@ -57,7 +57,7 @@ function silent(killed: () => void): PooledWorker {
     killed();
     end();
   };
-  worker.cancel = async () => end();
+  worker.cancel = async () => worker.kill();
   worker.runtime.run = () => new Promise<RunResult>((resolve) => (gone = resolve));
   return worker;
 }

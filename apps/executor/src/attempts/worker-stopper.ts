@@ -53,8 +53,9 @@ export class WorkerStopper {
     this.#isSplitting = true;
     try {
       const end = await running;
+      if (this.#reason === undefined || end.kind === 'gone') return end;
       // A script that was stopped at a limit can still return, but its items are then incomplete.
-      return this.#reason === undefined ? end : { kind: 'gone', exit: await worker.process.exited };
+      return { kind: 'gone', exit: await worker.process.exited };
     } catch (error) {
       await worker.cancel(splitGraceMs);
       throw error;
