@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type SecureContext, createSecureContext } from 'node:tls';
 import { getErrorMessage } from '@das/kernel';
-import { type Env, StartError } from '@das/platform/basics';
+import { type Env, StartError, readDownloadTrust } from '@das/platform/basics';
 import { type Dispatcher, EnvHttpProxyAgent, interceptors, request } from 'undici';
 import { type Archive, getFileName, listAddresses } from './core/pins.js';
 
@@ -34,14 +35,27 @@ export async function readPredownloaded(archive: Archive, folder: string): Promi
   throw new StartError(`${file} has the wrong checksum`, { hint: 'delete the file, and repeat your command' });
 }
 
-/** The variables come from the caller, and not from this process. Node.js itself reads NODE_EXTRA_CA_CERTS. */
-function createAgent(env: Env): Dispatcher {
+let lastTrust: { readonly text: string; readonly context: SecureContext } | undefined;
+
+/** Reuses the last context if it is the same, because an installation has dozens of archives, and each would parse all certificates. */
+function getSecureContext(certificates: readonly string[]): SecureContext {
+  const text = certificates.join('\n');
+  if (lastTrust?.text !== text) lastTrust = { text, context: createSecureContext({ ca: [...certificates] }) };
+  return lastTrust.context;
+}
+
+/** The variables come from the caller, and not from this process. */
+function createAgent(env: Env, secureContext: SecureContext): Dispatcher {
   const read = (name: string): string => env[name] || env[name.toUpperCase()] || '';
   const readProxy = (name: string): string => read(name).replace(/^(?!\w+:\/\/|$)/, 'http://');
   return new EnvHttpProxyAgent({
     httpProxy: readProxy('http_proxy'),
     httpsProxy: readProxy('https_proxy'),
     noProxy: read('no_proxy'),
+    // These apply to a direct connection, to a server behind a proxy, and to a proxy that has TLS itself.
+    connect: { secureContext },
+    requestTls: { secureContext },
+    proxyTls: { secureContext },
     // Many proxies allow a tunnel only to port 443.
     proxyTunnel: false,
     headersTimeout: silenceMsMax,
@@ -49,8 +63,13 @@ function createAgent(env: Env): Dispatcher {
   });
 }
 
-async function fetchChecked(url: string, archive: Archive, { env, signal, onBytes }: Transfer): Promise<Buffer> {
-  const agent = createAgent(env);
+async function fetchChecked(
+  url: string,
+  archive: Archive,
+  { env, signal, onBytes }: Transfer,
+  trust: SecureContext,
+): Promise<Buffer> {
+  const agent = createAgent(env, trust);
   try {
     const dispatcher = agent.compose(interceptors.redirect({ maxRedirections: redirectionsMax }));
     const { statusCode, body } = await request(url, { dispatcher, signal });
@@ -76,14 +95,16 @@ async function fetchChecked(url: string, archive: Archive, { env, signal, onByte
  */
 export async function download(archive: Archive, transfer: Transfer): Promise<Buffer> {
   const failures: string[] = [];
+  const { certificates, problems } = await readDownloadTrust(transfer.env);
+  const trust = getSecureContext(certificates);
   for (const url of listAddresses(archive, transfer.env)) {
     try {
-      return await fetchChecked(url, archive, transfer);
+      return await fetchChecked(url, archive, transfer, trust);
     } catch (thrown) {
       transfer.signal?.throwIfAborted();
       // The address of a mirror may contain a password.
       failures.push(`${url.replace(/\/\/[^/]*@/, '//')}: ${getErrorMessage(thrown)}`);
     }
   }
-  throw new DownloadError(failures.join('; '));
+  throw new DownloadError([...failures, ...problems].join('; '));
 }

@@ -115,6 +115,6 @@ async function explainFailure(thrown: unknown, pins: readonly Pin[], folder: str
   await mkdir(brought, { recursive: true });
   await writeFile(list, urls.join(''));
   return new StartError(`a download has failed: ${thrown.message}`, {
-    hint: `check the network and HTTPS_PROXY, and repeat your command. Without a network, run \`wget -i urls.txt\` on another machine with a copy of ${list}, and put the files into ${brought}`,
+    hint: `check the network and HTTPS_PROXY, and repeat your command. If a proxy has its own certificate, set SSL_CERT_FILE to the file of its authority. Without a network, run \`wget -i urls.txt\` on another machine with a copy of ${list}, and put the files into ${brought}`,
   });
 }

@@ -25,6 +25,7 @@ export { readSpareBytes } from './machine/spare-space.js';
 export { getTunnelSocket } from './http/tunnel-sockets.js';
 export { replaceFile } from '@das/atomic-fs';
 export { getCaMark, requestHttp, startHttpRequest, type Trust } from './http/request-http.js';
+export { readDownloadTrust } from './http/download-trust.js';
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
 export { freeMemory } from './free-memory.js';

@@ -11,7 +11,8 @@ import {
 import { Fault } from '@das/contracts';
 import { flushTree } from '@das/atomic-fs';
 import type { Clock, NodeId } from '@das/kernel';
-import { CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
+import { CLOCK, ENVIRONMENT, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
+import { type Env, readDownloadTrust } from '@das/platform/basics';
 import { Inject, Injectable } from '@nestjs/common';
 import { ExecutorSettings, cacheBytesMax, getCodeCacheFolder, getPipSources } from '../config.js';
 import { WorkersService } from '../workers/workers.service.js';
@@ -38,6 +39,7 @@ export class PackageLayers {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(NEW_ID) createId: () => string,
     @Inject(LOGGER) log: Logger,
+    @Inject(ENVIRONMENT) private readonly env: Env,
     settings: ExecutorSettings,
     private readonly workers: WorkersService,
   ) {
@@ -96,9 +98,10 @@ export class PackageLayers {
     return async (empty) => {
       const target = join(empty, 'packages');
       const { python, tools: sandbox } = this.workers;
-      const options = { python, sandbox, sources: this.#sources, clock: this.clock };
+      const { certificates, problems } = await readDownloadTrust(this.env);
+      const options = { python, sandbox, sources: this.#sources, certificates, clock: this.clock };
       const failure = await installPackages(`${requirements.join('\n')}\n`, target, options);
-      if (failure !== undefined) throw createInstallFault(failure);
+      if (failure !== undefined) throw createInstallFault([failure, ...problems].join('\n'));
       const bytes = await makeReadable(target);
       // Installed packages have no digest against which a node could verify them after a power cut.
       await flushTree(target);

@@ -2,14 +2,15 @@
 // @needs system-python
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, readFileSync, readdirSync, statSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { type RequestListener, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { SystemClock, createId } from '@das/platform/basics';
+import { SystemClock, createId, readDownloadTrust } from '@das/platform/basics';
 import { type Sandbox, Scratch, WorkerReaper, findPython, getProbeUid, openSandbox } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createWheel } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
+import { startTlsTestServer } from '@das/testing/http';
 import { needs } from '@das/testing/run';
 import { getWorkerModules } from '@das/workers';
 import { type PipOptions, installPackages } from './pip.js';
@@ -27,14 +28,15 @@ describe.each(['bwrap', 'landlock'] as const)('pip in the sandbox %s', (choice) 
   let opened: Sandbox;
   let options: PipOptions;
   let host: string;
-  const index = createServer(({ url = '' }, response) => {
+  const serveIndex: RequestListener = ({ url = '' }, response) => {
     if (url.endsWith(wheelName)) response.end(readFileSync(join(folder, 'wheels', wheelName)));
     else if (url.endsWith('.whl')) response.writeHead(404).end();
     else
       response
         .setHeader('content-type', 'text/html')
         .end(`<a href="${wheelName}"></a><a href="lost-1-py3-none-any.whl"></a>`);
-  });
+  };
+  const index = createServer(serveIndex);
   const install = (text: string, sources: Partial<PipOptions['sources']> = {}, target = createId()) =>
     installPackages(text, join(folder, target), { ...options, sources: { ...options.sources, ...sources } });
 
@@ -58,7 +60,14 @@ describe.each(['bwrap', 'landlock'] as const)('pip in the sandbox %s', (choice) 
     });
     const reaper = new WorkerReaper(python.path, uidBase, root, { clock, onUnbounded: () => undefined });
     const sandbox = { launcher: opened.launcher, reaper, scratch: new Scratch(root), limits: testNodeLimits, createId };
-    options = { python, clock, sandbox, sources: { findLinks: join(folder, 'wheels'), indexUrl: undefined } };
+    const { certificates } = await readDownloadTrust({});
+    options = {
+      python,
+      clock,
+      sandbox,
+      certificates,
+      sources: { findLinks: join(folder, 'wheels'), indexUrl: undefined },
+    };
     await once(index.listen(0, '127.0.0.1'), 'listening');
     host = `127.0.0.1:${(index.address() as AddressInfo).port}`;
   }, testMs);
@@ -89,6 +98,20 @@ describe.each(['bwrap', 'landlock'] as const)('pip in the sandbox %s', (choice) 
       const message = await install('lost', sources);
       expect(message).toContain(`${host}/…/simple/lost`);
       expect(message).not.toMatch(/pw@|pt_Ab12/);
+    },
+    testMs,
+  );
+
+  it(
+    'trusts the authority of an index only if the node does',
+    async () => {
+      const { url, caFile } = await startTlsTestServer(serveIndex);
+      const sources = { findLinks: undefined, indexUrl: `${url}/simple` };
+      const { certificates } = await readDownloadTrust({ SSL_CERT_FILE: caFile });
+      expect(
+        await installPackages('tiny-das', join(folder, createId()), { ...options, sources, certificates }),
+      ).toBeUndefined();
+      expect(await install('tiny-das', sources)).toContain('CERTIFICATE_VERIFY_FAILED');
     },
     testMs,
   );

@@ -24,6 +24,8 @@ export interface PipOptions {
   /** The interpreter for which the packages are installed. Interpreters of different versions need different wheels. */
   readonly python: { readonly path: string; readonly version: string };
   readonly sources: PackageSources;
+  /** The authorities that the certificate of an index may have (PEM). In its sandbox, pip would not find those of the node. */
+  readonly certificates: readonly string[];
   readonly sandbox: ToolSandbox;
   readonly clock: Clock;
 }
@@ -35,11 +37,14 @@ const pipMs = 3_600_000;
 /** Maximum length of pip's message (characters). Only the end of a longer message is kept, because the end contains the reason. */
 const messageCharsMax = 1_500;
 
-/** Runs in the sandbox. The requirements arrive on the channel, and the packages leave as an archive, so pip needs no folder of the node. */
+/** Runs in the sandbox. Its files arrive on the channel, and the packages leave as an archive, so pip needs no folder of the node. */
 const installer = `
-import os, subprocess, sys, tarfile
-with open(3, 'rb') as channel, open('requirements.txt', 'wb') as file:
-    file.write(channel.read())
+import json, os, subprocess, sys, tarfile
+with open(3, 'rb') as channel:
+    for name, text in json.load(channel).items():
+        with open(name, 'wb') as file:
+            file.write(text.encode())
+os.environ['PIP_CERT'] = os.path.abspath('authorities.pem')
 os.mkdir('installed')
 pip = [sys.executable, '-I', '-m', 'pip', 'install', '--target', 'installed', '-r', 'requirements.txt']
 code = subprocess.call(pip + sys.argv[1:], stdout=subprocess.DEVNULL)
@@ -60,12 +65,13 @@ export async function installPackages(
   options: PipOptions,
 ): Promise<string | undefined> {
   const { indexUrl } = options.sources;
+  const files = { 'requirements.txt': requirements, 'authorities.pem': options.certificates.join('\n') };
   const failure = await runTool(options.sandbox, {
     network: indexUrl !== undefined && !isLocal(indexUrl),
     createCommand: (place) => createCommand(options, place),
     use(process) {
       // If the process exits before it has read the text, its exit code reports that.
-      process.channel.on('error', () => undefined).end(requirements);
+      process.channel.on('error', () => undefined).end(JSON.stringify(files));
       return receivePackages(process, target, options.clock);
     },
   });
