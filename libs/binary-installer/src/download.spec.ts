@@ -83,7 +83,9 @@ process.stdout.write(await download(${JSON.stringify(archive)}, { env: {}, onByt
     const { caFile, fetchWith } = await startOrigin();
     const proxy = await startTlsTestServer();
     const targets = openTunnels(proxy.server);
-    expect(await fetchWith({ HTTPS_PROXY: proxy.url, SSL_CERT_FILE: proxy.caFile, NODE_EXTRA_CA_CERTS: caFile })).toBe(
+    // undici sends the host of a proxy as the server name of TLS, and Node.js 26 refuses an IP address there.
+    const url = proxy.url.replace('127.0.0.1', 'localhost');
+    expect(await fetchWith({ HTTPS_PROXY: url, SSL_CERT_FILE: proxy.caFile, NODE_EXTRA_CA_CERTS: caFile })).toBe(
       content,
     );
     expect(targets).toHaveLength(1);

@@ -29,7 +29,7 @@ export async function startTlsTestServer(
   const ca = create('ca', `-subj /CN=authority-${servers.length} -addext keyUsage=keyCertSign`);
   const leaf = create(
     'server',
-    '-subj /CN=server -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE -CA ca.crt -CAkey ca.key',
+    '-subj /CN=server -addext subjectAltName=IP:127.0.0.1,DNS:localhost -addext basicConstraints=CA:FALSE -CA ca.crt -CAkey ca.key',
   );
   const identity = { cert: Buffer.concat([leaf, ca]), key: readFileSync(join(folder, 'server.key')) };
   const server = createTlsServer(identity, listener);
