@@ -11,5 +11,16 @@ it.each([
   ['/home', [], undefined],
   ['/', [], undefined],
 ])('the project of %s with the Git roots %j is %s', (folder, roots: string[], project) =>
-  expect(findProject(folder, '/home/ann', (path) => roots.includes(path))).toBe(project),
+  expect(findProject(folder, '/home/ann', (path, name) => name === '.git' && roots.includes(path))).toBe(project),
 );
+
+it.each([
+  [['app/package.json'], 'app'],
+  [['app/pyproject.toml'], 'app'],
+  [['app/package.json', 'app/lib/pyproject.toml'], 'app/lib'],
+  [['app/.git', 'app/lib/package.json'], 'app'],
+  [['package.json'], 'app/lib/src'],
+])('the project of ~/app/lib/src with the files %j is ~/%s', (files, project) => {
+  const hasMarker = (path: string, name: string) => files.some((file) => `/home/ann/${file}` === `${path}/${name}`);
+  expect(findProject('/home/ann/app/lib/src', '/home/ann', hasMarker)).toBe(`/home/ann/${project}`);
+});

@@ -35,8 +35,10 @@ export function readProject({
   variables,
 }: Pick<WorkspaceManifest, 'folder' | 'variables'>): string | undefined {
   const home = resolveLinks(getUserFolder(variables));
-  const found = findProject(resolveLinks(folder), home, (path) => existsSync(join(path, '.git')));
-  return [found ?? '/'].find(createNarrowTest([home]));
+  const isNarrow = createNarrowTest([home]);
+  // A stray `package.json` in /tmp must not take the project from the folders below it.
+  const hasMarker = (path: string, name: string): boolean => isNarrow(path) && existsSync(join(path, name));
+  return [findProject(resolveLinks(folder), home, hasMarker) ?? '/'].find(isNarrow);
 }
 
 /** `ownHome` belongs to this process, so `--env` cannot change it. */
