@@ -128,3 +128,14 @@ it('a job without local slots runs all its items after "yes", which is not saved
   await finish();
   expect((await site.laptop.shell('cat .config/das/include')).stdout).toBe('');
 });
+
+it('a host with its own programs works without a private file after the answer "always"', async () => {
+  await site.laptop.run('mkdir app; echo KEY=1 >app/.env');
+  await type('cd ~/app; das run --host-programs -S 0/:,1/lab1 echo item ::: 1; echo exit $?');
+  await waitFor(/private paths:\n {2}\.env\n(.*\n)+Run without them\? \[y\/a\/N\]$/);
+
+  await type('a');
+
+  await waitFor(/item 1\n[^]*exit 0/);
+  expect(await site.laptop.run('cat app/.dasignore')).toBe('/.env');
+}, 300_000);

@@ -1,4 +1,4 @@
-import { formatAccessQuestion, parseAccessAnswer } from './access-question.js';
+import { formatAccessPrompt, formatAccessQuestion, parseAccessAnswer } from './access-question.js';
 
 it('only a whole word agrees', () => {
   expect(['y', ' Yes', 'a', 'always'].map(parseAccessAnswer)).toEqual(['job', 'job', 'always', 'always']);
@@ -12,4 +12,10 @@ it('a question says how far "always" reaches, and where it is saved', () => {
   expect(formatAccessQuestion({ node: 'm2', place: '~/db', project: '~/p' })).toMatch(
     /folder[^]*always, for jobs in ~\/p /,
   );
+});
+
+it('a question about the private paths of a project shows each one, and offers to run without them', () => {
+  const question = { node: 'm2', omitted: ['.env', 'conf/db.yaml'] };
+  expect(formatAccessQuestion(question)).toMatch(/\n {2}\.env\n {2}conf\/db\.yaml\n[^]*saved in \.dasignore/);
+  expect(formatAccessPrompt(question)).toBe('Run without them? [y/a/N] ');
 });

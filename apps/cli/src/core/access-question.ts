@@ -5,10 +5,24 @@ import type { AccessAnswer, AccessQuestion } from '@das/remote-execution';
 /** Silence for this time means "no" (ms). */
 export const answerWaitMs = 30_000;
 
-export const accessPrompt = 'Allow it? [y/a/N] ';
+/** Returns the last line of a question. */
+export const formatAccessPrompt = (question: AccessQuestion): string =>
+  `${'omitted' in question ? 'Run without them?' : 'Allow it?'} [y/a/N] `;
 
-/** Returns the lines above {@link accessPrompt}. The place has its own line, so that it cannot pass for a part of a sentence. */
-export function formatAccessQuestion({ node, place, project }: AccessQuestion): string {
+const formatOmissionQuestion = (node: string, omitted: readonly string[]): string =>
+  [
+    `${node} gets your project without these private paths:`,
+    ...omitted.map((path) => `  ${path}`),
+    'An item that needs one can give a wrong result there. Only --include sends them.',
+    '  y  no item needs them, in this job',
+    '  a  no item ever needs them (saved in .dasignore)',
+    `  n  hosts run no items (also after ${answerWaitMs / 1_000} s)`,
+  ].join('\n');
+
+/** Returns the lines above {@link formatAccessPrompt}. The place has its own line, so that it cannot pass for a part of a sentence. */
+export function formatAccessQuestion(question: AccessQuestion): string {
+  if ('omitted' in question) return formatOmissionQuestion(question.node, question.omitted);
+  const { node, place, project } = question;
   const isFolder = project !== undefined;
   return [
     `${node} needs to read a private ${isFolder ? 'folder, with its subfolders' : 'file'}:`,

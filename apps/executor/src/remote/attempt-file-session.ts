@@ -13,6 +13,7 @@ import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
 import { explainRefusal, measureClockOffset } from '@das/remote-execution';
 import { RefusedError } from '../output/output.js';
+import { AccessPendingError } from './access-pending-error.js';
 import type { RemoteJob } from './remote-job.js';
 import { RequestRefusedError } from './fact-batcher.js';
 import { createInvalidError } from './file-link.js';
@@ -31,13 +32,6 @@ export class RemoteRefusedError extends NodeIncompatibleError {
     const { message, hint, topic } = explainRefusal(refusal, settings);
     super('REMOTE_REFUSED', message, hint);
     this.topic = topic;
-  }
-}
-
-/** The node pauses, and its part can run anywhere, because the submitter decides about a path (ADR 139). */
-export class AccessPendingError extends NodeIncompatibleError {
-  constructor() {
-    super('ACCESS_PENDING', 'it needs your permission to read a private path', '');
   }
 }
 
@@ -135,9 +129,10 @@ export class AttemptFileSession {
   /** Stops the attempt because of a refusal, so that its part falls back. Returns {@link failure}. */
   refuse(refusal: RemoteRefusal): Error {
     const { settings } = this.job;
-    if (settings !== undefined) return this.fail(new RemoteRefusedError(this.interpret(refusal), settings));
-    // Without the settings, the refusal concerns the node and not an item.
-    const { message, hint } = explainRefusal(refusal);
+    if (settings !== undefined && refusal.kind !== 'undecided')
+      return this.fail(new RemoteRefusedError(this.interpret(refusal), settings));
+    // The refusal concerns the node and not an item.
+    const { message, hint } = explainRefusal(refusal, settings);
     return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint));
   }
 

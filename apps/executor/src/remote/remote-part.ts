@@ -17,7 +17,8 @@ import { WorkerFilesLostError } from '@das/remote-execution/mount';
 import type { RemoteJob } from './remote-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
 import { recoverResults } from './recorded-results.js';
-import { AccessPendingError, RemoteRefusedError, AttemptFileSession } from './attempt-file-session.js';
+import { AccessPendingError } from './access-pending-error.js';
+import { RemoteRefusedError, AttemptFileSession } from './attempt-file-session.js';
 import type { WaitMeter } from './wait-meter.js';
 
 export interface RemotePartContext {

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { type Assignment, type JobSpec, partIdSchema } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
-import type { CommandRenderer, TransferOptions, WorkspaceManifest } from '@das/remote-execution';
+import type { CommandRenderer, Submitter, TransferOptions, WorkspaceManifest } from '@das/remote-execution';
 import { removeFolder } from '@das/sandbox';
 import { createTestFolder } from '@das/testing/folder';
 import { afterFile } from '@das/testing/run';
@@ -11,7 +11,8 @@ import { getTransferRoot } from '../remote/transfer/transfer-folder.js';
 import { TransferPart } from '../remote/transfer/transfer-part.js';
 import { createJob, createMachines } from './machines.js';
 
-export interface TransferJob extends Partial<TransferOptions>, Partial<Pick<WorkspaceManifest, 'variables'>> {
+export interface TransferJob
+  extends Partial<TransferOptions>, Partial<Pick<WorkspaceManifest, 'variables'>>, Pick<Submitter, 'ask'> {
   /** A line of bash that prepares the project. It has `a.txt` and `b.txt` already. */
   readonly setup?: string;
   /** `final` if the job has no local node. @default 'trial' */
@@ -45,12 +46,15 @@ function createCommandRenderer(text: string): CommandRenderer {
 /** Creates a project with the real file service, and a host with one worker, which is played by bash. */
 export async function createTransferHost(
   shellText: string,
-  { setup = '', variables = {}, use = 'trial', ...options }: TransferJob = {},
+  { setup = '', variables = {}, use = 'trial', ask, ...options }: TransferJob = {},
 ) {
   const renderer = createCommandRenderer(shellText);
   // Unless a test asks for the project, the host gets only what the job names.
   const transfer = { when: 'withoutMount', inputs: [], outputs: [], ...options } as const;
-  const machines = await createMachines({ shellText, variables, transfer }, renderer, { showHint: () => undefined });
+  const machines = await createMachines({ shellText, variables, transfer }, renderer, {
+    showHint: () => undefined,
+    ask,
+  });
   const job = createJob(machines);
   const place = { folder: createTestFolder() };
   // As for a real worker: the copy of a folder that the person cannot list has the same mode.

@@ -125,6 +125,8 @@ export const remoteRefusalSchema = z.object({
     'removed',
     /** An item has printed the line in `detail` about a missing file. */
     'missing',
+    /** The private entry in `path` would be missing from the project, and the submitter has not said that items can do without it. */
+    'undecided',
   ]),
   path: z.string().max(4_096).optional(),
   detail: z.string().max(200).optional(),
@@ -238,7 +240,10 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('inputs'), ...partItems, after: path.optional() }),
   /** Returns those of the `paths` that a transfer option names as an input of the items, and that `--return` does not name (ADR 149). */
   z.object({ ask: z.literal('sentInputs'), ...partItems, paths: several(path) }),
-  /** Returns the changes of the project that a host gets besides these inputs (ADR 148). The fields come from the previous reply. */
+  /**
+   * Returns the changes of the project that a host gets besides these inputs (ADR 148). The fields come from the previous reply. While the
+   * submitter is asked about private files, the reply is `done` with `isPending`.
+   */
   z.object({ ask: z.literal('project'), feed: z.string().max(64).optional(), revision: z.int().min(0) }),
   /** An item has reported a missing file with this line. The service tells the submitter what has not travelled. The reply is `done`. */
   z.object({ ask: z.literal('missing'), error: z.string().max(limits.messageChars) }),

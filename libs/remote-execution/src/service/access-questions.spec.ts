@@ -1,12 +1,12 @@
 import { chmodSync, linkSync, mkdirSync, rmSync } from 'node:fs';
 import { flushPromises } from '@das/testing';
 import { ServedHome } from '../testing/served-home.js';
-import type { AccessAnswer, AccessQuestion } from './access-questions.js';
+import type { AccessAnswer, ReadQuestion } from './access-questions.js';
 
 const refused = 'refused: read';
 const privateKey = `-----BEGIN PRIVATE KEY-----\n${'a'.repeat(64)}`;
 let home: ServedHome;
-let questions: (AccessQuestion & { readonly resolve: (answer: AccessAnswer) => void })[];
+let questions: (ReadQuestion & { readonly resolve: (answer: AccessAnswer) => void })[];
 let hints: string[];
 
 beforeEach(async () => {
@@ -15,7 +15,7 @@ beforeEach(async () => {
   hints = [];
   home.submitter = {
     showHint: ({ place }) => hints.push(place),
-    ask: (question) => new Promise((resolve) => questions.push({ ...question, resolve })),
+    ask: (question) => new Promise((resolve) => questions.push({ ...(question as ReadQuestion), resolve })),
   };
   home.write({ '.toolrc': 'rc', 'db/a': 'a', 'db/b': 'b', 'other/a': '', diary: 'mine', '.ssh/config': 'hosts' });
   home.write({ 'db/key': privateKey, 'db/closed': 'x', 'db/vault/a': 'x', 'db/link': '-> diary', '.apirc': 'key: 1' });

@@ -1,4 +1,4 @@
-import { includeFile } from '@das/contracts';
+import { formatList, includeFile } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { contains, shortenPath } from '../core/path-names.js';
 import { type AllowedPlace, type NeededPath, isLegible } from '../core/remote/needed-paths.js';
@@ -8,10 +8,19 @@ import type { JobRules } from './job-rules.js';
 import { withWalker } from './walker.js';
 
 /** Asks whether the machines of a job may read a place. */
-export interface AccessQuestion extends Pick<NeededPath, 'node' | 'place'> {
+export interface ReadQuestion extends Pick<NeededPath, 'node' | 'place'> {
   /** Set for a folder: "always" holds only for this project. */
   readonly project?: string | undefined;
 }
+
+/** Asks whether items can run on a host without private entries of the project (ADR 155). */
+export interface OmissionQuestion {
+  readonly node: string;
+  /** Relative to the working directory. */
+  readonly omitted: readonly string[];
+}
+
+export type AccessQuestion = ReadQuestion | OmissionQuestion;
 
 /** `withdrawn`: the job needs neither the place nor a hint any longer. */
 export type AccessAnswer = 'job' | 'always' | 'no' | 'withdrawn';
@@ -31,6 +40,10 @@ export interface QuestionContext {
   readonly home: string;
   readonly note: (message: string) => void;
 }
+
+type Ask = NonNullable<Submitter['ask']>;
+
+export const isAgreement = (answer: AccessAnswer): boolean => answer === 'job' || answer === 'always';
 
 /** After more questions, a person would agree without reading. */
 const questionsMax = 5;
@@ -62,6 +75,16 @@ export class AccessQuestions {
     return true;
   }
 
+  /** Pauses a node, and asks unless a question is open. Returns false if nobody can be asked. */
+  tryAskOmission(question: OmissionQuestion, onAnswer: (answer: AccessAnswer) => void): boolean {
+    const ask = this.context.submitter?.ask;
+    if (ask === undefined || this.#questionsLeft <= 0 || !question.omitted.every(isLegible)) return false;
+    const isOpen = this.#paused.size > 0;
+    this.#paused.add(question.node);
+    if (!isOpen) void this.#putQuestion(ask, question, formatList(question.omitted), onAnswer);
+    return true;
+  }
+
   /** The rules themselves decide whether the answer would open the path, so no question can concern a secret. */
   #findPlace({ path, place, isWritten }: NeededPath, read: string): AllowedPlace | undefined {
     const { inspector, rules } = this.context;
@@ -75,20 +98,31 @@ export class AccessQuestions {
   }
 
   /** Never rejects. */
-  async #ask(ask: NonNullable<Submitter['ask']>, needed: NeededPath, place: AllowedPlace): Promise<AccessAnswer> {
-    const { rules, home, note } = this.context;
+  #ask(ask: Ask, needed: NeededPath, place: AllowedPlace): Promise<AccessAnswer> {
+    const { rules, home } = this.context;
     const project = place.role === 'allowedFolder' ? shortenPath(rules.project, home) : undefined;
-    try {
-      const answer = await ask({ node: needed.node, place: needed.place, project });
-      const isAllowed = answer === 'job' || answer === 'always';
-      // A node must not vary its request until the person gives in.
-      this.#questionsLeft = isAllowed ? this.#questionsLeft - 1 : 0;
-      if (isAllowed) this.#allow(needed, place);
+    return this.#putQuestion(ask, { node: needed.node, place: needed.place, project }, needed.place, (answer) => {
+      if (isAgreement(answer)) this.#allow(needed, place);
       if (answer === 'always') this.#save(place);
+    });
+  }
+
+  /** The nodes continue only after `apply` has returned. Never rejects. */
+  async #putQuestion(
+    ask: Ask,
+    question: AccessQuestion,
+    subject: string,
+    apply: (answer: AccessAnswer) => void,
+  ): Promise<AccessAnswer> {
+    try {
+      const answer = await ask(question);
+      // A node must not vary its request until the person gives in.
+      this.#questionsLeft = isAgreement(answer) ? this.#questionsLeft - 1 : 0;
+      apply(answer);
       return answer;
     } catch (error) {
       this.#questionsLeft = 0;
-      note(`the question about ${needed.place} has failed: ${getErrorMessage(error)}`);
+      this.context.note(`the question about ${subject} has failed: ${getErrorMessage(error)}`);
       return 'no';
     } finally {
       this.#paused.clear();

@@ -110,7 +110,15 @@ export class FileService {
     const oldVersions = new OldVersions(manifest, manifests, note);
     this.#writer = new Writer({ inspector: this.#inspector, oldVersions }, manifests, clock, returns, this.#attempts);
     this.#clock = clock;
-    this.#project = new ProjectSender({ reading: this.#reading, rules, manifest, manifests, note: submitter && note });
+    this.#project = new ProjectSender({
+      reading: this.#reading,
+      rules,
+      manifest,
+      manifests,
+      questions: this.#questions,
+      selectNamed: async (paths, node) => (await this.#openInputs()).selectNamed(paths, node),
+      note: submitter && note,
+    });
   }
 
   /** Completes or deletes what killed services have left, and resolves the places of the job. @throws file system errors. */
@@ -203,12 +211,16 @@ export class FileService {
     const { manifest, options } = this;
     if (manifest.transfer === undefined || options.openRenderer === undefined)
       throw new RefusalError({ kind: 'unsupported', detail: 'may not use the programs of a host' });
-    const { InputLister } = await import('./inputs/input-lister.js');
-    this.#inputs ??= new InputLister(this.#reading, manifest, this.#settings, options.tokens);
+    const inputs = await this.#openInputs();
     const renderer = await options.openRenderer(request.areFiles);
     return request.ask === 'inputs'
-      ? this.#inputs.list(request, node, renderer)
-      : this.#inputs.selectCopies(request, node, renderer);
+      ? inputs.list(request, node, renderer)
+      : inputs.selectCopies(request, node, renderer);
+  }
+
+  async #openInputs(): Promise<InputLister> {
+    const { InputLister } = await import('./inputs/input-lister.js');
+    return (this.#inputs ??= new InputLister(this.#reading, this.manifest, this.#settings, this.options.tokens));
   }
 
   async #return(node: string, attempt: JobAttempt, request: Request<'recover' | 'stage' | 'end'>): Promise<FileReply> {

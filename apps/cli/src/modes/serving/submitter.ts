@@ -4,7 +4,12 @@ import { api } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import type { AccessAnswer, AccessQuestion, Submitter } from '@das/remote-execution';
-import { accessPrompt, answerWaitMs, formatAccessQuestion, parseAccessAnswer } from '../../core/access-question.js';
+import {
+  answerWaitMs,
+  formatAccessPrompt,
+  formatAccessQuestion,
+  parseAccessAnswer,
+} from '../../core/access-question.js';
 import { formatAccessHint } from '../../core/status/cause-lines.js';
 import { askOnTerminal, runPromptExclusively } from '../../input/ask-terminal.js';
 import { discardKeys, findForegroundSession, printLegibly } from '../../input/foreground-terminal.js';
@@ -69,7 +74,7 @@ async function readAnswer(
     await sleep(clock, readingMs, signal);
     if (findSession() === undefined) return undefined;
     if (discardKeys()) printLegibly('Your earlier input was discarded. Your shell will not get it.');
-    return await askOnTerminal(accessPrompt, true, signal);
+    return await askOnTerminal(formatAccessPrompt(question), true, signal);
   } finally {
     unlock();
   }

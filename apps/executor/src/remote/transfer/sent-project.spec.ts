@@ -7,6 +7,11 @@ afterEach(closeMachines);
 /** The command names only its script, so all other files arrive as a part of the project. */
 const createHost = (script: string, setup = '', job: TransferJob = {}) =>
   createTransferHost('sh run {}', { when: 'always', setup: `echo '${script}' >run; ${setup}`, ...job });
+/** The person says that no item needs the private files. A line in .dasignore would itself keep them from travelling. */
+const agreeing: TransferJob = { ask: async () => 'job' };
+/** A question pauses the first part. */
+const runAfterQuestion = (host: { run(item: string): Promise<string> }, item: string) =>
+  host.run(item).catch(() => host.run(item));
 const listCopy = ({ copy }: { copy: string }) => readdirSync(copy, { recursive: true, encoding: 'utf8' }).sort();
 const largeData = 'mkdir -p data/deep; echo 1 >data/a.csv; truncate -s 100G data/deep/b';
 const key = String.raw`printf -- '-----BEGIN PRIVATE KEY-----\n%064d' 0`;
@@ -32,25 +37,25 @@ it('sends nothing that is private or excluded, and follows no link', async () =>
     echo 1 >own; chmod 600 own; mkdir -m 700 closed; echo 1 >closed/f
     mkdir ../.ssh; echo 1 >../.ssh/id; ln ../.ssh/id hard; ln -s ../.ssh/id key; ln -s ../notes note; ln -s own to-own`;
   const others = 'mkdir .git venv out; touch .git/config venv/f out/f; mkfifo pipe; printf "out/\n!.git" >.dasignore';
-  const host = await createHost('cat key note to-own 2>&-; :', `${secrets}; ${others}`);
+  const host = await createHost('cat key note to-own 2>&-; :', `${secrets}; ${others}`, agreeing);
   await host.machines.restart();
 
-  expect(await host.run('x')).toBe('');
+  expect(await runAfterQuestion(host, 'x')).toBe('');
   expect(listCopy(host)).toEqual(['a.txt', 'b.txt', 'key', 'note', 'out', 'run', 'to-own']);
   expect(host.shell(`find ${host.worker.place.folder} -type f | wc -l`)).toBe('3\n');
 });
 
 it('sends no file with a well-known name of credentials, wherever it lies', async () => {
   const names = '.netrc .netrc.bak d/.pgpass .ssh/config d/.config/gh/hosts .env-local .env_prod .env~ Mail/send.php';
-  const host = await createHost(':', `mkdir -p .ssh d/.config/gh Mail; touch ${names}`);
-  await host.run('x');
+  const host = await createHost(':', `mkdir -p .ssh d/.config/gh Mail; touch ${names}`, agreeing);
+  await runAfterQuestion(host, 'x');
   expect(listCopy(host)).toEqual(['Mail', 'Mail/send.php', 'a.txt', 'b.txt', 'd', 'd/.config', 'run']);
 });
 
 it('sends an excluded file with the stem of an item, but no private one', async () => {
   const setup = 'touch a.env a.key a.raw .netrc; chmod 600 a.key a.txt; ln -s .netrc a.link; echo a.raw >.dasignore';
-  const host = await createTransferHost(': {.}', { when: 'always', setup });
-  await host.run('a.txt');
+  const host = await createTransferHost(': {.}', { when: 'always', setup, ...agreeing });
+  await runAfterQuestion(host, 'a.txt');
   expect(listCopy(host)).toEqual(['a.link', 'a.raw', 'a.txt', 'b.txt']);
 });
 
@@ -96,10 +101,10 @@ it.each([
   ['gets a link as its folder', 'mv d ../e; ln -s ../e d', ''],
   ['outgrows the limit', 'truncate -s 1G d/f', ''],
 ])('gives a later part the present state of a file that %s', async (_, change, expected) => {
-  const host = await createHost('cat d/f 2>&-; :', 'mkdir d; echo 1 >d/f');
+  const host = await createHost('cat d/f 2>&-; :', 'mkdir d; echo 1 >d/f', agreeing);
   expect(await host.run('x')).toBe('1\n');
   host.shell(change);
-  expect(await host.run('x')).toBe(expected);
+  expect(await runAfterQuestion(host, 'x')).toBe(expected);
 });
 
 it('sends no database while it has a journal', async () => {
@@ -160,8 +165,8 @@ describe('the note', () => {
     'touch .netrc; echo .netrc >.dasignore',
     'mkdir -m 700 data; echo data >.dasignore',
   ])('offers no flag that could send credentials: %s', async (setup) => {
-    const host = await createHost(':', setup);
-    await host.run('x');
+    const host = await createHost(':', setup, agreeing);
+    await runAfterQuestion(host, 'x');
     expect(host.machines.notes).toEqual([expect.stringMatching(/stays here(; only the owner can read data)?$/)]);
   });
 });

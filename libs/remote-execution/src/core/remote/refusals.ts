@@ -155,6 +155,10 @@ const explainTransfer = ({ path = '/', detail = '' }: RemoteRefusal, shown: stri
       'Let the items keep their inputs, as with gzip -k, and delete these after the job',
     ],
     missing: [`a file is missing there: ${detail}`, 'If your machine has it, add it with --include'],
+    undecided: [
+      `${shown} is private, so items would run without it there`,
+      'List it in .dasignore if no item needs it, or send it with --include',
+    ],
   }) satisfies Record<string, Text>;
 
 function classify(refusal: RemoteRefusal, folders: Folders, hint: string): RefusalTopic {

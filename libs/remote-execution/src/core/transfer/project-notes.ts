@@ -1,4 +1,4 @@
-/* The notes about the part of a project that stays on the machine of the submitter (ADR 148). Each note is one line. */
+/* The notes about the part of a project that stays on the machine of the submitter (ADR 148). */
 import { formatList } from '@das/contracts';
 import { formatBytes, formatShellWords, toOneLine } from '@das/kernel';
 import { contains, getName, listAncestors, listNamesBelow } from '../path-names.js';
@@ -6,6 +6,8 @@ import type { Omission, Size } from './project-choice.js';
 
 /** A note has at most this number of entries in its list of paths. */
 const shownMax = 5;
+/** A question or a note names at most this number of private paths. */
+export const undecidedShownMax = 10;
 /** Items most probably miss what stays for the first of these reasons. */
 const reasons: readonly Omission['reason'][] = ['large', 'link', 'busy', 'closed', 'ignored', 'private'];
 /** Paths that stay for another reason are never offered. They are private, or the flag would not send them. */
@@ -30,9 +32,13 @@ export interface Remainder {
 
 const toRank = ({ path, reason }: Omission): number => (history.test(path) ? reasons.length : reasons.indexOf(reason));
 
+/** Returns the omissions that an item can miss. */
+export const omitUnimportant = (omissions: readonly Omission[]): Omission[] =>
+  omissions.filter(({ path }) => !unimportant.test(path));
+
 /** Returns the omissions that the person should know, the most important first. */
 export const rankOmissions = (omissions: readonly Omission[]): Omission[] =>
-  omissions.filter(({ path }) => !unimportant.test(path)).sort((one, other) => toRank(one) - toRank(other));
+  omitUnimportant(omissions).sort((one, other) => toRank(one) - toRank(other));
 
 /** Returns the note that says how much travels. */
 export function formatProjectNote({ bytes, entries }: Size, remainder: Remainder): string {
@@ -49,6 +55,24 @@ export function formatMissingAdvice(node: string, error: string, remainder: Rema
   const text = formatRemainder({ ...remainder, omissions }, mentioned.length > 0 ? mentioned : omissions);
   return `an item on ${node} reports a missing file. ${text}`;
 }
+
+/** Returns the note that asks for a decision on the private `paths` of the project `root`. */
+export function formatUndecidedNote(paths: readonly string[], root: string, folder: string): string {
+  const typed = paths.map((path) => toOneLine(toRelative(path, folder)));
+  const shown = paths.slice(0, undecidedShownMax);
+  const lines = formatShellWords(shown.map((path) => toOneLine(toIgnoreLine(path, root))));
+  const file = formatShellWords([toRelative(`${root}/.dasignore`, folder)]);
+  const flags = typed.slice(0, undecidedShownMax).map((path) => `--include ${formatShellWords([path])}`);
+  return [
+    `hosts run no items, because results could be wrong without your private ${formatList(typed, undecidedShownMax + 1)}.`,
+    `If items need such a path, send it with its secrets: ${flags.join(' ')}`,
+    `If no item needs one, run: printf '\\n%s' ${lines} >>${file}`,
+  ].join('\n');
+}
+
+/** Returns the line of the `.dasignore` in `root` that excludes only this path. */
+export const toIgnoreLine = (path: string, root: string): string =>
+  path.slice(root.length).replaceAll(/[\\*?[\]]| $/g, '\\$&');
 
 /** Offers a flag only for the `candidates`, which are the first of the omissions. */
 function formatRemainder(remainder: Remainder, candidates = remainder.omissions): string {
@@ -75,7 +99,8 @@ function listFlags(candidates: readonly Omission[], { omissions, folder, isSecre
   return [...new Set(values)].map((value) => `--include ${value}`);
 }
 
-function toRelative(path: string, folder: string): string {
+/** Writes a path of the project as the person would type it in the working directory `folder`. */
+export function toRelative(path: string, folder: string): string {
   const ancestors = listAncestors(folder);
   const steps = ancestors.findIndex((one) => contains(one, path));
   return [...Array<string>(steps).fill('..'), ...listNamesBelow(ancestors[steps]!, path)].join('/') || '.';

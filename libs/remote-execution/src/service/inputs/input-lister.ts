@@ -10,11 +10,13 @@ import {
   filePathCharsMax,
   transferPageInputs,
 } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import type { WorkspaceManifest } from '../../core/manifest.js';
 import { isOwnPath, namesLoopback } from '../../core/transfer/host-places.js';
 import { listVariablePaths, selectCertainVariables } from '../../core/transfer/host-variables.js';
 import { explainWithheld } from '../../core/variables.js';
+import { listNames } from '../reader.js';
 import { RefusalError } from '../refusal.js';
 import { withWalker } from '../walker.js';
 import { type InputContext, InputSet } from './input-set.js';
@@ -69,6 +71,22 @@ export class InputLister {
         for (const value of renderer.listValues(json).filter(isRelativePath)) set.addSiblings(value);
       }
       return set.list();
+    });
+  }
+
+  /** Returns those of the paths that every part gets, and a folder only with all its content. @throws file system errors. */
+  selectNamed(paths: readonly string[], node: string): string[] {
+    return withWalker((walker) => {
+      const set = new InputSet(this.context, node, walker, this.manifest.folder);
+      // A word that is refused sends nothing.
+      for (const text of this.#variablePaths) tryOr(() => set.addFolder(text), undefined);
+      for (const word of [...this.#words.fixed, ...this.#words.typed]) tryOr(() => this.#add(set, word), undefined);
+      const kinds = new Map(set.list().map(({ path, entry }) => [path, entry.kind]));
+      const isComplete = (path: string): boolean =>
+        kinds.get(path) === 'folder'
+          ? tryOr(() => listNames(walker, path).every((name) => isComplete(`${path}/${name}`)), false)
+          : kinds.has(path);
+      return paths.filter(isComplete);
     });
   }
 

@@ -32,7 +32,8 @@ const anySlot = Number.MAX_SAFE_INTEGER;
 export class ItemWords {
   readonly fixed: readonly InputWord[];
   /** The words of the command before its placeholders are filled. */
-  readonly #typed: ReadonlySet<string>;
+  readonly typed: readonly InputWord[];
+  readonly #typedTexts: ReadonlySet<string>;
 
   /** A node learns the expanded words, so `variables` must be those that it may get. */
   constructor(
@@ -44,7 +45,8 @@ export class ItemWords {
     const functions = [...listNamedVariables(manifest)].filter((name) => toFunctionName(name) && variables[name]);
     const program = codeFolder === undefined ? [] : [resolve(codeFolder, code.filename)];
     const options = [...program, ...grants.include].map((path) => toPathWord(path.replace(/:rw$/, '')));
-    this.#typed = new Set(typed.map(({ text }) => text));
+    this.typed = typed;
+    this.#typedTexts = new Set(typed.map(({ text }) => text));
     this.fixed = [
       ...options.map((word) => ({ ...word, isOption: true })),
       ...functions.flatMap((name) => listShellWords(`f ${variables[name]}`, variables)),
@@ -66,7 +68,7 @@ export class ItemWords {
       }));
     return [
       ...this.#listVariablePaths(command),
-      ...words.map((word) => ({ ...word, mayChange: !this.#typed.has(word.text) })),
+      ...words.map((word) => ({ ...word, mayChange: !this.#typedTexts.has(word.text) })),
       ...piped.map((value) => ({ ...toPathWord(value), mayChange: true })),
       ...inputs.flatMap((template) => fillOption(template, false)),
       ...outputs.flatMap((template) => fillOption(template, true)),

@@ -5,6 +5,7 @@ import {
   type Remainder,
   formatMissingAdvice,
   formatProjectNote,
+  omitUnimportant,
   rankOmissions,
 } from '../../core/transfer/project-notes.js';
 import { resolveLinks } from '../../machine/resolve-links.js';
@@ -14,19 +15,18 @@ import type { JobRules } from '../job-rules.js';
 import { RefusalError } from '../refusal.js';
 import { withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
+import { type OmissionContext, PrivateOmissions } from './private-omissions.js';
 import { hasSecretName, isOwnerOnly } from './project-disk.js';
 import { ProjectFeed } from './project-feed.js';
 
 /** Each remembered omission needs a file. */
 const rememberedMax = 20;
 
-interface SenderContext {
+interface SenderContext extends Pick<OmissionContext, 'questions' | 'selectNamed' | 'note'> {
   readonly reading: InputContext;
   readonly rules: JobRules;
   readonly manifest: WorkspaceManifest;
   readonly manifests: ManifestFolder;
-  /** Omitted if no person reads the notes. */
-  readonly note: ((message: string) => void) | undefined;
 }
 
 /**
@@ -39,13 +39,25 @@ export const findSentProject = ({ transfer, folder }: WorkspaceManifest, { root 
 /** Sends the project of a job to its hosts, and tells the submitter what stays (ADR 148). */
 export class ProjectSender {
   #feed: ProjectFeed | undefined;
+  #privateOmissions: PrivateOmissions | undefined;
+  #hasAnnounced = false;
   #hasAdvised = false;
 
   constructor(private readonly context: SenderContext) {}
 
   /** @throws RefusalError; file system errors. */
-  list(request: Extract<FileRequest, { ask: 'project' }>, node: string): FileReply {
-    return (this.#feed ??= this.#open()).list(request, node);
+  async list(request: Extract<FileRequest, { ask: 'project' }>, node: string): Promise<FileReply> {
+    const { reading, rules, manifest } = this.context;
+    const root = findSentProject(manifest, rules);
+    if (root === undefined) throw new RefusalError({ kind: 'unsupported', detail: 'may not get the whole project' });
+    const feed = (this.#feed ??= new ProjectFeed(reading, root, resolveLinks(manifest.folder)));
+    this.#privateOmissions ??= new PrivateOmissions({ ...this.context, root, folder: feed.folder });
+    // This reads the disk again, so the check also sees a file that has just become private.
+    const reply = feed.list(request, node);
+    const verdict = await this.#privateOmissions.check(omitUnimportant(feed.omissions), node);
+    if (verdict === 'pending') return { answer: 'done', isPending: true };
+    if (!this.#hasAnnounced) this.#announce(feed, root);
+    return reply;
   }
 
   /** Repeats what stays, once for each job, because the note about it may have appeared in an earlier job. */
@@ -56,18 +68,15 @@ export class ProjectSender {
     if (remainder.omissions.length > 0) this.context.note?.(formatMissingAdvice(node, error, remainder));
   }
 
-  #open(): ProjectFeed {
-    const { reading, rules, manifest, manifests, note } = this.context;
-    const root = findSentProject(manifest, rules);
-    if (root === undefined) throw new RefusalError({ kind: 'unsupported', detail: 'may not get the whole project' });
-    const feed = new ProjectFeed(reading, root, resolveLinks(manifest.folder));
-    if (note === undefined) return feed;
+  #announce(feed: ProjectFeed, root: string): void {
+    const { manifest, manifests, note } = this.context;
+    this.#hasAnnounced = true;
+    if (note === undefined) return;
     const remainder = this.#describeRemainder(feed);
     // A later job gets the note only if something else stays, such as a folder that has outgrown the limit.
     const topics = ['', ...remainder.omissions.slice(0, rememberedMax).map(({ path }) => path)];
     const access = { cluster: manifest.cluster, nodes: topics.map((path) => `omits ${path}`), folders: [root] };
     if (markAnnounced(manifests, access)) note(formatProjectNote(feed.size, remainder));
-    return feed;
   }
 
   #describeRemainder({ omissions, folder }: ProjectFeed): Remainder {
