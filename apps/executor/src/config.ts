@@ -61,6 +61,13 @@ export const executorConfig = z.object({
     .describe(
       'When the sandbox starts. eager: with the node. lazy: with its first job, which saves memory. Nodes that `das run` starts are lazy.',
     ),
+  DAS_WRITE_CONFINEMENT: z
+    .enum(['auto', 'off', 'landlock-1', 'landlock-2', 'landlock-3'])
+    .default('auto')
+    .describe(
+      'Whether an SSH host confines the writes of items with --host-programs. Export it on that host, at the beginning of DAS_SSH_SETUP. auto: it does, and takes no part in such jobs without Landlock 2. off: items can change all files of the account. landlock-N: like auto on a kernel that has only this version.',
+    )
+    .meta({ topic: 'sandbox' }),
   DAS_ALLOW_READ: folders(
     'Directories below which jobs may request --read: absolute paths, separated by commas. The option --allow-read sets it. Default: none.',
   ).meta({ topic: 'sandbox' }),

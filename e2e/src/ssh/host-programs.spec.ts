@@ -41,6 +41,39 @@ describe('a host without /dev/fuse', () => {
     expect(failed.stderr).toMatch(/reports a missing file.* --include data\n/);
   });
 
+  it('lets an item change a folder of the host only after the hint was followed', async () => {
+    const host = site.getServer('lab1');
+    const line = `mkdir -p writes; cd writes; echo 'rm -f ~/results/old; echo $1 >~/results/new' >run; ${onHost}`;
+    await host.run('mkdir results; touch results/old');
+
+    const denied = await site.laptop.shell(`${line} sh run ::: 1`);
+
+    expect(denied).toMatchObject({ code: 1, stderr: expect.stringMatching(/Permission denied.*--write FOLDER/s) });
+    expect(await host.run('ls results')).toBe('old');
+    await site.laptop.run(`${line} --write /home/bob/results sh run ::: 1`);
+    await site.laptop.run(`${line} --write ~/results sh run ::: 2`);
+    expect(await host.run('cat results/*')).toBe('2');
+  });
+
+  it('runs no item without a private file of the project, until one of the two hints was followed', async () => {
+    const line = `${onHost} sh merge ::: 1`;
+    const { code, stdout, stderr } = await site.laptop
+      .shell(`mkdir -p merge/conf; cd merge; echo 'cat conf/*.yaml' >merge
+      echo 'a: 1' >conf/a.yaml; echo 'password: x8Kq2mPz71' >conf/db.yaml; ${line}`);
+    const [flag, command] = [/--include \S+/, /printf .*/].map((pattern) => pattern.exec(stderr)?.[0]);
+
+    expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
+    expect(await site.laptop.run(`cd merge; ${onHost} ${flag} sh merge ::: 1`)).toBe('a: 1\npassword: x8Kq2mPz71');
+    expect(await site.laptop.run(`cd merge; ${command}; ${line}`)).toBe('a: 1');
+  });
+
+  it('sends the settings next to the package.json of a project without Git', async () => {
+    const line = `mkdir -p app/src; cd app; echo {} >package.json; echo tabs >.prettierrc; cd src
+      echo 'cat ../.prettierrc 2>/dev/null || echo defaults' >format; ${onHost} sh format ::: 1`;
+
+    expect(await site.laptop.run(line)).toBe('tabs');
+  });
+
   it('has each folder to which a variable leads', async () => {
     const line = `mkdir -p -m 700 vars/work elsewhere; cd vars
       echo 'for d in $OUT $FAR; do o=$(cd $d && pwd); echo rm -rf $o/*; done' >clean
@@ -98,7 +131,7 @@ describe('a host without /dev/fuse', () => {
     const { laptop } = site;
     const held = new HeldItems([laptop, site.getServer('lab1')]);
     const job = laptop.shell(`mkdir moves; cd moves; echo 1 >1; echo 2 >2; echo 'mv $1 /var/tmp/' >move
-      das run --host-programs -S 1/lab1 '${hold} sh move {}' ::: 1 2`);
+      das run --host-programs -S 1/lab1 --write /var/tmp '${hold} sh move {}' ::: 1 2`);
     await held.waitOn(job, site.getServer('lab1'));
 
     expect(await held.releaseUntil(job)).toMatchObject({

@@ -87,8 +87,8 @@ export const jobOptionsSchema = z.strictObject({
     flag: '--write',
     unit: 'paths',
     group: 'code',
-    help: 'folders of the nodes that a sandbox may read, write and create',
-    fallback: 'none; outside a sandbox, all that you may write',
+    help: 'folders of the nodes that a sandbox, or an item with --host-programs, may read, write and create',
+    fallback: 'none; in other jobs, all that you may write',
   }),
   outputFiles: defineOption(z.boolean(), {
     flag: '--output-dir',

@@ -1,4 +1,4 @@
-export { listAncestors, shortenPath } from './core/path-names.js';
+export { contains, listAncestors, shortenPath } from './core/path-names.js';
 export { toStamp, toTypedPath } from './core/paths.js';
 export { measureClockOffset } from './core/remote/clock-offset.js';
 export { PathPatterns } from './core/remote/path-patterns.js';
@@ -33,6 +33,7 @@ export {
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
 export { credentialPlaces, namesCredentialPlace } from './core/remote/credentials.js';
 export { isEnvironmentName } from './core/remote/environment-files.js';
+export { cachePlaces, downloadPlaces } from './core/remote/home-places.js';
 export { type NeededPath, selectUnresolved } from './core/remote/needed-paths.js';
 export { explainRefusal, suggestReturn } from './core/remote/refusals.js';
 export { combineVariables, isLocalVariable, selectJobVariables } from './core/variables.js';

@@ -43,6 +43,7 @@ export { DirectLauncher, spawnProcess } from './launch/direct-launcher.js';
 export { ForkServerLauncher } from './fork-server/fork-server-launcher.js';
 export { ForkServerSockets, type StreamKind } from './fork-server/fork-server-sockets.js';
 export { LandlockSandbox } from './modes/landlock.js';
+export { readLandlockVersion } from './modes/landlock-version.js';
 export { type JobFolders, type ShownFolder, isInsideFolder, listOutermost } from './core/job-folders.js';
 export { ownPaths, workerHome } from './core/bwrap-args.js';
 export { allowForOtherThreads } from './launch/other-threads.js';

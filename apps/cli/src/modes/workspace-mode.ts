@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import process from 'node:process';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/api-client';
 import {
+  type HostPrograms,
   type JobOptions,
   type JobView,
   type SeriesJob,
@@ -247,11 +248,16 @@ export class WorkspaceMode implements JobMode {
     await endManifest(this.#manifests, id, { ...ending, log: await endLog(this.#manifests, manifest, this.#joblog) });
   }
 
+  /** With `--host-programs`, a folder of `--write` outside the working directory is one of the hosts (ADR 155). */
+  #listOwnWritable({ write = [], hostPrograms }: JobOptions & { hostPrograms?: HostPrograms }): readonly string[] {
+    return write.filter((path) => hostPrograms?.when !== 'always' || path.startsWith(`${this.source.io.cwd}/`));
+  }
+
   async #send(client: ClusterClient, draft: Draft, submission: Submission) {
     const { spec, program, list, joblog: __, ...parts } = draft;
     const watched = grantItems(draft, this.#itemPaths!);
     const { env: _, ...shared } = spec;
-    for (const folder of (spec as JobOptions).write ?? []) await createFolder(folder);
+    for (const folder of this.#listOwnWritable(spec)) await createFolder(folder);
     const sent = program && (await createCodeParts(client, program.code, submission.signal));
     const input = list === undefined ? watched : toFileInput(list, () => readPathItems(list));
     const all = {

@@ -56,11 +56,11 @@ async function loadScript(context: ScriptContext, request: RunRequest): Promise<
     await worker.limit(bounds, environment.processLimits, environment.scheduling);
     const files = spec.input.kind === 'blocks' && spec.input.files === true ? context.inputFiles : undefined;
     const script = await bindScript(worker, spec, code, files);
-    const workspace = environment.locateWorkspace?.(worker.place.folder) ?? environment.script.workspace;
+    const located = await environment.locateWorkspace?.(worker.place.folder, worker.gone);
     const failure = await worker.runtime.load({
       ...script,
       ...environment.script,
-      workspace,
+      workspace: located ?? environment.script.workspace,
       node: context.node,
       limits: bounds,
     });

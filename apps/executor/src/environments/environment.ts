@@ -10,8 +10,11 @@ export interface JobEnvironment {
   readonly binding: Omit<LanguageBinding, 'job' | 'generation' | 'language'>;
   /** The worker applies these fields when it loads the code. */
   readonly script: Pick<ScriptJob, 'env' | 'umask' | 'workspace'>;
-  /** Replaces `script.workspace`, if that depends on the private folder of the worker. */
-  readonly locateWorkspace?: (workerFolder: string) => ScriptJob['workspace'];
+  /** Replaces `script.workspace`, if that depends on the private folder of the worker. `gone` resolves when the worker has ended. */
+  readonly locateWorkspace?: (
+    workerFolder: string,
+    gone: Promise<unknown>,
+  ) => ScriptJob['workspace'] | Promise<ScriptJob['workspace']>;
   /** Limits that replace those which the worker has inherited. */
   readonly processLimits?: ProcessLimits | undefined;
   /** The priorities and processors of a submitter on this machine. */

@@ -14,6 +14,7 @@ import { Sandboxes } from './sandboxes.js';
 import { SharedStorage } from './shared-storage.js';
 import { TransferEnvironments } from './transfer-environments.js';
 import { Workspaces } from './workspaces.js';
+import { WriteConfiner } from './write-confiner.js';
 
 const createManifestFolder = (env: Env) => new ManifestFolder(env);
 
@@ -31,6 +32,7 @@ const createChecker = (manifests: ManifestFolder, variables: VariablesService, c
     SharedStorage,
     TransferEnvironments,
     Workspaces,
+    WriteConfiner,
     { provide: ManifestFolder, useFactory: createManifestFolder, inject: [ENVIRONMENT] },
     { provide: ManifestChecker, useFactory: createChecker, inject: [ManifestFolder, VariablesService, CLOCK] },
   ],

@@ -6,11 +6,13 @@ import { Injectable } from '@nestjs/common';
 import { RemoteJobs } from '../remote/remote-jobs.js';
 import { getTempFolder, getTransferRoot } from '../remote/transfer/transfer-folder.js';
 import { TransferPart } from '../remote/transfer/transfer-part.js';
+import type { SecretMask } from '../workers/script-variables.js';
 import type { Environments, JobEnvironment } from './environment.js';
 import { HostService } from './host.service.js';
 import { InstalledLocales, formatLocaleNote } from './installed-locales.js';
 import { createRefusal, refuseVariable } from './manifest-checker.js';
 import { createOwnEnvironment } from './own-environments.js';
+import { WriteConfiner } from './write-confiner.js';
 
 /** No worker of a mount has this revision, so the two kinds never take each other's parts. */
 const revision = -1;
@@ -23,6 +25,7 @@ export class TransferEnvironments implements Environments {
   constructor(
     private readonly host: HostService,
     private readonly jobs: RemoteJobs,
+    private readonly confiner: WriteConfiner,
   ) {}
 
   async open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
@@ -35,19 +38,33 @@ export class TransferEnvironments implements Environments {
     const variables = combineWithLogin(settings, { HOSTNAME: hostname(), ...login.variables });
     const lacking = settings.transfer?.requiredVariables?.find((name) => !variables[name]);
     if (lacking !== undefined) throw refuseVariable(lacking);
+    const confine = await this.confiner.open(spec, settings);
     const { replaced, substitute } = await this.#locales.fit(spec.job, { ...settings.variables, ...variables });
     await Promise.all([remotePart.announce(), this.#noteDifferences(spec, substitute)]);
     const own = await createOwnEnvironment(this.host, spec, {
       ...settings,
       variables: { ...variables, ...replaced },
     });
+    if (confine !== undefined) remotePart.onDenial = (line) => this.#noteDenial(spec, line, own.mask);
     return {
       ...own,
       binding: { ...own.binding, revision },
-      locateWorkspace: (workerFolder) => moveWorkspace(own.script.workspace!, settings, workerFolder),
+      locateWorkspace(workerFolder, gone) {
+        const moved = moveWorkspace(own.script.workspace!, settings, workerFolder);
+        return confine?.(moved, workerFolder, gone) ?? moved;
+      },
       remotePart,
       recover: () => remotePart.recover(),
     };
+  }
+
+  /** The kernel does not tell this node which write it has denied, so the note quotes the item. */
+  async #noteDenial({ job }: JobSpec, line: string, mask: SecretMask): Promise<void> {
+    const { node, note } = this.host;
+    const { message } = mask.hideInFailure({ code: 'COMMAND_FAILED', message: line.slice(0, 200) });
+    const rule = 'Items can write there only to their copy of your project, to $TMPDIR and to caches';
+    const advice = 'If they must change another folder of ${node}, add --write FOLDER';
+    await note(job, `denied-${node}`, `an item reports "${message}". ${rule}. ${advice}`);
   }
 
   /** `locale` is the one that replaces the submitter's. */

@@ -210,7 +210,8 @@ describe('a host that shares the folder', () => {
     const changes = { interpreter: undefined, variables: { TMPDIR } };
     const { workspaces } = await createNode(changes, otherHost, undefined, {});
     const { script, locateWorkspace } = await workspaces.open(spec, assignment);
-    expect((locateWorkspace?.('/worker') ?? script.workspace)?.variables).toMatchObject({ TMPDIR: expected });
+    const located = await locateWorkspace?.('/worker', Promise.resolve());
+    expect((located ?? script.workspace)?.variables).toMatchObject({ TMPDIR: expected });
   });
 
   it.each([

@@ -37,6 +37,8 @@ export const applicationPrograms: Program[] = [
     command: 'soffice --headless --convert-to txt {}.odt > /dev/null && cat {}.txt',
     prints: /pear\napple\n/,
     expected: 'home',
+    // It ignores TMPDIR for its socket, and waits without end if it cannot create it.
+    writesOnHost: ['/tmp', '~/.config/libreoffice'],
   },
   {
     title: 'Octave',

@@ -30,9 +30,10 @@ it.each(selectPrograms(['curl', 'pytest with conftest.py']))(
   async (title, program) => {
     const terminal = openTerminal();
     const serial = await runSerially(terminal, program, machines.firstAddress, disk);
+    const writes = (program.writesOnHost ?? []).map((path) => `--write ${path}`).join(' ');
     // Without local slots, no item can fall back, so nothing hides a difference.
     async function run(flags: string) {
-      const line = `das run --host-programs -S '0/:,1/${host.login}' ${flags} '${program.command}' ::: a b`;
+      const line = `das run --host-programs -S '0/:,1/${host.login}' ${writes} ${flags} '${program.command}' ::: a b`;
       const { result, notes } = await runLine(terminal, program, line);
       const failure = result.code === 0 ? 'differs' : 'fails';
       return { outcome: isDeepStrictEqual(result, serial) ? 'equal' : failure, result, notes };
@@ -42,7 +43,14 @@ it.each(selectPrograms(['curl', 'pytest with conftest.py']))(
     const flags = first.outcome === 'equal' || settings === undefined ? '' : `--include ${settings}`;
     const last = flags === '' ? first : await run(flags);
     const reason = last.outcome === 'fails' ? (program.failsOnHost?.exec(last.notes)?.[0] ?? last.notes) : '';
-    reportRow({ program: title, 'first run': first.outcome, flag: flags, 'with it': flags && last.outcome, reason });
+    reportRow({
+      program: title,
+      writes,
+      'first run': first.outcome,
+      flag: flags,
+      'with it': flags && last.outcome,
+      reason,
+    });
 
     // The second run shows that the missing settings were the only cause.
     if (first.outcome === 'differs') expect(guide).toContain('The settings in your home do not travel');

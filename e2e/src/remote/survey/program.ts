@@ -14,6 +14,8 @@ export interface Program extends Pick<Task, 'title' | 'files' | 'setup' | 'profi
   readonly expected?: Outcome;
   /** Set if the task cannot run with `--host-programs`: a pattern for its error. */
   readonly failsOnHost?: RegExp;
+  /** The folders of a host that the task needs with `--host-programs`, for `--write`. */
+  readonly writesOnHost?: readonly string[];
 }
 
 /** Where a program has run, from the best outcome to the worst: remotely, remotely after one hint, or locally. */

@@ -93,6 +93,7 @@ export const settingNames: readonly string[] = [
   'DAS_TRACE_DETAILS',
   'DAS_TUNNEL_FOLDER',
   'DAS_URL',
+  'DAS_WRITE_CONFINEMENT',
 ];
 
 /** The settings that a home saves as absolute paths. */

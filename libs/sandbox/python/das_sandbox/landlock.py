@@ -15,8 +15,8 @@ if TYPE_CHECKING:
 CREATE, ADD_RULE, RESTRICT = 444, 445, 446
 VERSION, PATH_BENEATH = 1, 1
 EXECUTE, WRITE_FILE, READ_FILE, READ_DIR = 1, 2, 4, 8
-REFER = 1 << 13
-FILES_ONLY = EXECUTE | WRITE_FILE | READ_FILE | 1 << 14 | 1 << 15
+REFER, TRUNCATE, IOCTL_DEVICE = 1 << 13, 1 << 14, 1 << 15
+FILES_ONLY = EXECUTE | WRITE_FILE | READ_FILE | TRUNCATE | IOCTL_DEVICE
 READABLE = EXECUTE | READ_FILE | READ_DIR
 # For each version of Landlock, a bit mask of all file rights that this version knows. Later versions add higher bits.
 FILE_RIGHTS = {1: 0x1FFF, 2: 0x3FFF, 3: 0x7FFF, 4: 0x7FFF, 5: 0xFFFF}
@@ -47,6 +47,21 @@ def restrict_to_root() -> None:
         allow(rules, '/', EXECUTE | REFER)
         native.syscall(RESTRICT, 'landlock', rules, 0)
         os.close(rules)
+
+
+def restrict_writes(known: int, writable: Iterable[str], devices: Iterable[str]) -> None:
+    """Lets this thread and its later children change only what lies at or below the `writable` paths. At or below the
+    `devices`, they can write to existing files, but neither create nor delete one. `known`: the version of Landlock to
+    use. Raises OSError if the kernel lacks it. Requires no_new_privs."""
+    rights = FILE_RIGHTS[min(known, 5)] & ~(READABLE | IOCTL_DEVICE)
+    attributes = struct.pack('=Q', rights)
+    rules = native.syscall(CREATE, 'landlock', ctypes.c_char_p(attributes), len(attributes), 0)
+    for path in writable:
+        allow(rules, path, rights)
+    for path in devices:
+        allow(rules, path, rights & FILES_ONLY)
+    native.syscall(RESTRICT, 'landlock', rules, 0)
+    os.close(rules)
 
 
 def restrict(

@@ -49,6 +49,12 @@ export const reaperPath = join(folder, 'reaper.py');
 export const readConfineSource = (): string =>
   `${readInstallSource()}texts = ${JSON.stringify(readModules(confineModules))}\n${read('confined_program.py')}`;
 
+/** Returns a program that prints the version of Landlock, or 0 if the kernel lacks it. */
+export function readLandlockProbeSource(): string {
+  const modules = JSON.stringify(readModules(['native', 'landlock']));
+  return `${readInstallSource()}install(${modules}, from_text)\nfrom das_sandbox import landlock\nprint(landlock.version())`;
+}
+
 /**
  * Compiles modules with the interpreter that will run them.
  * @throws Error if the interpreter cannot compile them.

@@ -14,12 +14,13 @@ from . import failures
 from .failures import Limit
 from .files import open_files
 from .journal import Journal
+from .missing_programs import create_mark_folder
 from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, Program, environment, explain_noexec, part_environment
 from .stderr import FAILURE_LINES, choose_headline, split_lines, write_all
 from .temp_folders import TempFolders
-from .workspace import enter_folder
+from .workspace import confine_writes, enter_folder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -68,6 +69,9 @@ class Command:
         if self.program.path is not None:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
             link_files(head.get('folder'), FOLDER)
+        if self.program.may_be_missing:
+            own_folders = [create_mark_folder(), *([self.files.create_own_folder()] if self.files else [])]
+            confine_writes(head, own_folders)
         enter_folder(head)
 
     def begin(self, head: PartHead) -> None:

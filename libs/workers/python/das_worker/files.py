@@ -79,6 +79,11 @@ class Files:
         # Whether the executor keeps a file for the last item alone.
         self.is_provided = False
 
+    def create_own_folder(self) -> str:
+        """Creates the folder for small files in advance, and returns its path. Raises OSError."""
+        os.makedirs(self._small, exist_ok=True)
+        return self._small
+
     def open(self, number: int, item: JsonObject) -> JsonObject:
         """Returns the file of an item. Deletes the file of the previous item, unless the executor has fetched that
         file."""

@@ -6,7 +6,7 @@ import os
 import re
 
 # Bash calls this function instead of printing its message, which can be translated or redirected.
-HANDLER = """() { printf %s "$1" >|"$DAS_WORKER_FOLDER/missing-$PARALLEL_JOBSLOT"
+HANDLER = """() { printf %s "$1" >|"$DAS_WORKER_FOLDER/missing/$PARALLEL_JOBSLOT"
 printf '%s: %s: command not found\\n' "$0" "$1" >&2; return 127; }"""
 # The messages of the shells, of the programs that start others, and of the dynamic loader.
 MESSAGES = rb"""(?mx) ^(?:
@@ -20,12 +20,19 @@ MESSAGES = rb"""(?mx) ^(?:
 LINE_BYTES_MAX = 1024
 
 
+def create_mark_folder() -> str:
+    """Creates the folder into which the handler writes, and returns its path. Raises OSError."""
+    folder = os.path.join(os.environ['DAS_WORKER_FOLDER'], 'missing')
+    os.makedirs(folder, 0o700, exist_ok=True)
+    return folder
+
+
 class MissingPrograms:
     """Watches one run of a command. `env`: its variables, to which this adds the handler."""
 
     def __init__(self, env: dict[str, str]) -> None:
         env['BASH_FUNC_command_not_found_handle%%'] = HANDLER
-        self._mark = '%s/missing-%s' % (env['DAS_WORKER_FOLDER'], env['PARALLEL_JOBSLOT'])
+        self._mark = '%s/missing/%s' % (env['DAS_WORKER_FOLDER'], env['PARALLEL_JOBSLOT'])
         self._line = b''
         self._name: bytes | None = None
 

@@ -10,6 +10,8 @@ import sys
 from importlib.machinery import FileFinder, ModuleSpec, all_suffixes
 from importlib.util import spec_from_file_location
 
+from das_sandbox import landlock, native
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from .heads import ScriptHead
@@ -43,6 +45,16 @@ def enter_folder(head: ScriptHead) -> None:
     """Changes to the folder of the submitter. Does nothing for a sandbox job. Raises OSError."""
     if 'workspace' in head:
         os.chdir(head['workspace']['folder'])
+
+
+def confine_writes(head: ScriptHead, own_folders: list[str]) -> None:
+    """Restricts what this worker and its items can change, if the job asks for it. The worker itself needs the
+    `own_folders`. No other thread may exist yet, because Landlock would not restrict it. Raises OSError."""
+    wanted = head.get('workspace', {}).get('confinement')
+    if wanted is None:
+        return
+    native.prctl(native.PR_SET_NO_NEW_PRIVS, 1)
+    landlock.restrict_writes(wanted['version'], [*own_folders, *wanted['writable']], wanted['devices'])
 
 
 def find_code_folder(head: ScriptHead) -> str | None:

@@ -11,12 +11,24 @@ export interface ScriptText {
   readonly codeFolder?: string | undefined;
 }
 
+/** The only places that the items of a command can change (ADR 155). Paths that do not exist are skipped. */
+export interface WriteConfinement {
+  /** The version of Landlock to use. */
+  readonly version: number;
+  /** Folders and files. */
+  readonly writable: readonly string[];
+  /** Items can write to the files at or below these paths, but neither create nor delete one. */
+  readonly devices: readonly string[];
+}
+
 /** Where a workspace job runs. */
 export interface WorkerWorkspace {
   /** The worker is remote. A part of a command then ends only after all processes of its items, because they can still write. */
   readonly isRemote?: boolean | undefined;
   /** The host uses its own programs. A command that lacks one fails, whatever its exit code is. */
   readonly mayLackPrograms?: boolean | undefined;
+  /** For a command on a host that uses its own programs. */
+  readonly confinement?: WriteConfinement | undefined;
   /** The signals that the submitter ignores. Node.js resets them in a shell too, so its worker does not read this field. */
   readonly ignoredSignals?: readonly number[] | undefined;
   /** The working directory. */

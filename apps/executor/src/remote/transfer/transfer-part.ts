@@ -33,8 +33,14 @@ const missingFile =
 const missingFolder =
   /Directory nonexistent|nonexistent directory|can't cd to |(Path|The directory) '[^']*' does not exist/;
 
+/** The messages of the C library, Go, Node.js and Java. */
+const deniedAccess = /[Pp]ermission denied|AccessDeniedException/;
+
 /** A remote part whose items run with the programs of this machine, on copies of the project and of the files that they name (ADR 138). */
 export class TransferPart extends RemotePart {
+  /** Set if the writes of the items are confined. Receives the first line that reports a denied access, and never rejects. */
+  onDenial: ((line: string) => Promise<void>) | undefined;
+  #denying: Promise<void> | undefined;
   #folder: TransferFolder | undefined;
   #items: PartItems | undefined;
   #clockOffsetMs = 0;
@@ -87,12 +93,14 @@ export class TransferPart extends RemotePart {
     const missing = lines.split('\n').find((line) => missingFile.test(line) || missingFolder.test(line));
     this.#trouble ??= missing;
     if (missing !== undefined) this.#reportMissing(missing.slice(0, 200));
+    const denied = this.onDenial && lines.split('\n').find((line) => deniedAccess.test(line));
+    if (denied !== undefined) this.#reportDenial(denied);
     this.#isDiskFull ||= /No space left on device|Disk quota exceeded/.test(lines);
   }
 
-  /** The job can end with this part, so the submitter must get the advice on a missing file first. */
+  /** The job can end with this part, so the submitter must get the advice on a missing file or a denied write first. */
   override async complete(...args: Parameters<RemotePart['complete']>): Promise<void> {
-    await this.#reporting;
+    await Promise.all([this.#reporting, this.#denying]);
     if (!this.#isAlone) return super.complete(...args);
     const [commit, worker] = args;
     // A refusal must not kill the worker yet, because its files end with it.
@@ -136,6 +144,12 @@ export class TransferPart extends RemotePart {
     this.requestFallback({ kind: 'missing', detail: error });
     if (this.context.job.settings?.transfer?.sendsProject === true)
       this.#reporting ??= this.session.ask({ ask: 'missing', error }, 'done').catch(() => undefined);
+  }
+
+  #reportDenial(line: string): void {
+    this.#trouble ??= line;
+    this.requestFallback({ kind: 'unsupported', detail: 'reports a denied access there' });
+    this.#denying ??= this.onDenial?.(line);
   }
 
   async #compare(): Promise<MountChange[]> {

@@ -1,6 +1,6 @@
 /*
  * Decides which variables a host with its own programs gets (ADR 138). A variable for data is never unset there, because a line that
- * empties the folder `$OUT/` would then empty the root folder of the host.
+ * empties the folder `$OUT/` would then aim at the root folder of the host. Only `--host-programs` confines such a line (ADR 155).
  */
 import type { RemoteSettings, Variables } from '@das/contracts';
 import { shellVariables, toFunctionName } from '../named-variables.js';
