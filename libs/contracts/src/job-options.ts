@@ -87,7 +87,7 @@ export const jobOptionsSchema = z.strictObject({
     flag: '--write',
     unit: 'paths',
     group: 'code',
-    help: 'folders of the nodes that a sandbox, or an item with --host-programs, may read, write and create',
+    help: 'folders of the nodes that a sandbox, or a command that uses the programs of a host, may read, write and create',
     fallback: 'none; in other jobs, all that you may write',
   }),
   outputFiles: defineOption(z.boolean(), {

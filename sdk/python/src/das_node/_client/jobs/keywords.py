@@ -36,8 +36,8 @@ class Options(TypedDict, total=False):
             variables of your shell).
         read: Folders or files of the nodes that a sandbox may read (default: none; outside a sandbox, all that you
             may read).
-        write: Folders of the nodes that a sandbox, or a call with `host_programs`, may read, write and create
-            (default: none; in other jobs, all that you may write).
+        write: Folders of the nodes that a sandbox, or a command that uses the programs of a host, may read, write
+            and create (default: none; in other jobs, all that you may write).
         retries: Number of retries of a failed call (0 to 100; default: one retry after a crash or a timeout, and
             none after an exception).
         retry_delay: Pause before the first retry, which doubles with each retry (a number of seconds; 0 to 600;
