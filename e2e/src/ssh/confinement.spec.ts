@@ -79,7 +79,11 @@ describe('an item with --host-programs', () => {
     await held.waitOn(job, host);
     const ended = await held.releaseUntil(job);
 
-    expect(ended).toMatchObject({ code: 0, stdout: 'out\nout\n', stderr: expect.stringContaining('--write FOLDER') });
+    expect(ended).toMatchObject({
+      code: 0,
+      stdout: 'out\nout\n',
+      stderr: expect.stringContaining('of lab1, add --write FOLDER'),
+    });
     expect(await other.releaseUntil(otherJob)).toMatchObject({ code: 0, stdout: '1\n' });
     expect([await host.run(printAccount), await site.laptop.run(printProject)]).toEqual(before);
   });

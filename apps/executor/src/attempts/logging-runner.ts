@@ -73,10 +73,11 @@ export class LoggingRunner<Result> implements Runner<Result> {
 }
 
 /** The kernel does not report that a process has reached a limit of `ulimit`, but a program usually prints it. */
-function requestFallbackOnLimitError({ remotePart, lowerLimits = [] }: JobEnvironment, errors: string): void {
+function requestFallbackOnLimitError({ remotePart, lowerLimits = [], mask }: JobEnvironment, errors: string): void {
   const detail = `writes to standard error, and may have reached ${lowerLimits.join(' or ')}`;
   if (lowerLimits.length > 0) remotePart?.requestFallback({ kind: 'unsupported', detail });
-  remotePart?.watchStderr?.(errors);
+  // The notes about a fallback quote these lines.
+  remotePart?.watchStderr?.(mask.hideInText(errors));
 }
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */

@@ -6,7 +6,6 @@ import { Injectable } from '@nestjs/common';
 import { RemoteJobs } from '../remote/remote-jobs.js';
 import { getTempFolder, getTransferRoot } from '../remote/transfer/transfer-folder.js';
 import { TransferPart } from '../remote/transfer/transfer-part.js';
-import type { SecretMask } from '../workers/script-variables.js';
 import type { Environments, JobEnvironment } from './environment.js';
 import { HostService } from './host.service.js';
 import { InstalledLocales, formatLocaleNote } from './installed-locales.js';
@@ -45,7 +44,7 @@ export class TransferEnvironments implements Environments {
       ...settings,
       variables: { ...variables, ...replaced },
     });
-    if (confine !== undefined) remotePart.onDenial = (line) => this.#noteDenial(spec, line, own.mask);
+    if (confine !== undefined) remotePart.onDenial = (line) => this.#noteDenial(spec, line);
     return {
       ...own,
       binding: { ...own.binding, revision },
@@ -58,13 +57,12 @@ export class TransferEnvironments implements Environments {
     };
   }
 
-  /** The kernel does not tell this node which write it has denied, so the note quotes the item. */
-  async #noteDenial({ job }: JobSpec, line: string, mask: SecretMask): Promise<void> {
+  /** The kernel does not tell this node which write it has denied, so the note quotes the item. Its `line` is masked already. */
+  async #noteDenial({ job }: JobSpec, line: string): Promise<void> {
     const { node, note } = this.host;
-    const { message } = mask.hideInFailure({ code: 'COMMAND_FAILED', message: line.slice(0, 200) });
     const rule = 'Items can write there only to their copy of your project, to $TMPDIR and to caches';
-    const advice = 'If they must change another folder of ${node}, add --write FOLDER';
-    await note(job, `denied-${node}`, `an item reports "${message}". ${rule}. ${advice}`);
+    const advice = `If they must change another folder of ${node}, add --write FOLDER`;
+    await note(job, `denied-${node}`, `an item reports "${line.slice(0, 200)}". ${rule}. ${advice}`);
   }
 
   /** `locale` is the one that replaces the submitter's. */

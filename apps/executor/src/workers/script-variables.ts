@@ -94,13 +94,14 @@ export class SecretMask {
     if (this.#secrets.length === 0) return failure;
     const texts = (['message', 'traceback', 'hint', 'itemText'] as const).flatMap((key) => {
       const text = failure[key];
-      return text === undefined ? [] : [[key, this.#hideInText(text)] as const];
+      return text === undefined ? [] : [[key, this.hideInText(text)] as const];
     });
     return { ...failure, ...Object.fromEntries(texts) };
   }
 
   /** Hides the secrets in a complete text, also where the text was cut in the middle of a secret. */
-  #hideInText(text: string): string {
+  hideInText(text: string): string {
+    if (this.#secrets.length === 0) return text;
     const pieces = (this.#pieces ??= new Set(this.#secrets.flatMap(listPieces)));
     const spans = listPieces(text).flatMap((piece, at): Span[] =>
       pieces.has(piece) ? [[at, at + secretPieceChars]] : [],

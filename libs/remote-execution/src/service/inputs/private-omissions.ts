@@ -1,16 +1,13 @@
 import { closeSync, constants, lstatSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { encodeExactly, ignoreFile, parseIgnoreFile } from '@das/bundles';
 import { getErrorMessage } from '@das/kernel';
-import { contains, listAncestors } from '../../core/path-names.js';
+import { contains, getName, listAncestors } from '../../core/path-names.js';
+import { isEnvironmentName } from '../../core/remote/environment-files.js';
 import type { Omission } from '../../core/transfer/project-choice.js';
 import { formatUndecidedNote, toIgnoreLine, toRelative, undecidedShownMax } from '../../core/transfer/project-notes.js';
 import { tryRead } from '../../machine/try-read.js';
 import { type AccessQuestions, isAgreement } from '../access-questions.js';
 import { RefusalError } from '../refusal.js';
-import { hasSecretName } from './project-disk.js';
-
-/** These files stay like environment files, but they contain no values, and no program loads them. */
-const template = /\.(example|sample|template|dist)$/i;
 
 export interface OmissionContext {
   /** The project, which contains the working directory `folder`. Both have no links. */
@@ -72,7 +69,7 @@ export class PrivateOmissions {
   /** The default rules exclude environment files. A folder named `.env` is a virtual environment. */
   #isPrivate({ path, reason }: Omission): boolean {
     if (reason !== 'ignored') return reason === 'private' || reason === 'closed';
-    return hasSecretName(path.slice(this.context.root.length)) && !template.test(path) && !isFolder(path);
+    return isEnvironmentName(getName(path)) && !isFolder(path);
   }
 
   /** Returns whether a line of the person excludes a path. The default rules are no decision, so `!*` cancels them. */

@@ -1,20 +1,20 @@
 import { type BigIntStats, constants, opendirSync, readFileSync, statSync } from 'node:fs';
 import { decodeExactly, encodeExactly, ignoreFile, parseIgnoreFile } from '@das/bundles';
 import { filePathCharsMax } from '@das/contracts';
-import { contains, listAncestors } from '../../core/path-names.js';
+import { contains, getName, listAncestors } from '../../core/path-names.js';
 import { namesCredentialPlace } from '../../core/remote/credentials.js';
+import { isEnvironmentName } from '../../core/remote/environment-files.js';
 import { isNeverWritable, stagedPrefix } from '../../core/remote/zones.js';
 import type { ListedEntry, Omission, ProjectDisk } from '../../core/transfer/project-choice.js';
 import { type Inspector, hasRight } from '../inspector.js';
 import { getCode } from '../refusal.js';
 import { type Walker, pathErrors } from '../walker.js';
 
-/** The default rules exclude `.env`. These files hold the same kind of secrets, and the path rules recognise only some of their values. */
+/** The default rules exclude `.env`. Its siblings and templates stay too, because the placeholders in a template look like passwords. */
 const environmentRules = '.env.*\n.env-*\n.env_*\n.env~*\n*.env\n.envrc\n';
-const environmentFile = /(^|\/)(\.env(rc|[-_~.][^/]*)|[^/]*\.env)$/i;
 
 /** Returns whether a path says by its names that it holds environment variables or credentials. */
-export const hasSecretName = (path: string): boolean => environmentFile.test(path) || namesCredentialPlace(path);
+export const hasSecretName = (path: string): boolean => isEnvironmentName(getName(path)) || namesCredentialPlace(path);
 
 /** Returns whether the mode of an entry lets only its owner read it. */
 export const isOwnerOnly = ({ mode }: BigIntStats): boolean => (Number(mode) & 0o044) === 0;
