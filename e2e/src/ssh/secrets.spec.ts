@@ -21,9 +21,10 @@ const files = {
     const das = await connect({ hosts });
     const look = async () => [(await import('node:os')).hostname(), process.env];
     console.log(JSON.stringify(await das.pool(look, options).run()));`,
-  'main.py': `import json, os, socket, sys, das_node
+  'main.py': `import json, socket, sys, das_node
+from os import environ
 hosts, options = json.loads(sys.argv[1])
-look = lambda: [socket.gethostname(), dict(os.environ)]
+look = lambda: [socket.gethostname(), dict(environ)]
 print(json.dumps(das_node.Cluster(hosts=hosts, **options).submit(look).result()))`,
 };
 

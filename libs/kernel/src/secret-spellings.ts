@@ -4,13 +4,14 @@ export const maskedNamesVariable = 'DAS_MASKED_VARIABLES';
 /** Shorter values are not hidden. Otherwise a variable like DEBUG=1 would make the log unreadable. */
 const secretCharsMin = 6;
 
-/** The text of an error can be shortened in the middle of a value, or contain only its password. So every piece of this length is hidden. */
+/** The text of an error can be shortened in the middle of a value. So every piece of this length is hidden. */
 export const secretPieceChars = 12;
 
-/** Returns the texts that reveal the value of a variable: each of its lines, as it appears in plain text, in JSON and in a URL. */
+/** Returns the texts that reveal the value of a variable: each of its lines, and the password of a URL, as they appear in plain text, in JSON and in a URL. */
 export function listSecretSpellings(value: string): string[] {
   const lines = value.split(/[\r\n]/).map((line) => line.trim());
-  return lines
+  const passwords = [...value.matchAll(/:\/\/[^/\s:@]*:([^/\s]+)@/g)].map(([, password = '']) => password);
+  return [...lines, ...passwords]
     .filter((line) => line.length >= secretCharsMin)
     .flatMap((line) => {
       const wellFormed = line.replaceAll(/\p{Surrogate}/gu, '\ufffd');

@@ -49,7 +49,7 @@ export async function addPackageFiles(
   { env, named, field, note }: Sending,
 ): Promise<FoundFile[]> {
   const imports = packages.map(({ name, by }) => ({ name, by: { path: relative(root, by), full: by } }));
-  const packageFiles = await findPackageFiles(imports, { home: followLinks(getUserFolder(env)), named, note });
+  const packageFiles = await findPackageFiles(imports, { home: followLinks(getUserFolder(env)), note });
   const sent = [...packageFiles, ...files];
   const search = { named, packages: new Set(packageFiles.map(({ full }) => full)) };
   await checkSentFiles(

@@ -80,9 +80,9 @@ describe('the npm packages of a script', () => {
     const hidden = ['.netrc', 'conf/.ssh/config', 'conf/db.env', 'key.txt', 'own/a.js'];
     const notes: string[] = [];
 
-    async function listSent(named: readonly string[] = []): Promise<string[]> {
+    async function listSent(): Promise<string[]> {
       const code = placeModules(followImports(join(root, 'app/job.js')), join(root, 'app'), []);
-      const sending = { env: { HOME: root }, named, field: '', note: (text: string) => notes.push(text) };
+      const sending = { env: { HOME: root }, named: [], field: '', note: (text: string) => notes.push(text) };
       const found = await addPackageFiles({ ...code, files: [] }, sending);
       return found.map(({ path }) => path.replace('node_modules/a/', '')).sort();
     }
@@ -99,13 +99,9 @@ describe('the npm packages of a script', () => {
       symlinkSync(join(root, 'repo/a'), join(root, 'node_modules/a'));
     });
 
-    it('lack their private and their ignored files, and a note names the private ones', async () => {
+    it('lack their private and their ignored files, and a note names them', async () => {
       expect(await listSent()).toEqual(['.env.example', 'index.js', 'package.json']);
-      expect(notes.at(-1)).toContain(hidden.join(', '));
-    });
-
-    it('have a private file that the user names', async () => {
-      expect(await listSent([join(root, 'repo/a/key.txt')])).toContain('key.txt');
+      expect(notes.at(-1)).toContain('.netrc, conf/.ssh/config, conf/db.env, data/a.csv, dump.sql, …');
     });
   });
 

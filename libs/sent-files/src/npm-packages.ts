@@ -16,8 +16,6 @@ export interface PackageImport {
 interface PackageSearch {
   /** The real path of the user's folder. */
   readonly home: string;
-  /** The absolute paths that the user has named. A private file among them is sent. */
-  readonly named?: readonly string[];
   /** Receives a message about the private files of each package. */
   readonly note?: ((text: string) => void) | undefined;
 }
@@ -35,7 +33,7 @@ export const isInstalled = (name: string, folder: string): boolean => listCandid
  */
 export async function findPackageFiles(
   imports: readonly PackageImport[],
-  { home, named = [], note }: PackageSearch,
+  { home, note }: PackageSearch,
 ): Promise<FoundFile[]> {
   const layout = await placeImports(imports);
   const found: FoundFile[] = [];
@@ -47,7 +45,7 @@ export async function findPackageFiles(
         'a package with a folder of its own',
       );
     for (const name of await listDependencies(real)) await placeDependency(layout, name, path, real);
-    const { sent, withheld } = listPackageFiles(real, named);
+    const { sent, withheld } = listPackageFiles(real);
     for (const file of sent) found.push({ path: `${path}/${file}`, full: join(real, file) });
     if (withheld.length > 0) note?.(describeWithheld(real, withheld));
   }

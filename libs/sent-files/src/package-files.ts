@@ -4,12 +4,11 @@ import { basename, dirname, join } from 'node:path';
 import { defaultRules, ignoreFile } from '@das/bundles';
 import { isCredentialFile, isEnvironmentName, listAncestors, namesCredentialPlace } from '@das/remote-execution';
 import ignore from 'ignore';
-import { followLinks } from './private-files.js';
 
 /** The paths are relative to the package. */
 export interface PackageFiles {
   readonly sent: readonly string[];
-  /** The private files that no rule excludes, so that the user may expect them in the sandbox. */
+  /** The files of a linked package that stay on this machine, although its code may need them. */
   readonly withheld: readonly string[];
 }
 
@@ -20,22 +19,22 @@ const shownMax = 5;
 
 /**
  * Returns the files of the package in the real folder `root`, without its dependencies, which are placed separately. Follows no link.
- * A private file is sent only if it is among the `named` paths. @throws file system errors.
+ * @throws file system errors.
  */
-export function listPackageFiles(root: string, named: readonly string[]): PackageFiles {
+export function listPackageFiles(root: string): PackageFiles {
   // The modes and the content of an installed package say nothing about secrets: the umask can be 077, and tests contain keys.
   const isLinked = !root.includes('/node_modules/');
   const isIgnored = isLinked ? readIgnoreRules(root) : () => false;
-  const granted = new Set(named.map((path) => followLinks(path)));
   const sent: string[] = [];
   const withheld: string[] = [];
   for (const path of listFiles(root, '')) {
-    if (granted.has(join(root, path))) sent.push(path);
-    else if (hiddenNames.has(basename(path)) || isIgnored(path)) continue;
-    else if (hasPrivateName(path) || (isLinked && isPrivate(root, path))) withheld.push(path);
+    if (hasPrivateName(path)) withheld.push(path);
+    else if (hiddenNames.has(basename(path))) continue;
+    else if (isLinked && (isIgnored(path) || isPrivate(root, path))) withheld.push(path);
     else sent.push(path);
   }
-  return { sent, withheld };
+  // Published packages contain such files by accident, and the user can do nothing about them.
+  return { sent, withheld: isLinked ? withheld : [] };
 }
 
 function* listFiles(root: string, below: string): Generator<string> {
@@ -71,7 +70,7 @@ function readIgnoreRules(root: string): (path: string) => boolean {
 export function describeWithheld(root: string, paths: readonly string[]): string {
   const names = `${paths.slice(0, shownMax).join(', ')}${paths.length > shownMax ? ', …' : ''}`;
   return (
-    `the sandbox does not get ${names} of the package in ${root}, because such files can contain credentials, or only their owner ` +
-    `can read them. If the code needs one, add --include ${join(root, paths[0] ?? '')}`
+    `the sandbox does not get ${names} of the package in ${root}. Such files can contain credentials, are listed in .dasignore, or only ` +
+    'their owner can read them. If the code needs one, remove its line from .dasignore or run chmod go+rX on it; pass secrets as environment variables'
   );
 }

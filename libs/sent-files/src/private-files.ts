@@ -8,11 +8,14 @@ import {
   isCredentialFile,
   isEnvironmentName,
   listAncestors,
+  listNearEnvironmentFiles,
   toInodeKey,
 } from '@das/remote-execution';
 
 /** Matches the home of a cluster, and the variables of a process, such as DAS_TOKEN. */
 const privatePattern = /\/\.das\/|^\/proc\/.+\/environ$/;
+
+const installedPattern = /(^|\/)(node_modules|site-packages)\//;
 
 /** Describes a search for files in folders, patterns or imports. */
 interface Search {
@@ -37,29 +40,47 @@ export async function checkSentFiles(
   for (const path of paths) {
     const refusal = findRefusal(path);
     if (refusal === undefined) continue;
-    const hint = isEnvironmentFile(path)
-      ? 'list it in .dasignore; if the job needs the file, submit a script instead of its folder, and name exactly that file in --include'
-      : 'leave the file out; if the job needs it, copy it to another folder, and send the copy';
-    throw new UsageError(refusal, { field, hint });
+    throw new UsageError(refusal.reason, { field, hint: refusal.hint });
   }
+}
+
+/** An archive is sent whole, so it cannot grant single files. @throws UsageError if it has an environment file outside its packages. */
+export function checkArchivedFiles(archive: string, files: readonly { readonly path: string }[]): void {
+  const found = files.find(({ path }) => isEnvironmentName(basename(path)) && !installedPattern.test(path));
+  if (found === undefined) return;
+  throw new UsageError(`${archive} contains the environment file ${found.path}, which is private`, {
+    field: 'SCRIPT',
+    hint: 'remove that file from the archive, and pass its variables with --env @FILE',
+  });
+}
+
+/** Why a file may not be sent, and what the user can do. */
+interface Refusal {
+  readonly reason: string;
+  readonly hint: string;
 }
 
 /** Returns the rule of {@link checkSentFiles} as a function. It returns why a file may not be sent, or else undefined. */
 export async function createSendingTest(
   env: Env,
   search?: Search,
-): Promise<(path: string | Buffer) => string | undefined> {
+): Promise<(path: string | Buffer) => Refusal | undefined> {
   const places = new Set(Object.values(await findCredentials(env)).flat());
   const hidden = `${followLinks(getUserFolder(env))}/.`;
   const isStray = search && createStrayTest(getUserFolder(env), search);
   const isHardLink = search?.packages && createHardLinkTest([...places]);
+  // An environment file can be a link to a file with any name.
+  const near = (search?.named ?? []).flatMap((place) =>
+    listNearEnvironmentFiles(followLinks(place), followLinks(getUserFolder(env))),
+  );
+  const environmentTargets = new Set(near.map((file) => followLinks(file)));
   return (path) => {
     const real = followLinks(path);
     // Data is not searched, because a false match would stop the job.
     const isSearched = search?.packages?.has(String(path)) === false || real.startsWith(hidden);
     const isNamed = (search?.named.includes(real) ?? real === path) || search?.packages?.has(String(path));
-    if (!isNamed && isEnvironmentFile(path, real))
-      return `${String(path)} is an environment file, so it is sent only if you name it`;
+    if (!isNamed && (environmentTargets.has(real) || isEnvironmentFile(path, real)))
+      return refuseEnvironmentFile(String(path));
     const hasKeys =
       privatePattern.test(real) ||
       listAncestors(resolve(real)).some((place) => places.has(place)) ||
@@ -69,12 +90,18 @@ export async function createSendingTest(
     const reason = hasKeys
       ? 'is never sent, because it can contain credentials'
       : 'is hidden in your home folder, so it is not sent through a link that you have not named';
-    return `${subject} ${reason}`;
+    const hint = 'leave the file out; if the job needs it, copy it to another folder, and send the copy';
+    return { reason: `${subject} ${reason}`, hint };
   };
 }
 
+const refuseEnvironmentFile = (path: string): Refusal => ({
+  reason: `${path} is an environment file, so it is not sent with its folder, by a pattern or through a link`,
+  hint: 'move it out of that folder; in the folder of a script, a line in .dasignore also excludes it. To pass its variables, add --env @FILE',
+});
+
 /** A link counts with both of its names. */
-const isEnvironmentFile = (path: string | Buffer, real = followLinks(path)): boolean =>
+const isEnvironmentFile = (path: string | Buffer, real: string): boolean =>
   [String(path), real].some((one) => isEnvironmentName(basename(one))) &&
   statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 

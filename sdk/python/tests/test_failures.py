@@ -136,6 +136,14 @@ def test_a_refused_session_fails_its_calls(cluster):
         assert nowhere.submit(abs, 1).exception(TIMEOUT).code == 'NODE_NONE_FITS'
 
 
+def test_a_call_sees_the_variables_of_its_worker_through_any_name(monkeypatch):
+    monkeypatch.setenv('UNNAMED', 'secret')
+    environ, get = os.environ, os.environb.get
+    with Cluster(env={'NAMED': 'given'}) as own:
+        look = own.submit(lambda: (environ.get('NAMED'), environ.get('UNNAMED'), get(b'UNNAMED')))
+        assert look.result(TIMEOUT) == ('given', None, None)
+
+
 def test_the_cluster_stores_an_exception_without_the_values_of_env(cluster):
     secret = 'postgres://ada:hunter2-hunter2@db'
 

@@ -51,6 +51,14 @@ describe('the variables of a program', () => {
     expect(findReason()).toContain('.env');
   });
 
+  it('are private with a file above a folder that no project contains, or behind a linked folder', () => {
+    write('tool/.env.production', 'tool/dist/main.js', 'shared/inner/prod.env');
+    expect(findReason(createJob(), { ...noFacts, folder: join(home, 'tool/dist') })).toContain('.env.production');
+    symlinkSync(join(home, 'shop'), join(home, 'shop/loop'));
+    symlinkSync(join(home, 'shared'), join(home, 'shop/config'));
+    expect(findReason()).toMatch(/from ..\/..\/shared\/inner\/prod.env$/);
+  });
+
   it('are shared by the option env, or if every file is included', () => {
     write('shop/api/.env', 'shop/db.env');
     const [own, other] = ['shop/api/.env', 'shop/db.env'].map((path) => join(home, path)) as [string, string];

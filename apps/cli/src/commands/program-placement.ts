@@ -5,6 +5,7 @@
 import { relative } from 'node:path';
 import { api } from '@das/contracts';
 import { UsageError } from '@das/kernel';
+import { getUserFolder } from '@das/platform/basics';
 import {
   type ProgramFacts,
   type WorkspaceManifest,
@@ -60,7 +61,7 @@ export class PrivacyCheck {
     const searched = new Set<string>();
     for (const folder of [workFolder, resolveLinks(program.folder ?? workFolder)]) {
       const project = readProject({ folder, variables: job.variables });
-      found.push(listNearEnvironmentFiles(folder, project));
+      found.push(listNearEnvironmentFiles(folder, resolveLinks(getUserFolder(job.variables))));
       if (project === undefined || searched.has(project)) continue;
       searched.add(project);
       const files = searchEnvironmentFiles(project, this.namesMax);

@@ -23,6 +23,7 @@ import {
   findIncludedFiles,
   followImports,
   placeModules,
+  checkArchivedFiles,
 } from '@das/sent-files';
 import type { CodeUpload } from '../client/multipart.js';
 import { sendObjects } from '../client/upload-object.js';
@@ -74,7 +75,11 @@ export async function openBundle(
   const remarks: string[] = [];
   const note = (text: string): void => void remarks.push(text);
   const bundle = await withUsageError(given, async () => {
-    if (!whole && isArchive(path)) return { ...(await readArchive(await readArchiveBytes(path, given))), objects: [] };
+    if (!whole && isArchive(path)) {
+      const archive = await readArchive(await readArchiveBytes(path, given));
+      checkArchivedFiles(given, archive.files);
+      return { ...archive, objects: [] };
+    }
     const code = whole
       ? await listFolderCode(path, entry, language)
       : listScriptCode(path, await withScript(path, given, include, note), { cwd, env }, language);

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import { contains, listAncestors } from '../core/path-names.js';
 import { isEnvironmentName } from '../core/remote/environment-files.js';
+import { temporaryFolders } from '../core/remote/zones.js';
+import { resolveLinks } from './resolve-links.js';
 import { tryRead } from './try-read.js';
 
 /** The search of a project gives up after this number of files and folders, so that it delays the first call by less than a second. */
@@ -18,6 +20,7 @@ interface Entry {
   readonly name: string;
   readonly path: string;
   readonly isFolder: boolean;
+  readonly isLink: boolean;
 }
 
 function listEntries(folder: string): Entry[] {
@@ -25,7 +28,12 @@ function listEntries(folder: string): Entry[] {
   const entries: Dirent[] = tryRead(() => readdirSync(encodeExactly(folder), options)) ?? [];
   return entries.map((entry) => {
     const name = decodeExactly(entry.name as unknown as Buffer);
-    return { name, path: `${folder === '/' ? '' : folder}/${name}`, isFolder: entry.isDirectory() };
+    return {
+      name,
+      path: `${folder === '/' ? '' : folder}/${name}`,
+      isFolder: entry.isDirectory(),
+      isLink: entry.isSymbolicLink(),
+    };
   });
 }
 
@@ -36,30 +44,40 @@ const selectEnvironmentFiles = (entries: readonly Entry[]): string[] =>
   entries.filter(({ name, path }) => isEnvironmentName(name) && isLoadable(path)).map(({ path }) => path);
 
 /**
- * Returns the environment files in `folder` and in its parents within `project`. Libraries such as python-dotenv also look for a `.env`
- * in all folders above the project.
+ * Returns the environment files in `folder` and in the folders above it. The home, the folders above it and the temporary folders hold the
+ * files of many projects, so only a `.env` counts there. Libraries such as python-dotenv search for that name up to the root.
  */
-export function listNearEnvironmentFiles(folder: string, project: string | undefined): string[] {
+export function listNearEnvironmentFiles(folder: string, home: string): string[] {
+  const isShared = (parent: string): boolean => contains(parent, home) || temporaryFolders.includes(parent);
   return listAncestors(folder).flatMap((parent) =>
-    contains(project ?? folder, parent)
-      ? selectEnvironmentFiles(listEntries(parent))
-      : [join(parent, '.env')].filter(isLoadable),
+    parent !== folder && isShared(parent)
+      ? [join(parent, '.env')].filter(isLoadable)
+      : selectEnvironmentFiles(listEntries(parent)),
   );
 }
 
-/** Returns the environment files in all folders of a project, or undefined if it has more than `namesMax` files and folders. */
+/**
+ * Returns the environment files in all folders of a project, or undefined if it has more than `namesMax` files and folders. It follows links,
+ * because deployments keep their settings outside each release, as with `config -> ../shared`.
+ */
 export function searchEnvironmentFiles(project: string, namesMax = searchedNamesMax): string[] | undefined {
-  const folders = [project];
+  const folders = new Set([project]);
   const found: string[] = [];
   let names = 0;
-  // The loop also visits the folders that it adds.
+  // The loop also visits the folders that it adds. Their paths have no links, so it visits each only once.
   for (const folder of folders) {
     const entries = listEntries(folder);
     names += entries.length;
     if (names > namesMax) return undefined;
     for (const path of selectEnvironmentFiles(entries)) found.push(path);
     if (folder !== project && entries.some(({ name }) => installationMarkers.has(name))) continue;
-    for (const { name, path, isFolder } of entries) if (isFolder && !unsearchedFolders.has(name)) folders.push(path);
+    for (const path of entries.flatMap(toSearchedFolder)) folders.add(path);
   }
   return found;
+}
+
+function toSearchedFolder({ name, path, isFolder, isLink }: Entry): string[] {
+  if (unsearchedFolders.has(name)) return [];
+  if (isLink && tryRead(() => statSync(encodeExactly(path)))?.isDirectory() === true) return [resolveLinks(path)];
+  return isFolder ? [path] : [];
 }

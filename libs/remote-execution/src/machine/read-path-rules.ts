@@ -9,7 +9,7 @@ import { contains } from '../core/path-names.js';
 import { findProject } from '../core/project.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
 import { findCredentials, locateInHome } from './find-credentials.js';
-import { listNearEnvironmentFiles } from './find-environment-files.js';
+import { listNearEnvironmentFiles, searchEnvironmentFiles } from './find-environment-files.js';
 import { findEnvironments } from './find-environments.js';
 import { readUser } from './read-fingerprint.js';
 import { LinkResolver, resolveLinks } from './resolve-links.js';
@@ -64,8 +64,6 @@ export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): 
     follow,
     isNarrow,
   });
-  // An environment file can be a link to a file with any name.
-  const environmentFiles = listNearEnvironmentFiles(resolveLinks(folder), root).map(resolveLinks);
   const stored = [...downloadPlaces, ...cachePlaces];
   return {
     software: software.filter((path) => !writable.some((outer) => contains(outer, path))),
@@ -73,7 +71,7 @@ export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): 
     root,
     home,
     sealed: secrets.flatMap(({ sealed }) => sealed),
-    credential: [...secrets.flatMap(({ credential }) => credential), ...environmentFiles],
+    credential: [...secrets.flatMap(({ credential }) => credential), ...listEnvironmentTargets(folder, root, own[0]!)],
     listed: locate([...settingPlaces, ...stored]).filter(isNarrow),
     cache: [...follow([join(own[0]!, '.cache')]), ...locate(['.cache/', ...stored]).filter(isNarrow)],
     rebuilt: locate(cachePlaces).filter(isNarrow),
@@ -86,6 +84,15 @@ export async function findPlaces(manifest: WorkspaceManifest, ownHome: string): 
     fresh: temporaryFolders.map(resolveLinks),
     named: [...named, ...findWordPlaces([{ fixed }], folder, { root, home }).named],
   };
+}
+
+/** The search for linked environment files delays the first remote item, so it gives up after this number of files and folders. */
+const linkSearchNamesMax = 50_000;
+
+/** Returns the real paths of the environment files of a job. Such a file can be a link, or have a hard link, with any name. */
+function listEnvironmentTargets(folder: string, root: string | undefined, home: string): string[] {
+  const inProject = root === undefined ? undefined : searchEnvironmentFiles(root, linkSearchNamesMax);
+  return [...listNearEnvironmentFiles(resolveLinks(folder), home), ...(inProject ?? [])].map(resolveLinks);
 }
 
 /** Accounts from a directory service are not in /etc/passwd, but their homes share a folder. */

@@ -33,10 +33,10 @@ it('sends only the named and the basic variables of a client with the option env
 });
 
 it('keeps the file to which an environment file is a link, unless --include names the link', async () => {
-  home.write({ 'p/settings/local': 'A=1', 'p/.env': '-> p/settings/local' });
+  home.write({ 'p/settings/local': 'A=1', 'p/conf/a.env': '-> p/settings/local' });
   await home.open();
   expect(await home.read('p/settings/local')).toBe('refused: read');
-  await home.open({ grants: { include: [home.at('p/.env')], variables: [] } });
+  await home.open({ grants: { include: [home.at('p/conf/a.env')], variables: [] } });
   expect(await home.read('p/settings/local')).toBe('A=1');
 });
 

@@ -1,7 +1,9 @@
 # @tier fast
 """The options, headers and files of a submission."""
 
+import shutil
 import sys
+from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
@@ -46,10 +48,20 @@ class Submission(ClientTest):
         for name in ('example.env', 'prod.env', 'prod.env.bak', '.env'):
             (folder / name).write_text('REDIS_URL=redis://:pw@cache')
         (folder / 'link.txt').symlink_to('.env')
+        (folder / 'target.txt').write_text('')
+        (folder / '.env.local').symlink_to('target.txt')
         with self.assertWarnsRegex(DasWarning, 'does not get the environment file'):
             files = Sandbox(None, {}, [folder], ()).get_bundle([]).files
         self.assertEqual([name for name in files if name.startswith('conf')], ['conf/example.env'])
         self.assertIn('conf/prod.env', Sandbox(None, {}, [folder / 'prod.env'], ()).get_bundle([]).files)
+
+    def test_an_archive_with_an_environment_file_is_refused(self):
+        (self.folder / 'app').mkdir()
+        (self.folder / 'app/.env').write_text('')
+        for form in ('zip', 'gztar'):
+            archive = Path(shutil.make_archive(str(self.folder / 'archive'), form, self.folder / 'app'))
+            with self.subTest(form), self.assertRaisesRegex(ValueError, 'contains the environment file'):
+                Sandbox(None, {}, [], ()).submit_script({}, archive, None, [])
 
     def test_an_included_file_keeps_its_path_in_a_sandbox(self):
         file = self.folder / 'below/data/table.csv'

@@ -3,7 +3,7 @@ import { maskSecrets, restoreSecrets, selectSecrets } from './secrets.js';
 import { decodeValue, encodeThrown } from './values.js';
 
 const url = 'postgres://ada:correct-horse-battery@db/shop';
-const secrets = { DATABASE_URL: url, PIN: '4711<"ä', DEBUG: '1', UNSET: undefined };
+const secrets = { DATABASE_URL: url, PIN: '4711<"ä', CACHE: 'redis://:hunter2@cache', DEBUG: '1', UNSET: undefined };
 
 it.each([
   ['a message', new Error(`cannot reach ${url}`), 'horse'],
@@ -11,6 +11,7 @@ it.each([
   ['a key', Object.assign(new Error('invalid'), { seen: { [url]: true } }), 'horse'],
   ['a cause', new Error('failed', { cause: new Error(encodeURIComponent(url)) }), 'horse'],
   ['a part of a value', new Error('wrong password correct-horse-battery'), 'horse'],
+  ['the short password of a URL', new Error('wrong password hunter2'), 'hunter2'],
   ['a buffer', Object.assign(new Error('failed'), { stderr: Buffer.from(`pin ${secrets.PIN}`) }), '4711'],
   ['JSON in a text', new Error(JSON.stringify({ pin: secrets.PIN })), '4711'],
   ['a thrown text', secrets.PIN, '4711'],

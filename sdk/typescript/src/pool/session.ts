@@ -157,8 +157,8 @@ export class Session {
       const outcome = line.value as Outcome;
       const encoded = await loadValue(outcome, (digest) => loadObject(this.connection, digest, this.#stop.signal));
       this.totals.bytes += countBytes(encoded);
+      if (outcome.isThrown !== true) return call.resolve(decodeValue(encoded));
       const value = decodeValue(restoreSecrets(encoded, outcome.masked, this.job.secrets ?? {}));
-      if (outcome.isThrown !== true) return call.resolve(value);
       if (isError(value)) explainError(value, this.job.facts);
       call.reject(value);
     } catch (thrown) {

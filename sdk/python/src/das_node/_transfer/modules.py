@@ -28,12 +28,9 @@ Arrange = Callable[[Mapping[str, Path]], tuple[bytes, Mapping[str, bytes]]]
 OWN_PACKAGE = 'das_node'
 # Each `submit` asks for the bundle. After a check of its files, the next one waits this time per file (s).
 CHECK_PAUSE = 20e-6
-# The names of environment files and of their backups, without templates such as `example.env` (ADR 157).
-ENVIRONMENT_NAME = re.compile(
-    r'(?!(example|sample|template)\.env$|.*[-_.](example|sample|template|dist)$)'
-    r'(\.env(rc|[-_~.].*)|.*\.env(~|\.(bak|backup|old|orig|save|sw[op]))?)',
-    re.IGNORECASE | re.DOTALL,
-)
+COPY_ENDING = re.compile(r'(?<=.)(~|\.(bak|backup|old|orig|save|sw[op]))$')
+ENVIRONMENT_NAME = re.compile(r'^\.env(rc|[-_~.].*)$|\.env$', re.IGNORECASE | re.DOTALL)
+TEMPLATE_NAME = re.compile(r'[-_.](example|sample|template|dist)$|^\.?(example|sample|template)\.env$', re.IGNORECASE)
 
 
 class Cached(NamedTuple):
@@ -126,19 +123,31 @@ def list_files(unit: Path, with_data: bool = False) -> Iterator[tuple[str, Path]
         if unit.exists():
             yield unit.name, unit
         return
-    for folder, folders, files in os.walk(unit):
+    paths = list(_walk_files(unit))
+    # An environment file can be a link to a file with any name.
+    private = {os.path.realpath(path) for path in paths if is_environment_name(path.name)}
+    for path in paths:
+        if path.name[0] == '.' or not (with_data or path.name.endswith('.py')) or not path.is_file():
+            continue
+        if (real := os.path.realpath(path)) in private or is_environment_name(os.path.basename(real)):
+            warn(f'the sandbox does not get the environment file {path}. To send it, name that file in include=')
+        else:
+            yield path.relative_to(unit.parent).as_posix(), path
+
+
+def _walk_files(root: Path) -> Iterator[Path]:
+    for folder, folders, files in os.walk(root):
         folders[:] = [name for name in folders if name[0] != '.' and name not in ('__pycache__', 'node_modules')]
         if 'pyvenv.cfg' in files:
             folders.clear()
-            continue
-        for name in files:
-            path = Path(folder, name)
-            if name[0] == '.' or not (with_data or name.endswith('.py')) or not path.is_file():
-                continue
-            if any(map(ENVIRONMENT_NAME.fullmatch, (name, path.resolve().name))):
-                warn(f'the sandbox does not get the environment file {path}. To send it, name that file in include=')
-            else:
-                yield path.relative_to(unit.parent).as_posix(), path
+        else:
+            yield from (Path(folder, name) for name in files)
+
+
+def is_environment_name(name: str) -> bool:
+    """Returns whether a file with this name is private, by the same rule as in `das` (ADR 157)."""
+    original = COPY_ENDING.sub('', name)
+    return bool(ENVIRONMENT_NAME.search(original)) and not TEMPLATE_NAME.search(original)
 
 
 def list_included(paths: Sequence[Path], root: Path) -> dict[str, Path]:

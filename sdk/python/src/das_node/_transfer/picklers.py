@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import os
 import sys
 from collections.abc import Callable
 from random import SystemRandom
@@ -76,7 +77,8 @@ class CallPickler(Pickler):
             # The stored value has the variables as they were at `put`.
             return namespace.load_current_ref, (value._encoded.text, self._require(value._encoded.needs))
         return (
-            self._refer(value)
+            _reduce_environment(value)
+            or self._refer(value)
             or reduce_handle(value, self._is_workspace_job)
             or _reduce_array(value)
             or self._copy(value)
@@ -169,6 +171,13 @@ class VariablePickler(CallPickler):
 def _is_generator(kind: type) -> bool:
     """Returns whether the objects of a class have the state of a random sequence."""
     return any(namespace.read(key) in kind.__mro__ for key in GENERATORS) and kind is not SystemRandom
+
+
+def _reduce_environment(value: Any) -> tuple[Any, ...] | None:
+    """After `from os import environ`, a copy would carry all variables of this process, including those outside `env=`."""
+    if type(value) is not type(os.environ):
+        return None
+    return namespace.find, ('os', 'environ' if value is os.environ else 'environb')
 
 
 def _reduce_array(value: Any) -> Any:

@@ -23,6 +23,7 @@ Span = tuple[int, int, str, int]
 SECRET_CHARS_MIN = 6
 # A text can contain only a part of a value, so every piece of this length is masked.
 PIECE_BYTES = 12
+URL_PASSWORD = re.compile(r'://[^/\s:@]*:([^/\s]+)@')
 
 _revealed: ContextVar[Mapping[str, str]] = ContextVar('das_secrets')
 
@@ -82,10 +83,11 @@ def load_masked(body: bytearray, spans: Sequence[Span]) -> Any:
 def _describe(value: str) -> tuple[bytes, dict[bytes, int]]:
     """Returns all spellings of a value as one text, and the position of each piece in it."""
     lines = [line for line in map(str.strip, re.split(r'[\r\n]', value)) if len(line) >= SECRET_CHARS_MIN]
+    lines += [found for found in URL_PASSWORD.findall(value) if len(found) >= SECRET_CHARS_MIN]
     whole = b''
     pieces: dict[bytes, int] = {}
     for line in lines:
-        texts = (line, json.dumps(line)[1:-1], quote(line, safe='', errors='surrogatepass'))
+        texts = (line, repr(line)[1:-1], json.dumps(line)[1:-1], quote(line, safe='', errors='surrogatepass'))
         for spelling in (text.encode(errors='surrogatepass') for text in texts):
             for start in range(max(1, len(spelling) - PIECE_BYTES + 1)):
                 pieces.setdefault(spelling[start : start + PIECE_BYTES], len(whole) + start)

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import sys
 from collections.abc import Container, Iterable, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from types import CodeType
 from typing import Any
@@ -13,7 +15,7 @@ from typing import Any
 from das_node._client.api.connection import Connection
 from das_node._client.api.models import Node
 from das_node._transfer.bundle import VERSIONS, Bundle, list_versions
-from das_node._transfer.modules import Modules, Project, list_files, list_included
+from das_node._transfer.modules import Modules, Project, is_environment_name, list_files, list_included
 from das_node.errors import NoPython, Refused, warn
 
 from .options import merge_options
@@ -21,6 +23,7 @@ from .process_context import ProcessContext
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, is_archive, submit_job
 
 PYTHON = '%d.%d' % sys.version_info[:2]
+INSTALLED = re.compile(r'(^|/)(node_modules|site-packages)/')
 ENTRY_TEXT = b"""from das_node._worker.imports import create_guard
 from das_node._worker.job import run_item
 
@@ -101,6 +104,8 @@ class Sandbox:
         if script.is_dir():
             files = {**_list_folder(script), **list_included(self._include, script)}
         elif not self._include:
+            if is_archive(script):
+                _check_archive(script)
             return {'entry': entry} if entry else {}, [('code', script.name, [script.read_bytes()])]
         elif is_archive(script):
             raise ValueError(f'include= cannot add files to the archive {script}. Put them into the archive')
@@ -126,6 +131,26 @@ def _list_folder(folder: Path) -> dict[str, Path]:
         if not path.resolve().is_relative_to(folder.resolve()):
             raise ValueError(f'the link {path} points outside the folder; replace it with a copy, or remove it')
     return files
+
+
+def _check_archive(archive: Path) -> None:
+    """Raises `ValueError` if an archive contains an environment file. The cluster reports a damaged archive."""
+    import tarfile
+    import zipfile
+
+    names: list[str] = []
+    with suppress(tarfile.TarError, zipfile.BadZipFile, EOFError):
+        if zipfile.is_zipfile(archive) and not tarfile.is_tarfile(archive):
+            with zipfile.ZipFile(archive) as zipped:
+                names += zipped.namelist()
+        else:
+            with tarfile.open(archive) as tar:
+                names.extend(entry.name for entry in tar if not entry.isdir())
+    for name in names:
+        if is_environment_name(name.rpartition('/')[2]) and not INSTALLED.search(name):
+            raise ValueError(
+                f'{archive} contains the environment file {name}. Remove it, and pass its variables in env='
+            )
 
 
 def _list_fitting(nodes: Sequence[Node], version: str) -> list[Node]:
