@@ -26,6 +26,12 @@ export DAS_CALLER_VARIABLES
 DAS_CALLER_ATTRIBUTES=$(exec 2>/dev/null; ulimit -v; ulimit -Sn; LC_ALL=C exec ionice)
 export DAS_CALLER_ATTRIBUTES
 
+# NODE_OPTIONS is meant for the caller's own code, so only jobs get it. A preload, such as that of OpenTelemetry or Yarn, would break `das`.
+unset DAS_CALLER_NODE_OPTIONS
+[ -z "${NODE_OPTIONS-}" ] || export DAS_CALLER_NODE_OPTIONS="$NODE_OPTIONS"
+unset NODE_OPTIONS
+[ -z "${DAS_NODE_OPTIONS-}" ] || export NODE_OPTIONS="$DAS_NODE_OPTIONS"
+
 # Node.js reserves 10 GiB of addresses for each WebAssembly memory, and `fetch` needs one. The nodes inherit this option.
 case $DAS_CALLER_ATTRIBUTES in
   unlimited*) ;;

@@ -144,6 +144,9 @@ Most clusters need no setting from this page, because the [options of \`das up\`
 The environment variables \`DAS_…\` and \`OTEL_…\` are [saved for the next start](../guides/cluster/start.md#settings). An unknown name that begins
 with \`DAS_\` causes a warning, so you notice a typing error. \`das\` also sets variables for its own processes, which this page does not list.
 
+\`NODE_OPTIONS\` reaches your jobs, but not \`das\` and its nodes, because a preload that is meant for your code can break them. To give these
+processes options of Node.js, set \`DAS_NODE_OPTIONS\`. It is not saved for the next start.
+
 For containers, also see [the environment variables of the Compose files](compose.md#environment-variables) and
 [the values of the Helm chart](../guides/cluster/kubernetes.md#configure).
 

@@ -20,6 +20,8 @@ export interface ProcessIo {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The environment of the caller of the launcher `das`, in the format of /proc/PID/environ. Undefined if it is unknown. */
   readonly callerVariables?: Buffer | undefined;
+  /** NODE_OPTIONS of the caller. The launcher removes it from `env`, because only jobs may get it. */
+  readonly callerNodeOptions?: string | undefined;
   readonly callerAttributes?: CallerAttributes;
   readonly cwd: string;
   /** The time at which the person has started the command (ms since 1970). */
@@ -205,7 +207,12 @@ function callBeforeSuspension(listener: () => void): () => void {
 
 /** Returns the {@link ProcessIo} of this process. */
 export function createProcessIo(variables: ProcessIo['env']): ProcessIo {
-  const { DAS_CALLER_VARIABLES: encoded, DAS_CALLER_ATTRIBUTES: attributes, ...env } = variables;
+  const {
+    DAS_CALLER_VARIABLES: encoded,
+    DAS_CALLER_ATTRIBUTES: attributes,
+    DAS_CALLER_NODE_OPTIONS: callerNodeOptions,
+    ...env
+  } = variables;
   // Each write reports its own error, so this listener does nothing. Without a listener, the error would also end the process with a stack
   // trace.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
@@ -217,6 +224,7 @@ export function createProcessIo(variables: ProcessIo['env']): ProcessIo {
   return {
     env,
     callerVariables: encoded ? Buffer.from(encoded, 'base64') : undefined,
+    callerNodeOptions,
     callerAttributes: {
       ...parseCallerAttributes(attributes),
       ignoredSignals: parseSignalMask(env[ignoredSignalsVariable]),

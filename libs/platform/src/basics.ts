@@ -28,6 +28,7 @@ export { getCaMark, requestHttp, startHttpRequest, type Trust } from './http/req
 export { readDownloadTrust } from './http/download-trust.js';
 export { acceptUpgrade, dialUpgrade } from './http/upgrade.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
+export { selectWorkerFlags, selectWorkerOptions } from './node-flags.js';
 export { freeMemory } from './free-memory.js';
 export { createStartWait, waitsWithoutLimit } from './service/start-wait.js';
 export { sleep, unlessAborted, waitUntil, yieldTurn } from './waiting.js';

@@ -10,6 +10,7 @@ import { detectLanguage } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { Configuration } from './configuration.js';
 import { isInstalled } from './npm-packages.js';
+import { findPlugAndPlay } from './plug-and-play.js';
 
 const importPattern =
   /(?:\b(?:from|import)|\b(?:import|require|require\.resolve|meta\.resolve)\s*\()\s*['"`]([^'"`\s]+)['"`]/g;
@@ -59,7 +60,8 @@ export function followImports(entry: string, { text, isWanted = () => true }: Se
 
 /** Returns whether a module imports a file, or a package that is installed on this machine. */
 export const needsFiles = ({ modules, packages }: ImportGraph): boolean =>
-  modules.length > 1 || packages.some(({ name, by }) => isInstalled(name, dirname(by)));
+  modules.length > 1 ||
+  packages.some(({ name, by }) => isInstalled(name, dirname(by)) || findPlugAndPlay(name, dirname(by)) !== undefined);
 
 const listSpecifiers = (text: string): string[] =>
   [...text.replace(skippedPattern, '').matchAll(importPattern)]

@@ -4,6 +4,7 @@ import { type FoundFile, isOutside } from '@das/bundles';
 import { type Env, getUserFolder } from '@das/platform/basics';
 import type { ImportGraph } from './imports.js';
 import { findPackageFiles } from './npm-packages.js';
+import { checkPlugAndPlay } from './plug-and-play.js';
 import { checkSentFiles, followLinks } from './private-files.js';
 
 /** The files of a bundle, without its packages. */
@@ -48,6 +49,7 @@ export async function addPackageFiles(
   { root, files, packages }: CodeFiles,
   { env, named, field, note }: Sending,
 ): Promise<FoundFile[]> {
+  for (const { name, by } of packages) checkPlugAndPlay(name, dirname(by));
   const imports = packages.map(({ name, by }) => ({ name, by: { path: relative(root, by), full: by } }));
   const packageFiles = await findPackageFiles(imports, { home: followLinks(getUserFolder(env)), note });
   const sent = [...packageFiles, ...files];

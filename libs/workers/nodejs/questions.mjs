@@ -38,7 +38,9 @@ export function serveQuestions(state) {
     const options = {
       eval: true,
       workerData: { path: state.path },
+      // The thread must not run the preloads of the script, which flags or NODE_OPTIONS can name.
       execArgv: [],
+      env: {},
       stdout: true,
       stderr: true,
       resourceLimits,

@@ -10,7 +10,7 @@ interface Start {
 }
 
 /** Variables that the launcher of `das`, `das env` or the runner of the tests sets. */
-const internal = /^DAS_(NODE_PROGRAM|LOCAL_URL|IGNORED_SIGNALS|TEST_\w+)$/;
+const internal = /^DAS_(NODE_PROGRAM|NODE_OPTIONS|LOCAL_URL|IGNORED_SIGNALS|TEST_\w+)$/;
 const secret = /TOKEN|PASSWORD|SECRET|KEY$|HEADERS$/;
 
 /** Returns the variables that a home saves for its next start. An empty variable counts as not set. */

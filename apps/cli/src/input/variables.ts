@@ -15,8 +15,9 @@ type Entry = readonly [name: string, value?: string | undefined];
 /** Returns the variables of `--env NAME[=VALUE]` and `--env @FILE`, or undefined if there are none. Later values win. @throws UsageError. */
 export async function readVariables(
   { env = [] }: VariableOptions,
-  io: Pick<ProcessIo, 'env' | 'cwd' | 'callerVariables'>,
+  io: Pick<ProcessIo, 'env' | 'cwd' | 'callerVariables' | 'callerNodeOptions'>,
 ): Promise<Variables | undefined> {
+  const ofCaller = { ...io.env, NODE_OPTIONS: io.callerNodeOptions ?? io.env['NODE_OPTIONS'] };
   const entries: [string, string][] = [];
   for (const given of env.flatMap((word) => listNames(word, io))) {
     const file = given.startsWith('@') ? given.slice(1) : undefined;
@@ -25,7 +26,9 @@ export async function readVariables(
       file === undefined
         ? [[name, value]]
         : parseEnvFile(await readFileText(resolve(io.cwd, file), file, '--env'), file);
-    entries.push(...read.map((entry) => completeEntry(entry, io.env, file === undefined ? '--env' : `--env ${given}`)));
+    entries.push(
+      ...read.map((entry) => completeEntry(entry, ofCaller, file === undefined ? '--env' : `--env ${given}`)),
+    );
   }
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }

@@ -110,10 +110,10 @@ function findSeries(
 }
 
 /** Returns the variables that a program would get if the user had started it instead of `das`. */
-function readShellVariables({ env, callerVariables }: ProcessIo): Variables {
+function readShellVariables({ env, callerVariables, callerNodeOptions }: ProcessIo): Variables {
   const entries =
     callerVariables === undefined
-      ? Object.entries(env)
+      ? Object.entries({ ...env, NODE_OPTIONS: callerNodeOptions ?? env['NODE_OPTIONS'] })
       : decodeExactly(callerVariables)
           .split('\0')
           .map((entry) => entry.split(/=(.*)/s));

@@ -1,6 +1,7 @@
 import type { JobSpec, ProcessLimits, Variables } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
+import { selectWorkerOptions } from '@das/platform/basics';
 import { type NodeLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
 import {
   type WorkspaceManifest,
@@ -54,12 +55,14 @@ export async function createOwnEnvironment(
 ): Promise<JobEnvironment> {
   const { folder, codeFolder, modulePath, umask, interpreter: path } = settings;
   // A job that an item submits names these two, so that the item lends its slot.
-  const variables: Variables = {
+  const variables: Record<string, string> = {
     ...createVariables(settings, spec.options.cpus),
     DAS_JOB: spec.job,
     DAS_NODE: context.node,
     ...(spec.command === undefined && nameMaskedVariables(settings.secrets)),
   };
+  const options = spec.language === 'javascript' ? variables['NODE_OPTIONS'] : undefined;
+  if (options !== undefined) variables['NODE_OPTIONS'] = selectWorkerOptions(options);
   const interpreter = path === undefined ? undefined : { path, flags: settings.interpreterFlags, folder, variables };
   const lowerLimits = listLowerLimits(settings.limits, nodeSettings.limits);
   if (lowerLimits.length > 0) await noteLowered(context, spec, lowerLimits.join(', '));

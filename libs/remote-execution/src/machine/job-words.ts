@@ -35,16 +35,19 @@ export class JobWords {
   readonly #templates: ReadonlyArray<{ readonly text: string; readonly isMoved: boolean }>;
 
   constructor(
-    private readonly job: Pick<WorkspaceManifest, 'code' | 'shellText' | 'params' | 'variables' | 'transfer'>,
+    private readonly job: Pick<
+      WorkspaceManifest,
+      'code' | 'shellText' | 'params' | 'variables' | 'transfer' | 'interpreterFlags'
+    >,
   ) {
-    const { code, shellText = '', params, variables, transfer } = job;
+    const { code, shellText = '', params, variables, transfer, interpreterFlags = [] } = job;
     const { words = [], values } = code.command ?? {};
     const settings = argumentVariables.flatMap((name) => splitShellWords(variables[name] ?? ''));
     const options = transfer === undefined ? [] : [...transfer.inputs, ...transfer.outputs];
     const typed = this.#listTexts([...options, ...words, ...splitShellWords(shellText)]);
     const varies = (text: string): boolean =>
       text.includes('{') || findPlaceholders(text, { values }, 'word').length > 0;
-    const others = this.#listTexts([...Object.values(params).map(toText), ...settings]);
+    const others = this.#listTexts([...Object.values(params).map(toText), ...settings, ...interpreterFlags]);
     this.fixed = [...selectKnown(typed).filter((text) => !varies(text)), ...others];
     // A pattern such as `{}/*.txt` needs the folder of its item.
     this.#templates = typed.flatMap((text, at) =>

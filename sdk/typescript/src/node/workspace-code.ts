@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { sha256 } from '@das/bundles';
 import { withUnixLines } from '@das/contracts';
-import { findShellProgram } from '@das/platform/basics';
+import { findShellProgram, selectWorkerFlags } from '@das/platform/basics';
 import type { WorkspaceManifest } from '@das/remote-execution';
 import { functionFile, toSubmittedCode } from '../code.js';
 import { WorkspaceError } from '../errors.js';
@@ -14,7 +14,9 @@ import type { ProcessContext } from './process-context.js';
 interface WorkspaceCode {
   /** The field `code` of the submission. */
   readonly submitted: { readonly language: string; readonly filename: string; readonly text: string };
-  readonly manifest: Pick<WorkspaceManifest, 'code' | 'codeFolder' | 'interpreter' | 'shellText'>;
+  readonly manifest: Pick<WorkspaceManifest, 'code' | 'codeFolder' | 'interpreter' | 'shellText'> & {
+    interpreterFlags?: string[];
+  };
 }
 
 /** A function and a text have no file, so they find their packages from the current folder. @throws TypeError, WorkspaceError. */
@@ -46,7 +48,8 @@ function describeScript(
   const interpreter = language === 'python' ? findShellProgram('python3', folder, variables['PATH']) : process.execPath;
   if (interpreter === undefined) throw new WorkspaceError('the script needs python3, which is not on the PATH');
   const code = { language, filename: submitted.filename, digest: sha256(submitted.text) } as const;
-  return { submitted, manifest: { code, codeFolder, interpreter } };
+  const flags = language === 'javascript' && { interpreterFlags: selectWorkerFlags(process.execArgv) };
+  return { submitted, manifest: { code, codeFolder, interpreter, ...flags } };
 }
 
 function describeCommand(submitted: WorkspaceCode['submitted']): WorkspaceCode {

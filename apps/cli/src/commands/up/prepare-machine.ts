@@ -40,7 +40,7 @@ export function checkAddressSpace(): void {
   try {
     void new WebAssembly.Memory({ initial: 1 });
   } catch {
-    const remedy = 'raise the limit, or set NODE_OPTIONS=--disable-wasm-trap-handler';
+    const remedy = 'raise the limit, or set DAS_NODE_OPTIONS=--disable-wasm-trap-handler';
     throw new StartError(`the limit of virtual memory (ulimit -v) is too low for a node; ${remedy}`);
   }
 }
