@@ -199,6 +199,13 @@ export const failureSchema = z.object({
     .optional()
     .describe('for a command: the last 20 lines of its standard error, or of its output if there are none'),
   hint: z.string().max(1_000).optional(),
+  limit: z
+    .object({
+      option: z.string().max(80).describe('the option that raises the limit, such as `limits.memoryBytes`'),
+      excess: z.string().max(200).describe('what has exceeded it, such as `needed more than 1 GiB of memory`'),
+    })
+    .optional()
+    .describe('set if a limit of the job was exceeded, so that a client can name the option in its own terms'),
 });
 export type Failure = z.infer<typeof failureSchema>;
 

@@ -43,6 +43,19 @@ export const listNodeItems = defineNodeOperation(
   { to: 'worker' },
 );
 
+/** The items of one request to abort them. The limit keeps the request small. */
+export const abortedItemsMax = 1_000;
+export const abortedItemsSchema = z.array(z.int().min(0)).max(abortedItemsMax);
+
+/** Stops those of the items that run on a node. */
+export const abortNodeItems = defineNodeOperation(
+  'execution',
+  'abort',
+  z.object({ job: jobIdSchema, items: abortedItemsSchema }),
+  z.object({}),
+  { to: 'worker' },
+);
+
 /** Returns the name of a running item for messages: `item 7`, `gather`, `the import of the script`. */
 export function formatRunningItem({ step, item }: RunningItem): string {
   if (item !== undefined) return nameItem(item);

@@ -39,6 +39,7 @@ export const messages = {
   call: 'C',
   objectBytes: 'U',
   ended: 'X',
+  ending: 'N',
 };
 
 /** The executor has closed the connection, so the worker has no more work. */

@@ -17,6 +17,15 @@ const frame = /^ {4}at /;
 export class ExitRequest extends Error {
   constructor(code) {
     super(`called process.exit(${code ?? ''})`);
+    this.code = code;
+  }
+}
+
+/** A promise can no longer settle after an uncaught error. `failure` describes that error, which itself could keep the promise reachable. */
+export class Unfinished extends Error {
+  constructor(failure) {
+    super(failure.message);
+    this.failure = failure;
   }
 }
 
@@ -76,6 +85,7 @@ function hintOf(thrown) {
  * the message and the stack trace of the thrown value.
  */
 export function describe(thrown, sources, message) {
+  if (thrown instanceof Unfinished) return thrown.failure;
   const failure = { message: scrub(short(message ?? readable(thrown), messageChars)) };
   let traceback;
   let hint;

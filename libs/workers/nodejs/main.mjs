@@ -3,6 +3,8 @@ import { accessSync } from 'node:fs';
 import { setPackageFolder } from './addons.mjs';
 import { Channel, Closed, messages } from './channel.mjs';
 import { cleanUp } from './clean-up.mjs';
+import { SavedContext } from './contexts.mjs';
+import { Ending } from './ending.mjs';
 import { describe } from './failures.mjs';
 import { inspectScript } from './inspecting.mjs';
 import { LeftFiles, OutputFolder, linkFiles, listBundle } from './output-folder.mjs';
@@ -47,6 +49,8 @@ class NodeWorker {
   #leftFiles;
   #left;
   #tracing;
+  /** The asynchronous context after the import. */
+  #context;
   #watchQuestions;
 
   constructor(channel, state, linking) {
@@ -84,6 +88,7 @@ class NodeWorker {
       this.#script = new Script(head, this.state, this.#sources);
       if (head.workspace !== undefined) process.chdir(head.workspace.folder);
       await this.#script.load(head, { channel: this.channel, linking: this.linking });
+      this.#context = new SavedContext();
       this.#left = this.#leftFiles.find();
       return null;
     } catch (thrown) {
@@ -98,13 +103,17 @@ class NodeWorker {
     this.#script.begin(head);
     this.state.locks.begin(head.overlap !== undefined);
     this.state.output?.begin(head);
-    const work = () => (head.kind === 'map' ? this.#map(head) : this.#step(head));
-    const done = await this.#tracing.tracePart(head.traceparent, work);
+    const work = () => {
+      // This context includes the span of the attempt.
+      this.state.context = new SavedContext();
+      return head.kind === 'map' ? this.#map(head) : this.#step(head);
+    };
+    const done = await this.#context.run(() => this.#tracing.tracePart(head.traceparent, work));
     this.state.output?.end();
     if (this.state.output === undefined) this.#left ??= this.#leftFiles.find();
     this.state.locks.end();
     this.state.at(head.to);
-    return { ...done, left: this.#left };
+    return { ...done, ...(this.state.ending.hasGivenUp && { isSpent: true }), left: this.#left };
   }
 
   async #map(head) {
@@ -155,6 +164,7 @@ export async function start(_head, linking) {
   process.on('SIGTERM', () => state.cancel());
   const channel = new Channel();
   state.locks = new Locks(channel);
+  state.ending = new Ending(channel);
   channel.sendJson(messages.ready, { pid: process.pid, node: process.versions.node });
   try {
     await new NodeWorker(channel, state, linking).serve();

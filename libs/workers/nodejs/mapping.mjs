@@ -84,7 +84,8 @@ export class Mapper {
     this.at = this.from = head.from;
     this.sliceEnd = beginSlice(head, state);
     const { output } = state;
-    const map = script.caller('map');
+    const caller = script.caller('map');
+    const map = (item) => state.context.run(caller, item);
     const call = head.startsAhead === undefined ? map : (item) => channel.startWhenPermitted(() => map(item));
     this.call = output === undefined ? call : (item) => (output.enter(this.at, item), call(item));
     this.outcomes = new Outcomes(channel, script.sources, head.from);
@@ -144,7 +145,7 @@ export class Mapper {
     for (let i = 0; i < count; i += 1) {
       // The position comes before the clock, so that the executor sees every item that can still start.
       state.at(this.at);
-      if (this.#size >= flushChars || performance.now() >= this.#dueAt(flushMs)) await this.#flushOrEnd();
+      if (this.#size >= flushChars || this.#isDue(flushMs)) await this.#flushOrEnd();
       const item = itemAt(i);
       try {
         const given = call(item);
@@ -167,7 +168,7 @@ export class Mapper {
     const everyMs = pairs.combines ? flushPairsMs : flushMs;
     for (let i = 0; i < count; i += 1) {
       this.state.at(this.at);
-      if (pairs.full || performance.now() >= this.#dueAt(everyMs)) await this.#flushOrEnd();
+      if (pairs.full || this.#isDue(everyMs)) await this.#flushOrEnd();
       const item = itemAt(i);
       try {
         const given = this.call(item);
@@ -179,16 +180,17 @@ export class Mapper {
     }
   }
 
-  #dueAt(everyMs) {
-    return Math.min(this.#flushedAt + everyMs, this.sliceEnd);
+  #isDue(everyMs) {
+    return this.state.ending.hasBegun || performance.now() >= Math.min(this.#flushedAt + everyMs, this.sliceEnd);
   }
 
-  /** Sends the results that are finished. @throws Full after a stop, or after the time slice if an item has run. */
+  /** Sends the results that are finished. @throws Full after a stop. If an item has run, also after the time slice or at the worker's end. */
   async #flushOrEnd() {
     this.#flushedAt = performance.now();
     await this.flush();
-    if (performance.now() >= this.sliceEnd && this.at > this.from) throw new Full();
-    if (!this.#isReplaying && this.state.hasReached('finish')) throw new Full();
+    if (this.#isReplaying) return;
+    const isOver = this.state.ending.hasBegun || performance.now() >= this.sliceEnd;
+    if ((isOver && this.at > this.from) || this.state.hasReached('finish')) throw new Full();
   }
 
   /** Sends the results that are finished. The executor keeps them even if this process exits. */

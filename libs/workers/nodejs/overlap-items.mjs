@@ -31,6 +31,7 @@ class ScriptItems {
   constructor(mapper, script, base, output) {
     this.output = output;
     this.mapper = mapper;
+    this.script = script;
     this.files = script.files;
     this.call = script.caller('map');
     this.base = base;
@@ -62,7 +63,7 @@ class ScriptItems {
       folder: this.output?.create(number, item),
       run: async () => {
         const value = await this.call(item);
-        return isGenerator(value) ? collected(value) : value;
+        return isGenerator(value) ? this.script.follow(collected(value)) : value;
       },
       report: (end) => mapper.replay(item, end).finally(removeFile),
       fail: (failure) => mapper.failWith(failure, textOf(item)),

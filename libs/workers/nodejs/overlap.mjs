@@ -8,6 +8,8 @@ const tickMsMax = 250;
 /** The item to which the running code belongs. */
 const current = new AsyncLocalStorage();
 
+const runAsCurrent = (item) => current.run(item, item.run);
+
 const rethrow = (thrown) => () => {
   throw thrown;
 };
@@ -35,7 +37,7 @@ export class Overlap {
     this.wallMs = head.overlap.wallMs ?? Number.POSITIVE_INFINITY;
     this.tickMs = Math.min(tickMsMax, this.timeoutMs / 4, this.wallMs / 10);
     this.failuresMax = getFailuresMax(head);
-    this.next = head.from;
+    this.next = this.from = head.from;
     this.to = head.to;
     this.arrived = head.base === undefined ? head.from : head.to;
     this.startsAhead = head.startsAhead ?? 0;
@@ -65,14 +67,8 @@ export class Overlap {
 
   /** Records progress of the current item. If the item is unknown, the progress counts for all. */
   recordProgress() {
-    for (const item of this.#findSuspects()) item.idleMs = 0;
-  }
-
-  /** Fails the item that has caused an uncaught error, or all running items if it is unknown. Returns whether any item failed. */
-  failUncaught(thrown) {
-    const suspects = this.#findSuspects();
-    for (const item of suspects) this.#giveUp(item, () => item.report(rethrow(thrown)));
-    return suspects.length > 0;
+    const active = current.getStore();
+    for (const item of this.#running.has(active) ? [active] : this.#running) item.idleMs = 0;
   }
 
   /** Returns the running items, oldest first. */
@@ -82,11 +78,6 @@ export class Overlap {
 
   findActive() {
     return current.getStore();
-  }
-
-  #findSuspects() {
-    const item = current.getStore();
-    return this.#running.has(item) ? [item] : [...this.#running];
   }
 
   /** Does all that needs no wait. Returns whether the part continues. */
@@ -107,6 +98,8 @@ export class Overlap {
   }
 
   #isHalted() {
+    // A part always runs its first item, because the executor cannot commit a part without any.
+    if (this.state.ending.hasBegun && this.next > this.from) return true;
     return this.#hasGivenUp || this.#failed >= this.failuresMax || this.state.hasReached('finish');
   }
 
@@ -148,7 +141,7 @@ export class Overlap {
     this.state.startedUpTo(this.next);
     this.#unreported.push(item);
     this.#running.add(item);
-    current.run(item, item.run).then(
+    this.state.context.run(runAsCurrent, item).then(
       (value) => this.#end(item, () => item.report(() => value), false),
       (thrown) => this.#end(item, () => item.report(rethrow(thrown)), true),
     );
@@ -169,8 +162,8 @@ export class Overlap {
   }
 
   #describeExcess(number) {
-    const { message, hint } = this.state.limitMessages.wall;
-    return { code: 'ITEM_LIMIT', message: `item ${number + 1}: ${message}`, hint };
+    const { message, ...advice } = this.state.limitMessages.wall;
+    return { code: 'ITEM_LIMIT', message: `item ${number + 1}: ${message}`, ...advice };
   }
 
   #checkTimeouts() {

@@ -1,7 +1,6 @@
 /** The user's script. A worker loads it once, and calls its functions with the arguments that they expect. */
 import { realpathSync } from 'node:fs';
 import { resolve as resolvePath } from 'node:path';
-import { ExitRequest, describe } from './failures.mjs';
 import { Files } from './files.mjs';
 import { Loader } from './loader.mjs';
 import { makeObjects } from './objects.mjs';
@@ -47,11 +46,13 @@ function makeDas({ params, node, job }, state) {
 }
 
 export class Script {
-  #reject;
+  #state;
   #loader;
+  #startUp;
   #functions = new Map();
 
   constructor(head, state, sources) {
+    this.#state = state;
     this.params = head.params;
     /** Undefined if the items of the job are not files. */
     this.files = head.files === undefined ? undefined : new Files(head.files);
@@ -59,11 +60,18 @@ export class Script {
     this.das = { ...makeDas(head, state), importModule: (file) => this.#loader.importModule(file) };
     // Without `esModuleInterop`, TypeScript compiles a default import to this property.
     Object.defineProperty(this.das, 'default', { value: this.das });
-    process.exit = (code) => {
-      throw new ExitRequest(code);
-    };
-    for (const event of ['uncaughtException', 'unhandledRejection'])
-      process.on(event, (thrown) => state.overlap?.failUncaught(thrown) || this.#onUncaught(thrown));
+    Object.defineProperty(this.das, 'startUp', { value: (load) => this.#start(load) });
+    state.ending.watch(sources);
+  }
+
+  /**
+   * The script of a pool loads the user's module with this function. The load then counts as part of the import, and not of the first item.
+   * Unlike a failed import, its failure does not fail the job. It ends only this worker, because Node.js caches the error of a module.
+   */
+  #start(load) {
+    const loading = this.wait(Promise.resolve().then(load));
+    this.#startUp = loading.catch(() => this.#state.ending.begin());
+    return loading;
   }
 
   async load(head, tools) {
@@ -76,6 +84,7 @@ export class Script {
     this.#loader = new Loader(entry, this.das, tools);
     const exported = await this.wait(this.#loader.loadEntry(codeFolder === undefined));
     for (const name of functionNames) this.#functions.set(name, found(exported, name));
+    await this.#startUp;
   }
 
   has(name) {
@@ -95,41 +104,36 @@ export class Script {
     const call = this.#functions.get(name);
     if (call === undefined) throw new Missing(`the script exports no function ${name}`);
     const { params } = this;
-    if (name === 'combine' || name === 'reduce') return (key, values) => call(key, values, params);
-    return name === 'main' || name === 'split' ? () => call(params) : (given) => call(given, params);
+    if (name === 'combine' || name === 'reduce') return (key, values) => this.follow(call(key, values, params));
+    return name === 'main' || name === 'split'
+      ? () => this.follow(call(params))
+      : (given) => this.follow(call(given, params));
   }
 
-  /** Waits for a promise. Also rejects if a callback or another promise of the script throws an error during the wait. */
-  async wait(promise) {
-    try {
-      return await new Promise((resolve, reject) => {
-        this.#reject = reject;
-        promise.then(resolve, reject);
-      });
-    } finally {
-      this.#reject = undefined;
-    }
+  /** Replaces a promise by one that also rejects if it can no longer settle after an uncaught error. Returns other values unchanged. */
+  follow(value) {
+    return isPromise(value) ? this.#state.ending.promises.follow(value) : value;
   }
 
-  #onUncaught(thrown) {
-    if (this.#reject !== undefined) return this.#reject(thrown);
-    const { message, traceback } = describe(thrown, this.sources);
-    process.stderr.write(`uncaught error: ${traceback ?? message}\n`);
+  /** Waits for an import or a generator. Also rejects if the script leaves an error uncaught during the wait. */
+  wait(promise) {
+    return this.#state.ending.wait(promise);
   }
 
   /** Waits for the value if it is a promise, and converts a generator to a list. Returns other values unchanged. */
   async settled(value) {
-    const given = isPromise(value) ? await this.wait(value) : value;
+    const given = isPromise(value) ? await value : value;
     return isGenerator(given) ? this.listed(given) : given;
   }
 
   /** Returns the elements of an iterable as an array, or undefined if the value is not iterable. Also accepts asynchronous iterables. */
   async listed(given) {
-    const iterable = isPromise(given) ? await this.wait(given) : given;
+    const iterable = isPromise(given) ? await given : given;
     if (Array.isArray(iterable)) return iterable;
-    if (typeof iterable === 'object' && iterable?.[Symbol.iterator] !== undefined) return [...iterable];
+    if (typeof iterable === 'object' && iterable?.[Symbol.iterator] !== undefined)
+      return this.#state.context.run(Array.from, iterable);
     if (iterable?.[Symbol.asyncIterator] === undefined) return undefined;
-    return this.wait(collected(iterable));
+    return this.wait(this.#state.context.run(collected, iterable));
   }
 
   /** Yields the elements of an iterable. Also accepts asynchronous iterables. */

@@ -118,8 +118,7 @@ class Blocks {
 /** Runs `split` until it has yielded all items, or `itemsMax` of them. Returns their number. */
 export async function split(channel, script, state, itemsMax) {
   const blocks = new Blocks(channel, await storedBlocks(channel));
-  const called = script.caller('split')();
-  const items = typeof called?.then === 'function' ? await script.wait(called) : called;
+  const items = await script.caller('split')();
   checkItems(items);
   const flushing = setInterval(() => blocks.flush(), flushMs);
   try {

@@ -25,7 +25,11 @@ export class State {
   output;
   /** The locks of the running part. They are set when the channel to the executor is open. */
   locks;
-  /** Set while several items run at once. It receives the progress and the uncaught errors of the script. */
+  /** Says whether the worker takes further items. It is set together with the locks. */
+  ending;
+  /** The asynchronous context of the running part. Each item starts in a copy of it. */
+  context;
+  /** Set while several items run at once. It receives the progress of the script. */
   overlap;
   /** The message and the hint for each limit of the job. */
   limitMessages;

@@ -91,18 +91,15 @@ async function spilled(channel, use) {
 export function gather(channel, script, head) {
   return spilled(channel, async (spill) => {
     const lines = new Lines(channel);
-    if (!head.merge)
-      return writeResult(script, lines, await given(script, script.caller('gather')(new Results(spill, head.keyed))));
+    if (!head.merge) return writeResult(script, lines, await script.caller('gather')(new Results(spill, head.keyed)));
     for (const { line } of merged(spill)) lines.raw(line);
     lines.flush();
     return spill.lines;
   });
 }
 
-const given = (script, value) => (typeof value?.then === 'function' ? script.wait(value) : value);
-
 export async function mainStep(channel, script) {
-  return writeResult(script, new Lines(channel), await given(script, script.caller('main')()));
+  return writeResult(script, new Lines(channel), await script.caller('main')());
 }
 
 /** Writes the result of a step: one line for each element of an array, generator or iterator, and one line for any other value. */

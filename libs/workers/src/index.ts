@@ -4,6 +4,7 @@ export {
   explainFailure,
   createExitFailure,
   type ExitCause,
+  createAbortFailure,
   createImportTimeoutFailure,
   createImportFailure,
   createScriptFailure,

@@ -1,5 +1,5 @@
 /* Explains the errors that code has only because it does not run in the caller's process. A hint changes no outcome. */
-import type { Failure } from '@das/contracts';
+import { type Failure, nameItem } from '@das/contracts';
 
 /** The facts about the code of a job on which the hints depend. */
 export interface CodeFacts {
@@ -68,10 +68,19 @@ function explainClosure(name: string, hasParams: boolean): string {
 
 /** Adds the hint of {@link findHint} to the failure of a job or an item. */
 export function explainFailure(failure: Failure, facts: CodeFacts): Failure {
+  if (failure.limit !== undefined)
+    return { ...failure, message: failure.limit.excess, hint: `raise the option ${failure.limit.option}` };
   const hint = findHint(failure.message, facts) ?? (failure.hint && nameOptions(failure.hint));
   // The message of an exception belongs to the user's code.
   const message = failure.code.endsWith('_RAISED') ? failure.message : nameOptions(failure.message);
   return { ...failure, message, hint };
+}
+
+/** Like {@link explainFailure}, for a call of a pool. Its caller knows nothing of the item that stands for the call. */
+export function explainCallFailure(failure: Failure, item: number, facts: CodeFacts): Failure {
+  const subject = `${nameItem(item)}: `;
+  const message = failure.message.startsWith(subject) ? failure.message.slice(subject.length) : failure.message;
+  return explainFailure({ ...failure, message }, facts);
 }
 
 /** Adds the hint of {@link findHint} to the message and the stack of an error, because a log shows only one of them. */

@@ -13,6 +13,7 @@ import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
 import { AttemptComponents } from './attempt-components.js';
 import type { JobEnvironment } from '../environments/environment.js';
 import type { PartAttempt } from './parts/part-attempt.js';
+import { ItemAborter } from './item-aborter.js';
 import { checkJobLimits, isWidened } from './job-limits.js';
 import { splitGraceMs } from './worker-stopper.js';
 
@@ -21,6 +22,7 @@ export class AttemptRun {
   readonly #stop = new AbortController();
   readonly #progress = new ProgressMeter();
   readonly #components: AttemptComponents;
+  readonly aborter: ItemAborter;
 
   constructor(
     private readonly context: AttemptContext,
@@ -28,6 +30,7 @@ export class AttemptRun {
     assignment: Assignment,
   ) {
     this.#components = new AttemptComponents(context, spec, assignment, this.#stop.signal);
+    this.aborter = new ItemAborter(context.clock, this.#components.stopper, () => this.working);
   }
 
   /** After a recall, this is the attempt of the kept items. */

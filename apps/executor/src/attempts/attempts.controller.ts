@@ -1,4 +1,4 @@
-import { type ReplyOf, type RequestOf, assignParts, listNodeItems, stopAttempts } from '@das/contracts';
+import { type ReplyOf, type RequestOf, abortNodeItems, assignParts, listNodeItems, stopAttempts } from '@das/contracts';
 import { HandlesRequest } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { ExecutorShell } from './executor-shell.js';
@@ -19,6 +19,12 @@ export class AttemptsController {
   @HandlesRequest(stopAttempts)
   stop(request: RequestOf<typeof stopAttempts>): ReplyOf<typeof stopAttempts> {
     return this.shell.stopAttempts(request);
+  }
+
+  @HandlesRequest(abortNodeItems)
+  async abortItems({ job, items }: RequestOf<typeof abortNodeItems>): Promise<ReplyOf<typeof abortNodeItems>> {
+    await this.shell.attempts.abortItems(job, new Set(items));
+    return {};
   }
 
   @HandlesRequest(listNodeItems)

@@ -61,6 +61,12 @@ export class OpenAttempts {
     return [...this.#runs.values()].flatMap((run) => run.working ?? []);
   }
 
+  /** Stops those of the items of a job that run now. */
+  async abortItems(job: Assignment['job'], items: ReadonlySet<number>): Promise<void> {
+    const runs = [...this.#runs.values()].filter(({ assignment }) => assignment.job === job);
+    await Promise.all(runs.map((run) => run.aborter.abort(items)));
+  }
+
   prepare({ key, assignment }: Attempt, spec: JobSpec | undefined): void {
     if (spec === undefined) return;
     const run = this.factory.create(spec, assignment);

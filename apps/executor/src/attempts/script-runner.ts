@@ -6,6 +6,7 @@ import {
   type PooledWorker,
   type ScriptJob,
   WorkerExitedError,
+  createAbortFailure,
   createImportTimeoutFailure,
   type EffectiveLimits,
 } from '@das/workers';
@@ -70,8 +71,9 @@ async function loadScript(context: ScriptContext, request: RunRequest): Promise<
     throwIfStopped(signal);
     if (!(error instanceof WorkerExitedError)) throw error;
     const timeout = stopper.reason === 'importing' ? createImportTimeoutFailure(stopper.importMs) : undefined;
+    const abort = stopper.reason === 'aborted' ? createAbortFailure(stopper.item ?? 0) : undefined;
     const { memory } = await stopper.readLimitHits();
-    return part.toImportCrashCommit(error.exit, timeout, { memory, ended: worker.exceeded?.limit });
+    return part.toImportCrashCommit(error.exit, timeout ?? abort, { memory, ended: worker.exceeded?.limit });
   } finally {
     cancel();
   }

@@ -49,7 +49,7 @@ export class WorkRunner implements Runner {
     // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
     const { startedUpTo, ...position } = worker.runtime.readPosition();
     const item = stopper.item ?? position.item;
-    if (end.kind === 'fatal' || (end.kind === 'ended' && end.isSpent === true)) worker.loaded = false;
+    if (end.kind === 'fatal' || ('isSpent' in end && end.isSpent === true)) worker.loaded = false;
     else if (end.kind === 'ended') {
       journal?.markReported();
       intent?.markWorker('reported');

@@ -2,16 +2,18 @@ import type { LimitKind, PooledWorker, RunResult, RuntimeWorker, Work } from '@d
 import type { Cancel, Clock } from '@das/kernel';
 
 /** The reason why the executor stopped a worker. */
-export type StopReason = 'importing' | 'stuck' | LimitKind;
+export type StopReason = 'importing' | 'stuck' | 'aborted' | LimitKind;
 
 /** Minimum timeout for the import of a script (ms). The timeout of a job can be shorter, because it is chosen for the run time of an item. */
-const importMsMin = 60_000;
+export const importMsMin = 60_000;
 const checkMsMax = 1_000;
 /** Time in which a stopped `split` can release what it has opened, such as a query on a server (ms). It allows a few requests. */
 export const splitGraceMs = 2_000;
 
 /** Stops the worker of one attempt when it reaches a time limit, and stores the reason. */
 export class WorkerStopper {
+  /** The aborted items that a worker with several running items gives up by itself. */
+  readonly abortedItems = new Set<number>();
   #reason: StopReason | undefined;
   #item: number | undefined;
   #worker: PooledWorker | undefined;

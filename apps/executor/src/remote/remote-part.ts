@@ -202,7 +202,10 @@ export abstract class RemotePart {
   /** Remote execution can be the cause of a failure, so only a local node may count one. It has done so for the codes of the assignment. */
   protected checkResults({ request: { fatal, failures } }: Commit, _worker: PooledWorker): void {
     const { remoteUse, confirmedCodes = [] } = this.context.assignment;
-    const failed = failures.find((one) => !confirmedCodes.includes(findQuietCode(one) ?? 0));
+    // A fallback would start an aborted item again.
+    const failed = failures.find(
+      (one) => one.code !== 'ITEM_ABORTED' && !confirmedCodes.includes(findQuietCode(one) ?? 0),
+    );
     const failure = fatal ?? failed;
     if (failure === undefined || remoteUse !== 'trial') return;
     const [item, exitCode] = fatal === undefined ? [failed?.item, findQuietCode(failed)] : [];

@@ -303,8 +303,11 @@ function createRest({ kind, tries, pin }: StoredPart, { from, to }: Range): Stor
   return { ...createPart(kind, from, to, tries), ...(pin && { pin: item >= from && item < to ? pin : {} }) };
 }
 
-/** The client of an open job throws the error in its program, so it also gets the traceback. */
-function toErrorLine({ openInput }: JobFacts, { item, code, message, output, traceback }: ItemFailure): ErrorLine {
-  const error = { code, message, item, output, ...(openInput && { traceback }) };
+/** The client of an open job throws the error in its program, so it also gets the traceback and the exceeded limit. */
+function toErrorLine(
+  { openInput }: JobFacts,
+  { item, code, message, output, traceback, limit }: ItemFailure,
+): ErrorLine {
+  const error = { code, message, item, output, ...(openInput && { traceback, limit }) };
   return { item, text: `${JSON.stringify({ $error: error })}\n` };
 }

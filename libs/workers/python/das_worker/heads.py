@@ -13,7 +13,8 @@ WriteConfinement = TypedDict('WriteConfinement', {'devices': list[str], 'version
 WorkerWorkspace = TypedDict('WorkerWorkspace', {'codeFolder': Opt[str], 'confinement': Opt[WriteConfinement],
     'folder': str, 'ignoredSignals': Opt[list[int]], 'isRemote': Opt[bool], 'mayLackPrograms': Opt[bool],
     'modulePath': Opt[list[str]], 'variables': Opt[dict[str, str]]})
-LimitMessage = TypedDict('LimitMessage', {'hint': str, 'message': str})
+Limit = TypedDict('Limit', {'excess': str, 'option': str})
+LimitMessage = TypedDict('LimitMessage', {'hint': str, 'limit': Opt[Limit], 'message': str})
 Total = TypedDict('Total', {'diskBytes': int, 'memoryBytes': int})
 EffectiveLimits = TypedDict('EffectiveLimits', {'commandOutputBytes': Opt[int], 'cpuMs': Opt[float], 'fileBytes': int,
     'itemOutputBytes': int, 'logBytes': int, 'logLinesPerSecond': int, 'memoryBytes': int, 'outputFileBytes': int,

@@ -1,4 +1,4 @@
-import { type NodeLimitName, type ResourceLimits, limits, nodeLimitNames } from '@das/contracts';
+import { type Failure, type NodeLimitName, type ResourceLimits, limits, nodeLimitNames } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import type { NodeLimits } from '@das/sandbox';
 
@@ -30,6 +30,8 @@ export type LimitKind =
 export interface LimitMessage {
   readonly message: string;
   readonly hint: string;
+  /** Set if the job has chosen the limit. */
+  readonly limit?: Failure['limit'];
 }
 
 /** Returns the limits of a job on this node. The caller must not run a job that requests more than the node permits (`findLimitExcess`). */
@@ -58,55 +60,78 @@ function chooseValues(wanted: ResourceLimits, nodeLimits: NodeLimits) {
 }
 
 function createLimitMessages(at: LimitValues, wanted: ResourceLimits): EffectiveLimits['words'] {
-  const describeJobLimit = (given: number | undefined, option: string): string =>
-    given === undefined ? 'the default' : `limit of the job; raise ${option}`;
+  const describe = (name: keyof typeof flags, excess: string, hint: string): LimitMessage =>
+    wanted[name] === undefined
+      ? { message: `${excess} (${describeDefault(name, at)})`, hint }
+      : {
+          message: `${excess} (limit of the job; raise ${flags[name]})`,
+          hint,
+          limit: { option: `limits.${name}`, excess },
+        };
+  const tooManyFiles = `wrote files of more than ${formatBytes(at.outputFileBytes)}`;
   return {
-    memory: {
-      message: `needed more than ${formatBytes(at.memoryBytes)} of memory (${describeLimit('memoryBytes', at, wanted)})`,
-      hint: 'use less memory per item, or raise the limit',
-    },
-    cpu: {
-      message: `needed more than ${formatSeconds(at.cpuMs)} of CPU time (${describeJobLimit(at.cpuMs, '--limit cpu-time')})`,
-      hint: 'compute less per item, or raise the limit',
-    },
-    wall: {
-      message: `ran for more than ${formatSeconds(at.wallMs)} (${describeJobLimit(at.wallMs, '--timeout')})`,
-      hint: 'do less per item, or raise the limit',
-    },
-    processes: {
-      message: `needed more than ${at.processes} processes and threads (${describeLimit('processes', at, wanted)})`,
-      hint: 'start fewer at a time, or raise the limit',
-    },
-    file: {
-      message: `wrote a file of more than ${formatBytes(at.fileBytes)} (${describeLimit('fileBytes', at, wanted)})`,
-      hint: 'write less into one file, or raise the limit',
-    },
-    scratch: {
-      message: `its files needed more than ${formatBytes(at.scratchBytes)}, or the disk is full (${describeLimit('scratchBytes', at, wanted)})`,
-      hint: 'delete files that are no longer needed, or raise the limit',
-    },
+    memory: describe(
+      'memoryBytes',
+      `needed more than ${formatBytes(at.memoryBytes)} of memory`,
+      'use less memory per item, or raise the limit',
+    ),
+    cpu: describe(
+      'cpuMs',
+      `needed more than ${formatSeconds(at.cpuMs)} of CPU time`,
+      'compute less per item, or raise the limit',
+    ),
+    wall: describe('wallMs', `ran for more than ${formatSeconds(at.wallMs)}`, 'do less per item, or raise the limit'),
+    processes: describe(
+      'processes',
+      `needed more than ${at.processes} processes and threads`,
+      'start fewer at a time, or raise the limit',
+    ),
+    file: describe(
+      'fileBytes',
+      `wrote a file of more than ${formatBytes(at.fileBytes)}`,
+      'write less into one file, or raise the limit',
+    ),
+    scratch: describe(
+      'scratchBytes',
+      `its files needed more than ${formatBytes(at.scratchBytes)}, or the disk is full`,
+      'delete files that are no longer needed, or raise the limit',
+    ),
     disk: {
       message: 'was stopped, because the disk of the node is nearly full',
       hint: 'write fewer files at a time, or free some space on the node',
     },
     outputFiles: {
-      message: `wrote files of more than ${formatBytes(at.outputFileBytes)} (raise --limit output-size)`,
+      message: `${tooManyFiles} (raise --limit output-size)`,
       hint: 'write temporary files to TMPDIR instead of the working directory, or raise the limit',
+      limit: { option: 'limits.outputFileBytes', excess: tooManyFiles },
     },
-    itemOutput: {
-      message: `returned a result of more than ${formatBytes(at.itemOutputBytes)} (${describeJobLimit(wanted.itemOutputBytes, '--limit item-output')})`,
-      hint: 'return less per item',
-    },
-    stepOutput: {
-      message: `returned more than ${formatBytes(at.stepOutputBytes ?? 0)} (${describeJobLimit(at.stepOutputBytes, '--limit step-output')})`,
-      hint: 'return less, or raise the limit',
-    },
+    itemOutput: describe(
+      'itemOutputBytes',
+      `returned a result of more than ${formatBytes(at.itemOutputBytes)}`,
+      'return less per item',
+    ),
+    stepOutput: describe(
+      'stepOutputBytes',
+      `returned more than ${formatBytes(at.stepOutputBytes ?? 0)}`,
+      'return less, or raise the limit',
+    ),
   };
 }
 
-/** Returns a text that names the source of a limit (job, node or machine), and the option that raises it. */
-function describeLimit(name: NodeLimitName, at: LimitValues, wanted: ResourceLimits): string {
-  if (wanted[name] !== undefined) return `limit of the job; raise ${nodeLimitNames[name]}`;
+/** The flags of `das run` that set the limits. */
+const flags = {
+  ...nodeLimitNames,
+  cpuMs: '--limit cpu-time',
+  wallMs: '--timeout',
+  itemOutputBytes: '--limit item-output',
+  stepOutputBytes: '--limit step-output',
+} as const;
+
+const isOfNode = (name: string): name is NodeLimitName => name in nodeLimitNames;
+
+/** Names the source of a limit that the job has not set. */
+function describeDefault(name: keyof typeof flags, at: LimitValues): string {
+  if (!isOfNode(name)) return 'the default';
   const isAll = at[name] === (name === 'memoryBytes' ? at.total.memoryBytes : at.total.diskBytes);
   return isAll ? 'all that the node has for its jobs' : 'limit of the node';
 }

@@ -36,6 +36,7 @@ export interface ScriptFailure {
   readonly traceback?: string | undefined;
   readonly hint?: string | undefined;
   readonly itemText?: string | undefined;
+  readonly limit?: Failure['limit'];
   /**
    * True if a process of the script failed for an unknown reason. The reason may be a limit of its cgroup. The worker cannot check this,
    * but the executor can.
@@ -75,8 +76,8 @@ function getExitHint({ signal }: Exit): string {
 
 /** The reason why a worker ended, as far as the executor knows it. */
 export interface ExitCause {
-  /** Set if the executor killed the worker: the limit that was exceeded, or `stuck` if the worker made no progress. */
-  readonly ended?: 'stuck' | LimitKind | undefined;
+  /** Set if the executor killed the worker: the limit that was exceeded, `stuck` if the worker made no progress, or `aborted`. */
+  readonly ended?: 'stuck' | 'aborted' | LimitKind | undefined;
   /** A process of the worker was killed, because the worker exceeded its memory limit. */
   readonly memory: boolean;
   readonly timeoutMs: number | undefined;
@@ -90,6 +91,7 @@ export function createExitFailure(
   { ended, memory, timeoutMs }: ExitCause,
   words: EffectiveLimits['words'],
 ): Failure {
+  if (ended === 'aborted') return createAbortFailure(item);
   if (ended === 'stuck') return createTimeoutFailure(kind, item, timeoutMs ?? 0);
   const limit = ended ?? (memory ? 'memory' : limitBySignal[exit.signal ?? '']);
   return limit === undefined ? createCrashFailure(kind, item, exit) : createLimitFailure(kind, item, words[limit]);
@@ -97,10 +99,10 @@ export function createExitFailure(
 const limitBySignal: Readonly<Record<string, LimitKind>> = { SIGXCPU: 'cpu', SIGXFSZ: 'file' };
 
 /** Returns the failure for an exceeded limit of the job. */
-const createLimitFailure = (kind: PartKind, item: number, { message, hint }: LimitMessage): Failure => ({
+const createLimitFailure = (kind: PartKind, item: number, { message, ...advice }: LimitMessage): Failure => ({
   code: 'ITEM_LIMIT',
   message: `${getStepName(kind, item)}: ${message}`,
-  hint,
+  ...advice,
 });
 
 /** Returns the failure of an item. If the worker has exceeded a limit of its cgroup, the failure names this limit. */
@@ -119,21 +121,32 @@ export function explainFailure(
 
 /** Returns the failure of an attempt that made no progress until the job's timeout. */
 export function createTimeoutFailure(kind: PartKind, item: number, timeoutMs: number): Failure {
+  const excess = `no progress for ${formatSeconds(timeoutMs)} s`;
   return {
     code: 'ITEM_TIMEOUT',
-    message: `${getStepName(kind, item)}: no progress for ${formatSeconds(timeoutMs)} s; raise --set progress-timeout`,
+    message: `${getStepName(kind, item)}: ${excess}; raise --set progress-timeout`,
+    limit: { option: 'timeoutMs', excess },
     hint: 'raise --set progress-timeout, or call das.progress() while a long item makes progress',
   };
 }
 
 /** Returns the failure of a script whose import exceeded the job's timeout. */
 export function createImportTimeoutFailure(timeoutMs: number): Failure {
+  const excess = `the script was not imported within ${formatSeconds(timeoutMs)} s`;
   return {
     code: 'ITEM_TIMEOUT',
-    message: `the script was not imported within ${formatSeconds(timeoutMs)} s; raise --set progress-timeout`,
+    message: `${excess}; raise --set progress-timeout`,
+    limit: { option: 'timeoutMs', excess },
     hint: 'move work out of the top level of the script, into split or map',
   };
 }
+
+/** Returns the failure of an item that was stopped on request. It is never tried again. */
+export const createAbortFailure = (item: number): Failure & { readonly retry: false } => ({
+  code: 'ITEM_ABORTED',
+  message: `${nameItem(item)}: its client has aborted it`,
+  retry: false,
+});
 
 const formatSeconds = (ms: number): string => String(Math.round(ms / 100) / 10);
 
@@ -142,10 +155,11 @@ export const createScriptFailure = (failure: ScriptFailure): Failure => withCode
 /** Returns the failure of a script that cannot be imported. The import would fail on every node. */
 export const createImportFailure = (failure: ScriptFailure): Failure => withCode('SCRIPT_IMPORT', failure);
 
-const withCode = (otherwise: string, { code, message, traceback, hint, itemText }: ScriptFailure): Failure => ({
+const withCode = (otherwise: string, { code, message, traceback, hint, itemText, limit }: ScriptFailure): Failure => ({
   code: code ?? otherwise,
   message,
   ...(traceback === undefined ? {} : { traceback }),
   ...(hint === undefined ? {} : { hint }),
   ...(itemText === undefined ? {} : { itemText }),
+  ...(limit === undefined ? {} : { limit }),
 });

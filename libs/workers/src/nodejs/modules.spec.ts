@@ -128,27 +128,6 @@ exports.map = (n) => results[n];`;
 });
 
 describe('an error outside the running function', () => {
-  const { load } = useWorkers(start);
-
-  it('fails only the item that is awaited', async () => {
-    const text = `export async function map(n) {
-  if (n === 1) setImmediate(() => { throw new Error('beside'); });
-  if (n === 2) void Promise.reject(new Error('forgotten'));
-  if (n === 3) setImmediate(() => process.exit(4));
-  await new Promise((resolve) => setTimeout(resolve, n === 0 || n > 3 ? 1 : 1000));
-  return n;
-}
-`;
-    const { worker } = await load({ language: 'javascript', filename: 'job.mjs', text });
-    const { lines, failures } = await runPart(worker, mapRange(0, 5));
-    expect(lines).toEqual(['0', '4']);
-    expect(failures.map(({ message }) => message)).toEqual([
-      'Error: beside',
-      'Error: forgotten',
-      'called process.exit(4)',
-    ]);
-  });
-
   it('stops the process if the heap is full, and the position shows the item', async () => {
     // Only the heap is small. With a small cgroup too, the kernel would sometimes kill the process first.
     class SmallHeap extends NodeRuntime {

@@ -13,7 +13,9 @@ const modules = [
   'channel',
   'clean-up',
   'compiler',
+  'contexts',
   'encode',
+  'ending',
   'failures',
   'files',
   'formats',
@@ -25,6 +27,7 @@ const modules = [
   'locks',
   'mapping',
   'objects',
+  'open-promises',
   'output-folder',
   'overlap',
   'overlap-items',
@@ -42,6 +45,7 @@ const modules = [
   'steps',
   'tracing',
   'tsconfig-files',
+  'uncaught',
 ] as const;
 
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');

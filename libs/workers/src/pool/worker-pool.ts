@@ -81,6 +81,7 @@ export class WorkerPool {
     const kind = this.#kinds[binding.network === true ? 1 : 0];
     const nowMs = this.options.clock.monotonic();
     if (binding.own === undefined) kind.jobMs = nowMs;
+    this.#retireEnding();
     const worker = await this.#obtain(name, kind, binding);
     const isNew = worker.takenAtMs === undefined;
     worker.takenAtMs ??= nowMs;
@@ -104,7 +105,7 @@ export class WorkerPool {
 
   /** Returns a worker to the pool, which keeps it for the next part of the same job. */
   release(worker: PooledWorker): void {
-    if (!worker.alive || this.#running.closed) return worker.retire();
+    if (!worker.alive || worker.runtime.isEnding === true || this.#running.closed) return worker.retire();
     this.#addIdle(worker);
     this.#sweep();
     this.options.gpus?.wake();
@@ -211,7 +212,13 @@ export class WorkerPool {
     this.#cancelSweeps ??= this.options.clock.callEvery(sweepMs, () => (this.#sweep(), this.#replenish()));
   }
 
+  /** A timer of a script can end its worker between two parts. */
+  #retireEnding(): void {
+    for (const worker of this.#idle) if (worker.runtime.isEnding === true && this.#idle.delete(worker)) worker.retire();
+  }
+
   #sweep(): void {
+    this.#retireEnding();
     const idle = this.#listIdle();
     const surplus = listSurplusWorkers(idle, this.options.slots, this.options.clock.monotonic());
     const surplusFresh = this.#kinds.flatMap((kind) =>

@@ -44,6 +44,8 @@ export interface RuntimeWorker {
   readonly python?: string | undefined;
   /** Set if the exit handlers of a script run in every kind of job: the time that they get after the channel is closed (ms). */
   readonly exitMs?: number | undefined;
+  /** True if the worker must get no further part: its script has asked to exit or has left an error uncaught, or a stop was requested. */
+  readonly isEnding?: boolean;
   /**
    * Parses a script without running it. `folder`: the folder of the script's bundle, whose other files are also checked.
    * Rejects with WorkerExitedError if the worker has exited, or if it was killed because its reply was invalid.

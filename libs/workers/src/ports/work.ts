@@ -163,7 +163,7 @@ export type RunResult =
    */
   | { readonly kind: 'ended'; readonly items: number; readonly left?: string; readonly isSpent?: boolean }
   /** A step failed. */
-  | { readonly kind: 'failed'; readonly failure: ScriptFailure }
+  | { readonly kind: 'failed'; readonly failure: ScriptFailure; readonly isSpent?: boolean }
   /** The part would fail on every node, for example because the script lacks a function that the part needs. */
   | { readonly kind: 'fatal'; readonly failure: ScriptFailure }
   /** `split` has yielded other items than in an earlier attempt. */

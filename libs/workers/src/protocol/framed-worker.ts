@@ -22,6 +22,7 @@ const unreadBytesMax = 64 * 1024 * 1024;
 export class FramedWorker implements RuntimeWorker {
   readonly ready: Promise<void>;
   python: string | undefined;
+  isEnding = false;
   readonly #reader = new FrameReader(bytesMaxByLetter);
   #expect: { resolve(frame: Frame): void; reject(error: Error): void } | undefined;
   /** The helper files (libraries) that the worker has received. Each file is sent only once, because the worker keeps it. */
@@ -59,6 +60,7 @@ export class FramedWorker implements RuntimeWorker {
   }
 
   requestStop(stage: StopStage): void {
+    this.isEnding = true;
     this.stateFile.requestStop(stage);
   }
 
@@ -218,6 +220,7 @@ export class FramedWorker implements RuntimeWorker {
 
   #dispatch(next: Frame): void {
     if (next.letter === workerMessages.helperRequest.letter) return this.#sendHelper(next.payload);
+    if (next.letter === workerMessages.ending.letter) return void (this.isEnding = true);
     if (this.#receiver !== undefined) return this.#receiver.handleFrame(next);
     const expect = this.#expect;
     this.#expect = undefined;

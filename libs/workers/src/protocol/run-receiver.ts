@@ -156,7 +156,7 @@ export class RunReceiver {
 
   #handleEnd({ items = 0, failure, fatal, differs, left, isSpent }: Body<'ended'>): void {
     if (fatal !== undefined) return this.#finish({ kind: 'fatal', failure: fatal });
-    if (failure !== undefined) return this.#finish({ kind: 'failed', failure });
+    if (failure !== undefined) return this.#finish({ kind: 'failed', failure, isSpent });
     if (differs !== undefined) return this.#finish({ kind: 'differs', reason: differs });
     this.#finish({ kind: 'ended', items, left, isSpent });
   }

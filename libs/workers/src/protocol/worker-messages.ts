@@ -1,5 +1,6 @@
 import {
   digestSchema,
+  failureSchema,
   fenceSchema,
   functionsSchema,
   itemEndingSchema,
@@ -26,6 +27,7 @@ const scriptFailureSchema = z.object({
   hint: text(1_000).optional(),
   itemText: text(1_000).optional(),
   unexplained: z.boolean().optional(),
+  limit: failureSchema.shape.limit,
   retry: retryDirectiveSchema.optional(),
 });
 const itemFailedSchema = scriptFailureSchema.extend({ item: count, ending: itemEndingSchema.optional() });
@@ -110,6 +112,7 @@ export const workerMessages = {
   call: { letter: 'C', bytesMax: requestBytesMax, decode: asJson(callSchema) },
   objectBytes: { letter: 'U', bytesMax: limits.pageBytesMax, decode: asBytes },
   ended: { letter: 'X', bytesMax: failureBytesMax, decode: asJson(endSchema) },
+  ending: { letter: 'N', bytesMax: requestBytesMax, decode: asBytes },
 } as const;
 
 export type WorkerMessageType = keyof typeof workerMessages;

@@ -119,6 +119,7 @@ exports.map = (item) => {
   return item;
 };
 `,
+  endsAtExitRequest: true,
   asksToExitAt3: `
 exports.map = (item) => {
   if (item === 3) process.exit(3);

@@ -57,6 +57,8 @@ export interface RuntimeScripts extends MapScripts {
    * can catch this.
    */
   readonly asksToExitAt3: string;
+  /** The worker starts no item after such a call. */
+  readonly endsAtExitRequest?: boolean;
   /** Requests more memory than any machine has at item 3. */
   readonly allocatesAt3: string;
   /** Fails during the import with "no such thing". */

@@ -9,13 +9,20 @@ import { Dispatcher } from './dispatcher.js';
 import { Pool } from './pool.js';
 import { toTarget } from './targets.js';
 import type { CallItem } from './wire.js';
-import { createMap } from './worker.js';
+import { type WorkerApi, createMap } from './worker.js';
 
 const functions = {
   negate: (n: number) => -n,
   fail: (n: number) => Promise.reject(Object.assign(new RangeError('odd'), { n })),
 };
-const workerApi = { attempt: 1, params: { retries: 0 }, Fail: RangeError, put: jest.fn(), object: jest.fn() };
+const workerApi: WorkerApi = {
+  attempt: 1,
+  params: { retries: 0 },
+  Fail: RangeError,
+  startUp: (load) => load(),
+  put: jest.fn(),
+  object: jest.fn(),
+};
 const runItem = createMap(workerApi, async () => toTarget(functions));
 
 /** An open job, whose items run only when the test calls `run`. */
@@ -23,10 +30,17 @@ class FakeJob {
   readonly items: CallItem[] = [];
   readonly results = new TransformStream<Uint8Array, Uint8Array>();
   readonly #writer = this.results.writable.getWriter();
+  /** The items of each request to abort some. */
+  readonly aborts: number[][] = [];
   state = 'running';
 
   async run(...numbers: number[]): Promise<void> {
     for (const item of numbers) this.send({ item, value: await runItem(this.items.at(item)!) });
+  }
+
+  async failLoad(item: number): Promise<void> {
+    const map = createMap(workerApi, () => Promise.reject(new Error('no database')));
+    this.send({ item, value: await map(this.items.at(item)!) });
   }
 
   send(line: object): void {
@@ -62,6 +76,7 @@ class FakeCluster extends Connection {
           .split('\n')
           .map((line) => JSON.parse(line) as CallItem),
       );
+    if (action === 'abort') job.aborts.push((JSON.parse(body as string) as { items: number[] }).items);
     if (action === 'seal' || action === 'cancel') job.end(action === 'seal' ? 'succeeded' : 'cancelled');
     return Response.json({});
   }
@@ -78,6 +93,11 @@ async function until(isMet: () => boolean): Promise<void> {
     if (turns === 10_000) throw new Error('the condition was not met');
     await yieldTurn();
   }
+}
+
+/** Gives the pool the time for all that it would do now. */
+async function passTurns(): Promise<void> {
+  for (let turns = 0; turns < 20; turns++) await yieldTurn();
 }
 
 function setUp(options: PoolOptions = {}) {
@@ -123,7 +143,7 @@ describe('a pool', () => {
     const job = await cluster.waitForItems(0, 1);
     job.state = 'cancelled';
     const refused = pool.run('negate', 2);
-    for (let turns = 0; turns < 20; turns++) await yieldTurn();
+    await passTurns();
     job.end('cancelled');
     await (await cluster.waitForItems(1, 1)).run(0);
     expect(await stored).toMatchObject({ name: 'JobError' });
@@ -152,17 +172,53 @@ describe('a pool', () => {
     expect(await Promise.all(calls)).toMatchObject([-1, -2, 'enough', -4, { name: 'QueueFullError' }]);
   });
 
-  it('stops an aborted call that hangs, as soon as the other calls of its job have ended', async () => {
+  it('has an aborted call stopped after a grace period, repeats that request, and keeps its job for the other calls', async () => {
     const { cluster, pool } = setUp();
     const stop = new AbortController();
-    const calls = [pool.with(stop).run('negate', 1), pool.run('negate', 2)].map(settle);
+    const calls = [pool.run('negate', 1), pool.with(stop).run('negate', 2)].map(settle);
     const job = await cluster.waitForItems(0, 2);
     stop.abort('late');
+    cluster.clock.advance(4_999);
+    await passTurns();
+    expect(job.aborts).toEqual([]);
+    await until(() => (cluster.clock.advance(1_000), job.aborts.length === 2));
+    job.send({ item: 1, error: { code: 'ITEM_ABORTED', message: 'aborted' } });
+    await job.run(0);
+    expect(await Promise.all(calls)).toEqual([-1, 'late']);
     cluster.clock.advance(5_000);
-    expect(job.state).toBe('running');
-    await job.run(1);
-    await until(() => job.state === 'cancelled');
-    expect(await Promise.all(calls)).toEqual(['late', -2]);
+    await passTurns();
+    expect(job).toMatchObject({ state: 'running', aborts: [[1], [1]] });
+  });
+
+  it('pauses for a growing time after each failed load, and then lets the waiting calls fail too', async () => {
+    const { cluster, pool } = setUp();
+    for (const [item, pauseMs] of [0, 250, 500].entries()) {
+      const call = settle(pool.run('negate', 1));
+      await passTurns();
+      cluster.clock.advance(Math.max(0, pauseMs - 1));
+      await passTurns();
+      expect(cluster.jobs[0]?.items).toHaveLength(Math.max(1, item));
+      cluster.clock.advance(1);
+      const job = await cluster.waitForItems(0, item + 1);
+      const waiting = item === 2 ? Array.from({ length: 20 }, () => settle(pool.run('negate', 2))) : [];
+      await passTurns();
+      await job.failLoad(item);
+      expect(await call).toMatchObject({ message: 'no database' });
+      expect(await (waiting.at(-1) ?? call)).toMatchObject({ message: 'no database' });
+    }
+  });
+
+  it('names the call and the option of the client if a worker exceeds a limit or crashes', async () => {
+    const { cluster, pool } = setUp();
+    const calls = [pool.run('negate', 1), pool.run('negate', 2)].map(settle);
+    const job = await cluster.waitForItems(0, 2);
+    const limit = { option: 'limits.memoryBytes', excess: 'needed more than 1 GiB of memory' };
+    job.send({ item: 0, error: { code: 'ITEM_LIMIT', message: 'item 1: raise --memory', hint: 'use less', limit } });
+    job.send({ item: 1, error: { code: 'ITEM_CRASHED', message: 'item 2: the worker was killed' } });
+    expect(await Promise.all(calls)).toMatchObject([
+      { message: `the call of negate failed: ${limit.excess}\nhint: raise the option limits.memoryBytes` },
+      { message: 'the call of negate failed: the worker was killed' },
+    ]);
   });
 
   it('replaces an old session, which first finishes its calls', async () => {
@@ -221,7 +277,7 @@ describe('a pool', () => {
     jest.spyOn(cluster.clock, 'monotonic').mockReturnValue(toDurationMs(cluster.clock.monotonic() + 900_000));
     for (const n of [2, 3, 4]) void pool.run('negate', n);
     const next = await cluster.waitForItems(1, 1);
-    for (let turns = 0; turns < 20; turns++) await yieldTurn();
+    await passTurns();
     expect(next.items).toHaveLength(1);
     await old.run(0);
     await cluster.waitForItems(1, 3);

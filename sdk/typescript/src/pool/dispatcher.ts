@@ -8,6 +8,7 @@ import type { StartedJob } from '../launcher.js';
 import type { PoolOptions } from '../types.js';
 import { Call } from './call.js';
 import type { Caller } from './caller.js';
+import { LoadPauses } from './load-pauses.js';
 import { SendLimit } from './send-limit.js';
 import type { Session } from './session.js';
 import { Sessions } from './sessions.js';
@@ -17,7 +18,7 @@ const defaultMaxQueue = 100_000;
 const queueBytesMax = 2 ** 30;
 /** A call fails if this many sessions have ended without its result. */
 const sendsMax = 5;
-/** If a call still runs this long after its abort (ms), its session is replaced, so that a call that hangs does not keep its worker. */
+/** If a call still runs this long after its abort (ms), its worker is stopped, so that a call that hangs does not keep a slot. */
 const abortedMsMax = 5_000;
 /** While calls wait in the client, the slots of the cluster are counted again after this time (ms). */
 const recountMs = 5_000;
@@ -32,6 +33,7 @@ export class Dispatcher implements Caller {
   readonly #changes = new Condition(new AbortController().signal);
   readonly #limit = new SendLimit();
   readonly #sessions: Sessions;
+  readonly #pauses: LoadPauses;
   readonly #unsettled = new Set<Call>();
   /** The calls that no session has, the oldest first. */
   #unsent = new Set<Call>();
@@ -46,8 +48,11 @@ export class Dispatcher implements Caller {
     startJob: (signal: AbortSignal) => Promise<StartedJob>,
     private readonly options: PoolOptions,
   ) {
+    this.#pauses = new LoadPauses(connection.clock, () => this.#changes.notify());
     this.#sessions = new Sessions(connection, () => startJob(this.#closed.signal), {
       onOutcome: () => this.#countOutcome(),
+      onLoaded: () => this.#pauses.reset(),
+      onLoadFailed: (error) => this.#countLoadFailure(error),
       onEnd: (session) => this.#putBack(session),
     });
   }
@@ -94,6 +99,7 @@ export class Dispatcher implements Caller {
     await this.#changes.waitUntil(() => this.#unsettled.size === 0);
     cancel();
     this.#closed.abort(reason);
+    this.#pauses.reset();
     await this.#dispatching;
     await this.endSessions();
     release();
@@ -121,11 +127,12 @@ export class Dispatcher implements Caller {
 
   #abort(call: Call, reason: unknown): void {
     call.reject(reason);
-    if (this.#sessions.current?.calls.has(call) !== true) return;
-    this.connection.clock.callAfter(abortedMsMax, () => {
-      if (this.#sessions.current?.calls.has(call) === true) this.#sessions.retire();
-      this.#changes.notify();
-    });
+    if (call.sends > 0) this.connection.clock.callAfter(abortedMsMax, () => this.#sessions.abort(call));
+  }
+
+  /** If the module is broken, the waiting calls fail too. Otherwise each of them would wait for a pause and a worker of its own. */
+  #countLoadFailure(error: unknown): void {
+    if (this.#pauses.countFailure()) for (const call of this.#unsent) call.reject(error);
   }
 
   #countOutcome(): void {
@@ -159,6 +166,7 @@ export class Dispatcher implements Caller {
   }
 
   #countRoom(): number {
+    if (this.#pauses.isPausing) return 0;
     // Each job obeys the option `concurrency` only for itself.
     const older = this.options.concurrency === undefined ? 0 : this.#sessions.countOlderCalls();
     const callsMax = older === 0 ? this.callsMax : this.#limit.workers - older;

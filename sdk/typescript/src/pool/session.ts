@@ -1,8 +1,9 @@
 import { type CompletedItem, JobFeeder, followCompleted } from '@das/api-client';
-import type { Failure } from '@das/contracts';
+import { type Failure, abortedItemsMax, api } from '@das/contracts';
+import { type Cancel, succeeds } from '@das/kernel';
 import type { Connection } from '../connection.js';
 import { CallError, JobError, hasCode } from '../errors.js';
-import { explainError, explainFailure } from '../hints.js';
+import { explainCallFailure, explainError } from '../hints.js';
 import type { StartedJob } from '../launcher.js';
 import { isInputClosed, openInput } from '../map.js';
 import type { Call } from './call.js';
@@ -14,6 +15,17 @@ import { type CallItem, type Outcome, type StoredValue, inlineValue, loadValue, 
 
 /** Maximum time for which the end of a session waits for a cluster that does not respond (ms). The job's lease then expires. */
 const endMsMax = 10_000;
+/** Pause between two requests to stop the aborted calls (ms). A call that waits in the cluster can be stopped only after its start. */
+const abortPauseMs = 1_000;
+
+export interface SessionListeners {
+  /** A call has left the session. */
+  onOutcome(): void;
+  /** A worker has run a call, so it has loaded the module. */
+  onLoaded(): void;
+  /** A call has failed with the error that the module has thrown while it was loaded. */
+  onLoadFailed(error: unknown): void;
+}
 
 /**
  * A session is one open job of a pool (ADR 147). Calls become its items, and their results settle them. Its job outlives the loss of any
@@ -33,12 +45,14 @@ export class Session {
   #itemCount = 0;
   #adding: Promise<void> = Promise.resolve();
   readonly #deliveries = new Set<Promise<void>>();
+  /** The aborted calls whose workers must be stopped. */
+  readonly #aborted = new Set<Call>();
+  #cancelAborts: Cancel | undefined;
 
-  /** `onOutcome` is called when a call has left the session. */
   constructor(
     private readonly connection: Connection,
     private readonly job: StartedJob,
-    private readonly onOutcome: () => void,
+    private readonly listeners: SessionListeners,
   ) {
     this.#feeder = new JobFeeder(connection, job.id, openInput.leaseMs, job.headers);
     this.#feeder.signal.addEventListener('abort', () => this.#checkFeeder());
@@ -62,6 +76,23 @@ export class Session {
       else small.push([call, value]);
     }
     this.#add(small);
+  }
+
+  /** Has the worker of an aborted call stopped. Does nothing if the call is not in this session. */
+  abort(call: Call): void {
+    if (!this.calls.has(call)) return;
+    this.#aborted.add(call);
+    this.#cancelAborts ??= this.connection.clock.callAfter(0, () => void this.#sendAborts());
+  }
+
+  /** A request that fails is repeated like any other. The stream of the results reports it if the cluster is lost. */
+  async #sendAborts(): Promise<void> {
+    const numbers = [...this.#items].flatMap(([number, call]) => (this.#aborted.has(call) ? [number] : []));
+    const request = { job: this.job.id, items: numbers.slice(0, abortedItemsMax) };
+    if (numbers.length > 0)
+      await succeeds(this.connection.call(api.abortItems, request, { signal: this.#stop.signal }));
+    this.#cancelAborts =
+      this.#aborted.size > 0 ? this.connection.clock.callAfter(abortPauseMs, () => void this.#sendAborts()) : undefined;
   }
 
   /** Completes the job, for which no caller may wait. If it still runs calls that were aborted, it is cancelled, which stops their workers. */
@@ -119,6 +150,8 @@ export class Session {
       }
     }
     this.#feeder.close(jobEnded);
+    this.#aborted.clear();
+    this.#cancelAborts?.();
     await Promise.all(this.#deliveries);
   }
 
@@ -152,15 +185,18 @@ export class Session {
   /** A result that is invalid fails only its own call. */
   async #settle(call: Call, line: CompletedItem): Promise<void> {
     if (call.isSettled) return;
-    if ('error' in line) return call.reject(new CallError(call.name, explainFailure(line.error, this.job.facts)));
+    if ('error' in line)
+      return call.reject(new CallError(call.name, explainCallFailure(line.error, line.item, this.job.facts)));
     try {
       const outcome = line.value as Outcome;
       const encoded = await loadValue(outcome, (digest) => loadObject(this.connection, digest, this.#stop.signal));
       this.totals.bytes += countBytes(encoded);
+      if (outcome.isOfLoad !== true) this.listeners.onLoaded();
       if (outcome.isThrown !== true) return call.resolve(decodeValue(encoded));
       const value = decodeValue(restoreSecrets(encoded, outcome.masked, this.job.secrets ?? {}));
       if (isError(value)) explainError(value, this.job.facts);
       call.reject(value);
+      if (outcome.isOfLoad === true) this.listeners.onLoadFailed(value);
     } catch (thrown) {
       call.reject(thrown);
     }
@@ -168,7 +204,8 @@ export class Session {
 
   #remove(call: Call): void {
     this.calls.delete(call);
-    this.onOutcome();
+    this.#aborted.delete(call);
+    this.listeners.onOutcome();
   }
 }
 

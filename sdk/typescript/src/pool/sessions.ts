@@ -1,6 +1,7 @@
 import type { Connection } from '../connection.js';
 import type { StartedJob } from '../launcher.js';
-import { Session } from './session.js';
+import type { Call } from './call.js';
+import { Session, type SessionListeners } from './session.js';
 
 /**
  * The cluster keeps all items, results and objects of a job until it ends. So a session makes way for a new one when it has stored much, or
@@ -19,7 +20,7 @@ export class Sessions {
   constructor(
     private readonly connection: Connection,
     private readonly startJob: () => Promise<StartedJob>,
-    private readonly listeners: { readonly onOutcome: () => void; readonly onEnd: (session: Session) => void },
+    private readonly listeners: SessionListeners & { onEnd(session: Session): void },
   ) {}
 
   /** The session for new calls, if there is one. */
@@ -32,7 +33,7 @@ export class Sessions {
     if (this.#current !== undefined && this.#isUsable(this.#current)) return this.#current.session;
     this.retire();
     const job = await this.startJob();
-    const session = new Session(this.connection, job, this.listeners.onOutcome);
+    const session = new Session(this.connection, job, this.listeners);
     this.#current = { session, startedAtMs: this.connection.clock.monotonic() };
     this.#endings.set(session, this.#cleanUp(session, job));
     return session;
@@ -44,6 +45,11 @@ export class Sessions {
       (sum, session) => sum + (session === this.current ? 0 : session.calls.size),
       0,
     );
+  }
+
+  /** Has the worker of an aborted call stopped, if a session still has the call. */
+  abort(call: Call): void {
+    for (const session of this.#endings.keys()) session.abort(call);
   }
 
   /** Sends no more calls to the current session. */

@@ -26,6 +26,8 @@ export interface Outcome extends StoredValue {
   readonly isThrown?: boolean;
   /** Set if a thrown value has contained secrets. */
   readonly masked?: MaskedSpans | undefined;
+  /** The error comes from the load of the module, so the worker ends. */
+  readonly isOfLoad?: boolean;
 }
 
 /** Returns a value as it fits into an item, or undefined if it needs objects. */

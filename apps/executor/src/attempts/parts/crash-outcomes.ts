@@ -75,7 +75,7 @@ export class CrashOutcomes {
     { item = 0, startedUpTo = 0, reason }: RunDetails,
     { next, failures }: Received,
   ): PartOutcome | undefined {
-    if (reason === 'outputFiles') return undefined;
+    if (reason === 'outputFiles' || reason === 'aborted') return undefined;
     const range = { from: this.part.from, to: this.part.to };
     const oldest = Math.max(next, item);
     const running = { from: oldest, to: Math.min(startedUpTo, range.to, oldest + startedItemsMax) };

@@ -32,6 +32,8 @@ import { CommitFactory } from './commit-factory.js';
 import { CrashOutcomes, type ImportLimit } from './crash-outcomes.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
+const givenUpCodes: ReadonlySet<string> = new Set(['ITEM_TIMEOUT', 'ITEM_LIMIT', 'ITEM_ABORTED']);
+
 /** Creates the commit of one part from the output that has been received. */
 export abstract class PartCommits {
   protected readonly failures: ItemFailure[] = [];
@@ -97,6 +99,8 @@ export abstract class PartCommits {
     const timeSlice = findTimeSlice(this.part);
     const outcome = toRecallOutcome(this.part, { from: this.next, to: begunUpTo }, this.failures);
     if (outcome === undefined || timeSlice === undefined || this.isExplaining) return undefined;
+    // A script's item that has exceeded its time still runs in the worker, so its retry must wait for the end of the worker.
+    if (this.spec.command === undefined && this.failures.some(({ code }) => givenUpCodes.has(code))) return undefined;
     return this.commits.create(
       divideRest(outcome, this.part, ranMs, timeSlice, this.spec.options.itemsPerSlot),
       busyMs,

@@ -31,7 +31,7 @@ export interface PartContext {
   readonly hasAllSlots: boolean;
   /** True if the part contains the kept items of a divided part. The worker still knows the range of the divided part. */
   readonly isKept?: boolean;
-  readonly stopper: Pick<WorkerStopper, 'readLimitHits' | 'stop'>;
+  readonly stopper: Pick<WorkerStopper, 'abortedItems' | 'readLimitHits' | 'stop'>;
   /** Returns how many bytes the node has fetched for the attempt. Returns undefined unless the attempt runs remotely. */
   readonly readFetchedBytes: () => number | undefined;
   readonly items: Pick<PartInput, 'files'>;

@@ -10,6 +10,7 @@ const context = {
   bounds: {},
   items: {},
   locks: {},
+  stopper: { abortedItems: new Set() },
   signal: new AbortController().signal,
   hideSecrets: (failure: unknown) => failure,
   getOutputs: () => new Set(),
@@ -46,4 +47,16 @@ it.each<[string, RunResult, Partial<RunDetails>, number[]]>([
 
   expect(request.failures.map(({ item }) => item)).toEqual(failed);
   expect(request.unfinished).toEqual([{ from: failed.length, to: 4 }]);
+});
+
+it.each([
+  [undefined, true],
+  ['ITEM_TIMEOUT', false],
+  ['ITEM_LIMIT', false],
+] as const)('divides the part of a script only if no failed item still runs: %s', async (code, isDivided) => {
+  const sliced = { ...part, to: 4, remoteUse: undefined, timeSlice: { runMs: 100, partMs: 100 } } as Assignment;
+  const sink = new PartSink({ ...spec, command: undefined }, sliced, context);
+  await sink.addFailure(0, { code, message: 'failed' });
+
+  expect(sink.toRecallCommit(2, 1, 1) !== undefined).toBe(isDivided);
 });

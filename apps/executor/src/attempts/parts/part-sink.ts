@@ -20,6 +20,7 @@ import {
   type StartPermit,
   type WorkSink,
   explainFailure,
+  createAbortFailure,
   createScriptFailure,
   createTimeoutFailure,
 } from '@das/workers';
@@ -167,6 +168,8 @@ export class PartSink extends PartCommits implements WorkSink {
   }
 
   #describe(item: number, failure: ScriptFailure): ItemFailure {
+    if (this.context.stopper.abortedItems.has(item))
+      return { ...this.commits.withOrigin(createAbortFailure(item)), item };
     const { retry } = failure;
     const timeout =
       failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.spec.options.timeoutMs ?? 0);

@@ -1,4 +1,12 @@
-import { type RequestOf, type RunningDetail, type RunningList, api, listNodeItems } from '@das/contracts';
+import {
+  Fault,
+  type RequestOf,
+  type RunningDetail,
+  type RunningList,
+  abortNodeItems,
+  api,
+  listNodeItems,
+} from '@das/contracts';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
@@ -34,6 +42,21 @@ export class RunningController {
       return (await this.bus.request(listNodeItems, request, { node, timeoutMs: listMs })).body;
     });
     return { ...list, items: await this.#addInputs(await this.owners.filter(caller, list.items)) };
+  }
+
+  /** Nothing is stored, because an abort concerns only the attempts that run now. */
+  @Serves(api.abortItems)
+  async abort({ job: id, items }: RequestOf<typeof api.abortItems>) {
+    const { job, command } = (await this.store.readJob(id)).record.spec;
+    if (command !== undefined)
+      throw new Fault('REQUEST_INVALID', `job ${job} runs a command, and only the items of a script can be aborted`, {
+        hint: 'cancel the whole job',
+      });
+    const { nodes } = await this.heartbeats.read({ job });
+    const replies = await Promise.allSettled(
+      nodes.map(({ node }) => this.bus.request(abortNodeItems, { job, items }, { node, timeoutMs: listMs })),
+    );
+    return { silent: nodes.filter((_, index) => replies[index]?.status === 'rejected').map(({ node }) => node) };
   }
 
   /** The items are useful without their inputs, so a slow or unavailable store is not an error. */

@@ -33,7 +33,7 @@ export function failureRules({ it, fresh, code, load, mapped }: StartHarness, sc
 
     it('treats a request to exit as a failure of the item', async () => {
       const { lines, failures } = await mapped(scripts.asksToExitAt3, mapRange(0, 5));
-      expect(lines).toEqual(['0', '1', '2', '4']);
+      expect(lines).toEqual(scripts.endsAtExitRequest === true ? ['0', '1', '2'] : ['0', '1', '2', '4']);
       expect(failures[0]?.message).toContain('exit(3)');
     });
 

@@ -1,0 +1,106 @@
+// @tier ci
+import { copyFileSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { addDasToPath } from '../support/das-on-path.js';
+import { clusterForTests, repository, shared, until, userHome, writeFiles } from '../support/harness.js';
+import { misbehavingProject } from './misbehaving-programs.js';
+import { Project } from './project.js';
+
+const running = clusterForTests(shared.twoNodes);
+const project = new Project(createTestFolder());
+const getEnv = () => ({ ...userHome, DAS_HOME: running.home, PATH: addDasToPath(project.folder) });
+const readValue = (stdout: string): unknown => JSON.parse(/^["[{].*/m.exec(stdout)?.[0] ?? '');
+/** Returns the labels of the calls that have started more than once. */
+const listRepeated = (stdout: string): string[] =>
+  (stdout.match(/^run .*/gm) ?? []).filter((label, index, all) => all.indexOf(label) !== index);
+
+beforeAll(async () => {
+  await project.install();
+  await writeFiles(project.folder, misbehavingProject);
+  project.link('piscina');
+});
+
+/** Most cases have the outcome of the call that meets the problem, and that of a later call. */
+const inPool = {
+  rejection: ['same worker', 'new worker'],
+  handledRejection: ['same worker', 'same worker'],
+  exception: ['same worker', 'new worker'],
+  interval: ['same worker', 'same worker'],
+  ownException: ['failed', 'new worker'],
+  exit: ['failed', 'new worker'],
+  exitDuringNextCall: ['same worker', 'new worker'],
+  exitAfterCall: ['new worker'],
+  tenant: ['none'],
+  failedLoad: ['failed', 'none'],
+  brokenModule: ['new worker'],
+  slowLoad: ['none'],
+  hang: ['failed', 'none', 'none', 'none'],
+  spin: ['failed', 'none', 'none', 'none'],
+};
+/** If a module never loads, a later call of Piscina never settles. */
+const { brokenModule: __, ...comparable } = inPool;
+/** docs/coming-from/piscina.md lists these differences. */
+const inPiscina = {
+  ...comparable,
+  // It depends on the version of Node.js.
+  tenant: [expect.stringMatching(/ada|none/)],
+  rejection: ['failed', 'new worker'],
+  exception: ['failed', 'new worker'],
+  exitDuringNextCall: ['failed', 'new worker'],
+};
+/** A sandbox cannot leave the file that lets the second load succeed. */
+const { failedLoad: _, ...inSandbox } = inPool;
+
+describe('a module that misbehaves', () => {
+  it('harms no other call of a pool, in a workspace or a sandbox, and Piscina is no better', async () => {
+    const compare = async (product: string, cases: object) => {
+      const stdout = await project.run(['node', 'compare.js', product, ...Object.keys(cases)], getEnv());
+      // Like a crash, an error that leaves a call without an outcome repeats it in a new worker.
+      return [readValue(stdout), listRepeated(stdout).filter((label) => !label.includes('throwInTimer'))];
+    };
+    const products = Object.entries({ piscina: inPiscina, workspace: inPool, sandbox: inSandbox });
+    const outcomes = await Promise.all(products.map(([product, cases]) => compare(product, cases)));
+    expect(outcomes).toEqual(products.map(([, cases]) => [cases, []]));
+  }, 300_000);
+
+  it('loses its worker after an abort only when the other calls of that worker have finished', async () => {
+    const program = project.start(['node', 'shared.js'], getEnv());
+    await until('both calls run', async () => program.stdout().includes('run 9000'));
+    program.child.kill('SIGUSR2');
+    const { stdout } = await program.ended;
+    expect([readValue(stdout), listRepeated(stdout)]).toEqual([{ isReplaced: true }, []]);
+  });
+
+  it('exceeds a limit in the words of the client', async () => {
+    expect(readValue(await project.run(['node', 'limits.js'], getEnv()))).toBe(
+      'the call of default failed: needed more than 128 MiB of memory\nhint: raise the option limits.memoryBytes',
+    );
+  });
+});
+
+describe('the options of Node.js', () => {
+  // These tests need the real launcher. Outside the clone, it starts no build.
+  const bin = createTestFolder();
+  beforeAll(() => {
+    copyFileSync(join(repository, 'das'), join(bin, 'das'));
+    symlinkSync(join(repository, 'dist'), join(bin, 'dist'));
+  });
+  const getPreloadEnv = () => ({
+    ...getEnv(),
+    PATH: `${bin}:${process.env['PATH']}`,
+    NODE_OPTIONS: `--inspect=0 --require ${project.folder}/preload.cjs`,
+  });
+
+  it('reach the workers of a pool, apart from the debugger and the files with variables', async () => {
+    const flags = ['-r', './agent.cjs', '--inspect=0', '--env-file', 'settings.txt', '--import', './agent.mjs'];
+    const stdout = await project.run(['node', ...flags, 'flags.js'], getPreloadEnv());
+    expect(readValue(stdout)).toEqual([['preload', 'required', 'imported'], 'no debugger', []]);
+  });
+
+  it('reach the jobs of `das run`, but not `das` itself', async () => {
+    const env = getPreloadEnv();
+    expect(await project.run(['das', 'run', 'job.js', ':::', 'a'], env)).toContain('preload');
+    expect(await project.run(['das', 'run', 'printenv', ':::', 'NODE_OPTIONS'], env)).toBe(`${env.NODE_OPTIONS}\n`);
+  });
+});

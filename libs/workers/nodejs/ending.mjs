@@ -1,0 +1,69 @@
+/**
+ * Ends a worker whose script has called `process.exit` or has left an error uncaught. Its state may be broken, so it takes no new item. But
+ * its running items finish, because the cause can be an earlier item (ADR 156).
+ */
+import { messages } from './channel.mjs';
+import { ExitRequest, Unfinished, describe } from './failures.mjs';
+import { OpenPromises } from './open-promises.mjs';
+import { interceptFatalEvents } from './uncaught.mjs';
+
+export class Ending {
+  /** True if the worker starts no further item. The executor stops it after its part. */
+  hasBegun = false;
+  /** True if an item or a step was given up. Its code possibly still runs, so the executor must kill the worker. */
+  hasGivenUp = false;
+  promises = new OpenPromises();
+  #waits = new Set();
+  #hasChecks = false;
+
+  constructor(channel) {
+    this.channel = channel;
+  }
+
+  /** Must be called before the script is loaded. */
+  watch(sources) {
+    interceptFatalEvents((thrown) => this.#onFatal(thrown, describe(thrown, sources)));
+  }
+
+  /** Tells the executor, which then gives the worker no further part. */
+  begin() {
+    if (this.hasBegun) return;
+    this.hasBegun = true;
+    try {
+      this.channel.sendJson(messages.ending, {});
+    } catch {
+      // The executor has closed the connection, so it is stopping the worker anyway.
+    }
+  }
+
+  /** Waits for an import or a generator, and rejects at a fatal event. They stay reachable, so {@link promises} cannot follow them. */
+  wait(promise) {
+    return new Promise((resolve, reject) => {
+      this.#waits.add(reject);
+      promise.then(resolve, reject).then(() => this.#waits.delete(reject));
+    });
+  }
+
+  #onFatal(thrown, failure) {
+    const isOrderly = thrown instanceof ExitRequest && !thrown.code;
+    if (!isOrderly && this.#waits.size === 0) printFatal(thrown, failure);
+    this.begin();
+    this.hasGivenUp ||= this.#waits.size > 0;
+    for (const reject of this.#waits) reject(thrown);
+    this.#waits.clear();
+    if (!this.#hasChecks) this.#startChecks(failure);
+  }
+
+  #startChecks(failure) {
+    this.#hasChecks = true;
+    this.promises.rejectUnreachable(() => {
+      this.hasGivenUp = true;
+      return new Unfinished(failure);
+    });
+  }
+}
+
+function printFatal(thrown, { message, traceback }) {
+  const event = thrown instanceof ExitRequest ? `the script ${message}` : `uncaught error: ${traceback ?? message}`;
+  process.stderr.write(`${event}\nthe worker finishes its running work, and is then replaced\n`);
+}

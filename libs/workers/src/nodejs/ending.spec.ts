@@ -1,0 +1,118 @@
+// @tier ci
+import process from 'node:process';
+import type { Work } from '../ports/work.js';
+import { benchHarness } from '../testing/bench-harness.js';
+import { useWorkers } from '../testing/runtime-harness.js';
+import { mapRange, runPart, step } from '../testing/runtime-parts.js';
+import { workerBench } from '../testing/worker-bench.js';
+import { NodeRuntime } from './nodejs-runtime.js';
+
+const runtime = new NodeRuntime(process.execPath);
+const workers = useWorkers(() => benchHarness({ runtime }));
+const load = (text: string) => workers.load({ language: 'javascript', filename: 'job.mjs', text });
+const overlap = { runningMax: 2, startedMax: 2, failuresMax: 220 };
+const modes = [undefined, overlap];
+const mapWith = (to: number, more: typeof overlap | undefined): Work => ({ ...mapRange(0, to), overlap: more }) as Work;
+
+/** Item 0 leaves `stray` behind, which happens while item 1 runs. Item 1 outlasts several checks for promises that cannot settle. */
+const leave = (stray: string, handlers = ''): string => `${handlers}
+let release;
+const released = new Promise((resolve) => (release = resolve));
+export async function map(n) {
+  if (n === 0) void released.then(() => { ${stray} });
+  if (n === 1) release();
+  if (n === 1) await new Promise((resolve) => setTimeout(resolve, 200));
+  return n;
+}`;
+const rejection = "throw new Error('stray');";
+const exception = "setImmediate(() => { throw new Error('stray'); });";
+
+describe.each(modes)('a worker with the overlap %j', (mode) => {
+  it.each([
+    ['a rejection', leave(rejection), /^uncaught error: .*Error: stray/s],
+    ['an exception', leave(exception), /^uncaught error: .*Error: stray/s],
+    ['process.exit(0)', leave('setImmediate(() => process.exit(0));'), /^$/],
+    ['a handler that exits', leave(exception, "process.on('uncaughtException', () => process.exit(1));"), /exit\(1\)/],
+    ['a handler that throws', leave(rejection, "process.on('unhandledRejection', () => null.a);"), /TypeError/],
+  ])('finishes its running item and starts no other after %s', async (_, text, printed) => {
+    const script = await load(text);
+    const { lines, failures } = await runPart(script.worker, mapWith(9, mode));
+    // With an overlap, item 2 can start before the stray callback runs.
+    expect(lines.slice(0, mode && 2)).toEqual(['0', '1']);
+    expect(lines.length).toBeLessThan(4);
+    expect({ failures, isEnding: script.worker.isEnding }).toEqual({ failures: [], isEnding: true });
+    expect(script.prints()).toMatch(printed);
+  });
+
+  it.each([
+    ['unhandledRejection', rejection],
+    ['uncaughtException', rejection],
+    ['uncaughtException', exception],
+  ])('continues if a handler of %s takes the error of %s', async (event, stray) => {
+    const script = await load(leave(stray, `process.on('${event}', ({ message }) => console.log(message));`));
+    const { lines } = await runPart(script.worker, mapWith(5, mode));
+    expect([lines.length, script.worker.isEnding, script.prints()]).toEqual([5, false, 'stray\n']);
+  });
+
+  it.each([
+    ["setTimeout(() => resolve(JSON.parse('{')))", /^SyntaxError/],
+    ["fs.stat('.', async () => resolve(await Promise.reject(new Error('late'))))", /^Error: late/],
+    ['setImmediate(() => resolve(process.exit(4)))', /^called process.exit\(4\)/],
+  ])('fails an item that can no longer finish after %s, although its event loop is busy', async (call, message) => {
+    const { worker } = await load(`import fs from 'node:fs'; setInterval(() => {}, 1000);
+      export const map = async (n) => n === 0 ? n : await new Promise((resolve) => { ${call}; });`);
+    expect(await runPart(worker, mapWith(2, mode))).toMatchObject({
+      lines: ['0'],
+      failures: [{ item: 1, message: expect.stringMatching(message) }],
+      end: { isSpent: true },
+    });
+  });
+
+  it.each(['', 'await null;'])('gives each item its own asynchronous context: %s', async (pause) => {
+    const { worker } = await load(`import { AsyncLocalStorage } from 'node:async_hooks';
+      const tenants = new AsyncLocalStorage();
+      export async function map(n) {
+        ${pause}
+        const before = tenants.getStore();
+        tenants.enterWith(n);
+        await new Promise(setImmediate);
+        return [before ?? 'none', tenants.getStore()].join();
+      }`);
+    for (const _ of [1, 2])
+      expect((await runPart(worker, mapWith(3, mode))).lines).toEqual(['"none,0"', '"none,1"', '"none,2"']);
+  });
+
+  it('runs its first item even if the script has ended it, so that the job advances', async () => {
+    const { worker } = await load('setImmediate(() => process.exit(0)); export const map = (n) => n;');
+    while (worker.isEnding !== true) await new Promise(setImmediate);
+    expect((await runPart(worker, mapWith(3, mode))).lines).toEqual(['0']);
+  });
+});
+
+it('a generator fails at an uncaught error, and its worker must be killed', async () => {
+  const { worker } = await load(`export async function* main() { await new Promise(() => { ${exception} }); }`);
+  expect((await runPart(worker, { ...step, kind: 'main' })).end).toMatchObject({
+    failure: { message: 'main failed: Error: stray' },
+    isSpent: true,
+  });
+});
+
+it('an idle worker that calls process.exit runs its exit handlers, and is replaced', async () => {
+  const bench = await workerBench({ runtime });
+  try {
+    const binding = { job: 'j', generation: 1 };
+    const worker = await bench.pool.acquire(binding);
+    let prints = '';
+    worker.onPrint = (_stream, printed) => (prints += printed);
+    const text = "process.on('SIGUSR2', () => process.exit(0)).on('exit', () => console.log('exit'));";
+    await worker.runtime.load({ language: 'javascript', filename: 'job.js', text, job: 'j', node: 'n', params: {} });
+    bench.pool.release(worker);
+    worker.process.signal('SIGUSR2');
+    while (worker.runtime.isEnding !== true) await new Promise(setImmediate);
+    expect(await bench.pool.acquire(binding)).not.toBe(worker);
+    await worker.waitUntilDrained();
+    expect(prints).toBe('exit\n');
+  } finally {
+    await bench.close();
+  }
+});
