@@ -69,7 +69,8 @@ describe('a module that misbehaves', () => {
     await until('both calls run', async () => program.stdout().includes('run 9000'));
     program.child.kill('SIGUSR2');
     const { stdout } = await program.ended;
-    expect([readValue(stdout), listRepeated(stdout)]).toEqual([{ isReplaced: true }, []]);
+    expect(readValue(stdout)).toEqual({ isReplaced: true });
+    expect(listRepeated(stdout)).toEqual([]);
   });
 
   it('exceeds a limit in the words of the client', async () => {

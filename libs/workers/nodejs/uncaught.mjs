@@ -14,7 +14,7 @@ export function interceptFatalEvents(onFatal) {
   // A listener would not do: libraries count the listeners, and Node.js exits at once if one of them throws, as `process.exit` does here.
   const { emit } = process;
   process.emit = function emitOrIntercept(event, ...args) {
-    const emitEvent = () => emit.call(this, event, ...args);
+    const emitEvent = () => Reflect.apply(emit, this, [event, ...args]);
     if (event !== 'uncaughtException' && event !== 'unhandledRejection') return emitEvent();
     const [thrown] = args;
     if (thrown instanceof ExitRequest) return true;

@@ -49,7 +49,8 @@ describe('an abort', () => {
     await abort(13);
     running.delete(12);
     await abort(13);
-    expect([stages, stop.mock.calls]).toEqual([['finish', 'finish', 'report'], []]);
+    expect(stages).toEqual(['finish', 'finish', 'report']);
+    expect(stop).not.toHaveBeenCalled();
   });
 
   it('stops a worker with several items if its event loop is blocked', async () => {

@@ -51,7 +51,9 @@ describe.each(modes)('a worker with the overlap %j', (mode) => {
   ])('continues if a handler of %s takes the error of %s', async (event, stray) => {
     const script = await load(leave(stray, `process.on('${event}', ({ message }) => console.log(message));`));
     const { lines } = await runPart(script.worker, mapWith(5, mode));
-    expect([lines.length, script.worker.isEnding, script.prints()]).toEqual([5, false, 'stray\n']);
+    expect(lines).toHaveLength(5);
+    expect(script.worker.isEnding).toBe(false);
+    expect(script.prints()).toBe('stray\n');
   });
 
   it.each([
@@ -104,10 +106,10 @@ it('an idle worker that calls process.exit runs its exit handlers, and is replac
     const worker = await bench.pool.acquire(binding);
     let prints = '';
     worker.onPrint = (_stream, printed) => (prints += printed);
-    const text = "process.on('SIGUSR2', () => process.exit(0)).on('exit', () => console.log('exit'));";
+    const text = "process.on('SIGTERM', () => process.exit(0)).on('exit', () => console.log('exit'));";
     await worker.runtime.load({ language: 'javascript', filename: 'job.js', text, job: 'j', node: 'n', params: {} });
     bench.pool.release(worker);
-    worker.process.signal('SIGUSR2');
+    worker.process.signal('SIGTERM');
     while (worker.runtime.isEnding !== true) await new Promise(setImmediate);
     expect(await bench.pool.acquire(binding)).not.toBe(worker);
     await worker.waitUntilDrained();

@@ -87,13 +87,12 @@ export class WorkspaceRuntimes {
 
   createForJavaScript(own: OwnInterpreter): Runtime {
     const { bootstrap, start } = this.#node;
+    // With a default type, Node.js could read the bootstrap as an ES module. Other workers omit `--input-type`, because threads inherit it.
+    const hasDefaultType = own.flags?.some((flag) => flag.startsWith('--experimental-default-type')) === true;
+    const flags = ['--experimental-vm-modules', '--no-warnings', ...(hasDefaultType ? ['--input-type=commonjs'] : [])];
     return {
       createCommand: (place) =>
-        createOwnCommand(
-          own,
-          ['--experimental-vm-modules', '--no-warnings', '-e', bootstrap, formatProcessTitle('JavaScript worker')],
-          place,
-        ),
+        createOwnCommand(own, [...flags, '-e', bootstrap, formatProcessTitle('JavaScript worker')], place),
       attach: (process, _place, stateFile) => new NodeWorker(process, stateFile, start),
     };
   }

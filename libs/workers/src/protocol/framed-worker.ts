@@ -220,7 +220,10 @@ export class FramedWorker implements RuntimeWorker {
 
   #dispatch(next: Frame): void {
     if (next.letter === workerMessages.helperRequest.letter) return this.#sendHelper(next.payload);
-    if (next.letter === workerMessages.ending.letter) return void (this.isEnding = true);
+    if (next.letter === workerMessages.ending.letter) {
+      this.isEnding = true;
+      return;
+    }
     if (this.#receiver !== undefined) return this.#receiver.handleFrame(next);
     const expect = this.#expect;
     this.#expect = undefined;
