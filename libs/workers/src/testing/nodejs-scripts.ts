@@ -253,7 +253,10 @@ export const typedScripts: RuntimeScripts = {
   filename: 'job.ts',
   ...Object.fromEntries(
     Object.entries(nodeScripts)
-      .filter(([name]) => !['language', 'filename', 'memoryWords', 'refusedLocks', 'raisingLine'].includes(name))
+      .filter(
+        ([name, text]) =>
+          typeof text === 'string' && !['language', 'filename', 'memoryWords', 'raisingLine'].includes(name),
+      )
       .map(([name, text]) => [
         name,
         `${String(text)}interface Typed<T> { readonly value: T }\nconst typed = (value: unknown): Typed<unknown> => ({ value }) as Typed<unknown>;\n`,
