@@ -25,7 +25,9 @@ describe('a pool in a cluster of three nodes', () => {
   });
 
   it('settles each of 10,000 calls once, with its own result, while workers, a node and the leader are killed', async () => {
-    const killWorker = () => process.kill(Number(readFileSync(join(project.folder, 'worker.pid'), 'utf8')), 'SIGKILL');
+    // The file is empty while a worker writes it, and the process ID 0 would kill this test.
+    const readPid = async () => Number(readFileSync(join(project.folder, 'worker.pid'), 'utf8')) || undefined;
+    const killWorker = async () => process.kill(await until('a worker has named itself', readPid), 'SIGKILL');
     const killNode = async (isLeader: boolean) => {
       await Promise.all(running.cluster.nodes.filter(({ state }) => state !== 'ready').map((node) => node.restart()));
       const leader = await until('a node leads', async () => (await running.node(1).leader()).leader);
