@@ -40,7 +40,7 @@ it('a first and a second job on a remote node cost the recorded requests and byt
   const timed = new Set(['request stat', 'request read', 'request recover', 'HTTP request']);
   await site.run(`mkdir -p ~/counts/out; cd ~/counts; for i in $(seq ${parts}); do seq 1000 > $i.txt; done`);
   for (const scenario of ['a first remote job', 'a second remote job']) {
-    const probe = 'DAS_NODE_OPTIONS="--require $CLONE/e2e/src/counts/stream-probe.cjs" COUNTS_FILE=~/counts.json';
+    const probe = 'NODE_OPTIONS="--require $CLONE/e2e/src/counts/stream-probe.cjs" COUNTS_FILE=~/counts.json';
     const hasStalled = await runAndDetectStall(
       `cd ~/counts; rm -f out/*; ${probe} das run --node lab-2 --set items-per-part=1 'tac {} > out/{}' ::: *.txt`,
     );

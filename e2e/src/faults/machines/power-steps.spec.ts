@@ -15,7 +15,7 @@ it(
   async () => {
     const { site } = machine;
     const steps = createTestFolder();
-    const stopping = [`STEPS=${steps}`, `DAS_NODE_OPTIONS=--import=${join(__dirname, 'stop-at-steps.mjs')}`];
+    const stopping = [`STEPS=${steps}`, `NODE_OPTIONS=--import=${join(__dirname, 'stop-at-steps.mjs')}`];
     const up = ['up', '--nodes', '1', '--bind', site.network.address(root)];
     explainFailures(() => `steps: ${readdirSync(steps).join(', ')}`);
     let id: string | undefined;
