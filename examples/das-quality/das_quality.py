@@ -27,7 +27,7 @@ def score(answer):
     """Return a number for one answer. Higher numbers rank first. README.md shows the fields of an answer.
 
     This score is only an example, and compares spelling: it is the share of letters that neighboring names have in
-    common. It says nothing about the meaning or the truth of an answer.
+    common. It does not measure the meaning or the truth of an answer.
     """
     names = [name for group in answer["metta_expressions"] for text in group for name in list_names(text)]
     shares = [compare_letters(one, other) for one, other in zip(names, names[1:])]

@@ -121,7 +121,7 @@ def query_release_1_2(url, query, options, timeout_s):
 
 
 def check_shared_parameters(url, options):
-    """Raise `QueryError` with the requests that correct the parameters, if they differ from those of the job."""
+    """Raise `QueryError` with the requests that correct the parameters, if the job needs other values."""
     lines = send_command(url, {"command_type": "get", "command_text": "params"}, "result").splitlines()
     current = dict(line.partition(": ")[::2] for line in lines)
     commands = []

@@ -174,7 +174,7 @@ def parse_reply(url, status, text, field):
         return json.loads(text)[field]
     raise QueryError(
         f"The reply of {url + EXECUTIONS} is unexpected: {status} {text[:200]!r}. "
-        "Check that the URL is that of the command router of a DAS server, whose default port is 40009."
+        "Check that the URL leads to the command router of a DAS server, whose default port is 40009."
     )
 
 

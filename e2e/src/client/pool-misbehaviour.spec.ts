@@ -21,7 +21,7 @@ beforeAll(async () => {
   project.link('piscina');
 });
 
-/** Most cases have the outcome of the call that meets the problem, and that of a later call. */
+/** Most cases have the outcome of the call that meets the problem, and the outcome of a later call. */
 const inPool = {
   rejection: ['same worker', 'new worker'],
   handledRejection: ['same worker', 'same worker'],

@@ -111,7 +111,7 @@ const results = [];
 for (const options of [{}, { env: ['WIDTH'] }, { include: ['.env'] }]) results.push(await das.pool(readBoth, { name: 'secrets', ...options }).run());
 print(results);`;
 
-/** Compares the error of a call with that of the local function, in both kinds of workers. */
+/** Compares the error of a call with the error of the local function, in both kinds of workers. */
 const maskedError = `${head}
 process.env.DATABASE_URL = '//ada:hunter2-hunter2@db';
 const connectToDatabase = () => new URL(process.env.DATABASE_URL);

@@ -56,7 +56,7 @@ print([before, call_all()])`,
 const query = async (text: string): Promise<unknown[]> =>
   (await useDatabase(running.cluster.databaseUrl!, (db) => db.query(text))).rows;
 
-/** Two days pass. The clients have renewed their leases meanwhile, and the log of a job stays for a week. */
+/** Two days pass. The clients have renewed their leases during that time, and the log of a job stays for a week. */
 async function passTime(): Promise<void> {
   const past = '(extract(epoch from now()) * 1000)::bigint - 2 * 86400000';
   await query(`update jobs set added_at = ${past}`);
@@ -65,7 +65,7 @@ async function passTime(): Promise<void> {
   await query(`update submission_keys set created_at = ${past}`);
 }
 
-it('idle pools and a waiting job work after the retention has deleted all that it can', async () => {
+it('idle pools and a waiting job work after the retention has deleted all expired data', async () => {
   await project.install();
   await writeFiles(project.folder, files);
   const python = { PYTHONPATH: join(repository, 'sdk/python/src'), PYTHONDONTWRITEBYTECODE: '1' };

@@ -1,5 +1,5 @@
 // @tier ci
-// The job ranks all answers of a query, or says why it cannot.
+// The job ranks all answers of a query, or fails with the reason.
 import { needs } from '@das/testing/run';
 import { ask, replay } from './ask.js';
 import { createCount, cutStream, listAnswers, rankSerially, readCase, recordings } from './cases.js';

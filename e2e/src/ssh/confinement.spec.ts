@@ -138,7 +138,7 @@ describe('an older version of Landlock', () => {
     expect(ended.stderr).not.toMatch(/Landlock|Died/);
   }, 300_000);
 
-  it('lets an item truncate a file in version 2, and a note says so', async () => {
+  it('lets an item truncate a file in version 2, and warns of that', async () => {
     const ended = await tryChanges('landlock-2');
 
     expect(ended).toMatchObject({ code: 0, stdout: 'ran\n', left: '1' });

@@ -56,7 +56,7 @@ describe.each([
     });
   });
 
-  it('keeps a job without `env` on this machine, and says so once', async () => {
+  it('keeps a job without `env` on this machine, with one warning', async () => {
     const { machine, seen, stderr } = await look(['1/m2'], {});
     expect({ machine, seen }).toEqual({ machine: 'laptop', seen: secrets });
     expect(stderr.match(/other machines do not help.*\['.env', 'config\/production.env'\]/g)).toHaveLength(1);

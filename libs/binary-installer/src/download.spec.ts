@@ -18,7 +18,7 @@ needs('bubblewrap');
 
 const content = 'the archive';
 
-/** Starts a server whose authority nobody knows yet. */
+/** Starts a server whose authority is not trusted yet. */
 async function startOrigin() {
   const { url, caFile } = await startTlsTestServer((_, response) => response.end(content));
   const sha256 = createHash('sha256').update(content).digest('hex');
@@ -39,7 +39,7 @@ function openTunnels(server: Server): string[] {
 }
 
 describe('a download from a server with its own authority', () => {
-  it('fails if nobody trusts that authority, and names a variable that has had no effect', async () => {
+  it('fails if that authority is not trusted, and names a variable that has had no effect', async () => {
     const { fetchWith } = await startOrigin();
     await expect(fetchWith({ SSL_CERT_FILE: '/missing.pem' })).rejects.toThrow(
       /self-signed certificate in certificate chain; SSL_CERT_FILE cannot be read.*missing.pem/,

@@ -47,7 +47,7 @@ export const listNodeItems = defineNodeOperation(
 export const abortedItemsMax = 1_000;
 export const abortedItemsSchema = z.array(z.int().min(0)).max(abortedItemsMax);
 
-/** Stops those of the items that run on a node. */
+/** Stops the given items, if they run on a node. */
 export const abortNodeItems = defineNodeOperation(
   'execution',
   'abort',

@@ -1,4 +1,4 @@
-/** The variable that tells a worker which of its variables are masked. The names are separated by spaces. */
+/** The variable that lists the masked variables of a worker. The names are separated by spaces. */
 export const maskedNamesVariable = 'DAS_MASKED_VARIABLES';
 
 /** Shorter values are not hidden. Otherwise a variable like DEBUG=1 would make the log unreadable. */

@@ -22,7 +22,7 @@ const shownMax = 5;
  * @throws file system errors.
  */
 export function listPackageFiles(root: string): PackageFiles {
-  // The modes and the content of an installed package say nothing about secrets: the umask can be 077, and tests contain keys.
+  // The modes and the content of an installed package are no sign of a secret: the umask can be 077, and tests contain keys.
   const isLinked = !root.includes('/node_modules/');
   const isIgnored = isLinked ? readIgnoreRules(root) : () => false;
   const sent: string[] = [];
@@ -56,7 +56,7 @@ function isPrivate(root: string, path: string): boolean {
   return isCredentialFile(join(root, path));
 }
 
-/** Returns a test for the paths that the `.dasignore` of the package excludes, or that of a folder above it, such as a monorepo. */
+/** Returns a test for the paths that the `.dasignore` of the package excludes, or the one in a folder above it, such as a monorepo. */
 function readIgnoreRules(root: string): (path: string) => boolean {
   const all = listAncestors(root).flatMap((folder) => {
     const file = join(folder, ignoreFile);

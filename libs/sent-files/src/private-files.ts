@@ -54,7 +54,7 @@ export function checkArchivedFiles(archive: string, files: readonly { readonly p
   });
 }
 
-/** Why a file may not be sent, and what the user can do. */
+/** The reason for which a file may not be sent, and the remedy. */
 interface Refusal {
   readonly reason: string;
   readonly hint: string;

@@ -25,7 +25,7 @@ export class Ending {
     interceptFatalEvents((thrown) => this.#onFatal(thrown, describe(thrown, sources)));
   }
 
-  /** Tells the executor, which then gives the worker no further part. */
+  /** Notifies the executor, which then gives the worker no further part. */
   begin() {
     if (this.hasBegun) return;
     this.hasBegun = true;

@@ -1,5 +1,5 @@
 /*
- * A program copies its environment files into its variables, and nobody can tell afterwards which variables came from there. So the job of
+ * A program copies its environment files into its variables, and the variables do not show their source afterwards. So the job of
  * such a program stays on this machine, until its options say what other machines may get (ADR 157).
  */
 import { relative } from 'node:path';
@@ -26,7 +26,7 @@ export interface ProgramPlacement {
   readonly note?: string;
 }
 
-/** Why the variables of a program must stay on this machine, and what the user can do. */
+/** The reason for which the variables of a program must stay on this machine, and the remedy. */
 export interface Privacy {
   readonly reason: string;
   readonly hint: string;

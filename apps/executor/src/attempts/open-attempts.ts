@@ -61,7 +61,7 @@ export class OpenAttempts {
     return [...this.#runs.values()].flatMap((run) => run.working ?? []);
   }
 
-  /** Stops those of the items of a job that run now. */
+  /** Stops the given items of a job, if they run now. */
   async abortItems(job: Assignment['job'], items: ReadonlySet<number>): Promise<void> {
     const runs = [...this.#runs.values()].filter(({ assignment }) => assignment.job === job);
     await Promise.all(runs.map((run) => run.aborter.abort(items)));

@@ -24,7 +24,7 @@ export interface PipOptions {
   /** The interpreter for which the packages are installed. Interpreters of different versions need different wheels. */
   readonly python: { readonly path: string; readonly version: string };
   readonly sources: PackageSources;
-  /** The authorities that the certificate of an index may have (PEM). In its sandbox, pip would not find those of the node. */
+  /** The authorities that the certificate of an index may have (PEM). In its sandbox, pip would not find the certificates of the node. */
   readonly certificates: readonly string[];
   readonly sandbox: ToolSandbox;
   readonly clock: Clock;

@@ -57,7 +57,7 @@ export class TransferEnvironments implements Environments {
     };
   }
 
-  /** The kernel does not tell this node which write it has denied, so the note quotes the item. Its `line` is masked already. */
+  /** The kernel does not report which write it has denied, so the note quotes the item. Its `line` is masked already. */
   async #noteDenial({ job }: JobSpec, line: string): Promise<void> {
     const { node, note } = this.host;
     const rule = 'Items can write there only to their copy of your project, to $TMPDIR and to caches';

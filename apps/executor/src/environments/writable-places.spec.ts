@@ -11,7 +11,7 @@ function createHome(setup: string): string {
 }
 
 describe('the caches', () => {
-  it('are the existing ones and those of well-known tools, but not the folder that contains them', async () => {
+  it('are the existing caches and the caches of well-known tools, but not the folder that contains them', async () => {
     const home = createHome('mkdir -p .cache/tool .npm .config disk/models; ln -s ../disk/models .cache/models');
 
     const caches = await openCaches({ HOME: home }, []);
@@ -61,7 +61,7 @@ describe('a path of --write', () => {
   });
 });
 
-it('the temporary folder of a worker lies in that of the login', async () => {
+it('the temporary folder of a worker lies in the temporary folder of the login', async () => {
   const home = createHome(':');
   expect(dirname(await createTempFolder({ TMPDIR: home }, '/missing'))).toBe(home);
 });

@@ -6,7 +6,7 @@ import { succeeds } from '@das/kernel';
 import { cachePlaces, contains, downloadPlaces } from '@das/remote-execution';
 import { createRefusal } from './manifest-checker.js';
 
-/** Terminals, the GPUs of NVIDIA, AMD and Intel, those of WSL, and other accelerators. Disks are not among them. */
+/** Terminals, the GPUs of NVIDIA, AMD, Intel and WSL, and other accelerators. Disks are not among them. */
 const deviceName = /^(null|zero|full|u?random|tty|ptmx|pts|nvidia.*|dri|kfd|dxg|accel\d*|infiniband)$/;
 const knownCaches = [...cachePlaces, ...downloadPlaces];
 /** The entries of `~/.cache` that well-known tools use. */
@@ -28,7 +28,7 @@ export async function listDevices(): Promise<string[]> {
  * Returns the caches of a login, and its shared memory. None of them overlaps with one of the `ownFolders` of this node.
  *
  * Landlock cannot permit a folder without one of its subfolders, and `~/.cache/das` has the programs and the state of all nodes. So each
- * other entry is permitted by itself. Items then cannot create an entry, so this function creates those of well-known tools.
+ * other entry is permitted by itself. Items then cannot create an entry, so this function creates the entries of well-known tools.
  */
 export async function openCaches(login: Variables, ownFolders: readonly string[]): Promise<string[]> {
   const { HOME: home = '/', XDG_CACHE_HOME: moved = '' } = login;

@@ -81,7 +81,7 @@ describe('the retention of the store', () => {
     expect(await store.deleteOld(limits.unkeptJobMs)).toHaveLength(2);
   });
 
-  it('keeps only the log of a job with keep: false, and says so to every reader of its data', async () => {
+  it('keeps only the log of a job with keep: false, and gives every reader of its data an error', async () => {
     const job = await s.createWithItems(createLines(0, 3), 3, { options: { keep: false } });
     await s.commit(job, (await s.assign(job, [0, 3]))[0]!);
     await s.advance(job, 'succeeded');

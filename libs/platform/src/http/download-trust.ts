@@ -22,7 +22,7 @@ export interface DownloadTrust {
 }
 
 /**
- * Returns the authorities that a download trusts: those of Node.js, of the system, and of the usual environment variables. Node.js alone
+ * Returns the authorities that a download trusts: the authorities of Node.js, of the system, and of the usual environment variables. Node.js alone
  * ignores the system's store, which has the certificate of a company's proxy.
  */
 export async function readDownloadTrust(env: Env): Promise<DownloadTrust> {

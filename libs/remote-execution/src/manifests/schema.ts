@@ -97,7 +97,7 @@ export const manifestSchema = localJobRecordSchema.extend({
     .optional(),
 }) satisfies z.ZodType<WorkspaceManifest>;
 
-/** What decides whether the job of a program may leave this machine (ADR 157). */
+/** The facts that decide whether the job of a program may leave this machine (ADR 157). */
 const programFactsSchema = z.object({
   /** The folder of the main script. */
   folder: path.optional(),

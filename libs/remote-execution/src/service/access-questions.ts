@@ -75,7 +75,7 @@ export class AccessQuestions {
     return true;
   }
 
-  /** Pauses a node, and asks unless a question is open. Returns false if nobody can be asked. */
+  /** Pauses a node, and asks unless a question is open. Returns false if no person can be asked. */
   tryAskOmission(question: OmissionQuestion, onAnswer: (answer: AccessAnswer) => void): boolean {
     const ask = this.context.submitter?.ask;
     if (ask === undefined || this.#questionsLeft <= 0 || !question.omitted.every(isLegible)) return false;

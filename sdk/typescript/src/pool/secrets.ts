@@ -9,7 +9,7 @@ import type { EncodedValue } from './values.js';
 /** A masked part of a text. Its characters begin at `from` in the spellings of the variable `name`. */
 type Span = [at: number, length: number, name: string, from: number];
 
-/** The masked parts of a value. They travel beside it, because a marker inside it could be forged by any input that an error quotes. */
+/** The masked parts of a value. They travel in a separate field, because a marker inside it could be forged by any input that an error quotes. */
 export interface MaskedSpans {
   readonly text: readonly Span[];
   readonly bytes: readonly Span[];

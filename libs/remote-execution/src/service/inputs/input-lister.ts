@@ -74,7 +74,7 @@ export class InputLister {
     });
   }
 
-  /** Returns those of the paths that every part gets, and a folder only with all its content. @throws file system errors. */
+  /** Selects the paths that every part gets, and a folder only with all its content. @throws file system errors. */
   selectNamed(paths: readonly string[], node: string): string[] {
     return withWalker((walker) => {
       const set = new InputSet(this.context, node, walker, this.manifest.folder);

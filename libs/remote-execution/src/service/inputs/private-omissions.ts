@@ -14,7 +14,7 @@ export interface OmissionContext {
   readonly root: string;
   readonly folder: string;
   readonly questions: AccessQuestions;
-  /** Returns those of the paths that every part gets completely, because the command or `--include` names them. */
+  /** Selects the paths that every part gets completely, because the command or `--include` names them. */
   readonly selectNamed: (paths: readonly string[], node: string) => Promise<readonly string[]>;
   /** Omitted if no person reads the notes. */
   readonly note: ((message: string) => void) | undefined;
@@ -86,7 +86,7 @@ export class PrivateOmissions {
     };
   }
 
-  /** Nobody can agree to a list that the question does not show. */
+  /** The submitter cannot agree to a list that the question does not show. */
   #tryAsk(paths: readonly string[], node: string): boolean {
     if (paths.length > undecidedShownMax) return false;
     const omitted = paths.map((path) => toRelative(path, this.context.folder));
