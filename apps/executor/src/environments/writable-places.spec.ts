@@ -12,7 +12,7 @@ function createHome(setup: string): string {
 
 describe('the caches', () => {
   it('are the existing caches and the caches of well-known tools, but not the folder that contains them', async () => {
-    const home = createHome('mkdir -p .cache/tool .npm .config disk/models; ln -s ../disk/models .cache/models');
+    const home = createHome('mkdir -p .cache/tool .npm .config disk/models; ln -s ../disk/models .cache/torch');
 
     const caches = await openCaches({ HOME: home }, []);
 
@@ -34,6 +34,15 @@ describe('the caches', () => {
     const caches = await openCaches({ HOME: home, XDG_CACHE_HOME: `${home}/moved` }, [`${home}/.cache/nodes/own`]);
 
     expect(caches).not.toContain(realpathSync(path === '/' ? path : `${home}/${path}`));
+  });
+
+  it('include only known entries of a moved cache, and no unknown link, because both can lead to data', async () => {
+    const home = createHome('mkdir -p .cache scratch/results data; ln -s ../data .cache/datasets');
+
+    const caches = await openCaches({ HOME: home, XDG_CACHE_HOME: `${home}/scratch` }, []);
+
+    expect(caches).toContain(`${home}/scratch/huggingface`);
+    expect(caches.filter((path) => /\/(results|data)$/.test(path))).toEqual([]);
   });
 
   it('do not include the entries of a home that is its own XDG_CACHE_HOME', async () => {

@@ -1,6 +1,6 @@
 /* Finds the places of a host that items with `--host-programs` may change, besides the folders of their worker (ADR 155). */
 import { mkdir, mkdtemp, readdir, realpath } from 'node:fs/promises';
-import { isAbsolute, join } from 'node:path';
+import { dirname, isAbsolute, join } from 'node:path';
 import type { RemoteSettings, Variables } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 import { cachePlaces, contains, downloadPlaces } from '@das/remote-execution';
@@ -36,14 +36,20 @@ export async function openCaches(login: Variables, ownFolders: readonly string[]
   const usual = join(home, '.cache');
   const used = isAbsolute(moved) ? moved : usual;
   for (const name of knownEntries) await succeeds(mkdir(join(used, name), { recursive: true, mode: 0o700 }));
-  const roots = (await resolveAll([usual, used])).filter((root) => !contains(root, realHome));
-  const entries = await Promise.all(roots.map(async (root) => (await listNames(root)).map((name) => join(root, name))));
-  const others = knownCaches.filter((place) => !place.startsWith('.cache/')).map((place) => join(home, place));
+  const roots = [...new Set([usual, used])];
+  const known = [
+    ...roots.flatMap((root) => knownEntries.map((name) => join(root, name))),
+    ...knownCaches.filter((place) => !place.startsWith('.cache/')).map((place) => join(home, place)),
+  ];
+  // A moved cache can share its folder with data, as in /scratch/ann, and a link can lead to data. So only known names count there.
+  const cache = join(realHome, '.cache');
+  const entries = await resolveAll((await listNames(cache)).map((name) => join(cache, name)));
+  const others = entries.filter((path) => dirname(path) === cache);
   const own = await resolveAll([...ownFolders, ...roots.map((root) => join(root, 'das'))]);
   // An entry can be a link to any folder.
   const isHarmless = (path: string): boolean =>
     !contains(path, realHome) && !own.some((one) => contains(path, one) || contains(one, path));
-  return [...new Set(await resolveAll([...entries.flat(), ...others, '/dev/shm']))].filter(isHarmless);
+  return [...new Set([...others, ...(await resolveAll([...known, '/dev/shm']))])].filter(isHarmless);
 }
 
 /**

@@ -14,7 +14,7 @@ export const searchedNamesMax = 250_000;
 /** These folders contain installed packages or the history of the project, and not its settings. */
 const unsearchedFolders = new Set(['node_modules', 'site-packages', '__pycache__', '.git', '.hg', '.svn']);
 /** A folder with one of these entries is a virtual environment or a conda environment. */
-const installationMarkers = new Set(['pyvenv.cfg', 'conda-meta']);
+export const installationMarkers: readonly string[] = ['pyvenv.cfg', 'conda-meta'];
 
 interface Entry {
   readonly name: string;
@@ -70,7 +70,7 @@ export function searchEnvironmentFiles(project: string, namesMax = searchedNames
     names += entries.length;
     if (names > namesMax) return undefined;
     for (const path of selectEnvironmentFiles(entries)) found.push(path);
-    if (folder !== project && entries.some(({ name }) => installationMarkers.has(name))) continue;
+    if (folder !== project && entries.some(({ name }) => installationMarkers.includes(name))) continue;
     for (const path of entries.flatMap(toSearchedFolder)) folders.add(path);
   }
   return found;

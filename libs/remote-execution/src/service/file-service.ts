@@ -220,7 +220,13 @@ export class FileService {
 
   async #openInputs(): Promise<InputLister> {
     const { InputLister } = await import('./inputs/input-lister.js');
-    return (this.#inputs ??= new InputLister(this.#reading, this.manifest, this.#settings, this.options.tokens));
+    return (this.#inputs ??= new InputLister(
+      this.#reading,
+      this.manifest,
+      this.#settings,
+      this.options.tokens,
+      this.#project,
+    ));
   }
 
   async #return(node: string, attempt: JobAttempt, request: Request<'recover' | 'stage' | 'end'>): Promise<FileReply> {

@@ -19,6 +19,8 @@ it.each([
   ['touch .env', '.env'],
   ['touch conf/.env.local; echo other >.dasignore', 'conf/.env.local'],
   ['touch .netrc', '.netrc'],
+  ['mkdir conf/prod.env; touch conf/prod.env/a', 'conf/prod.env'],
+  ['touch ../db.yaml; chmod 600 ../db.yaml; ln -s ../../db.yaml conf/db.link', 'conf/db.link'],
   ['touch "conf/[a] *.env"', "'conf/[a] *.env'"],
 ])('a host runs no item without a private path, until .dasignore lists it: %s', async (setup, path) => {
   const host = await createHost(`${settings}; ${setup}`);
@@ -32,7 +34,7 @@ it.each([
 
 it.each([
   'touch .env.example',
-  'mkdir -p .env/bin .git node_modules/a; touch node_modules/a/.env',
+  'mkdir -p .env/bin .git node_modules/a; touch .env/pyvenv.cfg node_modules/a/.env',
   'mkdir data; touch data/.env; truncate -s 100G data/large',
   'mkdir data; touch data/.env; echo data/ >.dasignore',
 ])('needs no decision on what is not private, or lies in a folder that stays: %s', async (setup) => {
@@ -49,6 +51,19 @@ it('needs a decision on a private folder of which the command names only one fil
   const host = await createHost('mkdir -m 700 own; touch own/a own/b', {}, 'cat own/a; : {}');
   await expect(host.run('x')).rejects.toMatchObject(leaves);
 });
+
+it.each(['echo "password: x8Kq2mPz71" >data/a.local.yaml', 'touch data/a.local.yaml; chmod 600 data/a.local.yaml'])(
+  'needs a decision on a private file with the stem of an item, also in a folder that stays: %s',
+  async (setup) => {
+    const folder = 'mkdir data; echo 1 >data/a.yaml; truncate -s 100G data/large';
+    const host = await createHost(`${folder}; ${setup}`, {}, 'cat {}');
+    await expect(host.run('data/a.yaml')).rejects.toThrow('data/a.local.yaml is private');
+
+    host.shell('echo a.local.yaml >.dasignore');
+
+    expect(await host.run('data/a.yaml')).toBe('1\n');
+  },
+);
 
 it('stops a host when a file becomes private during the job', async () => {
   const host = await createHost(settings);

@@ -22,6 +22,7 @@ import { withWalker } from '../walker.js';
 import { type InputContext, InputSet } from './input-set.js';
 import { type CommandRenderer, type InputWord, ItemWords } from './item-words.js';
 import { openOwnDisk } from './own-disk.js';
+import type { ProjectSender } from './project-sender.js';
 
 type Request = Extract<FileRequest, { ask: 'inputs' }>;
 
@@ -40,6 +41,7 @@ export class InputLister {
     private readonly manifest: WorkspaceManifest,
     settings: RemoteSettings,
     private readonly tokens: readonly string[],
+    private readonly project: Pick<ProjectSender, 'mayOmit'>,
   ) {
     this.#words = new ItemWords(manifest, settings.variables);
     this.#certain = selectCertainVariables(settings);
@@ -70,6 +72,8 @@ export class InputLister {
         this.#checkVariables(renderer.formatCommand(json, from + at + 1));
         for (const value of renderer.listValues(json).filter(isRelativePath)) set.addSiblings(value);
       }
+      const undecided = set.listOmittedSiblings().find((path) => !this.project.mayOmit(path));
+      if (undecided !== undefined) throw new RefusalError({ kind: 'undecided', path: undecided });
       return set.list();
     });
   }

@@ -39,6 +39,7 @@ export class InputSet {
   readonly #names = new Map<string, readonly string[]>();
   /** For each folder: its names, by their text before the first dot. */
   readonly #stems = new Map<string, Map<string, string[]>>();
+  readonly #privateSiblings = new Set<string>();
   readonly #folder: string;
   #steps = 0;
 
@@ -77,18 +78,26 @@ export class InputSet {
     }
   }
 
+  /** Returns the private files that {@link addSiblings} has omitted, and that no word names. */
+  listOmittedSiblings(): string[] {
+    return [...this.#privateSiblings].filter((path) => this.#inputs.get(path)?.entry.kind !== 'file');
+  }
+
   #addSibling(folder: string, name: string, text: string, isItem: boolean): void {
     const mayTravel = (path: string): boolean => isItem || this.#mayTravelUnnamed(path);
-    if (!this.#isOpen(join(folder, name)) || !mayTravel(join(folder, name))) return;
+    if (!mayTravel(join(folder, name)) || !this.#isOpen(join(folder, name))) return;
     for (const path of this.#resolve(folder, [name]))
-      if (this.#isOpenFile(path) && mayTravel(path)) this.#addEntry(path, { text, opensFolder: false });
+      if (mayTravel(path) && this.#isOpenFile(path)) this.#addEntry(path, { text, opensFolder: false });
   }
 
   /** A stem only suggests that an item needs a file. That is no reason to send a private one. */
   #mayTravelUnnamed(path: string): boolean {
     const { stats } = actOn(path, () => this.walker.find(path));
-    if (stats === undefined || isOwnerOnly(stats) || hasSecretName(relative(this.#folder, path))) return false;
-    return !actOn(path, () => isScratchFile(this.walker, path, stats));
+    if (stats === undefined || actOn(path, () => isScratchFile(this.walker, path, stats))) return false;
+    const isPrivate =
+      isOwnerOnly(stats) || hasSecretName(relative(this.#folder, path)) || (stats.isFile() && !this.#isOpenFile(path));
+    if (isPrivate && stats.isFile()) this.#privateSiblings.add(path);
+    return !isPrivate;
   }
 
   /** Returns the existing paths, without links, to which the names lead. */

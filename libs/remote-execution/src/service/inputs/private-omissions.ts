@@ -1,10 +1,11 @@
-import { closeSync, constants, lstatSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, existsSync, lstatSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { encodeExactly, ignoreFile, parseIgnoreFile } from '@das/bundles';
 import { getErrorMessage } from '@das/kernel';
 import { contains, getName, listAncestors } from '../../core/path-names.js';
 import { isEnvironmentName } from '../../core/remote/environment-files.js';
 import type { Omission } from '../../core/transfer/project-choice.js';
 import { formatUndecidedNote, toIgnoreLine, toRelative, undecidedShownMax } from '../../core/transfer/project-notes.js';
+import { installationMarkers } from '../../machine/find-environment-files.js';
 import { tryRead } from '../../machine/try-read.js';
 import { type AccessQuestions, isAgreement } from '../access-questions.js';
 import { RefusalError } from '../refusal.js';
@@ -16,11 +17,16 @@ export interface OmissionContext {
   readonly questions: AccessQuestions;
   /** Selects the paths that every part gets completely, because the command or `--include` names them. */
   readonly selectNamed: (paths: readonly string[], node: string) => Promise<readonly string[]>;
+  /** Returns whether a path, or the target of a link, can contain credentials. */
+  readonly isSecret: (path: string) => boolean;
   /** Omitted if no person reads the notes. */
   readonly note: ((message: string) => void) | undefined;
 }
 
 const isFolder = (path: string): boolean => tryRead(() => lstatSync(encodeExactly(path)).isDirectory()) === true;
+
+const isInstallation = (path: string): boolean =>
+  installationMarkers.some((name) => existsSync(encodeExactly(`${path}/${name}`)));
 
 /** A project can come from a stranger, so its `.dasignore` can be a link to `~/.bashrc`. @throws file system errors. */
 function appendWithoutLink(path: string, text: string): void {
@@ -66,10 +72,16 @@ export class PrivateOmissions {
     return unlisted.filter((path) => !this.#settled.has(path)).sort();
   }
 
-  /** The default rules exclude environment files. A folder named `.env` is a virtual environment. */
+  /** Returns whether the person has decided on a private path, or {@link check} demands that because it is among the `omissions`. */
+  isCovered(path: string, omissions: readonly Omission[]): boolean {
+    return omissions.some((one) => one.path === path && this.#isPrivate(one)) || this.#readOwnRules()(path);
+  }
+
+  /** The default rules exclude environment files, and folders with such names, which are often virtual environments. */
   #isPrivate({ path, reason }: Omission): boolean {
+    if (reason === 'link') return this.context.isSecret(path);
     if (reason !== 'ignored') return reason === 'private' || reason === 'closed';
-    return isEnvironmentName(getName(path)) && !isFolder(path);
+    return isEnvironmentName(getName(path)) && !isInstallation(path);
   }
 
   /** Returns whether a line of the person excludes a path. The default rules are no decision, so `!*` cancels them. */

@@ -47,17 +47,36 @@ export class ProjectSender {
 
   /** @throws RefusalError; file system errors. */
   async list(request: Extract<FileRequest, { ask: 'project' }>, node: string): Promise<FileReply> {
-    const { reading, rules, manifest } = this.context;
-    const root = findSentProject(manifest, rules);
+    const root = findSentProject(this.context.manifest, this.context.rules);
     if (root === undefined) throw new RefusalError({ kind: 'unsupported', detail: 'may not get the whole project' });
-    const feed = (this.#feed ??= new ProjectFeed(reading, root, resolveLinks(manifest.folder)));
-    this.#privateOmissions ??= new PrivateOmissions({ ...this.context, root, folder: feed.folder });
+    const { feed, privateOmissions } = this.#open(root);
     // This reads the disk again, so the check also sees a file that has just become private.
     const reply = feed.list(request, node);
-    const verdict = await this.#privateOmissions.check(omitUnimportant(feed.omissions), node);
+    const verdict = await privateOmissions.check(omitUnimportant(feed.omissions), node);
     if (verdict === 'pending') return { answer: 'done', isPending: true };
     if (!this.#hasAnnounced) this.#announce(feed, root);
     return reply;
+  }
+
+  /**
+   * Returns whether an item may run without a private file that has its stem. The transfer options alone send only the files that they
+   * name, as in GNU parallel. @throws file system errors.
+   */
+  mayOmit(path: string): boolean {
+    const { manifest, rules } = this.context;
+    if (manifest.transfer?.when !== 'always') return true;
+    const root = findSentProject(manifest, rules);
+    if (root === undefined) return false;
+    const { feed, privateOmissions } = this.#open(root);
+    return privateOmissions.isCovered(path, feed.omissions);
+  }
+
+  #open(root: string): { readonly feed: ProjectFeed; readonly privateOmissions: PrivateOmissions } {
+    const { reading, manifest } = this.context;
+    const feed = (this.#feed ??= new ProjectFeed(reading, root, resolveLinks(manifest.folder)));
+    const isSecret = (path: string): boolean => this.#isSecret(path);
+    this.#privateOmissions ??= new PrivateOmissions({ ...this.context, root, folder: feed.folder, isSecret });
+    return { feed, privateOmissions: this.#privateOmissions };
   }
 
   /** Repeats what stays, once for each job, because the note about it may have appeared in an earlier job. */
