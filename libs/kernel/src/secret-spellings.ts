@@ -1,3 +1,5 @@
+import { tryOr } from './errors.js';
+
 /** The variable that lists the masked variables of a worker. The names are separated by spaces. */
 export const maskedNamesVariable = 'DAS_MASKED_VARIABLES';
 
@@ -7,11 +9,17 @@ const secretCharsMin = 6;
 /** The text of an error can be shortened in the middle of a value. So every piece of this length is hidden. */
 export const secretPieceChars = 12;
 
+/** Matches the password of a URL, also in its query, and the password in a connection string. */
+const password = /(?<=:\/\/[^/\s:]{0,256}:)[^/\s]{1,256}(?=@)|(?<=password=)[^&;\s]+/gi;
+
+/** A driver that quotes only the password has often decoded it. */
+const listPasswords = (value: string): string[] =>
+  (value.match(password) ?? []).flatMap((text) => [text, tryOr(() => decodeURIComponent(text), text)]);
+
 /** Returns the texts that reveal the value of a variable: each of its lines, and the password of a URL, as they appear in plain text, in JSON and in a URL. */
 export function listSecretSpellings(value: string): string[] {
   const lines = value.split(/[\r\n]/).map((line) => line.trim());
-  const passwords = [...value.matchAll(/:\/\/[^/\s:@]*:([^/\s]+)@/g)].map(([, password = '']) => password);
-  return [...lines, ...passwords]
+  return [...lines, ...listPasswords(value)]
     .filter((line) => line.length >= secretCharsMin)
     .flatMap((line) => {
       const wellFormed = line.replaceAll(/\p{Surrogate}/gu, '\ufffd');

@@ -91,6 +91,8 @@ describe('the npm packages of a script', () => {
       install('repo/a');
       write('app/job.js', "require('a')");
       for (const name of [...hidden, '.env.example', 'index.js', 'dump.sql', 'data/a.csv']) write(`repo/a/${name}`);
+      write('repo/a/vars');
+      symlinkSync('vars', join(root, 'repo/a/.env'));
       write('repo/.dasignore', '*.sql');
       write('repo/a/.dasignore', '/data');
       chmodSync(join(root, 'repo/a/key.txt'), 0o600);

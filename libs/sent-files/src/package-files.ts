@@ -2,7 +2,14 @@
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { defaultRules, ignoreFile } from '@das/bundles';
-import { isCredentialFile, isEnvironmentName, listAncestors, namesCredentialPlace } from '@das/remote-execution';
+import { tryOr } from '@das/kernel';
+import {
+  isCredentialFile,
+  isEnvironmentName,
+  listAncestors,
+  namesCredentialPlace,
+  toInodeKey,
+} from '@das/remote-execution';
 import ignore from 'ignore';
 
 /** The paths are relative to the package. */
@@ -10,6 +17,12 @@ export interface PackageFiles {
   readonly sent: readonly string[];
   /** The files of a linked package that stay on this machine, although its code may need them. */
   readonly withheld: readonly string[];
+}
+
+/** An entry of a package that is no folder. */
+interface Entry {
+  readonly path: string;
+  readonly isFile: boolean;
 }
 
 /** The other default rules, such as `venv`, can match the code of a package. */
@@ -24,25 +37,32 @@ const shownMax = 5;
 export function listPackageFiles(root: string): PackageFiles {
   // The modes and the content of an installed package are no sign of a secret: the umask can be 077, and tests contain keys.
   const isLinked = !root.includes('/node_modules/');
-  const isIgnored = isLinked ? readIgnoreRules(root) : () => false;
+  const entries = [...listEntries(root, '')];
+  const isWithheld = isLinked ? createLinkedTest(root, entries) : () => false;
   const sent: string[] = [];
   const withheld: string[] = [];
-  for (const path of listFiles(root, '')) {
+  for (const { path } of entries.filter(({ isFile }) => isFile)) {
     if (hasPrivateName(path)) withheld.push(path);
-    else if (hiddenNames.has(basename(path))) continue;
-    else if (isLinked && (isIgnored(path) || isPrivate(root, path))) withheld.push(path);
-    else sent.push(path);
+    else if (!hiddenNames.has(basename(path))) (isWithheld(path) ? withheld : sent).push(path);
   }
   // Published packages contain such files by accident, and the user can do nothing about them.
   return { sent, withheld: isLinked ? withheld : [] };
 }
 
-function* listFiles(root: string, below: string): Generator<string> {
+/** Returns a test for the files that stay because their package is a project of the user. */
+function createLinkedTest(root: string, entries: readonly Entry[]): (path: string) => boolean {
+  const isIgnored = readIgnoreRules(root);
+  const identify = (path: string) => tryOr(() => toInodeKey(statSync(join(root, path), { bigint: true })), path);
+  // An environment file can be a link, or have a hard link, with any name.
+  const secrets = new Set(entries.filter(({ path }) => hasPrivateName(path)).map(({ path }) => identify(path)));
+  return (path) => isIgnored(path) || secrets.has(identify(path)) || isPrivate(root, path);
+}
+
+function* listEntries(root: string, below: string): Generator<Entry> {
   for (const entry of readdirSync(join(root, below), { withFileTypes: true })) {
     const path = join(below, entry.name);
-    if (entry.isFile()) yield path;
-    else if (entry.isDirectory() && path !== 'node_modules' && !hiddenNames.has(entry.name))
-      yield* listFiles(root, path);
+    if (!entry.isDirectory()) yield { path, isFile: entry.isFile() };
+    else if (path !== 'node_modules' && !hiddenNames.has(entry.name)) yield* listEntries(root, path);
   }
 }
 
@@ -69,8 +89,9 @@ function readIgnoreRules(root: string): (path: string) => boolean {
 /** Returns the note about the private files of a package. */
 export function describeWithheld(root: string, paths: readonly string[]): string {
   const names = `${paths.slice(0, shownMax).join(', ')}${paths.length > shownMax ? ', …' : ''}`;
-  return (
-    `the sandbox does not get ${names} of the package in ${root}. Such files can contain credentials, are listed in .dasignore, or only ` +
-    'their owner can read them. If the code needs one, remove its line from .dasignore or run chmod go+rX on it; pass secrets as environment variables'
-  );
+  return [
+    `the sandbox does not get ${names} of the package in ${root}.`,
+    'Environment files and credentials never travel with a package, so pass their values as environment variables.',
+    'Any other file stays because .dasignore lists it, or because only its owner can read it',
+  ].join(' ');
 }

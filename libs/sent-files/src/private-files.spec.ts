@@ -1,4 +1,4 @@
-import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { linkSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { checkArchivedFiles, checkSentFiles } from './private-files.js';
@@ -12,10 +12,11 @@ describe('an environment file', () => {
     mkdirSync(app);
     for (const name of ['prod.env', 'target.txt', 'example.env']) writeFileSync(join(app, name), 'WIDTH=5');
     symlinkSync('target.txt', join(app, '.env'));
+    linkSync(join(app, 'prod.env'), join(app, 'twin.txt'));
     symlinkSync('prod.env', join(app, 'link.txt'));
   });
 
-  it.each(['prod.env', 'target.txt', 'link.txt'])('is not sent with its folder as %s', (name) =>
+  it.each(['prod.env', 'target.txt', 'link.txt', 'twin.txt'])('is not sent with its folder as %s', (name) =>
     expect(check(name)).rejects.toThrow('is an environment file'),
   );
 

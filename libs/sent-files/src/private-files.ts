@@ -69,17 +69,18 @@ export async function createSendingTest(
   const hidden = `${followLinks(getUserFolder(env))}/.`;
   const isStray = search && createStrayTest(getUserFolder(env), search);
   const isHardLink = search?.packages && createHardLinkTest([...places]);
-  // An environment file can be a link to a file with any name.
+  // An environment file can be a link, or have a hard link, with any name.
   const near = (search?.named ?? []).flatMap((place) =>
     listNearEnvironmentFiles(followLinks(place), followLinks(getUserFolder(env))),
   );
-  const environmentTargets = new Set(near.map((file) => followLinks(file)));
+  const targets = new Set(near.map((file) => followLinks(file)));
+  const isTwin = findLinkedFiles([...targets]).size > 0 ? createHardLinkTest([...targets]) : () => false;
   return (path) => {
     const real = followLinks(path);
     // Data is not searched, because a false match would stop the job.
     const isSearched = search?.packages?.has(String(path)) === false || real.startsWith(hidden);
     const isNamed = (search?.named.includes(real) ?? real === path) || search?.packages?.has(String(path));
-    if (!isNamed && (environmentTargets.has(real) || isEnvironmentFile(path, real)))
+    if (!isNamed && (targets.has(real) || isTwin(real) || isEnvironmentFile(path, real)))
       return refuseEnvironmentFile(String(path));
     const hasKeys =
       privatePattern.test(real) ||

@@ -23,6 +23,14 @@ it.each([
   expect(restoreSecrets(value, spans, secrets)).toEqual(encoded);
 });
 
+it.each([
+  ['postgres://u:p%40ss%21wd9@h', 'p@ss!wd9'],
+  ['postgres://me@corp:azurepw1@h', 'azurepw1'],
+  ['postgres://h/db?password=querypw1&ssl=1', 'querypw1'],
+])('masks the password of %s by itself', (URL, password) =>
+  expect(decodeValue(maskSecrets(encodeThrown(password), { URL }).value)).toBe('********'),
+);
+
 it('restores every value exactly, also if secrets overlap', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '"', '*', 'ä', '\n'), maxLength: 30, size: 'max' });
   fc.assert(

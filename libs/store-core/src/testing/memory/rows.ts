@@ -48,7 +48,8 @@ export const listJobRows: MemoryOperation<'listJobRows'> = (context, request) =>
 function hasText({ spec, failure, parts }: MemoryJob, search = ''): boolean {
   const failed = [...parts.values()].filter(({ state }) => state === 'failed').sort((a, b) => a.from - b.from);
   const failures = [failure, ...failed.slice(0, rowLimits.searchedFailuresMax).map((part) => part.failure)];
-  const texts = [spec.name, spec.job, ...failures.flatMap((one) => Object.values(one ?? {}))];
+  const fields = failures.flatMap((one) => Object.values(one ?? {})).filter((value) => typeof value !== 'object');
+  const texts = [spec.name, spec.job, ...fields];
   return texts.some((text) => String(text).toLowerCase().includes(search.toLowerCase()));
 }
 

@@ -14,7 +14,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import lru_cache
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, unquote
 
 # A masked part of a pickle: its position, its length, a variable, and a position in the spellings of that variable.
 Span = tuple[int, int, str, int]
@@ -23,7 +23,8 @@ Span = tuple[int, int, str, int]
 SECRET_CHARS_MIN = 6
 # A text can contain only a part of a value, so every piece of this length is masked.
 PIECE_BYTES = 12
-URL_PASSWORD = re.compile(r'://[^/\s:@]*:([^/\s]+)@')
+# The password of a URL, also in its query, and the password in a connection string.
+PASSWORD = re.compile(r'://[^/\s:]*:([^/\s]+)@|password=([^&;\s]+)', re.IGNORECASE)
 
 _revealed: ContextVar[Mapping[str, str]] = ContextVar('das_secrets')
 
@@ -83,7 +84,8 @@ def load_masked(body: bytearray, spans: Sequence[Span]) -> Any:
 def _describe(value: str) -> tuple[bytes, dict[bytes, int]]:
     """Returns all spellings of a value as one text, and the position of each piece in it."""
     lines = [line for line in map(str.strip, re.split(r'[\r\n]', value)) if len(line) >= SECRET_CHARS_MIN]
-    lines += [found for found in URL_PASSWORD.findall(value) if len(found) >= SECRET_CHARS_MIN]
+    passwords = [''.join(groups) for groups in PASSWORD.findall(value)]
+    lines += [text for text in (*passwords, *map(unquote, passwords)) if len(text) >= SECRET_CHARS_MIN]
     whole = b''
     pieces: dict[bytes, int] = {}
     for line in lines:
