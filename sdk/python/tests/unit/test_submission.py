@@ -55,6 +55,10 @@ class Submission(ClientTest):
         self.assertEqual([name for name in files if name.startswith('conf')], ['conf/example.env'])
         self.assertIn('conf/prod.env', Sandbox(None, {}, [folder / 'prod.env'], ()).get_bundle([]).files)
 
+    def test_a_missing_variable_causes_a_warning(self):
+        with self.assertWarnsRegex(DasWarning, 'env= names UNSET, but'):
+            self.assertEqual(to_job_options({'env': ['UNSET']}), {'env': {}})
+
     def test_an_archive_with_an_environment_file_is_refused(self):
         (self.folder / 'app').mkdir()
         (self.folder / 'app/.env').write_text('')

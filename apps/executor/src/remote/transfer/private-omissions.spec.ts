@@ -65,6 +65,14 @@ it.each(['echo "password: x8Kq2mPz71" >data/a.local.yaml', 'touch data/a.local.y
   },
 );
 
+it.each(['touch conf/.env', 'echo "password: x8Kq2mPz71" >conf/.db.yaml'])(
+  'sends a named folder without a private file that .dasignore lists: %s',
+  async (setup) => {
+    const host = await createHost(`${settings}; ${setup}; echo '/conf/.*' >.dasignore`, {}, 'ls -A conf; : {}');
+    expect(await host.run('x')).toBe('a.yaml\n');
+  },
+);
+
 it('stops a host when a file becomes private during the job', async () => {
   const host = await createHost(settings);
   await host.run('x');

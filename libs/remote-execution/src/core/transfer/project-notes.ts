@@ -66,7 +66,7 @@ export function formatUndecidedNote(paths: readonly string[], root: string, fold
   return [
     `hosts run no items, because results could be wrong without your private ${formatList(typed, undecidedShownMax + 1)}.`,
     `If items need such a path, send it with its secrets: ${flags.join(' ')}`,
-    `If no item needs one, run: printf '\\n%s' ${lines} >>${file}`,
+    `If no item needs one, run: printf '%s\\n' '' ${lines} >>${file}`,
   ].join('\n');
 }
 

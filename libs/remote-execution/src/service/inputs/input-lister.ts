@@ -18,7 +18,7 @@ import { listVariablePaths, selectCertainVariables } from '../../core/transfer/h
 import { explainWithheld } from '../../core/variables.js';
 import { listNames } from '../reader.js';
 import { RefusalError } from '../refusal.js';
-import { withWalker } from '../walker.js';
+import { type Walker, withWalker } from '../walker.js';
 import { type InputContext, InputSet } from './input-set.js';
 import { type CommandRenderer, type InputWord, ItemWords } from './item-words.js';
 import { openOwnDisk } from './own-disk.js';
@@ -41,7 +41,7 @@ export class InputLister {
     private readonly manifest: WorkspaceManifest,
     settings: RemoteSettings,
     private readonly tokens: readonly string[],
-    private readonly project: Pick<ProjectSender, 'mayOmit'>,
+    private readonly project: Pick<ProjectSender, 'mayOmit' | 'readOwnRules'>,
   ) {
     this.#words = new ItemWords(manifest, settings.variables);
     this.#certain = selectCertainVariables(settings);
@@ -64,7 +64,7 @@ export class InputLister {
 
   #collect({ items, from }: Request, node: string, renderer: CommandRenderer): TransferInput[] {
     return withWalker((walker) => {
-      const set = new InputSet(this.context, node, walker, this.manifest.folder);
+      const set = this.#createSet(node, walker);
       for (const text of this.#variablePaths) set.addFolder(text);
       for (const word of this.#words.fixed) this.#add(set, word);
       for (const [at, json] of items.entries()) {
@@ -81,7 +81,7 @@ export class InputLister {
   /** Selects the paths that every part gets, and a folder only with all its content. @throws file system errors. */
   selectNamed(paths: readonly string[], node: string): string[] {
     return withWalker((walker) => {
-      const set = new InputSet(this.context, node, walker, this.manifest.folder);
+      const set = this.#createSet(node, walker);
       // A word that is refused sends nothing.
       for (const text of this.#variablePaths) tryOr(() => set.addFolder(text), undefined);
       for (const word of [...this.#words.fixed, ...this.#words.typed]) tryOr(() => this.#add(set, word), undefined);
@@ -105,13 +105,19 @@ export class InputLister {
       .filter(({ isOption }) => isOption);
     const listPaths = (mayChange: boolean): Set<string> =>
       withWalker((walker) => {
-        const set = new InputSet(this.context, node, walker, this.manifest.folder);
+        const set = this.#createSet(node, walker);
         for (const word of options) if (word.mayChange === mayChange) this.#add(set, word);
         return new Set(set.list().map(({ path }) => path));
       });
     const sent = listPaths(false);
     const returned = listPaths(true);
     return { answer: 'sentInputs', paths: paths.filter((path) => sent.has(path) && !returned.has(path)) };
+  }
+
+  #createSet(node: string, walker: Walker): InputSet {
+    let rules: ((path: string) => boolean) | undefined;
+    const isExcluded = (path: string): boolean => (rules ??= this.project.readOwnRules())(path);
+    return new InputSet({ ...this.context, isExcluded }, node, walker, this.manifest.folder);
   }
 
   /** An item can be a whole command line, whose variables the job does not name. */

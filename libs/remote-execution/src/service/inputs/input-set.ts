@@ -25,6 +25,11 @@ export interface InputContext {
   readonly log: ReadLog;
 }
 
+interface SetContext extends InputContext {
+  /** Returns whether a line of the person's `.dasignore` says that no item needs a path. */
+  readonly isExcluded: (path: string) => boolean;
+}
+
 type Use = Pick<InputWord, 'text' | 'opensFolder' | 'mayChange'>;
 
 /**
@@ -45,7 +50,7 @@ export class InputSet {
 
   /** Relative words count from `folder`. */
   constructor(
-    private readonly context: InputContext,
+    private readonly context: SetContext,
     private readonly node: string,
     private readonly walker: Walker,
     folder: string,
@@ -143,12 +148,18 @@ export class InputSet {
     if (this.#opened.get(folder) === true || this.#opened.get(folder) === mayChange) return;
     this.#checkSize(use);
     this.#opened.set(folder, mayChange);
-    for (const name of this.#readFolder(folder))
+    for (const name of this.#readFolder(folder).filter((one) => !this.#staysByChoice(join(folder, one))))
       for (const path of this.#resolve(folder, [name])) {
         this.#addEntry(path, use);
         const { stats } = this.walker.find(path);
         if (stats?.isFile() === true) this.context.snapshots.add(this.#describe(path).entry!, stats);
       }
+  }
+
+  /** A named folder travels with its excluded files, but an excluded private one must not stop the job. */
+  #staysByChoice(path: string): boolean {
+    if (!this.context.isExcluded(path)) return false;
+    return this.#describe(path).entry?.kind === 'file' ? !this.#isOpenFile(path) : !this.#isOpen(path);
   }
 
   #store(path: string, entry: FileEntry, mayChange = false): void {

@@ -61,7 +61,7 @@ export class PrivateOmissions {
   async #listUndecided(omissions: readonly Omission[], node: string): Promise<string[]> {
     const unsettled = omissions.filter(({ path }) => !this.#settled.has(path));
     if (unsettled.length === 0) return [];
-    const isListed = this.#readOwnRules();
+    const isListed = this.readOwnRules();
     const paths = unsettled.filter((one) => this.#isPrivate(one)).map(({ path }) => path);
     const unlisted = paths.filter((path) => !isListed(path));
     const named = unlisted.length > 0 ? await this.context.selectNamed(unlisted, node) : [];
@@ -74,7 +74,7 @@ export class PrivateOmissions {
 
   /** Returns whether the person has decided on a private path, or {@link check} demands that because it is among the `omissions`. */
   isCovered(path: string, omissions: readonly Omission[]): boolean {
-    return omissions.some((one) => one.path === path && this.#isPrivate(one)) || this.#readOwnRules()(path);
+    return omissions.some((one) => one.path === path && this.#isPrivate(one)) || this.readOwnRules()(path);
   }
 
   /** The default rules exclude environment files, and folders with such names, which are often virtual environments. */
@@ -85,7 +85,7 @@ export class PrivateOmissions {
   }
 
   /** Returns whether a line of the person excludes a path. The default rules are no decision, so `!*` cancels them. */
-  #readOwnRules(): (path: string) => boolean {
+  readOwnRules(): (path: string) => boolean {
     const { root, folder } = this.context;
     const places = listAncestors(folder).filter((place) => contains(root, place));
     const files = places.map((place) => {

@@ -71,6 +71,12 @@ export class ProjectSender {
     return privateOmissions.isCovered(path, feed.omissions);
   }
 
+  /** Returns a test for the paths of the project that the person's `.dasignore` excludes. @throws file system errors. */
+  readOwnRules(): (path: string) => boolean {
+    const root = findSentProject(this.context.manifest, this.context.rules);
+    return root === undefined ? () => false : this.#open(root).privateOmissions.readOwnRules();
+  }
+
   #open(root: string): { readonly feed: ProjectFeed; readonly privateOmissions: PrivateOmissions } {
     const { reading, manifest } = this.context;
     const feed = (this.#feed ??= new ProjectFeed(reading, root, resolveLinks(manifest.folder)));

@@ -9,6 +9,7 @@ from difflib import get_close_matches
 from typing import Any
 
 from das_node._client.api.models import Node
+from das_node.errors import warn
 
 from .keywords import FIELDS, Options
 
@@ -58,8 +59,16 @@ def _convert(name: str, unit: str, value: Any) -> Any:
     if unit == 'labels':
         return {label: _to_list(values) for label, values in value.items()}
     if unit == 'variables' and not isinstance(value, Mapping):
-        return {variable: os.environ[variable] for variable in _to_list(value)}
+        return _read_variables(_to_list(value))
     return value
+
+
+def _read_variables(names: Sequence[str]) -> dict[str, str]:
+    """A variable can be optional, so a missing one causes only a warning."""
+    for name in names:
+        if name not in os.environ:
+            warn(f'env= names {name}, but this program has no such environment variable')
+    return {name: os.environ[name] for name in names if name in os.environ}
 
 
 def parse_size(size: int | str, name: str = 'the size') -> int:
