@@ -381,7 +381,7 @@ export const folders = {
     inputs: ['database', 'jobs', 'objects', 'outputs', 'parts', 'terms'],
     locks: ['database', 'jobs', 'parts'],
     requests: ['database', 'jobs', 'nodes', 'parts'],
-    retention: ['database', 'ended-jobs', 'events', 'jobs', 'locks', 'objects', 'policies'],
+    retention: ['database', 'ended-jobs', 'events', 'inputs', 'jobs', 'locks', 'objects', 'outputs', 'policies'],
   },
   'apps/telemetry': { core: [], alerts: ['core'], traces: ['core'] },
   'apps/cli': {
