@@ -331,7 +331,7 @@ export const folders = {
     objects: ['body', 'operations', 'shared'],
     auth: ['core', 'operations', 'shared'],
     cluster: ['operations', 'shared'],
-    jobs: ['objects', 'operations', 'shared'],
+    jobs: ['cluster', 'objects', 'operations', 'shared'],
     dashboard: ['cluster', 'jobs', 'operations', 'shared'],
     submission: ['body', 'cluster', 'jobs', 'objects', 'operations', 'shared'],
     rendezvous: ['cluster', 'operations', 'shared', 'submission'],

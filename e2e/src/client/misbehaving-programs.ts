@@ -149,6 +149,16 @@ process.on('SIGUSR2', () => stop.abort());
 const [, first] = await Promise.all([pool.with(stop).run(1e9).catch(() => {}), pool.run(9000)]);
 console.log(JSON.stringify({ isReplaced: first !== (await pool.run(0)) }));`;
 
+/** After many fast calls, the pool sends many calls ahead. All of them would hang, as in the outage of a database. */
+const outage = `
+import { connect } from '@das-node/client';
+const das = await connect({ onWarning: () => {} });
+const work = (hangs) => (hangs ? new Promise(() => (console.log('hangs'), setInterval(() => {}, 1000))) : 'healthy');
+const pool = das.pool(work, { concurrency: 2 });
+for (let round = 0; round < 3; round++) await Promise.all(Array.from({ length: 300 }, () => pool.run(false)));
+await Promise.allSettled(Array.from({ length: 200 }, () => pool.with({ signal: AbortSignal.timeout(1000) }).run(true)));
+console.log(JSON.stringify(await pool.run(false)));`;
+
 const limits = `
 import { connect } from '@das-node/client';
 const das = await connect({ onWarning: () => {} });
@@ -173,6 +183,7 @@ export const misbehavingProject = {
   'slow.js': "export { default } from './module.js'; await new Promise((resolve) => setTimeout(resolve, 3000));",
   'compare.js': compare,
   'shared.js': shared,
+  'outage.js': outage,
   'limits.js': limits,
   'flags.js': flags,
   'agent.cjs': "(globalThis.agents ??= []).push('required');",

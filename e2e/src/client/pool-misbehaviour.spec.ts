@@ -73,6 +73,13 @@ describe('a module that misbehaves', () => {
     expect(listRepeated(stdout)).toEqual([]);
   });
 
+  it('does not start the aborted calls that wait in the cluster, so a healthy call need not wait for each of them', async () => {
+    const stdout = await project.run(['node', 'outage.js'], getEnv());
+    expect(readValue(stdout)).toBe('healthy');
+    // Two calls start at once. A few more can start before the nodes know of all aborts.
+    expect(stdout.match(/^hangs/gm)?.length ?? 0).toBeLessThan(12);
+  }, 180_000);
+
   it('exceeds a limit in the words of the client', async () => {
     expect(readValue(await project.run(['node', 'limits.js'], getEnv()))).toBe(
       'the call of default failed: needed more than 128 MiB of memory\nhint: raise the option limits.memoryBytes',

@@ -47,7 +47,7 @@ export const listNodeItems = defineNodeOperation(
 export const abortedItemsMax = 1_000;
 export const abortedItemsSchema = z.array(z.int().min(0)).max(abortedItemsMax);
 
-/** Stops the given items, if they run on a node. */
+/** Stops the given items if they run on a node, and keeps them from starting there for some seconds. */
 export const abortNodeItems = defineNodeOperation(
   'execution',
   'abort',

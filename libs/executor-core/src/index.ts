@@ -37,6 +37,7 @@ export {
   toCrashOutcome,
   toFailedOnlyOutcome,
   toInDoubtOutcome,
+  toUnstartedOutcome,
   toPartOutcome,
   toRecallOutcome,
   toSharedCrashOutcome,

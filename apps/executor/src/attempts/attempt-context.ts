@@ -10,6 +10,7 @@ import type { InputFiles } from '../files/input-files.js';
 import type { JobCode } from '../code/job-code.js';
 import type { ObjectClient, OutputStorage, WritePage } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
+import type { RecentAborts } from './recent-aborts.js';
 import type { StartTimes } from './start-times.js';
 import type { JobLogsService } from '../output/job-logs.service.js';
 import type { RemoteJobs } from '../remote/remote-jobs.js';
@@ -30,6 +31,7 @@ export interface AttemptContext {
   readonly store: StoreClient;
   readonly locks: LockClient;
   readonly starts: StartTimes;
+  readonly aborts: RecentAborts;
   readonly code: JobCode;
   readonly inputFiles: InputFiles;
   readonly fileSpool: FileSpool;

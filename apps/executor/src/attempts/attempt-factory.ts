@@ -19,6 +19,7 @@ import { RemoteJobs } from '../remote/remote-jobs.js';
 import { WorkersService } from '../workers/workers.service.js';
 import type { AttemptContext } from './attempt-context.js';
 import { AttemptRun } from './attempt-run.js';
+import { RecentAborts } from './recent-aborts.js';
 import { StartTimes } from './start-times.js';
 
 /** Creates the run of an attempt. The objects of an attempt are plain classes, so this is where they get the providers of the modules. */
@@ -35,6 +36,7 @@ export class AttemptFactory {
     private readonly store: StoreClient,
     private readonly locks: LockClient,
     private readonly starts: StartTimes,
+    private readonly aborts: RecentAborts,
     private readonly objects: ObjectClient,
     private readonly code: JobCode,
     private readonly inputFiles: InputFiles,
@@ -69,6 +71,7 @@ export class AttemptFactory {
       store: this.store,
       locks: this.locks,
       starts: this.starts,
+      aborts: this.aborts,
       objects: this.objects,
       code: this.code,
       inputFiles: this.inputFiles,

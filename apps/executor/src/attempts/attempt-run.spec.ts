@@ -13,6 +13,7 @@ import { NothingFinishedError } from './early-finish.js';
 import { ExecutorShell } from './executor-shell.js';
 import { OutputBudget, RefusedError } from '../output/output.js';
 import { AttemptRun } from './attempt-run.js';
+import { RecentAborts } from './recent-aborts.js';
 import { noMask } from '../workers/script-variables.js';
 import type { AttemptContext } from './attempt-context.js';
 import { sendCommit } from '../output/commit-sender.js';
@@ -75,6 +76,7 @@ function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<Attempt
     environments: { open: async () => ({ binding: {}, script: {}, mask: noMask }) },
     code: { ensure: async () => undefined, take: async () => ({ text: '', release: quiet }) },
     store: confirming,
+    aborts: new RecentAborts(clock),
     pools: { acquire: async () => worker, release: quiet },
     outputBudget: new OutputBudget(1),
     logs: new JobLogsService(new MemoryEventLog(), clock, quietLog),
@@ -363,6 +365,19 @@ describe('an attempt with limits', () => {
 });
 
 describe('an attempt', () => {
+  it('fails its aborted items without a worker, and returns the others to the leader', async () => {
+    const acquire = jest.fn();
+    const tools = toolsWith(new FakeClock(), printing(), { pools: { acquire } } as never);
+    const part = toAssignment('map', 4);
+    tools.aborts.add(part.job, [0, 2]);
+    const spec = { ...createSpec(), input: { kind: 'range', from: 0, to: 4 } } as JobSpec;
+    expect((await new AttemptRun(tools, spec, part).run()).request).toMatchObject({
+      failures: [0, 2].map((item) => ({ code: 'ITEM_ABORTED', item, retry: false })),
+      unfinished: [1, 3].map((from) => ({ from, to: from + 1 })),
+    });
+    expect(acquire).not.toHaveBeenCalled();
+  });
+
   it('reports to the leader and the store that it has requested a lock, also if the request was refused', async () => {
     const worker = printing();
     worker.runtime.run = async (_, sink) => {

@@ -109,6 +109,8 @@ export class AttemptRun {
     const doubts = [...(spec.inDoubt ?? []), ...((await intent?.findInDoubt()) ?? [])];
     const inDoubt = assignment.kind === 'map' ? [...listRangeItems(doubts, assignment.to, assignment.from)] : [];
     if (inDoubt.length > 0) return this.#attempt.part.toInDoubtCommit(inDoubt);
+    const aborted = assignment.kind === 'map' ? context.aborts.list(assignment) : [];
+    if (aborted.length > 0) return this.#attempt.part.toAbortedCommit(aborted);
     return this.#runInWorker(environment, onDivided, slot);
   }
 

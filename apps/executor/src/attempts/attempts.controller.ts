@@ -2,6 +2,7 @@ import { type ReplyOf, type RequestOf, abortNodeItems, assignParts, listNodeItem
 import { HandlesRequest } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { ExecutorShell } from './executor-shell.js';
+import { RecentAborts } from './recent-aborts.js';
 import { RunningItems } from './running-items.js';
 
 @Controller()
@@ -9,6 +10,7 @@ export class AttemptsController {
   constructor(
     private readonly shell: ExecutorShell,
     private readonly running: RunningItems,
+    private readonly aborts: RecentAborts,
   ) {}
 
   @HandlesRequest(assignParts)
@@ -23,6 +25,7 @@ export class AttemptsController {
 
   @HandlesRequest(abortNodeItems)
   async abortItems({ job, items }: RequestOf<typeof abortNodeItems>): Promise<ReplyOf<typeof abortNodeItems>> {
+    this.aborts.add(job, items);
     await this.shell.attempts.abortItems(job, new Set(items));
     return {};
   }

@@ -18,6 +18,7 @@ import { AttemptFactory } from './attempt-factory.js';
 import { AttemptsController } from './attempts.controller.js';
 import { ExecutorShell } from './executor-shell.js';
 import { JobRetentionService } from './job-retention.service.js';
+import { RecentAborts } from './recent-aborts.js';
 import { RunningItems } from './running-items.js';
 import { StartTimes } from './start-times.js';
 import { TermFile, TermGuard } from './term-guard.js';
@@ -41,6 +42,7 @@ const createRunningItems = (node: NodeId, shell: ExecutorShell) =>
     AttemptFactory,
     ExecutorShell,
     JobRetentionService,
+    RecentAborts,
     StartTimes,
     { provide: Flusher, useFactory: createFlusher, inject: [LOGGER] },
     { provide: RunningItems, useFactory: createRunningItems, inject: [NODE_ID, ExecutorShell] },

@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { ClusterModule } from '../cluster/cluster.module.js';
 import { ObjectsModule } from '../objects/objects.module.js';
 import { SharedModule } from '../shared/shared.module.js';
 import { FailuresService } from './failures.service.js';
@@ -37,7 +38,7 @@ const services = [
 
 /** Existing jobs: their state, results, files, events and logs. */
 @Module({
-  imports: [SharedModule, ObjectsModule],
+  imports: [SharedModule, ClusterModule, ObjectsModule],
   controllers: [
     JobsController,
     ResultsController,

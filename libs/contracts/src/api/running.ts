@@ -16,7 +16,7 @@ export const listRunning = defineApiOperation('jobs.running', {
 
 export const abortItems = defineApiOperation('jobs.abort', {
   summary:
-    'Stop running items of a script, which then fail without a retry. Items that wait are not affected, so repeat the request until each item has an outcome.',
+    'Stop items of a script, which then fail without a retry. Items that wait are kept from starting only for 10 s, so repeat the request until each item has an outcome.',
   http: 'POST /v1/jobs/{id}/abort',
   scope: 'submit',
   bodyBytesMax: 32 * 1024,

@@ -78,15 +78,23 @@ export function toSharedCrashOutcome(
   return { ...toPartOutcome(range, keptUpTo, failures), unfinished: [...before, ...alone, ...after] };
 }
 
-/** Returns the outcome of a part that runs no item, because these ascending items are in doubt. The others become new parts. */
-export function toInDoubtOutcome(range: Range, items: readonly number[]): PartOutcome {
+/** Returns the outcome of a part that runs no item, because these ascending items must not start. The others become new parts. */
+export function toUnstartedOutcome(
+  range: Range,
+  items: readonly number[],
+  describe: (item: number) => Failure,
+): PartOutcome {
   const failed = items.slice(0, limits.failuresPerCommitMax);
   return {
     done: [],
-    failures: failed.map((item) => ({ ...inDoubtFailure, item, retry: false })),
+    failures: failed.map((item) => ({ ...describe(item), item, retry: false })),
     unfinished: excludeItems(range, failed),
   };
 }
+
+/** Returns the outcome of a part that runs no item, because these ascending items are in doubt. */
+export const toInDoubtOutcome = (range: Range, items: readonly number[]): PartOutcome =>
+  toUnstartedOutcome(range, items, () => inDoubtFailure);
 
 /** Returns the outcome of a part in which one item fails, and all others must run again. */
 export const toFailedOnlyOutcome = (range: Range, failure: ItemFailure): PartOutcome => ({

@@ -15,7 +15,7 @@ import { type CallItem, type Outcome, type StoredValue, inlineValue, loadValue, 
 
 /** Maximum time for which the end of a session waits for a cluster that does not respond (ms). The job's lease then expires. */
 const endMsMax = 10_000;
-/** Pause between two requests to stop the aborted calls (ms). A call that waits in the cluster can be stopped only after its start. */
+/** Pause between two requests to stop the aborted calls (ms). The nodes remember a request only for some seconds. */
 const abortPauseMs = 1_000;
 
 export interface SessionListeners {
@@ -78,7 +78,7 @@ export class Session {
     this.#add(small);
   }
 
-  /** Has the worker of an aborted call stopped. Does nothing if the call is not in this session. */
+  /** Has an aborted call stopped, or kept from starting. Does nothing if the call is not in this session. */
   abort(call: Call): void {
     if (!this.calls.has(call)) return;
     this.#aborted.add(call);
@@ -88,9 +88,10 @@ export class Session {
   /** A request that fails is repeated like any other. The stream of the results reports it if the cluster is lost. */
   async #sendAborts(): Promise<void> {
     const numbers = [...this.#items].flatMap(([number, call]) => (this.#aborted.has(call) ? [number] : []));
-    const request = { job: this.job.id, items: numbers.slice(0, abortedItemsMax) };
-    if (numbers.length > 0)
+    while (numbers.length > 0) {
+      const request = { job: this.job.id, items: numbers.splice(0, abortedItemsMax) };
       await succeeds(this.connection.call(api.abortItems, request, { signal: this.#stop.signal }));
+    }
     this.#cancelAborts =
       this.#aborted.size > 0 ? this.connection.clock.callAfter(abortPauseMs, () => void this.#sendAborts()) : undefined;
   }

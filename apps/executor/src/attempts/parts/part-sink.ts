@@ -32,6 +32,7 @@ import {
   StepRows,
   toFailedOnlyOutcome,
   toSharedCrashOutcome,
+  toUnstartedOutcome,
 } from '@das/executor-core';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
 import { FilesKeptError } from '../../remote/files-kept-error.js';
@@ -116,6 +117,12 @@ export class PartSink extends PartCommits implements WorkSink {
     return outcome.fatal
       ? this.commits.createFatal(outcome.fatal)
       : this.commits.create(outcome, outcome.busyMs, outcome.sealed?.items);
+  }
+
+  /** Fails these ascending items without a run, because their client has aborted them. The others return to the leader. */
+  toAbortedCommit(items: readonly number[]): Commit {
+    const describe = (item: number) => this.commits.withOrigin(createAbortFailure(item));
+    return this.commits.create(toUnstartedOutcome(this.part, items, describe), 0);
   }
 
   /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */

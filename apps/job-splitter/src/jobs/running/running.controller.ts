@@ -5,6 +5,7 @@ import {
   type RunningList,
   abortNodeItems,
   api,
+  isAvailable,
   listNodeItems,
 } from '@das/contracts';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
@@ -12,6 +13,7 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { Controller, Inject } from '@nestjs/common';
+import { ClusterService } from '../../cluster/cluster.service.js';
 import { type Call, Serves } from '../../operations/serves.js';
 import { HeartbeatsService } from '../../shared/heartbeats.service.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
@@ -31,6 +33,7 @@ export class RunningController {
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
     private readonly heartbeats: HeartbeatsService,
+    private readonly cluster: ClusterService,
   ) {}
 
   @Serves(api.listRunning)
@@ -44,7 +47,7 @@ export class RunningController {
     return { ...list, items: await this.#addInputs(await this.owners.filter(caller, list.items)) };
   }
 
-  /** Nothing is stored, because an abort concerns only the attempts that run now. */
+  /** All executors get the request, because an item that waits can go to any of them. Nothing is stored, because the client repeats it. */
   @Serves(api.abortItems)
   async abort({ job: id, items }: RequestOf<typeof api.abortItems>) {
     const { job, command } = (await this.store.readJob(id)).record.spec;
@@ -52,11 +55,13 @@ export class RunningController {
       throw new Fault('REQUEST_INVALID', `job ${job} runs a command, and only the items of a script can be aborted`, {
         hint: 'cancel the whole job',
       });
-    const { nodes } = await this.heartbeats.read({ job });
+    const nodes = (await this.cluster.readNodes()).nodes
+      .filter((node) => isAvailable(node) && node.services?.includes('executor') !== false)
+      .map(({ name }) => name);
     const replies = await Promise.allSettled(
-      nodes.map(({ node }) => this.bus.request(abortNodeItems, { job, items }, { node, timeoutMs: listMs })),
+      nodes.map((node) => this.bus.request(abortNodeItems, { job, items }, { node, timeoutMs: listMs })),
     );
-    return { silent: nodes.filter((_, index) => replies[index]?.status === 'rejected').map(({ node }) => node) };
+    return { silent: nodes.filter((_, index) => replies[index]?.status === 'rejected') };
   }
 
   /** The items are useful without their inputs, so a slow or unavailable store is not an error. */
