@@ -6,6 +6,7 @@ import {
   abortNodeItems,
   api,
   isAvailable,
+  isWithheld,
   listNodeItems,
 } from '@das/contracts';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
@@ -47,16 +48,18 @@ export class RunningController {
     return { ...list, items: await this.#addInputs(await this.owners.filter(caller, list.items)) };
   }
 
-  /** All executors get the request, because an item that waits can go to any of them. Nothing is stored, because the client repeats it. */
+  /** Each executor that may run the job gets the request, because an item that waits can go to any of them. Nothing is stored, because the client repeats it. */
   @Serves(api.abortItems)
   async abort({ job: id, items }: RequestOf<typeof api.abortItems>) {
-    const { job, command } = (await this.store.readJob(id)).record.spec;
+    const { job, command, options } = (await this.store.readJob(id)).record.spec;
     if (command !== undefined)
       throw new Fault('REQUEST_INVALID', `job ${job} runs a command, and only the items of a script can be aborted`, {
         hint: 'cancel the whole job',
       });
     const nodes = (await this.cluster.readNodes()).nodes
-      .filter((node) => isAvailable(node) && node.services?.includes('executor') !== false)
+      .filter(
+        (node) => isAvailable(node) && node.services?.includes('executor') !== false && !isWithheld(options, node),
+      )
       .map(({ name }) => name);
     const replies = await Promise.allSettled(
       nodes.map((node) => this.bus.request(abortNodeItems, { job, items }, { node, timeoutMs: listMs })),
