@@ -159,6 +159,23 @@ for (let round = 0; round < 3; round++) await Promise.all(Array.from({ length: 3
 await Promise.allSettled(Array.from({ length: 200 }, () => pool.with({ signal: AbortSignal.timeout(1000) }).run(true)));
 console.log(JSON.stringify(await pool.run(false)));`;
 
+/** A call can no longer finish, but its timer continues, while a long call keeps their worker alive. Prints who has written in turn. */
+const givenUp = `
+import { readFileSync } from 'node:fs';
+import { connect } from '@das-node/client';
+const das = await connect();
+async function work(ms) {
+  const { appendFileSync } = await import('node:fs');
+  if (ms !== 'broken') return new Promise((resolve) => setTimeout(resolve, ms));
+  setInterval(() => appendFileSync('writers.txt', process.pid + ' '), 10);
+  await new Promise((resolve) => setTimeout(() => resolve(JSON.parse('{')), 300));
+}
+const pool = das.pool(work, { concurrency: 2, itemsPerSlot: 4, retries: 1 });
+const outcomes = await Promise.allSettled(['broken', 5000].map((ms) => pool.run(ms)));
+const writers = readFileSync('writers.txt', 'utf8').trim().split(' ');
+const turns = writers.filter((writer, index) => writer !== writers[index - 1]).length;
+console.log(JSON.stringify({ outcomes: outcomes.map(({ status }) => status), turns }));`;
+
 const limits = `
 import { connect } from '@das-node/client';
 const das = await connect({ onWarning: () => {} });
@@ -184,6 +201,7 @@ export const misbehavingProject = {
   'compare.js': compare,
   'shared.js': shared,
   'outage.js': outage,
+  'given-up.js': givenUp,
   'limits.js': limits,
   'flags.js': flags,
   'agent.cjs': "(globalThis.agents ??= []).push('required');",

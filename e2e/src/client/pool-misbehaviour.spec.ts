@@ -80,6 +80,11 @@ describe('a module that misbehaves', () => {
     expect(stdout.match(/^hangs/gm)?.length ?? 0).toBeLessThan(12);
   }, 180_000);
 
+  it('repeats a call that was given up only after the end of its worker', async () => {
+    const stdout = await project.run(['node', 'given-up.js'], getEnv());
+    expect(readValue(stdout)).toEqual({ outcomes: ['rejected', 'fulfilled'], turns: 2 });
+  });
+
   it('exceeds a limit in the words of the client', async () => {
     expect(readValue(await project.run(['node', 'limits.js'], getEnv()))).toBe(
       'the call of default failed: needed more than 128 MiB of memory\nhint: raise the option limits.memoryBytes',

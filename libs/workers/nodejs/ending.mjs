@@ -36,6 +36,13 @@ export class Ending {
     }
   }
 
+  /** Ends the worker, because it cannot stop the code of an item or a step. Returns the failure with the flag that delays its retry. */
+  giveUp(failure) {
+    this.begin();
+    this.hasGivenUp = true;
+    return { ...failure, isGivenUp: true };
+  }
+
   /** Waits for an import or a generator, and rejects at a fatal event. They stay reachable, so {@link promises} cannot follow them. */
   wait(promise) {
     return new Promise((resolve, reject) => {
@@ -56,10 +63,7 @@ export class Ending {
 
   #startChecks(failure) {
     this.#hasChecks = true;
-    this.promises.rejectUnreachable(() => {
-      this.hasGivenUp = true;
-      return new Unfinished(failure);
-    });
+    this.promises.rejectUnreachable(() => new Unfinished(this.giveUp(failure)));
   }
 }
 

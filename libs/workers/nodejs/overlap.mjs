@@ -23,7 +23,6 @@ export class Overlap {
   #ended = 0;
   #failed = 0;
   #isReading = false;
-  #hasGivenUp = false;
   #checkedAt = performance.now();
   #closed;
   #wake = () => {};
@@ -62,7 +61,7 @@ export class Overlap {
       this.state.overlap = undefined;
     }
     // A read that still waits would take the first frame of the next part.
-    return { isSpent: this.#hasGivenUp || this.#running.size > 0 || this.#isReading };
+    return { isSpent: this.#running.size > 0 || this.#isReading };
   }
 
   /** Records progress of the current item. If the item is unknown, the progress counts for all. */
@@ -100,7 +99,7 @@ export class Overlap {
   #isHalted() {
     // A part always runs its first item, because the executor cannot commit a part without any.
     if (this.state.ending.hasBegun && this.next > this.from) return true;
-    return this.#hasGivenUp || this.#failed >= this.failuresMax || this.state.hasReached('finish');
+    return this.#failed >= this.failuresMax || this.state.hasReached('finish');
   }
 
   #wantsMore() {
@@ -156,9 +155,9 @@ export class Overlap {
   }
 
   /** A promise cannot be stopped. So no further item starts, and the executor kills the worker after the part. */
-  #giveUp(item, send) {
-    this.#hasGivenUp = true;
-    this.#end(item, send, true);
+  #giveUp(item, cause) {
+    const failure = this.state.ending.giveUp(cause);
+    this.#end(item, () => item.fail(failure), true);
   }
 
   #describeExcess(number) {
@@ -175,10 +174,10 @@ export class Overlap {
     for (const item of this.#running) {
       item.idleMs += passedMs;
       item.ranMs += Math.min(passedMs, now - item.since);
-      if (isStopped) this.#giveUp(item, () => item.fail({ code: 'ITEM_INTERRUPTED', message: 'stopped' }));
+      if (isStopped) this.#giveUp(item, { code: 'ITEM_INTERRUPTED', message: 'stopped' });
       else if (item.idleMs >= this.timeoutMs + 2 * this.tickMs)
-        this.#giveUp(item, () => item.fail({ code: 'ITEM_TIMEOUT', message: 'no progress' }));
-      else if (item.ranMs >= this.wallMs) this.#giveUp(item, () => item.fail(this.#describeExcess(item.number)));
+        this.#giveUp(item, { code: 'ITEM_TIMEOUT', message: 'no progress' });
+      else if (item.ranMs >= this.wallMs) this.#giveUp(item, this.#describeExcess(item.number));
     }
     // The executor stops the worker only if this timer no longer fires.
     this.state.count();

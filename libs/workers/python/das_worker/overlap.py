@@ -153,7 +153,7 @@ class Overlap:
     def _give_up(self, item: Started, failure: JsonObject) -> None:
         self._running[item].cancel()
         self._has_given_up = True
-        self._end(item, Outcome(lambda: self._runner.fail_next(failure), True))
+        self._end(item, Outcome(lambda: self._runner.fail_next({**failure, 'isGivenUp': True}), True))
 
     def _end(self, item: Started, outcome: Outcome) -> None:
         del self._running[item]

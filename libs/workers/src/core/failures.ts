@@ -42,6 +42,8 @@ export interface ScriptFailure {
    * but the executor can.
    */
   readonly unexplained?: boolean | undefined;
+  /** True if the worker no longer waits for the item, but cannot stop its code. The item must not run again before the worker is killed. */
+  readonly isGivenUp?: boolean | undefined;
   /** Set if the script has decided with `das.Fail` or `das.Retry` whether the item is tried again. `memory`: a child process was killed. */
   readonly retry?: ItemFailure['retry'];
   /** Set if the process of a command has ended by itself. */

@@ -113,7 +113,7 @@ describe.each([
 
   it('exceed the timeout one by one', async () => {
     const { failures, received, end } = await run(mapRange(5, 7), { timeoutMs: 300 });
-    expect(failures[0]).toMatchObject({ item: 5, code: 'ITEM_TIMEOUT' });
+    expect(failures[0]).toMatchObject({ item: 5, code: 'ITEM_TIMEOUT', isGivenUp: true });
     expect(received).toBe(7);
     expect(end).toMatchObject({ isSpent: true });
   });

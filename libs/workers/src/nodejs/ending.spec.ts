@@ -65,7 +65,7 @@ describe.each(modes)('a worker with the overlap %j', (mode) => {
       export const map = async (n) => n === 0 ? n : await new Promise((resolve) => { ${call}; });`);
     expect(await runPart(worker, mapWith(2, mode))).toMatchObject({
       lines: ['0'],
-      failures: [{ item: 1, message: expect.stringMatching(message) }],
+      failures: [{ item: 1, message: expect.stringMatching(message), isGivenUp: true }],
       end: { isSpent: true },
     });
   });

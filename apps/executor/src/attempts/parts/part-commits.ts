@@ -32,8 +32,6 @@ import { CommitFactory } from './commit-factory.js';
 import { CrashOutcomes, type ImportLimit } from './crash-outcomes.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
-const givenUpCodes: ReadonlySet<string> = new Set(['ITEM_TIMEOUT', 'ITEM_LIMIT', 'ITEM_ABORTED']);
-
 /** Creates the commit of one part from the output that has been received. */
 export abstract class PartCommits {
   protected readonly failures: ItemFailure[] = [];
@@ -41,6 +39,8 @@ export abstract class PartCommits {
   protected next: number;
   /** True while the worker has reported an item whose result or failure is not recorded yet. */
   protected isExplaining = false;
+  /** True if a failed item possibly still runs in the worker. Its retry must wait for the end of the worker, so the part is not divided. */
+  protected hasGivenUp = false;
   /** Limits the output of a step. The worker limits the result of each item. */
   protected readonly limit: OutputLimit;
   protected readonly commits: CommitFactory;
@@ -98,9 +98,7 @@ export abstract class PartCommits {
   toRecallCommit(begunUpTo: number, busyMs: number, ranMs: number): Commit | undefined {
     const timeSlice = findTimeSlice(this.part);
     const outcome = toRecallOutcome(this.part, { from: this.next, to: begunUpTo }, this.failures);
-    if (outcome === undefined || timeSlice === undefined || this.isExplaining) return undefined;
-    // A script's item that has exceeded its time still runs in the worker, so its retry must wait for the end of the worker.
-    if (this.spec.command === undefined && this.failures.some(({ code }) => givenUpCodes.has(code))) return undefined;
+    if (outcome === undefined || timeSlice === undefined || this.isExplaining || this.hasGivenUp) return undefined;
     return this.commits.create(
       divideRest(outcome, this.part, ranMs, timeSlice, this.spec.options.itemsPerSlot),
       busyMs,

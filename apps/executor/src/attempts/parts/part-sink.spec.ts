@@ -50,13 +50,14 @@ it.each<[string, RunResult, Partial<RunDetails>, number[]]>([
 });
 
 it.each([
-  [undefined, true],
-  ['ITEM_TIMEOUT', false],
-  ['ITEM_LIMIT', false],
-] as const)('divides the part of a script only if no failed item still runs: %s', async (code, isDivided) => {
+  [{}, true],
+  [{ code: 'ITEM_LIMIT' }, true],
+  [{ isGivenUp: true }, false],
+  [{ code: 'ITEM_TIMEOUT', isGivenUp: true }, false],
+] as const)('divides a part only if no failed item still runs: %j', async (failure, isDivided) => {
   const sliced = { ...part, to: 4, remoteUse: undefined, timeSlice: { runMs: 100, partMs: 100 } } as Assignment;
   const sink = new PartSink({ ...spec, command: undefined }, sliced, context);
-  await sink.addFailure(0, { code, message: 'failed' });
+  await sink.addFailure(0, { ...failure, message: 'failed' });
 
   expect(sink.toRecallCommit(2, 1, 1) !== undefined).toBe(isDivided);
 });

@@ -94,6 +94,7 @@ export class PartSink extends PartCommits implements WorkSink {
   addFailure(item: number, failure: ScriptFailure): void | Promise<void> {
     if (item >= this.part.to) return rejectSurplus();
     this.#skip(item);
+    this.hasGivenUp ||= failure.isGivenUp === true;
     if (this.spec.command === undefined && failure.unexplained !== true)
       return void this.failures.push(this.#describe(item, failure));
     return this.#complete(async () => {
