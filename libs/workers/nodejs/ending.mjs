@@ -13,7 +13,7 @@ export class Ending {
   /** True if an item or a step was given up. Its code possibly still runs, so the executor must kill the worker. */
   hasGivenUp = false;
   promises = new OpenPromises();
-  #waits = new Set();
+  #imports = new Set();
   #hasChecks = false;
 
   constructor(channel) {
@@ -43,21 +43,21 @@ export class Ending {
     return { ...failure, isGivenUp: true };
   }
 
-  /** Waits for an import or a generator, and rejects at a fatal event. They stay reachable, so {@link promises} cannot follow them. */
-  wait(promise) {
+  /** Rejects at a fatal event, which no earlier item can have caused. An import stays reachable, so {@link promises} cannot follow it. */
+  waitForImport(promise) {
     return new Promise((resolve, reject) => {
-      this.#waits.add(reject);
-      promise.then(resolve, reject).then(() => this.#waits.delete(reject));
+      this.#imports.add(reject);
+      promise.then(resolve, reject).then(() => this.#imports.delete(reject));
     });
   }
 
   #onFatal(thrown, failure) {
     const isOrderly = thrown instanceof ExitRequest && !thrown.code;
-    if (!isOrderly && this.#waits.size === 0) printFatal(thrown, failure);
+    if (!isOrderly && this.#imports.size === 0) printFatal(thrown, failure);
     this.begin();
-    this.hasGivenUp ||= this.#waits.size > 0;
-    for (const reject of this.#waits) reject(thrown);
-    this.#waits.clear();
+    this.hasGivenUp ||= this.#imports.size > 0;
+    for (const reject of this.#imports) reject(thrown);
+    this.#imports.clear();
     if (!this.#hasChecks) this.#startChecks(failure);
   }
 

@@ -148,7 +148,8 @@ class NodeWorker {
       main: () => mainStep(channel, script),
     };
     try {
-      return { items: await steps[head.kind]() };
+      // The whole step is followed, because it refers to the generator of the script, and so keeps the promises of that generator reachable.
+      return { items: await script.follow(steps[head.kind]()) };
     } catch (thrown) {
       if (thrown instanceof Closed) throw thrown;
       if (thrown instanceof Differs) return { differs: thrown.message };

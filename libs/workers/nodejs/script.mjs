@@ -69,7 +69,7 @@ export class Script {
    * Unlike a failed import, its failure does not fail the job. It ends only this worker, because Node.js caches the error of a module.
    */
   #start(load) {
-    const loading = this.wait(Promise.resolve().then(load));
+    const loading = this.#state.ending.waitForImport(Promise.resolve().then(load));
     this.#startUp = loading.catch(() => this.#state.ending.begin());
     return loading;
   }
@@ -82,7 +82,7 @@ export class Script {
     const entry = { path: resolvePath(folder, head.filename), text: head.text, root };
     this.sources.open(folder, entry);
     this.#loader = new Loader(entry, this.das, tools);
-    const exported = await this.wait(this.#loader.loadEntry(codeFolder === undefined));
+    const exported = await this.#state.ending.waitForImport(this.#loader.loadEntry(codeFolder === undefined));
     for (const name of functionNames) this.#functions.set(name, found(exported, name));
     await this.#startUp;
   }
@@ -105,19 +105,14 @@ export class Script {
     if (call === undefined) throw new Missing(`the script exports no function ${name}`);
     const { params } = this;
     if (name === 'combine' || name === 'reduce') return (key, values) => this.follow(call(key, values, params));
-    return name === 'main' || name === 'split'
-      ? () => this.follow(call(params))
-      : (given) => this.follow(call(given, params));
+    if (name === 'main' || name === 'split') return () => this.follow(call(params));
+    if (name === 'gather') return (results) => this.follow(call(results, params));
+    return (item) => this.follow(collectIfAsync(call(item, params)));
   }
 
   /** Replaces a promise by one that also rejects if it can no longer settle after an uncaught error. Returns other values unchanged. */
   follow(value) {
     return isPromise(value) ? this.#state.ending.promises.follow(value) : value;
-  }
-
-  /** Waits for an import or a generator. Also rejects if the script leaves an error uncaught during the wait. */
-  wait(promise) {
-    return this.#state.ending.wait(promise);
   }
 
   /** Waits for the value if it is a promise, and converts a generator to a list. Returns other values unchanged. */
@@ -133,10 +128,10 @@ export class Script {
     if (typeof iterable === 'object' && iterable?.[Symbol.iterator] !== undefined)
       return this.#state.context.run(Array.from, iterable);
     if (iterable?.[Symbol.asyncIterator] === undefined) return undefined;
-    return this.wait(this.#state.context.run(collected, iterable));
+    return this.follow(this.#state.context.run(collected, iterable));
   }
 
-  /** Yields the elements of an iterable. Also accepts asynchronous iterables. */
+  /** Yields the elements of an iterable. Also accepts asynchronous iterables, and does not wait for their clean-up if the caller stops early. */
   async *each(iterable) {
     if (iterable[Symbol.asyncIterator] === undefined) {
       yield* iterable;
@@ -144,7 +139,7 @@ export class Script {
     }
     const iterator = iterable[Symbol.asyncIterator]();
     for (;;) {
-      const { done, value } = await this.wait(iterator.next());
+      const { done, value } = await iterator.next();
       if (done) return;
       yield value;
     }
@@ -156,6 +151,9 @@ export async function collected(iterable) {
   for await (const element of iterable) list.push(element);
   return list;
 }
+
+/** Starts an asynchronous generator at once. If the caller kept the generator, its promise would stay reachable after an uncaught error. */
+const collectIfAsync = (value) => (isGenerator(value) && Symbol.asyncIterator in value ? collected(value) : value);
 
 /** Returns a function of the script: a named export or, if there is no such export, a member of the default export. */
 function found(exported, name) {

@@ -3,7 +3,7 @@ import process from 'node:process';
 import type { Work } from '../ports/work.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { useWorkers } from '../testing/runtime-harness.js';
-import { mapRange, runPart, step } from '../testing/runtime-parts.js';
+import { mapRange, runPart, splitWork, step } from '../testing/runtime-parts.js';
 import { workerBench } from '../testing/worker-bench.js';
 import { NodeRuntime } from './nodejs-runtime.js';
 
@@ -26,6 +26,8 @@ export async function map(n) {
 }`;
 const rejection = "throw new Error('stray');";
 const exception = "setImmediate(() => { throw new Error('stray'); });";
+const generator = `${leave(rejection).replace('export async function map', 'async function work')}
+async function* generate(n) { yield await work(n); }`;
 
 describe.each(modes)('a worker with the overlap %j', (mode) => {
   it.each([
@@ -70,6 +72,23 @@ describe.each(modes)('a worker with the overlap %j', (mode) => {
     });
   });
 
+  it.each([
+    ['a generator', `${generator} export const map = generate;`],
+    ['a promise of a generator', `${generator} export const map = async (n) => generate(n);`],
+  ])('finishes %s although an earlier item leaves an error uncaught', async (_, text) => {
+    const { worker } = await load(text);
+    expect(await runPart(worker, mapWith(2, mode))).toMatchObject({ lines: ['[0]', '[1]'], failures: [] });
+    expect(worker.isEnding).toBe(true);
+  });
+
+  it('fails a generator that can no longer finish', async () => {
+    const { worker } = await load(`export async function* map() { await new Promise(() => { ${exception} }); }`);
+    expect(await runPart(worker, mapWith(1, mode))).toMatchObject({
+      failures: [{ message: 'Error: stray', isGivenUp: true }],
+      end: { isSpent: true },
+    });
+  });
+
   it.each(['', 'await null;'])('gives each item its own asynchronous context: %s', async (pause) => {
     const { worker } = await load(`import { AsyncLocalStorage } from 'node:async_hooks';
       const tenants = new AsyncLocalStorage();
@@ -91,12 +110,20 @@ describe.each(modes)('a worker with the overlap %j', (mode) => {
   });
 });
 
-it('a generator fails at an uncaught error, and its worker must be killed', async () => {
-  const { worker } = await load(`export async function* main() { await new Promise(() => { ${exception} }); }`);
-  expect((await runPart(worker, { ...step, kind: 'main' })).end).toMatchObject({
-    failure: { message: 'main failed: Error: stray' },
-    isSpent: true,
-  });
+describe.each([{ ...step, kind: 'main' }, splitWork([])] as Work[])('the generator of $kind', (work) => {
+  const run = async (body: string) =>
+    (await runPart((await load(`export async function* ${work.kind}() { ${body} }`)).worker, work)).end;
+
+  it('fails if it can no longer finish, and its worker must be killed', async () =>
+    expect(await run(`yield 1; await new Promise(() => { ${exception} });`)).toMatchObject({
+      failure: { message: `${work.kind} failed: Error: stray` },
+      isSpent: true,
+    }));
+
+  it('finishes despite an uncaught error that does not concern it', async () =>
+    expect(await run(`${exception} yield 1; await new Promise((end) => setTimeout(end, 200)); yield 2;`)).toMatchObject(
+      { kind: 'ended', items: 2 },
+    ));
 });
 
 it('an idle worker that calls process.exit runs its exit handlers, and is replaced', async () => {
