@@ -176,6 +176,14 @@ const writers = readFileSync('writers.txt', 'utf8').trim().split(' ');
 const turns = writers.filter((writer, index) => writer !== writers[index - 1]).length;
 console.log(JSON.stringify({ outcomes: outcomes.map(({ status }) => status), turns }));`;
 
+/** The calls behind a hanging call finish in the same worker, but their results wait for it. */
+const withheld = `
+import { connect } from '@das-node/client';
+const das = await connect();
+const work = async (n) => (n === 0 ? new Promise(() => {}) : (console.log('run', n), n));
+const pool = das.pool(work, { concurrency: 1, itemsPerSlot: 4, timeoutMs: 2000 });
+console.log(JSON.stringify(await Promise.all([0, 1, 2, 3, 4, 5].map((n) => pool.run(n).catch(() => 'failed')))));`;
+
 const limits = `
 import { connect } from '@das-node/client';
 const das = await connect({ onWarning: () => {} });
@@ -202,6 +210,7 @@ export const misbehavingProject = {
   'shared.js': shared,
   'outage.js': outage,
   'given-up.js': givenUp,
+  'withheld.js': withheld,
   'limits.js': limits,
   'flags.js': flags,
   'agent.cjs': "(globalThis.agents ??= []).push('required');",

@@ -85,6 +85,12 @@ describe('a module that misbehaves', () => {
     expect(readValue(stdout)).toEqual({ outcomes: ['rejected', 'fulfilled'], turns: 2 });
   });
 
+  it('releases the results behind a hanging call at its timeout', async () => {
+    const stdout = await project.run(['node', 'withheld.js'], getEnv());
+    expect(readValue(stdout)).toEqual(['failed', 1, 2, 3, 4, 5]);
+    expect(listRepeated(stdout)).toEqual([]);
+  });
+
   it('exceeds a limit in the words of the client', async () => {
     expect(readValue(await project.run(['node', 'limits.js'], getEnv()))).toBe(
       'the call of default failed: needed more than 128 MiB of memory\nhint: raise the option limits.memoryBytes',
