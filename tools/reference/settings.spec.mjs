@@ -7,7 +7,8 @@ const page = readFileSync(new URL('../../docs/reference/settings.md', import.met
 const documented = [...page.matchAll(/^### `([A-Z_]+)`/gm)].map(([, name]) => name);
 
 it('names no hidden variable', () => {
-  const named = page.match(/\bDAS_[A-Z_]+/g).filter((name) => name !== 'DAS_TOKEN_FILE');
+  // These two belong to the clients and to the launcher, so they are no settings of a node.
+  const named = page.match(/\bDAS_[A-Z_]+/g).filter((name) => !['DAS_TOKEN_FILE', 'DAS_NODE_OPTIONS'].includes(name));
   assert.deepEqual(
     named.filter((name) => !documented.includes(name)),
     [],
