@@ -167,6 +167,8 @@ def test_a_node_that_does_not_find_the_manifest_is_named(run_python, tmp_path):
         import os, warnings, das_node
         warnings.simplefilter('ignore', das_node.DasWarning)
         os.environ['HOME'] = {str(tmp_path)!r}
+        # With its own home, the client would trust the cluster, and the node could run the call remotely.
+        os.environ.pop('DAS_HOME', None)
         error = das_node.Cluster().submit(abs, 1).exception()
         print(type(error).__name__, error)
     """)
