@@ -93,6 +93,8 @@ it(
     mkdirSync(bin);
     for (const program of ['postgres', 'initdb']) writeFileSync(join(bin, program), slowProgram, { mode: 0o755 });
     chmodSync(folder, 0o755);
+    // The node starts beside Postgres. If its program were missing, the supervisor would stop NATS by itself.
+    writeFileSync(join(folder, 'node.mjs'), node);
     writeFileSync(join(folder, 'main.mjs'), starting);
     const args = [join(folder, 'main.mjs'), join(folder, 'home'), join(folder, 'node.mjs'), bin];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'], detached: true });
