@@ -1,6 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
-import { basename, join, resolve, sep } from 'node:path';
-import { UsageError } from '@das/kernel';
+import { basename, dirname, join, resolve, sep } from 'node:path';
+import { UsageError, tryOr } from '@das/kernel';
 import { type Env, getUserFolder } from '@das/platform/basics';
 import {
   findCredentials,
@@ -70,10 +70,7 @@ export async function createSendingTest(
   const isStray = search && createStrayTest(getUserFolder(env), search);
   const isHardLink = search?.packages && createHardLinkTest([...places]);
   // An environment file can be a link, or have a hard link, with any name.
-  const near = (search?.named ?? []).flatMap((place) =>
-    listNearEnvironmentFiles(followLinks(place), followLinks(getUserFolder(env))),
-  );
-  const targets = new Set(near.map((file) => followLinks(file)));
+  const targets = findEnvironmentTargets(search?.named ?? [], followLinks(getUserFolder(env)));
   const isTwin = findLinkedFiles([...targets]).size > 0 ? createHardLinkTest([...targets]) : () => false;
   return (path) => {
     const real = followLinks(path);
@@ -94,6 +91,15 @@ export async function createSendingTest(
     const hint = 'leave the file out; if the job needs it, copy it to another folder, and send the copy';
     return { reason: `${subject} ${reason}`, hint };
   };
+}
+
+/** Returns the real paths of the environment files near the named paths. A shell can name thousands of files, so each folder is read once. */
+function findEnvironmentTargets(named: readonly string[], home: string): ReadonlySet<string> {
+  const toKey = (path: string): string =>
+    tryOr(() => statSync(path).isDirectory(), false) ? path : `${dirname(path)}/`;
+  const places = new Map(named.map((path) => followLinks(path)).map((path) => [toKey(path), path]));
+  const files = [...places.values()].flatMap((place) => listNearEnvironmentFiles(place, home));
+  return new Set(files.map((file) => followLinks(file)));
 }
 
 const refuseEnvironmentFile = (path: string): Refusal => ({
