@@ -1,6 +1,7 @@
 // The settings of Jest that all projects share.
 // Jest runs in CommonJS mode: swc turns our ESM TypeScript and the ESM-only packages into CommonJS.
 // (ESM mode fails on Node 20 where a CommonJS package requires Nest.)
+import { libraries } from './tools/boundaries.mjs';
 
 const transform = { legacyDecorator: true, decoratorMetadata: true };
 const swc = (parser) => ({
@@ -9,6 +10,12 @@ const swc = (parser) => ({
   jsc: { target: 'es2022', parser, keepClassNames: true, ...(parser.syntax === 'typescript' ? { transform } : {}) },
 });
 const root = import.meta.dirname;
+
+/** Tests import the sources of a library, so that they need no build. */
+const mapToSources = ([name, folder]) => [
+  [`^@das/${name}$`, `${root}/${folder}/src/index.ts`],
+  [`^@das/${name}/([a-z/-]+)$`, [`${root}/${folder}/src/$1.ts`, `${root}/${folder}/src/$1/index.ts`]],
+];
 
 export default {
   testEnvironment: `${root}/tools/test/environment.mjs`,
@@ -28,8 +35,7 @@ export default {
     '^(\\.{1,2}/.*)\\.js$': '$1',
     '^fast-check$': `${root}/tools/test/fast-check.cjs`,
     '^@das/reliability$': `${root}/tools/reliability/src/index.ts`,
-    '^@das/([a-z-]+)$': `${root}/libs/$1/src/index.ts`,
-    '^@das/([a-z-]+)/([a-z/-]+)$': [`${root}/libs/$1/src/$2.ts`, `${root}/libs/$1/src/$2/index.ts`],
+    ...Object.fromEntries(Object.entries(libraries).flatMap(mapToSources)),
   },
   transform: {
     '\\.ts$': [`${root}/tools/test/transform.cjs`, swc({ syntax: 'typescript', decorators: true })],

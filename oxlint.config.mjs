@@ -102,7 +102,7 @@ export default {
     // Most regular expressions process text from outside. An expression that backtracks can block the whole process. Tests and tools process
     // only their own text, so they are exempt.
     {
-      files: ['{apps,libs,sdk,tools}/*/{src,nodejs}/**/*.{ts,js,mjs}'],
+      files: ['{apps,libs,libs/*,sdk,tools}/*/{src,nodejs}/**/*.{ts,js,mjs}'],
       excludeFiles: testFiles,
       rules: {
         'regexp/no-super-linear-backtracking': ['error', { report: 'potential' }],

@@ -4,8 +4,8 @@
 import { chmodSync, cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { freePort } from '../libs/embedded-servers/dist/index.js';
-import { findProgram } from '../libs/platform/dist/basics.js';
+import { freePort } from '../libs/launcher/embedded-servers/dist/index.js';
+import { findProgram } from '../libs/foundation/platform/dist/basics.js';
 import { installWithApt } from '../tools/test/install-with-apt.mjs';
 import { median, withFolder } from './lib/cluster.mjs';
 import { measuredEnv, run, start } from './lib/processes.mjs';

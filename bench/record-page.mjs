@@ -2,7 +2,7 @@
 // jobs, and needs Chromium. At the end or after Ctrl-C, it stops the cluster.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { api } from '../libs/contracts/dist/index.js';
+import { api } from '../libs/foundation/contracts/dist/index.js';
 import { launchBrowser } from './lib/browser.mjs';
 import { withCluster } from './lib/cluster.mjs';
 import { jobs, showPages } from '../e2e/src/support/page-pictures.mjs';

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startJaeger, sweep } from '../e2e/src/support/jaeger.mjs';
-import { api } from '../libs/contracts/dist/index.js';
-import { freePort } from '../libs/embedded-servers/dist/index.js';
-import { findProgram } from '../libs/platform/dist/basics.js';
+import { api } from '../libs/foundation/contracts/dist/index.js';
+import { freePort } from '../libs/launcher/embedded-servers/dist/index.js';
+import { findProgram } from '../libs/foundation/platform/dist/basics.js';
 import { launchBrowser } from './lib/browser.mjs';
 import { withCluster } from './lib/cluster.mjs';
 

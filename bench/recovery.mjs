@@ -10,14 +10,21 @@ import { runInNewContext } from 'node:vm';
 import { service as store } from '../apps/results-store/dist/index.js';
 import { Scheduler } from '../apps/job-splitter/dist/leader/scheduler.js';
 import { MetricsService } from '../apps/job-splitter/dist/shared/metrics.service.js';
-import { cancelJob, claimTerm, createJob, jobDefaults, loadParts, savePlan } from '../libs/contracts/dist/index.js';
-import { defaultAssignerConfig } from '../libs/scheduler/dist/index.js';
-import { formatPartId } from '../libs/contracts/dist/index.js';
-import { parseJobId, parseNodeId } from '../libs/kernel/dist/index.js';
-import { TypedServiceBus, connectNats } from '../libs/messaging/dist/index.js';
-import { MemoryEventLog } from '../libs/messaging/dist/testing/index.js';
-import { SystemClock, createId, startService } from '../libs/platform/dist/index.js';
-import { ServerReaper, startNatsServer, startPostgres } from '../libs/embedded-servers/dist/index.js';
+import {
+  cancelJob,
+  claimTerm,
+  createJob,
+  jobDefaults,
+  loadParts,
+  savePlan,
+} from '../libs/foundation/contracts/dist/index.js';
+import { defaultAssignerConfig } from '../libs/jobs/scheduler/dist/index.js';
+import { formatPartId } from '../libs/foundation/contracts/dist/index.js';
+import { parseJobId, parseNodeId } from '../libs/foundation/kernel/dist/index.js';
+import { TypedServiceBus, connectNats } from '../libs/foundation/messaging/dist/index.js';
+import { MemoryEventLog } from '../libs/foundation/messaging/dist/testing/index.js';
+import { SystemClock, createId, startService } from '../libs/foundation/platform/dist/index.js';
+import { ServerReaper, startNatsServer, startPostgres } from '../libs/launcher/embedded-servers/dist/index.js';
 import { median } from './lib/cluster.mjs';
 import { describeMachine } from '../tools/describe-machine.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';

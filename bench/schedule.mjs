@@ -2,8 +2,8 @@
 // `node bench/schedule.mjs [--only NAME,NAME] [--uneven] [--delay-ms 0.1] [--record]`. Exit code 1 if a figure is outside its bounds.
 // `--uneven` gives the nodes of every case speeds of ±20 %. `--delay-ms` is the time of a message to or from a node. Both switch the
 // bounds off. `--record` writes bench/results/schedule.json.
-import { createJobRecord } from '../libs/scheduler/dist/testing/assigner.scenario.js';
-import { defaultAssignerConfig } from '../libs/scheduler/dist/index.js';
+import { createJobRecord } from '../libs/jobs/scheduler/dist/testing/assigner.scenario.js';
+import { defaultAssignerConfig } from '../libs/jobs/scheduler/dist/index.js';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 import { getItemMs } from './scale/executor.mjs';
 import { VirtualCluster } from './schedule/cluster.mjs';

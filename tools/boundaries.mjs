@@ -14,75 +14,111 @@ const services = ['kernel', 'contracts', 'messaging', 'platform'];
  * to the `@das/*` dependencies in the package.json of the project.
  */
 export const projects = {
-  'libs/kernel': { das: [], npm: [], node: false },
-  'libs/contracts': { das: ['kernel'], npm: ['zod'], node: false },
-  'libs/atomic-fs': { das: [], npm: [], node: true },
-  'libs/messaging': { das: ['kernel', 'contracts'], npm: [...common, ...bus, 'mqtt', ...tracing], node: true },
-  'libs/platform': {
+  'libs/foundation/kernel': { das: [], npm: [], node: false },
+  'libs/foundation/contracts': { das: ['kernel'], npm: ['zod'], node: false },
+  'libs/foundation/atomic-fs': { das: [], npm: [], node: true },
+  'libs/foundation/messaging': {
+    das: ['kernel', 'contracts'],
+    npm: [...common, ...bus, 'mqtt', ...tracing],
+    node: true,
+  },
+  'libs/foundation/platform': {
     das: ['kernel', 'contracts', 'messaging', 'atomic-fs'],
     npm: [...common, ...tracing, 'pino'],
     node: true,
   },
-  'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
+  'libs/jobs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
   // This library also runs in browsers.
-  'libs/api-client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
+  'libs/clients/api-client': { das: ['kernel', 'contracts'], npm: ['eventsource-parser'], node: false },
   // The package @das-node/client. Its entry point for browsers must not reach `home`.
   'sdk/typescript': {
-    das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home', 'bundles', 'remote-execution', 'sent-files'],
+    das: ['kernel', 'contracts', 'api-client', 'platform', 'cluster-home', 'bundles', 'local-workspaces', 'sent-files'],
     npm: ['@nestjs/common', '@nestjs/core', 'devalue', 'fflate'],
     node: true,
   },
-  'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'yauzl', 'ignore', 'iconv-lite'], node: true },
-  'libs/input': {
+  'libs/jobs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'yauzl', 'ignore', 'iconv-lite'], node: true },
+  'libs/jobs/input': {
     das: [],
     npm: ['lossless-json', 'csv-parse', 'hyparquet', 'hyparquet-compressors', 'hyparquet-writer'],
     node: true,
   },
-  'libs/objects': {
+  'libs/jobs/objects': {
     das: ['kernel', 'contracts', 'bundles', 'atomic-fs'],
     npm: ['@aws-sdk/client-s3', 'p-limit'],
     node: true,
   },
-  'libs/authority': {
+  'libs/foundation/authority': {
     das: ['kernel', 'contracts', 'platform', 'messaging', 'atomic-fs'],
     npm: ['zod', 'reflect-metadata', '@peculiar/x509', ...bus],
     node: true,
   },
-  'libs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
-  'libs/store-core': { das: ['kernel', 'contracts', 'atomic-fs'], npm: ['pg', 'tar', 'zod'], node: true },
+  'libs/jobs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
+  'libs/jobs/store-core': { das: ['kernel', 'contracts', 'atomic-fs'], npm: ['pg', 'tar', 'zod'], node: true },
   // This library can be published separately, so it imports no other library of this repository.
-  'libs/memberlist': { das: [], npm: [], node: true },
-  'libs/election': { das: ['kernel', 'contracts', 'atomic-fs'], npm: [], node: true },
-  'libs/executor-core': { das: ['kernel', 'contracts', 'atomic-fs'], npm: ['zod'], node: true },
-  'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
-  'libs/remote-execution': {
-    das: ['kernel', 'contracts', 'platform', 'atomic-fs', 'bundles', 'sandbox'],
+  'libs/cluster/memberlist': { das: [], npm: [], node: true },
+  'libs/cluster/election': { das: ['kernel', 'contracts', 'atomic-fs'], npm: [], node: true },
+  'libs/jobs/executor-core': { das: ['kernel', 'contracts', 'atomic-fs'], npm: ['zod'], node: true },
+  'libs/runtime/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
+  'libs/clients/private-files': { das: ['kernel', 'platform', 'bundles'], npm: [], node: true },
+  'libs/workspace/local-workspaces': {
+    das: ['kernel', 'contracts', 'platform', 'atomic-fs', 'bundles'],
+    npm: ['zod', 'lru-cache', 'minimatch'],
+    node: true,
+  },
+  'libs/workspace/path-rules': {
+    das: ['kernel', 'contracts', 'platform', 'private-files', 'local-workspaces'],
+    npm: ['zod', 'minimatch'],
+    node: true,
+  },
+  'libs/workspace/transfer-folders': {
+    das: ['kernel', 'contracts', 'private-files', 'local-workspaces', 'path-rules'],
+    npm: [],
+    node: false,
+  },
+  'libs/workspace/file-service': {
+    das: [
+      'kernel',
+      'contracts',
+      'platform',
+      'atomic-fs',
+      'bundles',
+      'private-files',
+      'local-workspaces',
+      'path-rules',
+      'transfer-folders',
+    ],
     npm: ['zod', 'lru-cache', 'minimatch', 'unbash'],
     node: true,
   },
-  'libs/sent-files': {
-    das: ['kernel', 'contracts', 'platform', 'bundles', 'remote-execution'],
+  'libs/workspace/mount': {
+    das: ['kernel', 'contracts', 'platform', 'sandbox'],
+    npm: ['zod', 'lru-cache'],
+    node: true,
+  },
+  'libs/workspace/workspace-executor': { das: ['kernel', 'contracts'], npm: [], node: true },
+  'libs/clients/sent-files': {
+    das: ['kernel', 'contracts', 'platform', 'bundles', 'private-files'],
     npm: ['ignore', 'strip-json-comments', 'tinyglobby'],
     node: true,
   },
-  'libs/workers': {
+  'libs/runtime/workers': {
     das: ['kernel', 'contracts', 'platform', 'sandbox'],
     npm: ['zod', 'unbash', 'p-limit'],
     node: true,
   },
-  'libs/cluster-home': { das: ['kernel', 'contracts', 'platform', 'authority'], npm: ['zod'], node: true },
-  'libs/relay': { das: ['kernel', 'platform'], npm: [], node: true },
-  'libs/embedded-servers': {
+  'libs/launcher/cluster-home': { das: ['kernel', 'contracts', 'platform', 'authority'], npm: ['zod'], node: true },
+  'libs/cluster/relay': { das: ['kernel', 'platform'], npm: [], node: true },
+  'libs/launcher/embedded-servers': {
     das: ['kernel', 'contracts', 'platform', 'authority', 'atomic-fs', 'cluster-home'],
     npm: ['zod'],
     node: true,
   },
-  'libs/replication': {
+  'libs/launcher/replication': {
     das: ['kernel', 'contracts', 'platform', 'authority', 'atomic-fs', 'cluster-home', 'embedded-servers'],
     npm: ['zod'],
     node: true,
   },
-  'libs/supervisor': {
+  'libs/launcher/supervisor': {
     das: [
       'kernel',
       'contracts',
@@ -97,13 +133,13 @@ export const projects = {
     npm: ['zod'],
     node: true,
   },
-  'libs/slurm': { das: ['kernel', 'contracts', 'api-client', 'platform'], npm: ['zod'], node: true },
-  'libs/binary-installer': {
+  'libs/launcher/slurm': { das: ['kernel', 'contracts', 'api-client', 'platform'], npm: ['zod'], node: true },
+  'libs/launcher/binary-installer': {
     das: ['kernel', 'platform', 'atomic-fs'],
     npm: ['undici', 'tar', 'yauzl', 'zstddec', 'xz-decompress'],
     node: true,
   },
-  'libs/ssh': {
+  'libs/launcher/ssh': {
     das: [
       'kernel',
       'contracts',
@@ -133,7 +169,13 @@ export const projects = {
       'executor-core',
       'workers',
       'sandbox',
-      'remote-execution',
+      'private-files',
+      'local-workspaces',
+      'path-rules',
+      'transfer-folders',
+      'file-service',
+      'mount',
+      'workspace-executor',
       'bundles',
       'objects',
       'atomic-fs',
@@ -168,7 +210,11 @@ export const projects = {
       'ssh',
       'binary-installer',
       'sandbox',
-      'remote-execution',
+      'private-files',
+      'local-workspaces',
+      'path-rules',
+      'file-service',
+      'mount',
       'bundles',
       'input',
       'store-core',
@@ -187,6 +233,13 @@ export const projects = {
   },
   'tools/reliability': { das: [], npm: [], node: true },
 };
+
+/** The folder of each library, by its name without `@das/`. */
+export const libraries = Object.fromEntries(
+  Object.keys(projects)
+    .filter((project) => project.startsWith('libs/'))
+    .map((project) => [project.split('/').at(-1), project]),
+);
 
 /**
  * The web page. It runs in the browser, so it has its own build and none of the rules for services. From `kernel`, `contracts` and
@@ -211,6 +264,10 @@ export const inTests = {
     'relay',
     'embedded-servers',
     'supervisor',
+    'local-workspaces',
+    'path-rules',
+    'transfer-folders',
+    'file-service',
   ],
   npm: [
     ...common,
@@ -239,7 +296,7 @@ export const tests = ['*.spec.ts', '*.contract.ts', 'testing/**/*.ts'];
  * fixtures and files directly in `src`. boundaries.spec.mjs checks that the table contains every folder.
  */
 export const folders = {
-  'libs/contracts': {
+  'libs/foundation/contracts': {
     values: [],
     access: ['values'],
     store: ['values', 'access'],
@@ -248,7 +305,7 @@ export const folders = {
     api: ['values', 'access', 'store', 'nodes', 'policy'],
     bus: ['values', 'access', 'store', 'nodes', 'policy', 'api'],
   },
-  'libs/messaging': {
+  'libs/foundation/messaging': {
     core: [],
     ports: [],
     typed: ['core', 'ports'],
@@ -256,7 +313,7 @@ export const folders = {
     mqtt: ['ports'],
     nest: ['ports'],
   },
-  'libs/platform': {
+  'libs/foundation/platform': {
     access: [],
     credentials: [],
     http: [],
@@ -265,9 +322,9 @@ export const folders = {
     telemetry: [],
   },
   'sdk/typescript': { pool: [], node: ['pool'], nest: ['pool', 'node'] },
-  'libs/input': { core: [] },
-  'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
-  'libs/objects': {
+  'libs/jobs/input': { core: [] },
+  'libs/jobs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
+  'libs/jobs/objects': {
     ports: [],
     memory: [],
     folder: ['memory', 'ports'],
@@ -277,12 +334,18 @@ export const folders = {
     output: ['client', 'memory'],
     cache: ['client', 'memory'],
   },
-  'libs/scheduler': { core: [] },
-  'libs/slurm': { core: [] },
-  'libs/binary-installer': { core: [] },
-  'libs/ssh': { core: [], host: ['core'], supervisor: ['core'] },
-  'libs/store-core': { core: [], rules: ['core'], ports: ['core', 'rules'], database: [], maintenance: ['database'] },
-  'libs/memberlist': {
+  'libs/jobs/scheduler': { core: [] },
+  'libs/launcher/slurm': { core: [] },
+  'libs/launcher/binary-installer': { core: [] },
+  'libs/launcher/ssh': { core: [], host: ['core'], supervisor: ['core'] },
+  'libs/jobs/store-core': {
+    core: [],
+    rules: ['core'],
+    ports: ['core', 'rules'],
+    database: [],
+    maintenance: ['database'],
+  },
+  'libs/cluster/memberlist': {
     core: [],
     ports: ['core'],
     engine: ['core', 'ports'],
@@ -290,23 +353,21 @@ export const folders = {
     nodejs: ['core', 'ports'],
     fuzz: ['core'],
   },
-  'libs/election': { core: [], ports: ['core'], adapters: ['core', 'ports'] },
-  'libs/executor-core': { core: [] },
-  'libs/sandbox': {
+  'libs/cluster/election': { core: [], ports: ['core'], adapters: ['core', 'ports'] },
+  'libs/jobs/executor-core': { core: [] },
+  'libs/runtime/sandbox': {
     core: [],
     launch: ['core'],
     'fork-server': ['core', 'launch'],
     modes: ['core', 'launch', 'fork-server'],
   },
-  'libs/remote-execution': {
-    core: [],
-    mount: ['core'],
-    stream: [],
-    service: ['core', 'machine', 'manifests'],
-    machine: ['core'],
-    manifests: ['core', 'machine'],
-  },
-  'libs/workers': {
+  'libs/clients/private-files': { core: [] },
+  'libs/workspace/local-workspaces': { core: [], machine: ['core'], manifests: ['core', 'machine'] },
+  'libs/workspace/path-rules': { core: [] },
+  'libs/workspace/transfer-folders': { core: [] },
+  'libs/workspace/file-service': { core: [], stream: [], service: ['core'] },
+  'libs/workspace/workspace-executor': { core: [] },
+  'libs/runtime/workers': {
     core: [],
     ports: ['core'],
     protocol: ['core', 'ports'],
@@ -316,11 +377,16 @@ export const folders = {
     pool: ['core', 'ports', 'protocol', 'python', 'nodejs'],
     integration: [],
   },
-  'libs/cluster-home': { processes: [], files: ['processes'], client: ['files', 'processes'] },
-  'libs/relay': { core: [] },
-  'libs/embedded-servers': { core: [], processes: ['core'], nats: ['processes'], postgres: ['core', 'processes'] },
-  'libs/replication': { core: [] },
-  'libs/supervisor': { joined: [], machines: ['joined'], setup: [] },
+  'libs/launcher/cluster-home': { processes: [], files: ['processes'], client: ['files', 'processes'] },
+  'libs/cluster/relay': { core: [] },
+  'libs/launcher/embedded-servers': {
+    core: [],
+    processes: ['core'],
+    nats: ['processes'],
+    postgres: ['core', 'processes'],
+  },
+  'libs/launcher/replication': { core: [] },
+  'libs/launcher/supervisor': { joined: [], machines: ['joined'], setup: [] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
   'apps/job-splitter': {
     core: [],

@@ -65,9 +65,9 @@ const nameRule = 'eslint(no-restricted-imports)';
 const globalRule = 'eslint(no-restricted-globals)';
 const propertyRule = 'eslint(no-restricted-properties)';
 const statementRule = 'das(one-statement)';
-const core = 'libs/store-core/src/core/example.ts';
-const kernel = 'libs/kernel/src/a.ts';
-const library = 'libs/store-core/src/a.ts';
+const core = 'libs/jobs/store-core/src/core/example.ts';
+const kernel = 'libs/foundation/kernel/src/a.ts';
+const library = 'libs/jobs/store-core/src/a.ts';
 const app = 'apps/executor/src/a.ts';
 const page = 'apps/dashboard/src/a.tsx';
 const exportFrom = (name) => `export { x } from '${name}';`;
@@ -80,8 +80,13 @@ const forbidden = [
   ['kernel imports contracts', kernel, exportFrom('@das/contracts'), importRule],
   ['kernel imports a package', kernel, exportFrom('zod'), importRule],
   ['kernel imports a built-in', kernel, exportFrom('node:path'), 'built-ins'],
-  ['contracts imports another package', 'libs/contracts/src/a.ts', exportFrom('rxjs'), importRule],
-  ['contracts imports a library above it', 'libs/contracts/src/a.ts', exportFrom('@das/store-core'), importRule],
+  ['contracts imports another package', 'libs/foundation/contracts/src/a.ts', exportFrom('rxjs'), importRule],
+  [
+    'contracts imports a library above it',
+    'libs/foundation/contracts/src/a.ts',
+    exportFrom('@das/store-core'),
+    importRule,
+  ],
   ['a library imports a sibling', library, exportFrom('@das/executor-core'), importRule],
   ['a library imports an app', library, exportFrom('@das/app-executor'), importRule],
   ['a library reaches into a project by path', library, exportFrom('../../kernel/src/index.js'), importRule],
@@ -98,11 +103,16 @@ const forbidden = [
   ['a core imports a built-in without prefix', core, exportFrom('path'), 'built-ins'],
   ['a core imports platform', core, exportFrom('@das/platform'), importRule],
   ['a core imports a schema', core, "export { jobSpecSchema } from '@das/contracts';", nameRule],
-  ['a core imports a value of a library', 'libs/workers/src/core/a.ts', exportFrom('@das/sandbox'), 'core-values'],
-  ['a folder imports a folder above it', 'libs/store-core/src/core/a.ts', exportFrom('../ports/y.js'), folderRule],
+  [
+    'a core imports a value of a library',
+    'libs/runtime/workers/src/core/a.ts',
+    exportFrom('@das/sandbox'),
+    'core-values',
+  ],
+  ['a folder imports a folder above it', 'libs/jobs/store-core/src/core/a.ts', exportFrom('../ports/y.js'), folderRule],
   [
     'a nested folder imports a folder above its own',
-    'libs/store-core/src/core/deep/a.ts',
+    'libs/jobs/store-core/src/core/deep/a.ts',
     exportFrom('../../database/y.js'),
     folderRule,
   ],
@@ -132,8 +142,8 @@ const forbidden = [
   ['timers by import', app, "export { setTimeout } from 'node:timers/promises';", nameRule],
   ['the environment', app, 'export const x = process.env;', propertyRule],
   ['the environment by import', app, "export { env } from 'node:process';", nameRule],
-  ['Math.random', 'libs/executor-core/src/a.ts', 'export const x = Math.random();', propertyRule],
-  ['globalThis.Date', 'libs/executor-core/src/a.ts', 'export const x = globalThis.Date;', propertyRule],
+  ['Math.random', 'libs/jobs/executor-core/src/a.ts', 'export const x = Math.random();', propertyRule],
+  ['globalThis.Date', 'libs/jobs/executor-core/src/a.ts', 'export const x = globalThis.Date;', propertyRule],
   ['the page imports a schema', page, "export { jobSpecSchema } from '@das/contracts';", nameRule],
   [
     'a hook in a condition',
@@ -154,7 +164,7 @@ const allowed = [
   ['kernel imports itself', kernel, "export type { Clock } from './time.js';"],
   [
     'contracts imports zod and kernel',
-    'libs/contracts/src/a.ts',
+    'libs/foundation/contracts/src/a.ts',
     "export { z } from 'zod';\nexport { DasError } from '@das/kernel';",
   ],
   ['a core imports types of contracts', core, "export type { JobSpec } from '@das/contracts';"],
@@ -163,34 +173,42 @@ const allowed = [
     core,
     "import { limits, jobTransitions } from '@das/contracts';\nexport const x = [limits, jobTransitions];",
   ],
-  ['a core imports types of a library', 'libs/workers/src/core/a.ts', "export type { Exit } from '@das/sandbox';"],
-  ['a folder imports a folder below it', 'libs/store-core/src/ports/a.ts', exportFrom('../core/y.js')],
+  [
+    'a core imports types of a library',
+    'libs/runtime/workers/src/core/a.ts',
+    "export type { Exit } from '@das/sandbox';",
+  ],
+  ['a folder imports a folder below it', 'libs/jobs/store-core/src/ports/a.ts', exportFrom('../core/y.js')],
   ['a core imports values of kernel', core, "export { move } from '@das/kernel';"],
   ['a digest', app, "export { createHash } from 'node:crypto';"],
-  ['platform reads the time', 'libs/platform/src/a.ts', 'export const x = [Date.now(), process.env];'],
+  ['platform reads the time', 'libs/foundation/platform/src/a.ts', 'export const x = [Date.now(), process.env];'],
   ['the composition root loads the apps', compositionRoot, 'export const x = (m: string): unknown => import(m);'],
   [
     'a test uses fixtures and time',
-    'libs/store-core/src/core/a.spec.ts',
+    'libs/jobs/store-core/src/core/a.spec.ts',
     "import fc from 'fast-check';\nimport { x } from '@das/testing';\nexport const y = [fc, x, Date.now()];",
   ],
 ];
 
 // The files that the cases import by their paths.
-const targets = ['ports', 'database', 'core'].map((folder) => `libs/store-core/src/${folder}/y.ts`);
-targets.push('libs/kernel/src/time.ts', 'apps/job-splitter/src/grpc/y.ts', 'apps/executor/src/testing/y.ts');
+const targets = ['ports', 'database', 'core'].map((folder) => `libs/jobs/store-core/src/${folder}/y.ts`);
+targets.push('libs/foundation/kernel/src/time.ts', 'apps/job-splitter/src/grpc/y.ts', 'apps/executor/src/testing/y.ts');
 for (const path of targets) plant(path, 'export const x = 1;');
 
 describe('cycles', () => {
   const importType = (name) => `export type { X } from '${name}';`;
-  plant('libs/atomic-fs/src/one.ts', importType('./two.js'));
-  const ofProduct = plant('libs/atomic-fs/src/two.ts', importType('./one.js'), 'libs/atomic-fs/src/one.ts');
+  plant('libs/foundation/atomic-fs/src/one.ts', importType('./two.js'));
+  const ofProduct = plant(
+    'libs/foundation/atomic-fs/src/two.ts',
+    importType('./one.js'),
+    'libs/foundation/atomic-fs/src/one.ts',
+  );
   const ofTools = plant('tools/one.mjs', exportFrom('./two.mjs'));
   plant('tools/two.mjs', exportFrom('./one.mjs'));
   it('are forbidden between files, also for types and in tools', () =>
     assert.deepEqual([ofProduct(), ofTools()], [['cycle'], ['cycle']]));
 
-  const nest = (path) => `libs/slurm/src/core/${path}`;
+  const nest = (path) => `libs/launcher/slurm/src/core/${path}`;
   const ofFolders = plant(nest('a/first.ts'), importType('../b/first.js'), nest('a'));
   plant(nest('b/second.ts'), importType('../a/second.js'));
   for (const path of ['a/second.ts', 'b/first.ts']) plant(nest(path), 'export type X = 1;');

@@ -34,8 +34,8 @@ for (const [path, generate] of [
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],
-  ['libs/contracts/src/nodes/setting-names.ts', () => formatSettingNames()],
-  ['libs/workers/python/das_worker/heads.py', () => formatPythonHeads()],
+  ['libs/foundation/contracts/src/nodes/setting-names.ts', () => formatSettingNames()],
+  ['libs/runtime/workers/python/das_worker/heads.py', () => formatPythonHeads()],
   ['sdk/python/src/das_node/_client/jobs/keywords.py', () => formatPythonKeywords()],
   // This page reads the module above.
   ['docs/reference/python.md', () => addNotice(formatPython())],

@@ -1,5 +1,5 @@
 // @tier ci
-// Installs the package of `libs/memberlist` in an empty folder, without this repository and without a registry. Then type-checks and
+// Installs the package of `libs/cluster/memberlist` in an empty folder, without this repository and without a registry. Then type-checks and
 // runs the example of its README.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 
 const root = join(import.meta.dirname, '..');
-const library = join(root, 'libs', 'memberlist');
+const library = join(root, 'libs/cluster/memberlist');
 const folder = mkdtempSync(join(tmpdir(), 'das-package-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 

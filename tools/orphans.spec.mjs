@@ -11,7 +11,7 @@ import { it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { needs } from './test/needs.mjs';
 
-const supervisor = new URL('../libs/supervisor/dist/index.js', import.meta.url).href;
+const supervisor = new URL('../libs/launcher/supervisor/dist/index.js', import.meta.url).href;
 const node = `
 process.on('disconnect', () => process.exit(1));
 process.send({ kind: 'started' });

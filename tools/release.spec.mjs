@@ -13,11 +13,13 @@ import { needs } from './test/needs.mjs';
 
 const root = join(import.meta.dirname, '..');
 const folder = mkdtempSync(join(tmpdir(), 'das-release-'));
-const manifests = ['', 'apps/cli/', 'apps/membership/', 'libs/memberlist/'].map((path) => `${path}package.json`);
+const manifests = ['', 'apps/cli/', 'apps/membership/', 'libs/cluster/memberlist/'].map(
+  (path) => `${path}package.json`,
+);
 const versioned = [
   ...manifests,
   'package-lock.json',
-  'libs/contracts/src/nodes/version.ts',
+  'libs/foundation/contracts/src/nodes/version.ts',
   'sdk/python/pyproject.toml',
   'infra/helm/das-node/Chart.yaml',
 ];
@@ -125,10 +127,13 @@ test('the sources use nothing that the bundle lacks', () => {
     const paths = [...folders.map((path) => `${path}/*.ts`), ':!*.spec.ts', ':!*/testing/*', ':!apps/dashboard'];
     return spawnSync('git', ['grep', '-lP', pattern, '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout;
   };
-  assert.equal(find(String.raw`import\.meta|__dirname`, 'apps', 'libs'), 'libs/kernel/src/installation.ts\n');
+  assert.equal(
+    find(String.raw`import\.meta|__dirname`, 'apps', 'libs'),
+    'libs/foundation/kernel/src/installation.ts\n',
+  );
   // Clients get only the routes of `api` (vite.config.mjs).
   assert.equal(
-    find(String.raw`(?<!typeof )\bapi\.\w+\.(?!http\b)`, 'apps/cli', 'libs/api-client', 'sdk/typescript'),
+    find(String.raw`(?<!typeof )\bapi\.\w+\.(?!http\b)`, 'apps/cli', 'libs/clients/api-client', 'sdk/typescript'),
     '',
   );
 });

@@ -74,7 +74,7 @@ it('the loader avoids a folder that others can write to, and works without any',
 /** Installs the chunk `one.js`, which has `code` in a module of the contracts, and which imports `two.js`. */
 function installDeferred(test, code) {
   const bundle = installBundle(test);
-  const chunk = `const require_two = require("./two.js");\n// libs/contracts/dist/a.js\n${code}`;
+  const chunk = `const require_two = require("./two.js");\n// libs/foundation/contracts/dist/a.js\n${code}`;
   bundle.write('dist/one.js', deferValues(chunk, parseAst));
   bundle.write('dist/two.js', "console.log('loaded'); exports.make = (name) => (console.log(name), { name });");
   return bundle;

@@ -4,14 +4,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Agent } from 'undici';
-import { NodeClient } from '../../libs/api-client/dist/index.js';
-import { api } from '../../libs/contracts/dist/index.js';
-import { readHomeCa } from '../../libs/cluster-home/dist/index.js';
+import { NodeClient } from '../../libs/clients/api-client/dist/index.js';
+import { api } from '../../libs/foundation/contracts/dist/index.js';
+import { readHomeCa } from '../../libs/launcher/cluster-home/dist/index.js';
 import { startClusterOnTestBus } from '../../libs/testing/dist/test-bus.js';
 
 /**
- * @typedef {import('../../libs/supervisor/dist/index.js').Cluster} Cluster
- * @typedef {import('../../libs/supervisor/dist/index.js').ClusterOptions} ClusterOptions
+ * @typedef {import('../../libs/launcher/supervisor/dist/index.js').Cluster} Cluster
+ * @typedef {import('../../libs/launcher/supervisor/dist/index.js').ClusterOptions} ClusterOptions
  */
 
 /**

@@ -6,8 +6,8 @@ import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { findProgram } from '../../libs/platform/dist/basics.js';
-import { freePort } from '../../libs/embedded-servers/dist/index.js';
+import { findProgram } from '../../libs/foundation/platform/dist/basics.js';
+import { freePort } from '../../libs/launcher/embedded-servers/dist/index.js';
 import { installWithApt } from '../../tools/test/install-with-apt.mjs';
 import { measuredEnv } from '../lib/processes.mjs';
 

@@ -2,14 +2,14 @@
 import { cp, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import * as authorities from '../../libs/authority/dist/index.js';
-import { signSystemUser } from '../../libs/authority/dist/nats-claims.js';
-import { api, registerNode } from '../../libs/contracts/dist/index.js';
-import { parseNodeId } from '../../libs/kernel/dist/index.js';
-import { TypedServiceBus, connectNats } from '../../libs/messaging/dist/index.js';
-import { SystemClock, createId, readCredential, writeCredential } from '../../libs/platform/dist/index.js';
-import { startCluster } from '../../libs/supervisor/dist/index.js';
-import { getAuthorityFile, getKeyringFile } from '../../libs/cluster-home/dist/index.js';
+import * as authorities from '../../libs/foundation/authority/dist/index.js';
+import { signSystemUser } from '../../libs/foundation/authority/dist/nats-claims.js';
+import { api, registerNode } from '../../libs/foundation/contracts/dist/index.js';
+import { parseNodeId } from '../../libs/foundation/kernel/dist/index.js';
+import { TypedServiceBus, connectNats } from '../../libs/foundation/messaging/dist/index.js';
+import { SystemClock, createId, readCredential, writeCredential } from '../../libs/foundation/platform/dist/index.js';
+import { startCluster } from '../../libs/launcher/supervisor/dist/index.js';
+import { getAuthorityFile, getKeyringFile } from '../../libs/launcher/cluster-home/dist/index.js';
 import { createClient, rejectOnAbort, withFolder } from '../lib/cluster.mjs';
 import { measuredEnv } from '../lib/processes.mjs';
 

@@ -9,11 +9,11 @@ import {
   readItems,
   rollCall,
   stopAttempts,
-} from '../../libs/contracts/dist/index.js';
-import * as core from '../../libs/executor-core/dist/index.js';
-import { listen } from '../../libs/messaging/dist/index.js';
-import { createId, sleep } from '../../libs/platform/dist/index.js';
-import { StoreClient } from '../../libs/store-client/dist/index.js';
+} from '../../libs/foundation/contracts/dist/index.js';
+import * as core from '../../libs/jobs/executor-core/dist/index.js';
+import { listen } from '../../libs/foundation/messaging/dist/index.js';
+import { createId, sleep } from '../../libs/foundation/platform/dist/index.js';
+import { StoreClient } from '../../libs/jobs/store-client/dist/index.js';
 
 /** @typedef {import('@das/contracts').Assignment} Assignment */
 

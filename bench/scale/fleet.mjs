@@ -1,5 +1,5 @@
 // The simulated executors of a cluster. Each has its own credential as a worker, and its own connection with TLS.
-import { heartbeatMs } from '../../libs/executor-core/dist/index.js';
+import { heartbeatMs } from '../../libs/jobs/executor-core/dist/index.js';
 import { clock } from './cluster.mjs';
 import { SimulatedExecutor, getItemMs } from './executor.mjs';
 

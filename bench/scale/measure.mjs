@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
-import { api } from '../../libs/contracts/dist/index.js';
+import { api } from '../../libs/foundation/contracts/dist/index.js';
 import { readTreeCpuMs } from '../lib/processes.mjs';
 import { clock } from './cluster.mjs';
 

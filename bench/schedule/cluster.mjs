@@ -1,8 +1,8 @@
 // A cluster without faults in virtual time: the real scheduler, the store in memory with its real rules, and the executors of scale.mjs.
-import * as contracts from '../../libs/contracts/dist/index.js';
-import { heartbeatMs } from '../../libs/executor-core/dist/index.js';
-import * as scheduling from '../../libs/scheduler/dist/index.js';
-import { createEmptyData } from '../../libs/store-core/dist/testing/index.js';
+import * as contracts from '../../libs/foundation/contracts/dist/index.js';
+import { heartbeatMs } from '../../libs/jobs/executor-core/dist/index.js';
+import * as scheduling from '../../libs/jobs/scheduler/dist/index.js';
+import { createEmptyData } from '../../libs/jobs/store-core/dist/testing/index.js';
 import { noBytes, operations } from '../../tools/simulator/dist/cluster/operations.js';
 import { SchedulerRunner } from '../../tools/simulator/dist/cluster/scheduler-runner.js';
 import { SimulatedExecutor } from '../scale/executor.mjs';

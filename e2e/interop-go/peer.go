@@ -1,5 +1,5 @@
 // A program that joins a gossip cluster with HashiCorp's memberlist. It reads JSON commands from stdin and writes JSON events to stdout,
-// with bytes as base64. It exits when stdin closes, so that it never outlives its test. The program with libs/memberlist
+// with bytes as base64. It exits when stdin closes, so that it never outlives its test. The program with libs/cluster/memberlist
 // (e2e/src/interop/our-peer.mjs) has the same commands.
 package main
 

@@ -24,10 +24,13 @@ function limitProject([project, allowed]) {
   return limitImports(project, from, allowed);
 }
 
-/** A core may take types from each library of its project, but values only from `kernel` and `contracts`. */
+/** A core may take types from each library of its project, but values only from `kernel`, `contracts` and the entry `/core` of a library. */
 function limitCore([project, { das }]) {
   const from = { path: `^${project}/src/core/`, pathNot: testPath };
-  const values = { path: '^node_modules/@das/(?!kernel/|contracts/)', dependencyTypesNot: ['type-only'] };
+  const values = {
+    path: '^node_modules/@das/(?!kernel/|contracts/|[^/]+/dist/core/)',
+    dependencyTypesNot: ['type-only'],
+  };
   return [
     ...limitImports(project, from, { das, npm: [] }),
     forbid('core-values', 'A core may import only types from this library.', from, values),

@@ -18,7 +18,8 @@ const resolution = { exportsFields: ['exports'], conditionNames: ['import', 'req
 const files = globSync('{apps,bench,e2e,libs,sdk,tools}/**/*.{ts,tsx,mjs,cjs}', {
   ignore: '**/{dist,node_modules}/**',
 });
-const isProduct = (file) => /^(?:apps|libs|sdk|tools)\/[^/]+\/src\//.test(file) && !new RegExp(testPath).test(file);
+const isProduct = (file) =>
+  /^(?:apps|libs|libs\/[^/]+|sdk|tools)\/[^/]+\/src\//.test(file) && !new RegExp(testPath).test(file);
 
 async function check(entries, forbidden) {
   const { output, exitCode } = await cruise(entries, { ...options, ruleSet: { forbidden } }, resolution);

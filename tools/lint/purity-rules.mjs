@@ -2,7 +2,7 @@
 import { compositionRoot, page, projects, tests } from '../boundaries.mjs';
 
 /**
- * Imports that provide times and random values. They are forbidden, because projects must use the Clock port and `createId` of `libs/platform`
+ * Imports that provide times and random values. They are forbidden, because projects must use the Clock port and `createId` of `libs/foundation/platform`
  * instead.
  */
 const impureImports = [
@@ -13,7 +13,7 @@ const impureImports = [
   { name: 'node:perf_hooks', importNames: ['performance'] },
 ].map((path) => ({
   ...path,
-  message: 'Only libs/platform may import this: use a `Clock`, an `Rng`, `createId` or the environment.',
+  message: 'Only libs/foundation/platform may import this: use a `Clock`, an `Rng`, `createId` or the environment.',
 }));
 
 const clockGlobals = ['Date', 'setTimeout', 'setInterval', 'performance', 'crypto'];
@@ -40,7 +40,7 @@ const impureProperties = [
 const environment = {
   object: 'process',
   property: 'env',
-  message: 'Only libs/platform may read the environment: use `env` or `loadConfig`.',
+  message: 'Only libs/foundation/platform may read the environment: use `env` or `loadConfig`.',
 };
 
 /** Matches the values that the code in `src/core` may import from `contracts`. The code gets all other values as arguments. */
@@ -60,7 +60,7 @@ const limitValues = (regex, names, message) => [
 const sources = Object.keys(projects).map((project) => `${project}/src/**/*.ts`);
 const testFiles = tests.map((name) => `**/${name}`);
 const allGlobals = [...clockGlobals, ...worldGlobals];
-const usePort = 'Only libs/platform may use this: use a port or an argument.';
+const usePort = 'Only libs/foundation/platform may use this: use a port or an argument.';
 const freeGlobals = { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' };
 
 /** The overrides of the lint configuration. If several apply to a file, the last one takes precedence. */
@@ -73,8 +73,8 @@ export const purityRules = [
   },
   {
     files: sources,
-    // The adapter of memberlist has its own clock, random values and sockets, because that library must not import `libs/platform`.
-    excludeFiles: ['libs/platform/**', 'libs/memberlist/src/nodejs/**', ...testFiles],
+    // The adapter of memberlist has its own clock, random values and sockets, because that library must not import `libs/foundation/platform`.
+    excludeFiles: ['libs/foundation/platform/**', 'libs/cluster/memberlist/src/nodejs/**', ...testFiles],
     rules: {
       'no-restricted-imports': ['error', { paths: impureImports }],
       'no-restricted-globals': ['error', ...forbidGlobals(clockGlobals, usePort)],
@@ -82,12 +82,12 @@ export const purityRules = [
     },
   },
   {
-    files: ['libs/{kernel,contracts}/src/**/*.ts'],
+    files: ['libs/foundation/{kernel,contracts}/src/**/*.ts'],
     excludeFiles: testFiles,
     rules: { 'no-restricted-globals': ['error', ...forbidGlobals(allGlobals, usePort)] },
   },
   {
-    files: ['libs/*/src/core/**/*.ts'],
+    files: ['libs/*/*/src/core/**/*.ts'],
     excludeFiles: testFiles,
     rules: {
       'no-restricted-imports': limitValues('^@das/contracts$', coreValues, 'A core must not import schemas.'),

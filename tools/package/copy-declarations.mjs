@@ -22,7 +22,7 @@ function findImported(importer, specifier) {
 export function copyDeclarations(folder, name) {
   const target = join(folder, `${name}.d.ts`);
   if (existsSync(target)) return;
-  const source = name === 'api-client' ? 'libs/api-client/dist/errors' : `sdk/typescript/dist/${name}`;
+  const source = name === 'api-client' ? 'libs/clients/api-client/dist/errors' : `sdk/typescript/dist/${name}`;
   const text = readFileSync(join(root, `${source}.d.ts`), 'utf8').replace(/^\/\/# sourceMappingURL.*/m, '');
   // The compiler skips the imports in the examples of comments.
   const specifiers = ts.preProcessFile(text).importedFiles.map(({ fileName }) => fileName);

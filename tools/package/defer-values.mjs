@@ -19,7 +19,7 @@ function mayDefer({ id: { name }, init }, path) {
   if (name === undefined || !init || /Function|Class|Literal|Identifier/.test(init.type)) return false;
   if (path === undefined) return isImport(init);
   // A variable `import_…` holds a CommonJS library.
-  return path.startsWith('libs/contracts/') || (isOwn(path) && /Schema(?:\$\d+)?$|^import_/.test(name));
+  return path.startsWith('libs/foundation/contracts/') || (isOwn(path) && /Schema(?:\$\d+)?$|^import_/.test(name));
 }
 
 /** Returns the declarations at the top level that may be deferred, by name. */

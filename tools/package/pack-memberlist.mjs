@@ -3,7 +3,7 @@ import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packFolder } from './pack-folder.mjs';
 
-const library = join(import.meta.dirname, '../../libs/memberlist');
+const library = join(import.meta.dirname, '../../libs/cluster/memberlist');
 
 await packFolder(process.argv[2], (folder) => {
   for (const name of ['dist', 'LICENSE', 'README.md'])

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { posix, resolve } from 'node:path';
 import { globSync } from 'tinyglobby';
 import { defineConfig, normalizePath } from 'vite';
-import { programs } from '../../libs/kernel/dist/installation.js';
+import { programs } from '../../libs/foundation/kernel/dist/installation.js';
 import { deferValues } from './defer-values.mjs';
 import { readCommit } from '../prepare.mjs';
 
@@ -27,12 +27,12 @@ export const provideRoutes = {
   name: 'provide-routes',
   enforce: 'pre',
   resolveId(source, importer = root) {
-    const isClient = /^(apps\/cli|libs\/api-client|sdk\/typescript)\//.test(posix.relative(root, importer));
+    const isClient = /^(apps\/cli|libs\/clients\/api-client|sdk\/typescript)\//.test(posix.relative(root, importer));
     if (source === '@das/contracts' && isClient) return { id: clientContracts, moduleSideEffects: false };
     return source === clientRoutes ? { id: source, moduleSideEffects: false } : undefined;
   },
   async load(id) {
-    const contracts = JSON.stringify(`${root}/libs/contracts/dist/index.js`);
+    const contracts = JSON.stringify(`${root}/libs/foundation/contracts/dist/index.js`);
     if (id === clientContracts)
       return `export * from ${contracts}; export * as api from ${JSON.stringify(clientRoutes)};`;
     if (id !== clientRoutes) return undefined;
@@ -90,7 +90,7 @@ const skipParserCompilation = 'globalThis.__zod_globalConfig = { jitless: true }
 const addStartFiles = {
   name: 'add-start-files',
   async generateBundle(_, bundle) {
-    const { heapGrowthFlag } = await import('../../libs/platform/dist/service/heap-growth.js');
+    const { heapGrowthFlag } = await import('../../libs/foundation/platform/dist/service/heap-growth.js');
     const node = `require('v8').setFlagsFromString('${heapGrowthFlag}');\n`;
     const preludes = { node, das: skipParserCompilation, cli: skipParserCompilation };
     const emitted = [];

@@ -1,4 +1,4 @@
-// `node tools/programs/lock.mjs` pins the newest builds of recipes.mjs in libs/binary-installer/lock.json. It needs the build, micromamba, readelf,
+// `node tools/programs/lock.mjs` pins the newest builds of recipes.mjs in libs/launcher/binary-installer/lock.json. It needs the build, micromamba, readelf,
 // gpgv, xz and Debian's keyring. An architecture lacks the programs that the repositories do not offer for it.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -14,8 +14,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { getFileName, placeEntry } from '../../libs/binary-installer/dist/core/pins.js';
-import { unpack } from '../../libs/binary-installer/dist/unpack.js';
+import { getFileName, placeEntry } from '../../libs/launcher/binary-installer/dist/core/pins.js';
+import { unpack } from '../../libs/launcher/binary-installer/dist/unpack.js';
 import { programEnv, root } from '../test/needs.mjs';
 import { readCached } from '../test/download-cache.mjs';
 import { recipes } from './recipes.mjs';
@@ -90,6 +90,6 @@ try {
 } finally {
   rmSync(work, { recursive: true });
 }
-const file = join(root, 'libs/binary-installer/lock.json');
+const file = join(root, 'libs/launcher/binary-installer/lock.json');
 writeFileSync(file, JSON.stringify(lock, undefined, 2));
 execFileSync('npx', ['oxfmt', file], { cwd: root });

@@ -1,4 +1,4 @@
-// The programs that `das` can download. lock.mjs turns these recipes into libs/binary-installer/lock.json.
+// The programs that `das` can download. lock.mjs turns these recipes into libs/launcher/binary-installer/lock.json.
 
 const library = 'lib/python3.13';
 
@@ -34,7 +34,7 @@ const postgres = (major) => ({
 
 /**
  * `conda` is the package of conda-forge, and `debian` the one of Debian. `keep` needs no shared libraries, because lock.mjs adds those
- * that the kept files load. `omit` matches the exceptions from `keep`. The other fields are those of `Pin` in libs/binary-installer.
+ * that the kept files load. `omit` matches the exceptions from `keep`. The other fields are those of `Pin` in libs/launcher/binary-installer.
  */
 export const recipes = {
   node: { conda: 'nodejs>=20.19,<21', main: 'bin/node', keep: ['bin/node'] },

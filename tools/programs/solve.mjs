@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { repositories } from '../../libs/binary-installer/dist/core/pins.js';
+import { repositories } from '../../libs/launcher/binary-installer/dist/core/pins.js';
 import { programEnv } from '../test/needs.mjs';
 import { readCached } from '../test/download-cache.mjs';
 

@@ -1,7 +1,7 @@
 // Generates docs/reference/rest.md and the requests in docs/reference/nats.md from the table of operations.
 import { z } from 'zod';
 import { openApiDocument } from '../../apps/job-splitter/dist/operations/openapi.js';
-import { api, submissionSchema } from '../../libs/contracts/dist/index.js';
+import { api, submissionSchema } from '../../libs/foundation/contracts/dist/index.js';
 import { formatField, formatFields, formatType } from './fields.mjs';
 import { toAnchor } from '../../docs/.vitepress/anchor.mjs';
 import { formatSentence, joinBlocks } from './markdown.mjs';
@@ -24,7 +24,7 @@ const headings = {
   dashboard: 'Dashboard',
 };
 const modules = await Promise.all(
-  Object.keys(headings).map((name) => import(`../../libs/contracts/dist/api/${name}.js`)),
+  Object.keys(headings).map((name) => import(`../../libs/foundation/contracts/dist/api/${name}.js`)),
 );
 const findHeading = (id) => Object.values(headings).at(modules.findIndex((module) => id in module));
 

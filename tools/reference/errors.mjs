@@ -1,5 +1,5 @@
 // Generates docs/reference/errors.md from the error catalog.
-import { errorCodes } from '../../libs/contracts/dist/index.js';
+import { errorCodes } from '../../libs/foundation/contracts/dist/index.js';
 
 const codes = Object.entries(errorCodes)
   .sort(([, a], [, b]) => a.status - b.status)

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import ts from 'typescript';
-import { isMessage } from '../../libs/contracts/dist/bus/permissions.js';
-import * as contracts from '../../libs/contracts/dist/index.js';
+import { isMessage } from '../../libs/foundation/contracts/dist/bus/permissions.js';
+import * as contracts from '../../libs/foundation/contracts/dist/index.js';
 
 /** The functions and decorators that receive the message in their argument. Every other function sends it. */
 const receivers = new Set(['HandlesRequest', 'HandlesAnnouncement', 'Serves', 'handle', 'subscribe', 'listen', 'on']);

@@ -5,7 +5,7 @@ import { globSync } from 'tinyglobby';
 import ts from 'typescript';
 import { z } from 'zod';
 import { toAnchor } from '../../docs/.vitepress/anchor.mjs';
-import * as contracts from '../../libs/contracts/dist/index.js';
+import * as contracts from '../../libs/foundation/contracts/dist/index.js';
 import { formatFields } from './fields.mjs';
 import { formatFacts, formatText, joinBlocks } from './markdown.mjs';
 import { findMessageUses, listModules } from './message-uses.mjs';
@@ -22,7 +22,7 @@ This page lists the messages that each service handles and sends. Use it to [rep
 - **Announcements** have no reply, and arrive at most once.
 - **Subjects.** \`{node}\` is the name of the receiving node. On the bus, the name of the sending node follows each subject.
 - **Fields.** A field in bold is required. The declaration of a message also has its nested fields.
-- **In code**, import the declaration from \`@das/contracts\`, and pass it to the [bus](../../libs/messaging/src/ports/service-bus.ts) of the service, or to the decorators \`@HandlesRequest\` and \`@HandlesAnnouncement\`.
+- **In code**, import the declaration from \`@das/contracts\`, and pass it to the [bus](../../libs/foundation/messaging/src/ports/service-bus.ts) of the service, or to the decorators \`@HandlesRequest\` and \`@HandlesAnnouncement\`.
 
 The lists come from the code of the services. They include messages that a service sends only in rare situations, or that one of its shared classes can send. A replacement must handle the requests that other services send to it, and send the announcements that they handle. It can omit the messages that only instances of the same service exchange.`;
 
@@ -31,7 +31,7 @@ const commonNote =
 
 /** Returns the source file and the JSDoc comment of each constant of the contracts, by the name of the constant. */
 function readDeclarations() {
-  const files = globSync('libs/contracts/src/**/*.ts', { cwd: root, ignore: ['**/*.spec.ts'] }).sort();
+  const files = globSync('libs/foundation/contracts/src/**/*.ts', { cwd: root, ignore: ['**/*.spec.ts'] }).sort();
   const entries = files.flatMap((file) => {
     const text = readFileSync(join(root, file), 'utf8');
     const { statements } = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
@@ -96,7 +96,7 @@ export function formatMessages() {
   const findUses = (entry) => findMessageUses(listModules(join(root, entry)));
   const services = [
     ...contracts.serviceNames.map((title) => ({ title, uses: findUses(`apps/${title}/dist/service.js`) })),
-    { title: 'every service', note: commonNote, uses: findUses('libs/platform/dist/service/run-main.js') },
+    { title: 'every service', note: commonNote, uses: findUses('libs/foundation/platform/dist/service/run-main.js') },
   ];
   const declared = listDeclaredMessages();
   const names = [...new Set(declared.map(({ message }) => message.name))].sort();

@@ -1,5 +1,10 @@
 // Generates docs/reference/options.md from the schema of job options.
-import { formatOptionUsage, optionFields, optionGroups, optionNeeds } from '../../libs/contracts/dist/index.js';
+import {
+  formatOptionUsage,
+  optionFields,
+  optionGroups,
+  optionNeeds,
+} from '../../libs/foundation/contracts/dist/index.js';
 import { formatFacts, formatSentence, formatText, joinBlocks } from './markdown.mjs';
 
 const introduction = `# Options of a job

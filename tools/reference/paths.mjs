@@ -1,13 +1,13 @@
-// Generates docs/reference/paths.md from the lists of libs/remote-execution.
-import { credentialPlaces } from '../../libs/remote-execution/dist/core/remote/credentials.js';
+// Generates docs/reference/paths.md from the lists of libs/clients/private-files.
+import { credentialPlaces } from '../../libs/clients/private-files/dist/core/credentials.js';
 import {
   cachePlaces,
   downloadPlaces,
   logPlaces,
   settingPlaces,
   softwarePlaces,
-} from '../../libs/remote-execution/dist/core/remote/home-places.js';
-import { tempCaches } from '../../libs/remote-execution/dist/mount/temp-files.js';
+} from '../../libs/clients/private-files/dist/core/home-places.js';
+import { tempCaches } from '../../libs/workspace/mount/dist/temp-files.js';
 import { joinBlocks } from './markdown.mjs';
 
 const sections = [

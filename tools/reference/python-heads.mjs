@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import ts from 'typescript';
 
-const source = join(import.meta.dirname, '../../libs/workers/dist/python/heads.d.ts');
+const source = join(import.meta.dirname, '../../libs/runtime/workers/dist/python/heads.d.ts');
 const { TypeFlags, SymbolFlags } = ts;
 const scalars = [
   [TypeFlags.String, 'str'],
@@ -86,7 +86,7 @@ export function formatPythonHeads() {
   for (const head of checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(source))))
     translator.translate(checker.getDeclaredTypeOfSymbol(head), head.name);
   const parts = [...translator.dicts].flatMap(([name, fields]) => (fields.includes("'part': str") ? [name] : []));
-  return `"""Do not edit: \`node tools/generate-docs.mjs\` generates this module from libs/workers/src/python/heads.ts. Workers do
+  return `"""Do not edit: \`node tools/generate-docs.mjs\` generates this module from libs/runtime/workers/src/python/heads.ts. Workers do
 not receive it, so import it only under \`if TYPE_CHECKING:\`."""
 
 # ruff: noqa: UP013

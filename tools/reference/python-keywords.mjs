@@ -1,5 +1,5 @@
 // Generates the keywords of the Python client from the schema of job options. A new option becomes a keyword unless it is listed here.
-import { getOptionName, optionFields } from '../../libs/contracts/dist/index.js';
+import { getOptionName, optionFields } from '../../libs/foundation/contracts/dist/index.js';
 
 /** Calls are Python, and are never reduced. */
 const needsOfOthers = new Set(['command', 'lines', 'reduce', 'steps']);

@@ -1,8 +1,8 @@
 // Generates docs/reference/settings.md from the schemas of the services.
 import { z } from 'zod';
 import { apiConfig } from '../../apps/job-splitter/dist/shared/config.js';
-import { policies, startFields } from '../../libs/contracts/dist/index.js';
-import { commonConfig, secretSettings, textSetting } from '../../libs/platform/dist/index.js';
+import { policies, startFields } from '../../libs/foundation/contracts/dist/index.js';
+import { commonConfig, secretSettings, textSetting } from '../../libs/foundation/platform/dist/index.js';
 import { formatValues } from './fields.mjs';
 import { formatFacts, formatSentence, joinBlocks } from './markdown.mjs';
 

@@ -1,10 +1,10 @@
-// Generates docs/reference/variables.md from the lists of libs/remote-execution.
+// Generates docs/reference/variables.md from the lists of libs/workspace/local-workspaces.
 import {
   notedVariables,
   plainVariables,
   sessionVariables,
-} from '../../libs/remote-execution/dist/core/environment/session-variables.js';
-import { basicVariables } from '../../libs/remote-execution/dist/core/environment/basic-variables.js';
+} from '../../libs/workspace/local-workspaces/dist/core/environment/session-variables.js';
+import { basicVariables } from '../../libs/workspace/local-workspaces/dist/core/environment/basic-variables.js';
 import { joinBlocks } from './markdown.mjs';
 
 const formatNames = (names) => `\`${names.replaceAll(' ', '`, `')}\``;

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { migrations } from '../../libs/store-core/dist/database.js';
+import { migrations } from '../../libs/jobs/store-core/dist/database.js';
 
 const program = join(import.meta.dirname, '../../apps/cli/dist/main.js');
 const commandMsMax = 180_000;

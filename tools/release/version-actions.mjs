@@ -20,7 +20,10 @@ function listChanges(root, version) {
   };
   return [
     [locate('package.json'), changeJson((manifest) => (manifest.version = version))],
-    [locate('libs/contracts/src/nodes/version.ts'), (text) => text.replace(/(?<=const release = ')[^']+/, version)],
+    [
+      locate('libs/foundation/contracts/src/nodes/version.ts'),
+      (text) => text.replace(/(?<=const release = ')[^']+/, version),
+    ],
     [locate('sdk/python/pyproject.toml'), (text) => text.replace(/(?<=^version = ")[^"]+/m, version)],
     [locate('infra/helm/das-node/Chart.yaml'), (text) => text.replace(/(?<=^version: ')[^']+/m, version)],
     [locate('CHANGELOG.md'), (text) => addRelease(text, version, new Date().toISOString().slice(0, 10))],

@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { serviceNames } from '../../libs/contracts/dist/index.js';
-import { findStablePort } from '../../libs/embedded-servers/dist/index.js';
-import { formatShellWords, slowStartMs } from '../../libs/kernel/dist/index.js';
-import { SystemClock } from '../../libs/platform/dist/basics.js';
-import { ReadyProbe } from '../../libs/supervisor/dist/index.js';
+import { serviceNames } from '../../libs/foundation/contracts/dist/index.js';
+import { findStablePort } from '../../libs/launcher/embedded-servers/dist/index.js';
+import { formatShellWords, slowStartMs } from '../../libs/foundation/kernel/dist/index.js';
+import { SystemClock } from '../../libs/foundation/platform/dist/basics.js';
+import { ReadyProbe } from '../../libs/launcher/supervisor/dist/index.js';
 import { startTemporaryNode } from './temporary-node.mjs';
 
 const root = join(import.meta.dirname, '../..');

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { getSettingsFile } from '../../libs/cluster-home/dist/index.js';
-import { serviceNames } from '../../libs/contracts/dist/index.js';
-import { getErrorMessage } from '../../libs/kernel/dist/index.js';
-import { StartAbortedError, startCluster } from '../../libs/supervisor/dist/index.js';
+import { getSettingsFile } from '../../libs/launcher/cluster-home/dist/index.js';
+import { serviceNames } from '../../libs/foundation/contracts/dist/index.js';
+import { getErrorMessage } from '../../libs/foundation/kernel/dist/index.js';
+import { StartAbortedError, startCluster } from '../../libs/launcher/supervisor/dist/index.js';
 
 const nodeName = 'node-1';
 const [, , omitted] = process.argv;

@@ -1,8 +1,8 @@
 // A folder of downloaded packages, each named by its checksum. It needs the build.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFile } from '../../libs/atomic-fs/dist/index.js';
-import { download } from '../../libs/binary-installer/dist/download.js';
+import { replaceFile } from '../../libs/foundation/atomic-fs/dist/index.js';
+import { download } from '../../libs/launcher/binary-installer/dist/download.js';
 
 /** Returns the content of an archive of lock.json, and downloads it into the folder if it is not there. */
 export async function readCached(archive, folder) {

@@ -1,5 +1,5 @@
 // `node tools/test/download.mjs NEED…` provides needs with the downloads of `das`, which work without root. It needs the build.
-import { findPin, installPrograms } from '../../libs/binary-installer/dist/index.js';
+import { findPin, installPrograms } from '../../libs/launcher/binary-installer/dist/index.js';
 import { readCached } from './download-cache.mjs';
 import { downloads, findMissing, installFolder, mirroredArchives, programEnv, systemPrograms } from './needs.mjs';
 

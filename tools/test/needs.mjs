@@ -24,7 +24,8 @@ const newestNode = join(chooseFolder('nodejs'), newestNodeVersion);
 const otherPostgresVersion = '14';
 const otherPostgres = join(chooseFolder('postgres'), otherPostgresVersion);
 
-const pins = JSON.parse(readFileSync(join(root, 'libs/binary-installer/lock.json'), 'utf8'))[process.arch] ?? {};
+const pins =
+  JSON.parse(readFileSync(join(root, 'libs/launcher/binary-installer/lock.json'), 'utf8'))[process.arch] ?? {};
 /** The needs that `das` can download, each with its name in the lock file and a file that the system would have. */
 export const downloads = {
   nats: ['nats-server', '/usr/sbin/nats-server'],

@@ -8,7 +8,7 @@ import { listNeeds, listSuites, matchSuites, parseSuites } from './suites.mjs';
 const listTiers = (text, project) => parseSuites('a', text, project).map(({ name, tier }) => `${name} ${tier}`);
 
 test('a file has one tier, and its variants do not slow down `npm test`', () => {
-  assert.deepEqual(listTiers('', 'libs/kernel'), ['a fast']);
+  assert.deepEqual(listTiers('', 'libs/foundation/kernel'), ['a fast']);
   assert.deepEqual(listTiers('// @tier release\n// @also split\n', 'e2e'), ['a release', 'a@split release']);
   assert.deepEqual(listTiers('# @tier ci\n', '.'), ['a ci']);
   assert.deepEqual(listTiers('// @tier fast\n// @also split mqtt\n', 'e2e'), ['a fast', 'a@split ci', 'a@mqtt ci']);
@@ -18,7 +18,7 @@ test('a declaration with which a file would never run is an error', () => {
   assert.throws(() => listTiers('// @tier nightly\n', 'e2e'), /fast, ci, release, systems$/);
   assert.throws(() => listTiers('', 'e2e'), /fast, ci, release, systems$/);
   assert.throws(() => listTiers('// @tier fast\n// @also splt\n', 'e2e'), /takes: split, mqtt/);
-  assert.throws(() => listTiers('// @also split\n', 'libs/kernel'), /is for end-to-end files/);
+  assert.throws(() => listTiers('// @also split\n', 'libs/foundation/kernel'), /is for end-to-end files/);
 });
 
 test('a text selects a variant only if it names one', () => {

@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { tryOr } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
-import type { CallerAttributes } from '@das/remote-execution';
+import type { CallerAttributes } from '@das/local-workspaces';
 import { parseCallerAttributes, parseSignalMask } from './core/caller-attributes.js';
 import { toTerminalText } from './core/format.js';
 import { StatusLine } from './core/status-line.js';

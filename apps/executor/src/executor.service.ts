@@ -1,6 +1,6 @@
 import { type Clock, withTimeout } from '@das/kernel';
 import { CLOCK } from '@das/platform';
-import { Flusher } from '@das/remote-execution';
+import { Flusher } from '@das/local-workspaces';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { BundleCaches } from './code/bundle-caches.js';
 import { MountEnvironments } from './environments/mount-environments.js';

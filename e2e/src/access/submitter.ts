@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readState } from '@das/cluster-home';
-import type { WorkspaceManifest } from '@das/remote-execution';
+import type { WorkspaceManifest } from '@das/local-workspaces';
 import type { Ended } from '../support/command-line.js';
 import { until } from '../support/harness.js';
 import { type Terminal, machineForTests } from '../pages/machine.js';

@@ -4,7 +4,7 @@ import { chmodSync, chownSync, existsSync, renameSync, statSync, symlinkSync, wr
 import { join } from 'node:path';
 import { type JobView, api, workspaceKeyHeader } from '@das/contracts';
 import { needs } from '@das/testing/run';
-import { type WorkspaceManifest, createWorkspaceKey, toWorkspaceId } from '@das/remote-execution';
+import { type WorkspaceManifest, createWorkspaceKey, toWorkspaceId } from '@das/local-workspaces';
 import { connect } from '@nats-io/transport-node';
 import { waitForEnd, writeFiles } from '../support/harness.js';
 import { type Rest, getRejection } from '../support/rest.js';

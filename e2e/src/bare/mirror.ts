@@ -8,7 +8,7 @@ type Lock = Record<string, Record<string, { archives: Array<{ urls: [string]; sh
 
 /** Returns the files that the test runner has downloaded for `needs('mirror')`, by their public names. */
 export function listMirroredFiles(): Map<string, string> {
-  const lock = JSON.parse(readFileSync(locateFile('libs/binary-installer/lock.json'), 'utf8')) as Lock;
+  const lock = JSON.parse(readFileSync(locateFile('libs/launcher/binary-installer/lock.json'), 'utf8')) as Lock;
   const archives = Object.values(lock[process.arch] ?? {}).flatMap((pin) => pin.archives);
   return new Map(
     archives.map(({ urls, sha256 }) => [basename(urls[0]), join(process.env['DAS_TEST_DOWNLOADS']!, sha256)]),

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { type FileChange, type FileRequest, partIdSchema } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { FileService, type WorkspaceManifest, ManifestFolder, readMachineFingerprint } from '@das/remote-execution';
+import { FileService } from '@das/file-service';
+import { type WorkspaceManifest, ManifestFolder, readMachineFingerprint } from '@das/local-workspaces';
 import { type Count, exactly } from './gate.js';
 
 const node = 'lab-2';

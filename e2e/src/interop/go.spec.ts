@@ -11,7 +11,7 @@ needs('memberlist');
 const long = 'the same words again and again; '.repeat(6_000);
 
 for (const { mode, key } of modes) {
-  describe(`members with libs/memberlist and with HashiCorp memberlist, compressed, ${mode}`, () => {
+  describe(`members with libs/cluster/memberlist and with HashiCorp memberlist, compressed, ${mode}`, () => {
     const address = loopbackNetwork();
     const peers = new Map<string, Peer>();
     const our1 = () => peers.get('our-1')!;
@@ -150,14 +150,14 @@ for (const { mode, key } of modes) {
 describe('a member whose UDP packets are all lost', () => {
   needs('root', 'iproute', 'nftables');
 
-  it.each(['libs/memberlist', 'HashiCorp memberlist'])(
+  it.each(['libs/cluster/memberlist', 'HashiCorp memberlist'])(
     'stays alive because of probes over TCP (%s)',
     async (library) => {
       const network = await new Namespace('own').open();
       const address = loopbackNetwork();
       const tcpOnlyAddress = address();
       const otherAddress = address();
-      const programs = library === 'libs/memberlist' ? [ours, await original()] : [await original(), ours];
+      const programs = library === 'libs/cluster/memberlist' ? [ours, await original()] : [await original(), ours];
       const [tcpOnlyProgram, otherProgram] = programs.map((program) => network.enter(program)) as [string[], string[]];
       const tcpOnly = await Peer.start(tcpOnlyProgram, { name: 'tcp-only', bind: tcpOnlyAddress, profile: 'lan' });
       const other = await Peer.start(otherProgram, { name: 'other', bind: otherAddress, profile: 'lan' });

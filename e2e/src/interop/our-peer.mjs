@@ -1,8 +1,8 @@
-// A program that joins a gossip cluster with `libs/memberlist`. It reads JSON commands from stdin and writes JSON events to stdout, with
+// A program that joins a gossip cluster with `libs/cluster/memberlist`. It reads JSON commands from stdin and writes JSON events to stdout, with
 // bytes as base64. It exits when stdin closes, so it never outlives its test.
 // The program with HashiCorp's memberlist (e2e/interop-go/peer.go) has the same commands.
 import { createInterface } from 'node:readline';
-import * as memberlist from '../../../libs/memberlist/dist/index.js';
+import * as memberlist from '../../../libs/cluster/memberlist/dist/index.js';
 
 const broadcastTimeoutMs = 30_000;
 const options = JSON.parse(process.argv[2]);

@@ -10,7 +10,7 @@ export interface PeerOptions {
   /** Base64, like all bytes. */
   readonly meta?: string;
   readonly state?: string;
-  /** Supported only by members that use `libs/memberlist`. */
+  /** Supported only by members that use `libs/cluster/memberlist`. */
   readonly label?: string;
   /** Whether the peer accepts the command `gossip`. A peer without this command uses less CPU time. @default true */
   readonly gossips?: boolean;
@@ -36,7 +36,7 @@ export interface Told {
   readonly join?: boolean;
   readonly text?: string;
   readonly id?: number;
-  /** Supported only by members that use `libs/memberlist`. */
+  /** Supported only by members that use `libs/cluster/memberlist`. */
   readonly state?: string;
   readonly incarnation?: number;
 }
@@ -45,7 +45,7 @@ export interface MemberView {
   readonly name: string;
   readonly address: string;
   readonly meta: string | null;
-  /** Supported only by members that use `libs/memberlist`. */
+  /** Supported only by members that use `libs/cluster/memberlist`. */
   readonly state?: string;
   readonly incarnation?: number;
 }

@@ -1,10 +1,10 @@
-// Starts a member of a gossip cluster in its own process, and sends commands to it. The member uses either `libs/memberlist` or HashiCorp's
+// Starts a member of a gossip cluster in its own process, and sends commands to it. The member uses either `libs/cluster/memberlist` or HashiCorp's
 // memberlist. Both programs have the same commands.
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { LineProcess } from './line-process.mjs';
 
-/** Returns the command line of a member with `libs/memberlist`. `repository`: the root folder of the repository. */
+/** Returns the command line of a member with `libs/cluster/memberlist`. `repository`: the root folder of the repository. */
 export const ourPeer = (repository) => [process.execPath, join(repository, 'e2e/src/interop/our-peer.mjs')];
 
 /**

@@ -2,7 +2,7 @@ import { repository } from '../support/harness.js';
 import { originalPeer } from './original.mjs';
 import { ourPeer } from './peer.mjs';
 
-/** The command line of a gossip member with `libs/memberlist`. */
+/** The command line of a gossip member with `libs/cluster/memberlist`. */
 export const ours = ourPeer(repository);
 
 /** Returns the command line of a gossip member with HashiCorp's memberlist. The first call compiles the program if necessary. */

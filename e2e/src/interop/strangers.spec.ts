@@ -12,7 +12,7 @@ const serfDelegateVersion = [2, 5, 5] as const;
 const otherKey = 'ab'.repeat(32);
 
 for (const { mode, key } of [plain, encrypted]) {
-  describe(`a cluster with libs/memberlist and HashiCorp memberlist, ${mode}, is not disturbed by`, () => {
+  describe(`a cluster with libs/cluster/memberlist and HashiCorp memberlist, ${mode}, is not disturbed by`, () => {
     const address = loopbackNetwork();
     let go: string[];
     let our1: Peer;
@@ -67,7 +67,7 @@ for (const { mode, key } of [plain, encrypted]) {
     it.each([
       ['key', { key: otherKey }, key === undefined ? /^wire\./ : /^wire\.decrypt: /],
       ['label', { label: 'elsewhere', ...(key && { key }) }, /^wire\.label: /],
-    ])('a member with libs/memberlist and another %s', async (_, options, note) => {
+    ])('a member with libs/cluster/memberlist and another %s', async (_, options, note) => {
       const intruder = await stranger(ours, { name: 'intruder', ...options });
       await expect(intruder.ask('join', { to: [go1.address] })).rejects.toThrow(/could not join/);
       await expect(intruder.ask('join', { to: [our1.address] })).rejects.toThrow(/could not join/);
@@ -84,7 +84,7 @@ for (const { mode, key } of [plain, encrypted]) {
       await expectUndisturbed();
     });
 
-    it('a member with libs/memberlist and the name of another member', async () => {
+    it('a member with libs/cluster/memberlist and the name of another member', async () => {
       const intruder = await stranger(ours, { name: 'go-1', ...(key && { key }) });
       // The join may succeed from the intruder's point of view, so the test does not require an error. But the other members must ignore
       // the intruder.

@@ -19,7 +19,7 @@ const clock = new SystemClock();
 const none = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
 
 /**
- * Replaces the project's executor. It handles the same messages (libs/contracts), but runs no scripts: the result of an item is always
+ * Replaces the project's executor. It handles the same messages (libs/foundation/contracts), but runs no scripts: the result of an item is always
  * twice its number.
  */
 class FakeExecutor {

@@ -49,7 +49,14 @@ const patches: readonly (readonly [RegExp, string])[] = [
 const bundles = join(repository, 'dist');
 const startFiles = ['das.js', 'node.js', 'archive-worker.js'];
 /** The folders that the bundles read. A sandbox follows no link to them, so they are copied. */
-const copied = ['libs/sandbox/python', 'libs/workers/python', 'libs/remote-execution/python', 'libs/workers/nodejs'];
+const copied = [
+  'libs/runtime/sandbox/python',
+  'libs/runtime/workers/python',
+  'libs/workspace/local-workspaces/python',
+  'libs/workspace/file-service/python',
+  'libs/workspace/mount/python',
+  'libs/runtime/workers/nodejs',
+];
 const linked = ['package.json', 'node_modules', 'apps', 'docs', 'sdk', 'dist/proto'];
 const chunkName = /(?<=["'](?:\.\/)?)[\w.-]+[.-][\w-]{8}\.js(?=["'])/g;
 

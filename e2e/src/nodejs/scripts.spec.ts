@@ -34,7 +34,7 @@ export async function main() {
     },
   };
   await writeProject(folder, project);
-  copyFileSync(join(repository, 'libs/workers/nodejs/das.d.ts'), join(folder, 'src/das.d.ts'));
+  copyFileSync(join(repository, 'libs/runtime/workers/nodejs/das.d.ts'), join(folder, 'src/das.d.ts'));
   await buildProject(folder, project);
   expect((await runDas(running, folder, 'run', 'src/job.ts')).stdout).toBe('3\n"types"\n"number"\n');
 });

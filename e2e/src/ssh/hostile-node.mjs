@@ -1,4 +1,4 @@
-// Takes the place of libs/ssh/scripts/attach.mjs on a hostile server. It tries what the link must refuse, and saves the outcomes.
+// Takes the place of libs/launcher/ssh/scripts/attach.mjs on a hostile server. It tries what the link must refuse, and saves the outcomes.
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:http2';

@@ -32,9 +32,9 @@ describe('two hosts with one home', () => {
     const { laptop } = site;
     const [old] = await listBuilds();
     const upgrade = `das down; mkdir -p new/libs new/node_modules/@swc; cd /home/.clone
-      cp -r --parents package.json libs/binary-installer/lock.json $(sed s,^,dist/, dist/files) dist/files libs/*/python libs/workers/nodejs libs/ssh/scripts ~/new
+      cp -r --parents package.json libs/launcher/binary-installer/lock.json $(sed s,^,dist/, dist/files) dist/files libs/*/*/python libs/runtime/workers/nodejs libs/launcher/ssh/scripts ~/new
       cp -r --parents node_modules/acorn node_modules/cjs-module-lexer node_modules/@typescript/old/package.json node_modules/@typescript/old/lib/typescript.js ~/new
-      echo '# newer' >>~/new/libs/remote-execution/python/mount.py`;
+      echo '# newer' >>~/new/libs/workspace/mount/python/mount.py`;
     await laptop.run(`${upgrade}; cd ~/work; node ~/new/dist/das.js node add 1/m2 1/m3`);
     expect(await listBuilds()).toEqual(expect.arrayContaining([old, expect.not.stringContaining(old!)]));
     expect(await laptop.run('cd work; das run -S 0/:,1/m2 cat ::: name', 'amy')).toBe('amy');
@@ -61,7 +61,10 @@ describe('a hostile server', () => {
     await laptop.run("printf ' ForwardAgent yes\\n RemoteForward 9000 127.0.0.1:8062\\n' >>.ssh/config", 'amy');
     expect(await run('das run -S 0/:,1/eve@m2 true ::: 1')).toMatchObject({ code: 0 });
     const script = readFileSync(join(__dirname, 'hostile-node.mjs'), 'utf8');
-    await m2.run(`cat >$(echo .cache/das/ssh/programs/das-*)/libs/ssh/scripts/attach.mjs <<'E'\n${script}\nE`, 'eve');
+    await m2.run(
+      `cat >$(echo .cache/das/ssh/programs/das-*)/libs/launcher/ssh/scripts/attach.mjs <<'E'\n${script}\nE`,
+      'eve',
+    );
 
     laptop.signal('SIGKILL', /^ssh /, 'amy');
 

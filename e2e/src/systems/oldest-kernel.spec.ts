@@ -8,7 +8,7 @@ import { SystemSite } from './site.js';
 
 needs('debian-11');
 const site = new SystemSite();
-const files = ['files', 'writes', 'connections'].map((name) => `src/mount/mount-${name}.spec.ts`);
+const files = ['files', 'writes', 'connections'].map((name) => `src/mount-${name}.spec.ts`);
 
 it('passes the tests of reads, writes and connections in a mount', async () => {
   const machine = await site.boot('lab', 'debian-11', [repository]);
@@ -17,8 +17,8 @@ it('passes the tests of reads, writes and connections in a mount', async () => {
     `${addNodeJs}
     mkdir -p ${clone}
     mount /dev/vdc ${clone}
-    cd ${clone}/libs/remote-execution
-    node ../../node_modules/jest/bin/jest.js --runInBand --runTestsByPath ${files.join(' ')} 2>&1`,
+    cd ${clone}/libs/workspace/mount
+    node ../../../node_modules/jest/bin/jest.js --runInBand --runTestsByPath ${files.join(' ')} 2>&1`,
     'root',
   );
   expect(report).toMatch(/^Test Suites: 3 passed, 3 total\nTests: +(\d+) passed, \1 total$/m);

@@ -1,7 +1,7 @@
 import { type ClusterClient, followJob, readPastEvents, splitLines } from '@das/api-client';
 import { type JobChanges, type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
-import { ManifestFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
 import { withJobHint } from '../client/cli-client.js';
 import { readWholeLines } from '../client/read-whole-lines.js';
 import { withWaitNotes } from '../client/wait-notes.js';

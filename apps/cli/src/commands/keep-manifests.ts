@@ -5,20 +5,19 @@ import { isJobEnded } from '@das/contracts';
 import { identifySelf, resolveEndpoint } from '@das/cluster-home';
 import { type Cancel, UsageError, getErrorMessage, succeeds, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
+import { ItemPaths, readSavedIncludes } from '@das/path-rules';
 import {
-  ItemPaths,
   type WorkspaceManifest,
-  ManifestFolder,
   type ManifestRequest,
   type ProgramFacts,
+  ManifestFolder,
   createWorkspaceKey,
-  endManifest,
+  toWorkspaceId,
   manifestRequestSchema,
   readMachineFingerprint,
   readProcessSettings,
-  readSavedIncludes,
-  toWorkspaceId,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
+import { endManifest } from '@das/file-service';
 import { CliClient, hasHosts } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';

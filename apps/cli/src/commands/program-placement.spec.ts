@@ -1,6 +1,6 @@
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { ProgramFacts } from '@das/remote-execution';
+import type { ProgramFacts } from '@das/local-workspaces';
 import { createTestFolder } from '@das/testing/folder';
 import type { CliClient } from '../client/cli-client.js';
 import { PrivacyCheck, type ProgramJob, placeLocally } from './program-placement.js';

@@ -6,15 +6,9 @@ import { relative } from 'node:path';
 import { api } from '@das/contracts';
 import { UsageError } from '@das/kernel';
 import { getUserFolder } from '@das/platform/basics';
-import {
-  type ProgramFacts,
-  type WorkspaceManifest,
-  listNearEnvironmentFiles,
-  readProject,
-  resolveLinks,
-  searchEnvironmentFiles,
-  searchedNamesMax,
-} from '@das/remote-execution';
+import type { ProgramFacts, WorkspaceManifest } from '@das/local-workspaces';
+import { listNearEnvironmentFiles, searchEnvironmentFiles, searchedNamesMax, resolveLinks } from '@das/private-files';
+import { readProject } from '@das/path-rules';
 import type { CliClient } from '../client/cli-client.js';
 
 /** The state of a program at its submission. */

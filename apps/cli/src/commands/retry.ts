@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, type Origin, type Submission, api, detectLanguage, getMode, isJobEnded } from '@das/contracts';
-import { ManifestFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
 import { followImports, needsFiles } from '@das/sent-files';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient, withoutFlags } from '../context.js';

@@ -2,7 +2,7 @@ import { api, type JobView, listWantedHosts } from '@das/contracts';
 import { findSupervisor, readState, resolveEndpoint, resolveHome } from '@das/cluster-home';
 import { succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type WorkspaceManifest, ManifestFolder, toWorkspaceId } from '@das/remote-execution';
+import { type WorkspaceManifest, ManifestFolder, toWorkspaceId } from '@das/local-workspaces';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
 import type { Context } from '../context.js';

@@ -1,6 +1,6 @@
 import { includeFile } from '@das/contracts';
 import { toOneLine } from '@das/kernel';
-import type { AccessAnswer, AccessQuestion } from '@das/remote-execution';
+import type { AccessAnswer, AccessQuestion } from '@das/file-service';
 
 /** Silence for this time means "no" (ms). */
 export const answerWaitMs = 30_000;

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { dirname, posix, relative, resolve } from 'node:path';
-import { toTypedPath } from '@das/remote-execution';
+import { toTypedPath } from '@das/local-workspaces';
 import { checkSentFiles } from '@das/sent-files';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import process from 'node:process';
 import type { ClusterClient } from '@das/api-client';
 import { type JobView, api, getMode } from '@das/contracts';
-import { type ClusterAccount, ManifestFolder } from '@das/remote-execution';
+import { type ClusterAccount, ManifestFolder } from '@das/local-workspaces';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';

@@ -13,8 +13,8 @@ import {
   describeSeries,
   readMachineFingerprint,
   readProcessSettings,
-  readSavedIncludes,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
+import { readSavedIncludes } from '@das/path-rules';
 import { glob } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
 import { resolveNodePath } from '../input/node-paths.js';

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import type { ItemPaths } from '@das/remote-execution';
+import type { ItemPaths } from '@das/path-rules';
 import { grantItems } from './item-grants.js';
 import type { Draft } from './mode.js';
 

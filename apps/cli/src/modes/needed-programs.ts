@@ -1,6 +1,6 @@
 /* Says which programs a machine needs for the command of a workspace job (ADR 138). */
 import { findShellProgram } from '@das/platform/basics';
-import { type WorkspaceManifest, listNamedPrograms } from '@das/remote-execution';
+import { type WorkspaceManifest, listNamedPrograms } from '@das/local-workspaces';
 import { findHostOnlyProgram, isOfShell } from '../input/run-line/first-word.js';
 
 type Job = Pick<WorkspaceManifest, 'code' | 'shellText' | 'transfer' | 'folder' | 'variables'>;

@@ -2,7 +2,7 @@ import type { ClusterClient } from '@das/api-client';
 import { type JobOptions, type JobView, Fault, api, checkPermittedLimits, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { ManifestFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
 import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';

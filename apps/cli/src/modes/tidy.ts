@@ -2,7 +2,8 @@ import type { ClusterClient } from '@das/api-client';
 import { api, isJobEnded } from '@das/contracts';
 import { type Clock, succeeds } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import { type ClusterAccount, type ManifestFolder, tidyManifests } from '@das/remote-execution';
+import type { ClusterAccount, ManifestFolder } from '@das/local-workspaces';
+import { tidyManifests } from '@das/file-service';
 import { findJob, stopAbandonedJobs, toEnding } from './series/abandoned-jobs.js';
 
 /** Time for which the manifests of other jobs may delay the end of a command (ms). */

@@ -3,7 +3,7 @@ import { chmodSync, copyFileSync, mkdirSync, symlinkSync, writeFileSync } from '
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { until } from '@das/testing';
-import { type WorkspaceManifest, ManifestFolder, toWorkspaceId } from '@das/remote-execution';
+import { type WorkspaceManifest, ManifestFolder, toWorkspaceId } from '@das/local-workspaces';
 import { StubCluster, view } from '../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();

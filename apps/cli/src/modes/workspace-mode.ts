@@ -13,14 +13,9 @@ import {
 import { resolveHome } from '@das/cluster-home';
 import { type Cancel, getErrorMessage, succeeds } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import {
-  type WorkspaceManifest,
-  ItemPaths,
-  ManifestFolder,
-  endManifest,
-  listPlaces,
-  toWorkspaceId,
-} from '@das/remote-execution';
+import { type WorkspaceManifest, ManifestFolder, toWorkspaceId, listPlaces } from '@das/local-workspaces';
+import { ItemPaths } from '@das/path-rules';
+import { endManifest } from '@das/file-service';
 import { CliClient } from '../client/cli-client.js';
 import { isTrusted, listKnownTokens, listOwnNodes } from '../client/own-cluster.js';
 import { readAhead } from '../client/multipart.js';

@@ -1,5 +1,5 @@
 import { tryOr } from '@das/kernel';
-import { ManifestFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
 import type { JobView } from '@das/contracts';
 import type { HostView } from '@das/ssh';
 import type { Context } from '../context.js';

@@ -1,7 +1,8 @@
 import { execSync } from 'node:child_process';
 import type { JobView } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { ManifestFolder, readSavedIncludes } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
+import { readSavedIncludes } from '@das/path-rules';
 import type { Context } from '../context.js';
 import { createNodeStatistics, createHosts } from '../testing/node-statistics.js';
 import { StubCluster, view } from '../testing/stub-cluster.js';

@@ -1,5 +1,5 @@
 import type { JobEvent } from '@das/contracts';
-import { ManifestFolder, markShown } from '@das/remote-execution';
+import { ManifestFolder, markShown } from '@das/local-workspaces';
 import type { Context } from '../context.js';
 
 /** Limit for one job. Each record is a file, and a host chooses the number of its notes. */

@@ -1,4 +1,4 @@
-import type { TransferOptions } from '@das/remote-execution';
+import type { TransferOptions } from '@das/local-workspaces';
 import type { Complete } from './complete.js';
 import { type TransferFlags, planTransfer } from './transfer.js';
 

@@ -1,4 +1,4 @@
-import type { TransferOptions } from '@das/remote-execution';
+import type { TransferOptions } from '@das/local-workspaces';
 import type { GnuSettings } from '../core/gnu-options/gnu-option.js';
 import { UsageError } from '../core/parse.js';
 import { spellItem } from '../core/syntax/placeholders.js';

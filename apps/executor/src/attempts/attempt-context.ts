@@ -2,7 +2,7 @@ import type { LockClient, StoreClient } from '@das/store-client';
 import type { SandboxMode } from '@das/contracts';
 import type { NodeLimits } from '@das/sandbox';
 import type { WorkerPools } from '@das/workers';
-import type { Flusher } from '@das/remote-execution';
+import type { Flusher } from '@das/local-workspaces';
 import type { Clock, NodeId } from '@das/kernel';
 import type { OutputBudget } from '../output/output.js';
 import type { FileSpool } from '../files/file-spool.js';

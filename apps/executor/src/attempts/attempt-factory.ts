@@ -3,7 +3,7 @@ import type { Assignment, JobSpec } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import { FolderObjectStorage, ObjectClient, OutputStorage, type WritePage } from '@das/objects';
 import { CLOCK, NEW_ID, NODE_ID } from '@das/platform';
-import { Flusher } from '@das/remote-execution';
+import { Flusher } from '@das/local-workspaces';
 import { LockClient, StoreClient } from '@das/store-client';
 import { Inject, Injectable } from '@nestjs/common';
 import { JobCode } from '../code/job-code.js';

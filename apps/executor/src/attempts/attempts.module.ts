@@ -1,7 +1,7 @@
 import type { Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, LOGGER, type Logger, NODE_ID } from '@das/platform';
-import { Flusher } from '@das/remote-execution';
+import { Flusher } from '@das/local-workspaces';
 import { Module, type OnModuleInit } from '@nestjs/common';
 import { CodeModule } from '../code/code.module.js';
 import { CommandsModule } from '../commands/commands.module.js';

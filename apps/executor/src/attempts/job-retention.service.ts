@@ -1,6 +1,6 @@
 import type { BodyOf, jobEnded } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { Flusher } from '@das/remote-execution';
+import { Flusher } from '@das/local-workspaces';
 import { Injectable } from '@nestjs/common';
 import { BundleCaches } from '../code/bundle-caches.js';
 import { RemoteJobs } from '../remote/remote-jobs.js';

@@ -2,7 +2,7 @@ import process from 'node:process';
 import { type JobSpec, getMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeIncompatibleError } from '@das/workers';
-import { explainRefusal } from '@das/remote-execution';
+import { explainRefusal } from '@das/path-rules';
 import type { MountEnvironments } from './mount-environments.js';
 import type { Environments } from './environment.js';
 import { NotSharedError, createRefusal } from './manifest-checker.js';

@@ -1,6 +1,6 @@
 import type { Clock } from '@das/kernel';
 import { CLOCK, ENVIRONMENT, type Env } from '@das/platform';
-import { ManifestFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
 import { Module } from '@nestjs/common';
 import { OutputModule } from '../output/output.module.js';
 import { RemoteModule } from '../remote/remote.module.js';

@@ -1,5 +1,5 @@
 import type { JobSpec, ProcessLimits } from '@das/contracts';
-import { type Inheritance, fitScheduling, listUnmetAttributes } from '@das/remote-execution';
+import { type Inheritance, fitScheduling, listUnmetAttributes } from '@das/local-workspaces';
 import type { JobEnvironment } from './environment.js';
 import { createRefusal } from './manifest-checker.js';
 import { type OwnContext, nodeSettings } from './own-environments.js';

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Variables } from '@das/contracts';
 import { type JobId, startLimitMs } from '@das/kernel';
-import { fitLocale, listLocales } from '@das/remote-execution';
+import { fitLocale, listLocales } from '@das/transfer-folders';
 import { LRUCache } from 'lru-cache';
 import { createRefusal } from './manifest-checker.js';
 

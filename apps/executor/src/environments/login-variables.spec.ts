@@ -27,7 +27,9 @@ async function boot({ files = {}, env = {}, setup = '' }: Account) {
   const { stdin, stdout } = spawn('sh', { env: account, cwd: home });
   // After an error, the script reads no further request.
   stdin.on('error', () => undefined);
-  stdin.write(`MARK=mark NODE=lab SETUP='${setup}'\n${readFileSync(locateFile('libs/ssh/scripts/boot.sh'), 'utf8')}`);
+  stdin.write(
+    `MARK=mark NODE=lab SETUP='${setup}'\n${readFileSync(locateFile('libs/launcher/ssh/scripts/boot.sh'), 'utf8')}`,
+  );
   await once(stdout, 'readable');
   stdin.end('use das-1\nstart das-1 plan\n');
   const output = await text(stdout);

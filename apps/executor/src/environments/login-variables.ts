@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { decodeExactly } from '@das/bundles';
 import type { Variables } from '@das/contracts';
 import type { Env } from '@das/platform';
-import { isLocalVariable, shellVariables } from '@das/remote-execution';
+import { isLocalVariable, shellVariables } from '@das/local-workspaces';
 
 /** The login on an SSH host, after `DAS_SSH_SETUP` (ADR 151). */
 export interface Login {
@@ -12,7 +12,7 @@ export interface Login {
   readonly problem: string | undefined;
 }
 
-/** Reads what `libs/ssh/scripts/boot.sh` has saved. Returns undefined on any other node. @throws file system errors. */
+/** Reads what `libs/launcher/ssh/scripts/boot.sh` has saved. Returns undefined on any other node. @throws file system errors. */
 export function readLogin({ DAS_LOGIN_FILE: file }: Env): Login | undefined {
   if (!file) return undefined;
   const [ofCommand = '', ofLogin = '', ...problem] = readFileSync(file, 'utf8').split(':');

@@ -7,7 +7,7 @@ import {
   type ManifestFolder,
   compareMachineFingerprints,
   readNodeFingerprint,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import type { VariablesService } from '../workers/variables.service.js';
 
 /** A workspace manifest of this node's user, for a folder that this node sees too. */

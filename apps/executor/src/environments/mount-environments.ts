@@ -1,8 +1,8 @@
 import { type Assignment, type JobSpec, type RemoteSettings } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
-import { lowerProcessLimit } from '@das/remote-execution';
-import { SoftwareMounts, MountLauncher, addMountVariables, probeMount } from '@das/remote-execution/mount';
+import { lowerProcessLimit } from '@das/local-workspaces';
+import { SoftwareMounts, MountLauncher, addMountVariables, probeMount } from '@das/mount';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type LaunchInMount, MountPart } from '../remote/mount-part.js';
 import { RemoteJobs } from '../remote/remote-jobs.js';

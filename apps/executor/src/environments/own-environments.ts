@@ -9,7 +9,7 @@ import {
   fitProcessLimits,
   listLowerLimits,
   readProcessSettings,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import { SecretMask, nameMaskedVariables, noMask } from '../workers/script-variables.js';
 import type { JobEnvironment } from './environment.js';
 

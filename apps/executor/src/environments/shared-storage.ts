@@ -2,7 +2,7 @@ import process from 'node:process';
 import { type JobSpec, type Variables, formatList } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { findShellProgram } from '@das/platform/basics';
-import type { WorkspaceManifest } from '@das/remote-execution';
+import type { WorkspaceManifest } from '@das/local-workspaces';
 import { Inject, Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
 import { HostService } from './host.service.js';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Env } from '@das/platform';
-import { type WorkspaceManifest, listMentionedVariables } from '@das/remote-execution';
+import { type WorkspaceManifest, listMentionedVariables } from '@das/local-workspaces';
 import type { JobEnvironment } from './environment.js';
 import { refuseVariable } from './manifest-checker.js';
 

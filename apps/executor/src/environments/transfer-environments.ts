@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import type { Assignment, JobSpec, RemoteSettings } from '@das/contracts';
-import { combineWithLogin, moveVariables } from '@das/remote-execution';
+import { combineWithLogin, moveVariables } from '@das/transfer-folders';
 import type { WorkerWorkspace } from '@das/workers';
 import { Injectable } from '@nestjs/common';
 import { RemoteJobs } from '../remote/remote-jobs.js';

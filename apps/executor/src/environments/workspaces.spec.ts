@@ -8,7 +8,7 @@ import {
   ManifestFolder,
   readNodeFingerprint,
   readProcessSettings,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import { ManifestChecker, NotSharedError } from './manifest-checker.js';
 import type { OwnContext } from './own-environments.js';
 import { SharedStorage } from './shared-storage.js';

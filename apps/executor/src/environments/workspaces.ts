@@ -4,14 +4,14 @@ import { type Clock, succeeds } from '@das/kernel';
 import { CLOCK, ENVIRONMENT, type Env } from '@das/platform';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
 import {
-  ClientWatch,
   type IntentFolder,
   type JournalFolder,
+  ClientWatch,
   ManifestFolder,
-  ReturnedParts,
   findRecordMismatch,
   selectJobVariables,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
+import { ReturnedParts } from '@das/file-service';
 import { Inject, Injectable } from '@nestjs/common';
 import type { Environments, JobEnvironment } from './environment.js';
 import { HostService } from './host.service.js';

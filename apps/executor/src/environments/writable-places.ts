@@ -2,8 +2,8 @@
 import { mkdir, mkdtemp, readdir, realpath } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { RemoteSettings, Variables } from '@das/contracts';
-import { succeeds } from '@das/kernel';
-import { cachePlaces, contains, downloadPlaces } from '@das/remote-execution';
+import { succeeds, contains } from '@das/kernel';
+import { cachePlaces, downloadPlaces } from '@das/private-files';
 import { createRefusal } from './manifest-checker.js';
 
 /** Terminals, the GPUs of NVIDIA, AMD, Intel and WSL, and other accelerators. Disks are not among them. */

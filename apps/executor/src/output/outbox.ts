@@ -48,7 +48,7 @@ export interface SpoolListener {
 
 /**
  * Holds each finished attempt until the store replies to its commit. If the reply is late, the commit moves from memory to the spool on
- * disk, so that it survives a restart. The state machine in `libs/executor-core` decides when a file is written, sent and removed.
+ * disk, so that it survives a restart. The state machine in `libs/jobs/executor-core` decides when a file is written, sent and removed.
  */
 export class Outbox {
   #state: SpoolState;

@@ -11,7 +11,8 @@ import {
 import type { Cancel } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
-import { explainRefusal, measureClockOffset } from '@das/remote-execution';
+import { explainRefusal } from '@das/path-rules';
+import { measureClockOffset } from '@das/workspace-executor';
 import { RefusedError } from '../output/output.js';
 import { AccessPendingError } from './access-pending-error.js';
 import type { RemoteJob } from './remote-job.js';

@@ -5,7 +5,7 @@ import { type AttemptRef, type JobSpec, type ReplyOf, filesServed, openFileStrea
 import { type Cancel, type NodeId, getErrorMessage } from '@das/kernel';
 import { type ServiceBus, listen } from '@das/messaging';
 import { dialUpgrade, getTunnelSocket } from '@das/platform/basics';
-import { StreamKey, acceptSession } from '@das/remote-execution';
+import { StreamKey, acceptSession } from '@das/file-service';
 
 /** A rendezvous that has lost its power never replies, but another one takes over (ms). */
 const replyMs = 4_000;

@@ -2,7 +2,8 @@ import { brotliDecompressSync } from 'node:zlib';
 import { type RemoteRefusal, type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { createId, freeMemory } from '@das/platform/basics';
-import { type Extent, type WantedExtent, measureExtent } from '@das/remote-execution';
+import type { Extent } from '@das/mount';
+import { type WantedExtent, measureExtent } from '@das/workspace-executor';
 import { type ExtentCache, toOwnerPrefix, toScopePrefix } from './extent-cache.js';
 import { type FileLink, createInvalidError } from './file-link.js';
 

@@ -1,6 +1,7 @@
 import { basename, dirname, join } from 'node:path';
 import type { PathFacts } from '@das/contracts';
-import type { KnownFile, Listing } from '@das/remote-execution';
+import type { KnownFile } from '@das/workspace-executor';
+import type { Listing } from '@das/mount';
 
 interface KnownFolder {
   readonly names: Map<string, PathFacts>;

@@ -7,7 +7,7 @@ import type { Commit } from '@das/executor-core';
 import type { Command, LaunchContext } from '@das/sandbox';
 import { FakeClock, flushPromises } from '@das/testing';
 import type { PooledWorker } from '@das/workers';
-import type { MountChange, MountSource } from '@das/remote-execution';
+import type { MountChange, MountSource } from '@das/mount';
 import { type Machines, closeMachines, createJob, createMachines } from '../testing/machines.js';
 import { ExtentCache } from './extent-cache.js';
 import { MountPart } from './mount-part.js';

@@ -1,10 +1,5 @@
-import {
-  type Mount,
-  type MountChange,
-  type SoftwareUser,
-  discardInputChanges,
-  listChangedPaths,
-} from '@das/remote-execution';
+import type { Mount, MountChange, SoftwareUser } from '@das/mount';
+import { discardInputChanges, listChangedPaths } from '@das/transfer-folders';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import type { Pages, PooledWorker } from '@das/workers';
 import { listItemPaths } from './item-paths.js';

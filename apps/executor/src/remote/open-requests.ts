@@ -1,6 +1,7 @@
 import { type FileReply, type FileRequest, type JobAttempt, fileReplySchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import { type Frame, FrameError, LinkMeter } from '@das/remote-execution';
+import { type Frame, FrameError } from '@das/file-service';
+import { LinkMeter } from '@das/workspace-executor';
 
 interface OpenRequest {
   readonly message: FileRequest & { readonly id: number; readonly attempt: JobAttempt | undefined };

@@ -8,7 +8,8 @@ import {
   fileMessagePaths,
   filePathCharsMax,
 } from '@das/contracts';
-import { type Extent, type Listing, type MountSource, listAncestors } from '@das/remote-execution';
+import type { Extent, Listing, MountSource } from '@das/mount';
+import { listAncestors } from '@das/kernel';
 import type { RemoteJob, Software } from './remote-job.js';
 import { KnownPaths, measureFacts } from './known-paths.js';
 import { DerivedPathPrefetcher } from './prefetch/derived-paths.js';

@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises';
 import { encodeExactly } from '@das/bundles';
 import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { freeMemory } from '@das/platform/basics';
-import type { MountChange } from '@das/remote-execution';
+import type { MountChange } from '@das/mount';
 import { createReplayFault } from '@das/executor-core';
 import { toDescriptorPath } from '@das/kernel';
 import type { AttemptFileSession } from './attempt-file-session.js';

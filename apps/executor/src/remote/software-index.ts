@@ -1,6 +1,8 @@
 import { basename, dirname, join } from 'node:path';
 import { type PathFacts, type Zone, fileMessagePaths, filePathCharsMax } from '@das/contracts';
-import { type KnownFile, type Listing, type WantedExtent, hasOwnZone } from '@das/remote-execution';
+import type { KnownFile, WantedExtent } from '@das/workspace-executor';
+import type { Listing } from '@das/mount';
+import { hasOwnZone } from '@das/path-rules';
 import { LRUCache } from 'lru-cache';
 import type { FactBatcher } from './fact-batcher.js';
 import type { FileLink } from './file-link.js';

@@ -1,5 +1,5 @@
 import type { RemoteRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
-import type { Extent, Listing, SoftwareUser, MountSource } from '@das/remote-execution';
+import type { Extent, Listing, SoftwareUser, MountSource } from '@das/mount';
 import type { WaitMeter } from './wait-meter.js';
 
 /** Passes the requests of a mount to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */

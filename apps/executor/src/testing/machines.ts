@@ -1,14 +1,8 @@
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FileRequest } from '@das/contracts';
-import {
-  type CommandRenderer,
-  type Submitter,
-  FileService,
-  type WorkspaceManifest,
-  ManifestFolder,
-  readMachineFingerprint,
-} from '@das/remote-execution';
+import { type CommandRenderer, type Submitter, FileService } from '@das/file-service';
+import { type WorkspaceManifest, ManifestFolder, readMachineFingerprint } from '@das/local-workspaces';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { ExtentCache } from '../remote/extent-cache.js';

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import type { FileReply } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import { StreamServer } from '@das/remote-execution';
+import { StreamServer } from '@das/file-service';
 import type { Dialing } from '../remote/dialer.js';
 
 type Answer = ConstructorParameters<typeof StreamServer>[2];

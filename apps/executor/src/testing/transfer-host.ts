@@ -1,7 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { type Assignment, type JobSpec, partIdSchema } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
-import type { CommandRenderer, Submitter, TransferOptions, WorkspaceManifest } from '@das/remote-execution';
+import type { CommandRenderer, Submitter } from '@das/file-service';
+import type { TransferOptions, WorkspaceManifest } from '@das/local-workspaces';
 import { removeFolder } from '@das/sandbox';
 import { createTestFolder } from '@das/testing/folder';
 import { afterFile } from '@das/testing/run';

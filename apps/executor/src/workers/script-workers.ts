@@ -32,7 +32,7 @@ import {
 import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, isInPod } from '@das/platform';
-import { MountTemplate } from '@das/remote-execution/mount';
+import { MountTemplate } from '@das/mount';
 import { type ExecutorConfig, getCodeCacheFolder } from '../config.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import { findPermittedVenv, withVenvFolders } from '../folders/venv-access.js';

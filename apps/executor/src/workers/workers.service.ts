@@ -1,7 +1,7 @@
 import type { CgroupLimit } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import { CLOCK, ENVIRONMENT, type Env, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
-import type { MountTemplate } from '@das/remote-execution/mount';
+import type { MountTemplate } from '@das/mount';
 import type { FoundPython, NodeLimits, ToolSandbox } from '@das/sandbox';
 import type { WorkerPools } from '@das/workers';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';

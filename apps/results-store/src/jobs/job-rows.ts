@@ -28,7 +28,7 @@ export const toColumnText = (text: string): string => text.replaceAll('\0', '\uf
 export const toFolderDigest = (folder: string | undefined): string | null =>
   folder === undefined ? null : createHash('sha256').update(folder).digest('base64');
 
-/** The columns of a job that the decision functions in `libs/store-core` need. */
+/** The columns of a job that the decision functions in `libs/jobs/store-core` need. */
 export interface FactsRow extends JobFacts {
   readonly no: number;
   readonly id: JobId;

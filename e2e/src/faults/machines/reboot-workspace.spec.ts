@@ -1,7 +1,7 @@
 // @tier release
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { WorkspaceManifest } from '@das/remote-execution';
+import type { WorkspaceManifest } from '@das/local-workspaces';
 import { dasProgram, until } from '../../support/harness.js';
 import { root } from '../network/site.js';
 import { machineForTests } from './power-machine.js';

@@ -2,7 +2,7 @@
 // requests to the nodes, because the test itself cannot reach them. Each program exits together with the process that started it.
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ServerReaper, startNatsServer, startPostgres } from '../../../../libs/embedded-servers/dist/index.js';
+import { ServerReaper, startNatsServer, startPostgres } from '../../../../libs/launcher/embedded-servers/dist/index.js';
 
 const [role, dir, address] = process.argv.slice(2);
 

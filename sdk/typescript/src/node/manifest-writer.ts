@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { ManifestRequest } from '@das/remote-execution';
+import type { ManifestRequest } from '@das/local-workspaces';
 import { tryOr } from '@das/kernel';
 import { WorkspaceError } from '../errors.js';
 import type { Env } from './discovery.js';

@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path';
 import { sha256 } from '@das/bundles';
 import { withUnixLines } from '@das/contracts';
 import { findShellProgram, selectWorkerFlags } from '@das/platform/basics';
-import type { WorkspaceManifest } from '@das/remote-execution';
+import type { WorkspaceManifest } from '@das/local-workspaces';
 import { functionFile, toSubmittedCode } from '../code.js';
 import { WorkspaceError } from '../errors.js';
 import { type Launch, isGenerated, isUrl } from '../launcher.js';

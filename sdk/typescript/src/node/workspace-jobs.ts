@@ -1,7 +1,7 @@
 import type { Credentials } from '@das/cluster-home';
 import { type JobView, api, workspaceKeyHeader } from '@das/contracts';
 import { succeeds } from '@das/kernel';
-import type { ProgramFacts } from '@das/remote-execution';
+import type { ProgramFacts } from '@das/local-workspaces';
 import type { Connection } from '../connection.js';
 import { WorkspaceError, hasCode } from '../errors.js';
 import { type Grant, type Launch, type StartedJob, describeCode } from '../launcher.js';

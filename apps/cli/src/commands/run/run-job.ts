@@ -1,6 +1,6 @@
 import type { ClusterClient } from '@das/api-client';
 import type { Hosts, JobView } from '@das/contracts';
-import { ManifestFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
 import { withJobHint } from '../../client/cli-client.js';
 import { withWaitNotes } from '../../client/wait-notes.js';
 import type { Context } from '../../context.js';

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { type AllocatorHost, serveAllocators } from '@das/slurm';
 import type { Cluster } from '@das/supervisor';
-import { ManifestFolder } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
 import type { Context } from '../../context.js';
 import { keepJobsTidy } from '../../modes/tidy.js';
 import { formatJoinCommand } from '../../output/cluster/command-lines.js';

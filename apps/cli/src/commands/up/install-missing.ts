@@ -7,7 +7,7 @@ import { drawBar } from '../../core/progress.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { askUser } from '../confirm-loss.js';
 
-/** Returns names of libs/binary-installer/lock.json as a list for a sentence. */
+/** Returns names of libs/launcher/binary-installer/lock.json as a list for a sentence. */
 export const formatPrograms = (names: readonly string[]): string =>
   new Intl.ListFormat('en-GB').format(
     names.map((name) => name.replace('postgres-', 'Postgres ').replace('python', 'Python')),

@@ -65,7 +65,7 @@ export async function prepareMachine(context: Context, command: Command, home?: 
 const postgresVersion = 17;
 
 /**
- * Returns the programs that the command would use, and that are not installed, with their names in libs/binary-installer/lock.json. A setting that
+ * Returns the programs that the command would use, and that are not installed, with their names in libs/launcher/binary-installer/lock.json. A setting that
  * replaces a program is checked by its reader.
  */
 export async function listMissingPrograms(env: Env, command: Command, home?: string): Promise<string[]> {

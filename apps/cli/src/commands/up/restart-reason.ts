@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tryOr } from '@das/kernel';
 import { locateProgram } from '@das/kernel/installation';
-import { type Inheritance, listUnmetAttributes, readProcessSettings } from '@das/remote-execution';
+import { type Inheritance, listUnmetAttributes, readProcessSettings } from '@das/local-workspaces';
 
 /** The attributes that a cluster has from the command that has started it. /proc hides a part of this from a client with other groups. */
 interface StartRecord extends Inheritance {

@@ -1,7 +1,7 @@
 /* The notes about the items that machines have not run: one for each cause in the node statistics of a job. */
 import { type NodeStatistics, type JobView, appendHint, includeFile } from '@das/contracts';
 import { markSender } from '@das/kernel';
-import type { NeededPath } from '@das/remote-execution';
+import type { NeededPath } from '@das/path-rules/core';
 import { formatCount } from '../format.js';
 import { adviseOnSecrets } from './secret-bypasses.js';
 import { formatMachines, isNamed } from './share-lines.js';

@@ -1,4 +1,4 @@
-import type { NeededPath } from '@das/remote-execution';
+import type { NeededPath } from '@das/path-rules/core';
 
 /** These tools read their login in each run, even offline. The variables name another file. A missing row costs only a hint. */
 const variablesByEnding: Readonly<Record<string, readonly string[]>> = {

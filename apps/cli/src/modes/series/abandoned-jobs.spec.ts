@@ -2,7 +2,7 @@ import { type ClusterClient, ProblemError } from '@das/api-client';
 import { api } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { type WorkspaceManifest, ManifestFolder, readMachineFingerprint, toWorkspaceId } from '@das/remote-execution';
+import { type WorkspaceManifest, ManifestFolder, toWorkspaceId, readMachineFingerprint } from '@das/local-workspaces';
 import { view } from '../../testing/stub-cluster.js';
 import { tidyOpenJobs } from '../tidy.js';
 import { awaitAbandonedJob, stopAbandonedJobs } from './abandoned-jobs.js';

@@ -2,13 +2,13 @@
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import {
-  ClientWatch,
   type Ending,
   type WorkspaceManifest,
   type ManifestFolder,
-  endManifest,
+  ClientWatch,
   toWorkspaceId,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
+import { endManifest } from '@das/file-service';
 import { hasCode } from '../../errors.js';
 import { readUnflushed } from './unflushed.js';
 

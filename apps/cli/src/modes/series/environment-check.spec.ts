@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { toWorkspaceId } from '@das/remote-execution';
+import { toWorkspaceId } from '@das/local-workspaces';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();

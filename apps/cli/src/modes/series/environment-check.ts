@@ -9,7 +9,7 @@ import {
   isSessionVariable,
   listNamedVariables,
   toFunctionName,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import { UsageError } from '../../core/parse.js';
 import type { Draft } from '../mode.js';
 import type { FoundMember, MemberContext } from './members.js';

@@ -2,7 +2,7 @@
 import { relative } from 'node:path';
 import type { JobView } from '@das/contracts';
 import { parseTime } from '@das/kernel';
-import { type NamedFile, NamedFiles } from '@das/remote-execution';
+import { type NamedFile, NamedFiles } from '@das/local-workspaces';
 import { formatCount } from '../../core/format.js';
 import { hasKeptItems } from './abandoned-jobs.js';
 import { type InDoubtItem, type InDoubtContext, mayRepeat, readInDoubtItems } from './in-doubt-items.js';

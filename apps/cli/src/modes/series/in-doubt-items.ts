@@ -2,7 +2,7 @@
 import { type ClusterClient, readWithFailover } from '@das/api-client';
 import { type JobView, type SeriesJob, api, inDoubtFailure, splitPages, toItemRanges } from '@das/contracts';
 import { groupBy } from '@das/kernel';
-import { type ManifestFolder, NamedFiles, type WorkspaceManifest, readInputStamp } from '@das/remote-execution';
+import { type ManifestFolder, type WorkspaceManifest, NamedFiles, readInputStamp } from '@das/local-workspaces';
 import { findJob } from './abandoned-jobs.js';
 import { readItems } from './result-times.js';
 

@@ -3,10 +3,10 @@ import { succeeds } from '@das/kernel';
 import {
   type LocalJobRecord,
   type LogStamp,
-  type ManifestFolder,
   type SeriesPosition,
+  type ManifestFolder,
   isOwnLog,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import { type LogChanges, untimedRun } from '../../core/gnu-options/logged-runs.js';
 import { type JoblogStart, readLogStamp } from '../../output/items/log-stamp.js';
 import { upload } from './leftovers.js';

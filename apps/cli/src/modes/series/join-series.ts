@@ -6,7 +6,7 @@ import {
   selectHistoryJobs,
   selectConflictingJobs,
   toWorkspaceId,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import pMap from 'p-map';
 import { formatCount, formatNumber } from '../../core/format.js';
 import type { JoblogStart } from '../../output/items/log-stamp.js';

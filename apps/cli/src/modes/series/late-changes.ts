@@ -1,4 +1,5 @@
-import { ManifestFolder, findLateReplay } from '@das/remote-execution';
+import { ManifestFolder } from '@das/local-workspaces';
+import { findLateReplay } from '@das/file-service';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 

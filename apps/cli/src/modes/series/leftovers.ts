@@ -20,7 +20,7 @@ import {
   findChangedInputs,
   readInputStamp,
   readMachineFingerprint,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import { uploadObject } from '../../client/upload-object.js';
 import { type OwnJobs, findJob } from './abandoned-jobs.js';
 import { findInterruptions } from './interruptions.js';

@@ -2,14 +2,14 @@
 import { isJobEnded, isOutdated, seriesEntriesMax } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import {
-  ClientWatch,
   type LocalJobRecord,
-  type Member,
   type WorkspaceManifest,
-  endManifest,
+  type Member,
+  ClientWatch,
   listPlaces,
   toWorkspaceId,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
+import { endManifest } from '@das/file-service';
 import pMap from 'p-map';
 import { type OwnJobs, findJob, readOpenManifests, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
 

@@ -3,12 +3,12 @@ import { createHash } from 'node:crypto';
 import {
   type LocalJobRecord,
   type WorkspaceManifest,
-  type ManifestFolder,
   type SeriesPosition,
+  type ManifestFolder,
+  toWorkspaceId,
   describeSeries,
   describeText,
-  toWorkspaceId,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import type { FoundMember, SeriesMembers } from './members.js';
 
 /** A job that the cluster has accepted. */

@@ -1,5 +1,5 @@
 import { formatShellWords } from '@das/kernel';
-import { type WorkspaceManifest, listNamedVariables } from '@das/remote-execution';
+import { type WorkspaceManifest, listNamedVariables } from '@das/local-workspaces';
 
 type Job = Pick<
   WorkspaceManifest,

@@ -6,10 +6,10 @@ import { type EarlierFacts, SeriesMatch, decideSearch, isConflictingJob } from '
 import {
   type Intent,
   type Member,
-  compareEnvironments,
   selectHistoryJobs,
   selectConflictingJobs,
-} from '@das/remote-execution';
+  compareEnvironments,
+} from '@das/local-workspaces';
 import fc from 'fast-check';
 import { findInterruptions } from './interruptions.js';
 

@@ -1,7 +1,7 @@
 /* A result counts after a reboot only if the files of its item have reached the disk (ADR 131). */
 import type { ClusterClient } from '@das/api-client';
 import type { Ranges } from '@das/contracts';
-import { Flusher, type ManifestFolder, findUnflushed, readMachineFingerprint } from '@das/remote-execution';
+import { type ManifestFolder, Flusher, findUnflushed, readMachineFingerprint } from '@das/local-workspaces';
 
 /** Time after which the person learns the reason of a wait (ms). */
 const explainAfterMs = 10_000;

@@ -1,6 +1,6 @@
 import { isJobEnded } from '@das/contracts';
 import { succeeds } from '@das/kernel';
-import { ClientWatch, ManifestFolder } from '@das/remote-execution';
+import { ClientWatch, ManifestFolder } from '@das/local-workspaces';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { findJob, readOpenManifests, stopAbandonedJobs } from './abandoned-jobs.js';

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { until } from '@das/testing';
-import { ManifestFolder, toWorkspaceId } from '@das/remote-execution';
+import { ManifestFolder, toWorkspaceId } from '@das/local-workspaces';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 import { takeServiceLock } from './served-job.js';
 

@@ -8,10 +8,10 @@ import { formatProcessTitle } from '@das/platform/basics';
 import {
   type WorkspaceManifest,
   ManifestFolder,
+  toWorkspaceId,
   compareMachineFingerprints,
   readNodeFingerprint,
-  toWorkspaceId,
-} from '@das/remote-execution';
+} from '@das/local-workspaces';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { createDetachedStdio } from '../../detached-stdio.js';

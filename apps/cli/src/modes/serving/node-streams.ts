@@ -1,21 +1,18 @@
 import { join } from 'node:path';
 import { type FilePollReply, type JobAttempt, api, formatList } from '@das/contracts';
-import { toOneLine, tryOr } from '@das/kernel';
+import { toOneLine, tryOr, listAncestors, shortenPath } from '@das/kernel';
 import { FolderObjectStorage } from '@das/objects/local';
 import { dialUpgrade, sleep } from '@das/platform/basics';
 import { dialSession } from '@das/ssh/session';
 import {
   type CommandRenderer,
   FileService,
-  type WorkspaceManifest,
   StreamKey,
   StreamServer,
-  listAncestors,
-  markAnnounced,
   offerSession,
-  shortenPath,
   toRefusedReply,
-} from '@das/remote-execution';
+} from '@das/file-service';
+import { type WorkspaceManifest, markAnnounced } from '@das/local-workspaces';
 import { formatMachines } from '../../core/status/share-lines.js';
 import { type ServedJob, isFinalError, retryMs } from './served-job.js';
 import { createSubmitter } from './submitter.js';

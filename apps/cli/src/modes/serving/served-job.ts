@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createServer } from 'node:net';
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import type { Cancel } from '@das/kernel';
-import type { WorkspaceManifest, ManifestFolder } from '@das/remote-execution';
+import type { WorkspaceManifest, ManifestFolder } from '@das/local-workspaces';
 import type { ProcessIo } from '../../process-io.js';
 
 /** Pause after a request has failed on all nodes (ms). */

@@ -3,7 +3,7 @@ import process from 'node:process';
 import { api } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
-import type { AccessAnswer, AccessQuestion, Submitter } from '@das/remote-execution';
+import type { AccessAnswer, AccessQuestion, Submitter } from '@das/file-service';
 import {
   answerWaitMs,
   formatAccessPrompt,

@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import type { FilePoll } from '@das/contracts';
-import { toWorkspaceId } from '@das/remote-execution';
+import { toWorkspaceId } from '@das/local-workspaces';
 import { StubCluster, view } from '../../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();

@@ -1,6 +1,6 @@
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { type Env, isInPod, listProgramFolders } from '@das/platform/basics';
-import type { MountObstacle } from '@das/remote-execution/mount';
+import type { MountObstacle } from '@das/mount';
 
 /** Creates a FUSE mount as the current user. Returns a warning if the nodes of this machine cannot run remote parts (ADR 83). */
 export async function findMountWarning(env: Env, clock: Clock): Promise<string | undefined> {
@@ -33,7 +33,7 @@ export async function findMountObstacle(env: Env, clock: Clock): Promise<MountOb
 async function loadMount(env: Env, clock: Clock) {
   const [{ findPython }, { hidesSockets, probeMount }] = await Promise.all([
     import('@das/sandbox'),
-    import('@das/remote-execution/mount'),
+    import('@das/mount'),
   ]);
   const chosen = env['DAS_PYTHON'] || undefined;
   return {

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import type { Ranges, Series } from '@das/contracts';
-import type { LogStamp } from '@das/remote-execution';
+import type { LogStamp } from '@das/local-workspaces';
 import type { LogChanges } from '../../core/gnu-options/logged-runs.js';
 
 /** The file of `--joblog` before a job. */

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Assignment, JobSpec, Range, Ranges } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
-import { type InputFile, IntentFolder, NamedFiles, findInDoubt, readInputStamp } from '@das/remote-execution';
+import { type InputFile, findInDoubt, IntentFolder, NamedFiles, readInputStamp } from '@das/local-workspaces';
 import type { JobPlace } from '../../environments/workspaces.js';
 import type { AttemptContext } from '../attempt-context.js';
 import { type AttemptJournal, refuseFolder } from './attempt-journal.js';

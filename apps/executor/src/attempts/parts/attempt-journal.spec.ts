@@ -4,7 +4,7 @@ import type { Assignment } from '@das/contracts';
 import { type JournalRecord, formatJournal } from '@das/executor-core';
 import { parseNodeId } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
-import { JournalFolder } from '@das/remote-execution';
+import { JournalFolder } from '@das/local-workspaces';
 import { RefusedError } from '../../output/output.js';
 import { AttemptJournal, type JournalContext } from './attempt-journal.js';
 

@@ -11,7 +11,7 @@ import {
 import type { NodeId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 import type { WorkerJournal } from '@das/workers';
-import type { JournalFolder } from '@das/remote-execution';
+import type { JournalFolder } from '@das/local-workspaces';
 import { createRefusal } from '../../environments/manifest-checker.js';
 import type { JournalPlace } from '../../environments/workspaces.js';
 import { RefusedError } from '../../output/output.js';
@@ -29,7 +29,7 @@ interface Opened {
   readonly isShared: boolean;
 }
 
-/** The journal of one local attempt of a command. libs/executor-core/src/core/journal/recovery.ts explains the order of its steps. */
+/** The journal of one local attempt of a command. libs/jobs/executor-core/src/core/journal/recovery.ts explains the order of its steps. */
 export class AttemptJournal {
   readonly name: string;
   readonly #commits: Pick<CommitRequest, 'done' | 'failures'>[] = [];

@@ -1,5 +1,5 @@
 import { type PathFacts, fileExtentBytes, fileMessageBytes } from '@das/contracts';
-import { type WantedExtent, listExtents } from '@das/remote-execution';
+import { type WantedExtent, listExtents } from '@das/workspace-executor';
 import type { RemoteJob } from '../remote-job.js';
 import type { PrefetchedReplies } from './prefetched-replies.js';
 import type { Access, Prefetcher, PrefetchPaths, Read } from './prefetcher.js';

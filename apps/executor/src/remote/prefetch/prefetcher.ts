@@ -1,5 +1,6 @@
 import type { FileRequest, PathFacts } from '@das/contracts';
-import type { Listing, WantedExtent } from '@das/remote-execution';
+import type { Listing } from '@das/mount';
+import type { WantedExtent } from '@das/workspace-executor';
 import type { FileLink } from '../file-link.js';
 import type { SoftwareIndex } from '../software-index.js';
 

@@ -1,4 +1,4 @@
-import { PathPatterns } from '@das/remote-execution';
+import { PathPatterns } from '@das/workspace-executor';
 import { LRUCache } from 'lru-cache';
 
 const profilesMax = 64;

@@ -1,5 +1,5 @@
 import { basename, dirname, extname, join } from 'node:path';
-import { type WantedExtent, listExtents } from '@das/remote-execution';
+import { type WantedExtent, listExtents } from '@das/workspace-executor';
 import type { Access, Prefetcher, SoftwareSource } from './prefetcher.js';
 
 /** The limits for the files of a package that are fetched in advance. Larger files wait for their first read. */

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { listNextExtents, selectNeighbours } from '@das/remote-execution';
+import { listNextExtents, selectNeighbours } from '@das/workspace-executor';
 import type { ExtentFetcher } from '../extent-fetcher.js';
 import type { Access, Prefetcher, SoftwareSource } from './prefetcher.js';
 

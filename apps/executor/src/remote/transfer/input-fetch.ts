@@ -1,9 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type RemoteRefusal, type TransferInput, transferInputsMax } from '@das/contracts';
-import { formatBytes } from '@das/kernel';
+import { formatBytes, listAncestors } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
-import { RefusalError, type WantedExtent, listAncestors, listExtents } from '@das/remote-execution';
+import { RefusalError } from '@das/path-rules';
+import { type WantedExtent, listExtents } from '@das/workspace-executor';
 import { type PartItems, listBatches, omitContent } from '../part-items.js';
 import type { RemoteJob } from '../remote-job.js';
 import type { AttemptFileSession } from '../attempt-file-session.js';

@@ -1,6 +1,7 @@
 import type { ItemFailure } from '@das/contracts';
 import { type Commit, encodeResults, toFailedOnlyOutcome } from '@das/executor-core';
-import { type FolderStates, listKeptChanges, suggestReturn } from '@das/remote-execution';
+import { type FolderStates, listKeptChanges } from '@das/transfer-folders';
+import { suggestReturn } from '@das/path-rules';
 import { FilesKeptError } from '../files-kept-error.js';
 import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import type { RemotePartContext } from '../remote-part.js';

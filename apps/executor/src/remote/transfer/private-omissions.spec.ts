@@ -1,4 +1,4 @@
-import type { AccessAnswer, AccessQuestion } from '@das/remote-execution';
+import type { AccessAnswer, AccessQuestion } from '@das/file-service';
 import { flushPromises } from '@das/testing';
 import { closeMachines } from '../../testing/machines.js';
 import { type TransferJob, createTransferHost } from '../../testing/transfer-host.js';

@@ -2,15 +2,9 @@ import { chmod, lstat, lutimes, mkdir, readdir, readlink, rmdir, symlink, unlink
 import { join } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileChange, TransferInput } from '@das/contracts';
-import {
-  type FolderStates,
-  type HostEntry,
-  type MountChange,
-  type PlacedInput,
-  getKind,
-  isOfHost,
-  isUntouched,
-} from '@das/remote-execution';
+import { type FolderStates, type HostEntry, type PlacedInput, isUntouched, isOfHost } from '@das/transfer-folders';
+import type { MountChange } from '@das/mount';
+import { getKind } from '@das/file-service';
 
 /** Returns the folder of a worker that stands for the root folder of the submitter. It is deleted with the worker. */
 export const getTransferRoot = (workerFolder: string): string => join(workerFolder, 'root');

@@ -5,14 +5,13 @@ import { tryOr } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import {
   type FolderStates,
-  type MountChange,
-  RefusalError,
+  listTransferChanges,
   concernsUnnamedFile,
   listChangedInputs,
-  listTransferChanges,
   restoreInputs,
-} from '@das/remote-execution';
-import { WorkerFilesLostError, findLeftover } from '@das/remote-execution/mount';
+} from '@das/transfer-folders';
+import { type MountChange, WorkerFilesLostError, findLeftover } from '@das/mount';
+import { RefusalError } from '@das/path-rules';
 import type { PooledWorker } from '@das/workers';
 import type { FilesKeptError } from '../files-kept-error.js';
 import { type PartItems, findCopies, readPartItems } from '../part-items.js';

@@ -42,7 +42,7 @@ def create_context(ca: str | None) -> ssl.SSLContext:
     """Returns a context that trusts only `ca`, or the certificates of the system without it."""
     context = ssl.create_default_context(cadata=ca)
     if ca is not None:
-        # A node with a certificate of the user then presents the one of this CA (libs/platform/src/http/request-http.ts).
+        # A node with a certificate of the user then presents the one of this CA (libs/foundation/platform/src/http/request-http.ts).
         digest = hashlib.sha256(''.join(ca.split()).encode()).hexdigest()
         context.set_alpn_protocols([f'das-ca-{digest[:32]}', 'http/1.1'])
     return context

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'api-client',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'atomic-fs',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'authority',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'binary-installer',
-  preset: '../../jest.preset.mjs',
-};

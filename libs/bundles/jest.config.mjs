@@ -1,4 +1,0 @@
-export default {
-  displayName: 'bundles',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'api-client',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'private-files',
+  preset: '../../../jest.preset.mjs',
+};

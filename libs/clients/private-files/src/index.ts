@@ -1,0 +1,23 @@
+export { credentialPlaces, namesCredentialPlace, searchedBytesMax } from './core/credentials.js';
+export { isEnvironmentName } from './core/environment-files.js';
+export {
+  cachePlaces,
+  downloadPlaces,
+  logPlaces,
+  parsePlaces,
+  searchPathVariables,
+  settingPlaces,
+  sharedInHome,
+  softwarePlaces,
+} from './core/home-places.js';
+export { findSystemFolder, temporaryFolders } from './core/system-folders.js';
+export { findCredentials, isCredentialFile, locateInHome } from './find-credentials.js';
+export {
+  installationMarkers,
+  listNearEnvironmentFiles,
+  searchEnvironmentFiles,
+  searchedNamesMax,
+} from './find-environment-files.js';
+export { findLinkedFiles, toInodeKey } from './linked-files.js';
+export { LinkResolver, resolveLinks } from './resolve-links.js';
+export { tryRead } from './try-read.js';

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'sent-files',
+  preset: '../../../jest.preset.mjs',
+};

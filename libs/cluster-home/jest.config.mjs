@@ -1,4 +1,0 @@
-export default {
-  displayName: 'cluster-home',
-  preset: '../../jest.preset.mjs',
-};

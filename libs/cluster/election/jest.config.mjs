@@ -1,0 +1,4 @@
+export default {
+  displayName: 'lib-election',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'memberlist',
+  preset: '../../../jest.preset.mjs',
+};

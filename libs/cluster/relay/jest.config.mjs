@@ -1,0 +1,4 @@
+export default {
+  displayName: 'relay',
+  preset: '../../../jest.preset.mjs',
+};

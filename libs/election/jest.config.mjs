@@ -1,4 +1,0 @@
-export default {
-  displayName: 'lib-election',
-  preset: '../../jest.preset.mjs',
-};

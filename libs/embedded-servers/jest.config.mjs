@@ -1,4 +1,0 @@
-export default {
-  displayName: 'embedded-servers',
-  preset: '../../jest.preset.mjs',
-};

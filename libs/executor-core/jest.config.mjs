@@ -1,4 +1,0 @@
-export default {
-  displayName: 'executor-core',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'atomic-fs',
+  preset: '../../../jest.preset.mjs',
+};

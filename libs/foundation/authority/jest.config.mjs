@@ -1,0 +1,4 @@
+export default {
+  displayName: 'authority',
+  preset: '../../../jest.preset.mjs',
+};

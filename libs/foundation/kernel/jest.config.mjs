@@ -1,0 +1,4 @@
+export default {
+  displayName: 'kernel',
+  preset: '../../../jest.preset.mjs',
+};

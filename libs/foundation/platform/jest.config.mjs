@@ -1,0 +1,4 @@
+export default {
+  displayName: 'platform',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'input',
-  preset: '../../jest.preset.mjs',
-};

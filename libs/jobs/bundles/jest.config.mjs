@@ -1,0 +1,4 @@
+export default {
+  displayName: 'bundles',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'executor-core',
+  preset: '../../../jest.preset.mjs',
+};

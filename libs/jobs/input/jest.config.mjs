@@ -1,0 +1,4 @@
+export default {
+  displayName: 'input',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'objects',
+  preset: '../../../jest.preset.mjs',
+};

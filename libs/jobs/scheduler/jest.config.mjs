@@ -1,0 +1,4 @@
+export default {
+  displayName: 'scheduler',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'store-client',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'store-core',
+  preset: '../../../jest.preset.mjs',
+};

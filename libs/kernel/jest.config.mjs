@@ -1,4 +1,0 @@
-export default {
-  displayName: 'kernel',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'binary-installer',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'cluster-home',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'embedded-servers',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'replication',
+  preset: '../../../jest.preset.mjs',
+};

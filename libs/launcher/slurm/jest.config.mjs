@@ -1,0 +1,4 @@
+export default {
+  displayName: 'slurm',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'ssh',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'supervisor',
+  preset: '../../../jest.preset.mjs',
+};

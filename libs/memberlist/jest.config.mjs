@@ -1,4 +1,0 @@
-export default {
-  displayName: 'memberlist',
-  preset: '../../jest.preset.mjs',
-};

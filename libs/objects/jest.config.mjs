@@ -1,4 +1,0 @@
-export default {
-  displayName: 'objects',
-  preset: '../../jest.preset.mjs',
-};

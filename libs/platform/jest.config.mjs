@@ -1,4 +1,0 @@
-export default {
-  displayName: 'platform',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'relay',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'remote-execution',
-  preset: '../../jest.preset.mjs',
-};

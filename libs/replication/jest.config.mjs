@@ -1,4 +1,0 @@
-export default {
-  displayName: 'replication',
-  preset: '../../jest.preset.mjs',
-};

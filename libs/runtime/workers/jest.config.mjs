@@ -1,0 +1,4 @@
+export default {
+  displayName: 'workers',
+  preset: '../../../jest.preset.mjs',
+};

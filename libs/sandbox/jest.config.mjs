@@ -1,4 +1,0 @@
-export default {
-  displayName: 'sandbox',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'scheduler',
-  preset: '../../jest.preset.mjs',
-};

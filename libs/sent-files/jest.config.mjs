@@ -1,4 +1,0 @@
-export default {
-  displayName: 'sent-files',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'slurm',
-  preset: '../../jest.preset.mjs',
-};

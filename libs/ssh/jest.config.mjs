@@ -1,4 +1,0 @@
-export default {
-  displayName: 'ssh',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'store-client',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,4 +1,0 @@
-export default {
-  displayName: 'store-core',
-  preset: '../../jest.preset.mjs',
-};

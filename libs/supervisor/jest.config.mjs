@@ -1,4 +1,0 @@
-export default {
-  displayName: 'supervisor',
-  preset: '../../jest.preset.mjs',
-};

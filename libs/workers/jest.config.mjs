@@ -1,4 +1,0 @@
-export default {
-  displayName: 'workers',
-  preset: '../../jest.preset.mjs',
-};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'file-service',
+  preset: '../../../jest.preset.mjs',
+};

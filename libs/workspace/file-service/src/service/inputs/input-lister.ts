@@ -1,0 +1,153 @@
+/* Import this module only when it is needed, because it loads a parser of shell text. */
+import { hash } from 'node:crypto';
+import { resolve } from 'node:path';
+import {
+  type FileReply,
+  type FileRequest,
+  type RemoteSettings,
+  type TransferInput,
+  type Variables,
+  filePathCharsMax,
+  transferPageInputs,
+} from '@das/contracts';
+import { tryOr } from '@das/kernel';
+import { LRUCache } from 'lru-cache';
+import { type WorkspaceManifest, explainWithheld } from '@das/local-workspaces';
+import { isOwnPath, namesLoopback, listVariablePaths, selectCertainVariables } from '@das/transfer-folders';
+import { listNames } from '../reader.js';
+import { RefusalError } from '@das/path-rules';
+import { type Walker, withWalker } from '../walker.js';
+import { type InputContext, InputSet } from './input-set.js';
+import { type CommandRenderer, type InputWord, ItemWords } from './item-words.js';
+import { openOwnDisk } from './own-disk.js';
+import type { ProjectSender } from './project-sender.js';
+
+type Request = Extract<FileRequest, { ask: 'inputs' }>;
+
+/** Number of lists whose later pages have not been requested yet. */
+const openListsMax = 16;
+
+/** Lists the files of a part for a host without a mount (ADR 138). The items come from the host, so they grant nothing. */
+export class InputLister {
+  readonly #lists = new LRUCache<string, readonly TransferInput[]>({ max: openListsMax });
+  readonly #words: ItemWords;
+  readonly #certain: Variables;
+  readonly #variablePaths: readonly string[];
+
+  constructor(
+    private readonly context: InputContext,
+    private readonly manifest: WorkspaceManifest,
+    settings: RemoteSettings,
+    private readonly tokens: readonly string[],
+    private readonly project: Pick<ProjectSender, 'mayOmit' | 'readOwnRules'>,
+  ) {
+    this.#words = new ItemWords(manifest, settings.variables);
+    this.#certain = selectCertainVariables(settings);
+    this.#variablePaths = listVariablePaths(settings).filter(isPossiblePath);
+  }
+
+  /** Returns the page after the path `after`, so a new service can continue a list. @throws RefusalError. */
+  list(
+    { after, ...request }: Request,
+    node: string,
+    renderer: CommandRenderer,
+  ): Extract<FileReply, { answer: 'inputs' }> {
+    const key = hash('sha256', JSON.stringify([node, request]));
+    const all = (after && this.#lists.get(key)) || this.#collect(request, node, renderer);
+    const rest = all.filter(({ path }) => path > (after ?? ''));
+    const hasMore = rest.length > transferPageInputs;
+    this.#lists.set(key, hasMore ? rest : undefined);
+    return { answer: 'inputs', inputs: rest.slice(0, transferPageInputs), hasMore };
+  }
+
+  #collect({ items, from }: Request, node: string, renderer: CommandRenderer): TransferInput[] {
+    return withWalker((walker) => {
+      const set = this.#createSet(node, walker);
+      for (const text of this.#variablePaths) set.addFolder(text);
+      for (const word of this.#words.fixed) this.#add(set, word);
+      for (const [at, json] of items.entries()) {
+        for (const word of this.#listWords(renderer, json, from + at + 1)) this.#add(set, word);
+        this.#checkVariables(renderer.formatCommand(json, from + at + 1));
+        for (const value of renderer.listValues(json).filter(isRelativePath)) set.addSiblings(value);
+      }
+      const undecided = set.listOmittedSiblings().find((path) => !this.project.mayOmit(path));
+      if (undecided !== undefined) throw new RefusalError({ kind: 'undecided', path: undecided });
+      return set.list();
+    });
+  }
+
+  /** Selects the paths that every part gets, and a folder only with all its content. @throws file system errors. */
+  selectNamed(paths: readonly string[], node: string): string[] {
+    return withWalker((walker) => {
+      const set = this.#createSet(node, walker);
+      // A word that is refused sends nothing.
+      for (const text of this.#variablePaths) tryOr(() => set.addFolder(text), undefined);
+      for (const word of [...this.#words.fixed, ...this.#words.typed]) tryOr(() => this.#add(set, word), undefined);
+      const kinds = new Map(set.list().map(({ path, entry }) => [path, entry.kind]));
+      const isComplete = (path: string): boolean =>
+        kinds.get(path) === 'folder'
+          ? tryOr(() => listNames(walker, path).every((name) => isComplete(`${path}/${name}`)), false)
+          : kinds.has(path);
+      return paths.filter(isComplete);
+    });
+  }
+
+  /** Returns those of the paths whose changes GNU parallel would leave on the host. @throws RefusalError. */
+  selectCopies(
+    { items, from, paths }: Extract<FileRequest, { ask: 'sentInputs' }>,
+    node: string,
+    renderer: CommandRenderer,
+  ): FileReply {
+    const options = items
+      .flatMap((json, at) => this.#listWords(renderer, json, from + at + 1))
+      .filter(({ isOption }) => isOption);
+    const listPaths = (mayChange: boolean): Set<string> =>
+      withWalker((walker) => {
+        const set = this.#createSet(node, walker);
+        for (const word of options) if (word.mayChange === mayChange) this.#add(set, word);
+        return new Set(set.list().map(({ path }) => path));
+      });
+    const sent = listPaths(false);
+    const returned = listPaths(true);
+    return { answer: 'sentInputs', paths: paths.filter((path) => sent.has(path) && !returned.has(path)) };
+  }
+
+  #createSet(node: string, walker: Walker): InputSet {
+    let rules: ((path: string) => boolean) | undefined;
+    const isExcluded = (path: string): boolean => (rules ??= this.project.readOwnRules())(path);
+    return new InputSet({ ...this.context, isExcluded }, node, walker, this.manifest.folder);
+  }
+
+  /** An item can be a whole command line, whose variables the job does not name. */
+  #checkVariables(shellText: string): void {
+    const detail = explainWithheld({ ...this.manifest, shellText }, this.#certain, this.tokens);
+    if (detail !== undefined) throw new RefusalError({ kind: 'unsupported', detail });
+  }
+
+  #listWords(renderer: CommandRenderer, json: string, number: number): InputWord[] {
+    try {
+      return this.#words.list(renderer, json, number);
+    } catch {
+      throw new RefusalError({ kind: 'unsupported', detail: 'has too many words for a search of its files' });
+    }
+  }
+
+  #add(set: InputSet, word: InputWord): void {
+    const { text, names, isOption = false } = word;
+    if (text.length > filePathCharsMax) return;
+    if (isOption) return set.add(word);
+    const isAbsolute = names[0] === '';
+    if (namesLoopback(text) || (isAbsolute && isOwnPath(findFixedPath(word), openOwnDisk(this.context.inspector))))
+      throw new RefusalError({ kind: 'elsewhere', path: text });
+    if (!isAbsolute) set.add(word);
+  }
+}
+
+const isPossiblePath = (text: string): boolean => /^[^\0]+$/.test(text) && text.length <= filePathCharsMax;
+const isRelativePath = (text: string): boolean => isPossiblePath(text) && !text.startsWith('/');
+
+/** Returns the part of an absolute word before its first pattern. */
+function findFixedPath({ names }: InputWord): string {
+  const end = names.findIndex((name) => typeof name !== 'string');
+  return resolve('/', ...(names.slice(0, end < 0 ? undefined : end) as string[]));
+}

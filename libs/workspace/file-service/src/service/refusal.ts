@@ -1,0 +1,27 @@
+import type { RemoteRefusal, FileReply } from '@das/contracts';
+import { RefusalError } from '@das/path-rules';
+
+/** These errors mean that a path has changed since it was inspected. */
+const changeCodes: ReadonlySet<string> = new Set(['EEXIST', 'ELOOP', 'ENOENT', 'ENOTDIR', 'ENOTEMPTY']);
+
+/** Returns the name of a system error, or an empty text. */
+export const getCode = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
+
+/** Converts what the work on `path` has thrown. A node learns only the name of an error, because its message can contain other paths. */
+export function toRefusal(error: unknown, path?: string): RemoteRefusal {
+  if (error instanceof RefusalError) return error.refusal;
+  if (path !== undefined && changeCodes.has(getCode(error))) return { kind: 'changed', path };
+  return { kind: 'submitterDisk', path, detail: getCode(error) || (error as Error).name };
+}
+
+/** Returns the reply for what the service has thrown. */
+export const toRefusedReply = (error: unknown): FileReply => ({ answer: 'refused', refusal: toRefusal(error) });
+
+/** Runs `act`. @throws RefusalError, which names the path. */
+export function actOn<T>(path: string, act: () => T): T {
+  try {
+    return act();
+  } catch (error) {
+    throw new RefusalError(toRefusal(error, path));
+  }
+}

@@ -1,0 +1,1 @@
+export { crashReplay } from './crash-replay.js';

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'local-workspaces',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,1 @@
+export { createManifest } from './manifests.js';

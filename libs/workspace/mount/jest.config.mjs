@@ -1,0 +1,4 @@
+export default {
+  displayName: 'mount',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'path-rules',
+  preset: '../../../jest.preset.mjs',
+};

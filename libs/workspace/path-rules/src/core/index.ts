@@ -1,0 +1,9 @@
+export {
+  journalEndings,
+  listJournalPaths,
+  pageBytesMin,
+  toDatabaseOfScratchFile,
+  toDatabasePath,
+} from './database-files.js';
+export type { NeededPath } from './needed-paths.js';
+export { RefusalError } from './refusal-error.js';

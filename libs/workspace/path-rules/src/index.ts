@@ -1,0 +1,26 @@
+export {
+  databaseHeaderBytes,
+  isDatabaseHeader,
+  listJournalPaths,
+  listWriteLockedInodes,
+  pageBytesMin,
+  toDatabaseOfScratchFile,
+  toDatabasePath,
+} from './core/database-files.js';
+export { type AllowedPlace, type NeededPath, isLegible, selectUnresolved } from './core/needed-paths.js';
+export { RefusalError } from './core/refusal-error.js';
+export { explainRefusal, findInclude, suggestReturn } from './core/refusals.js';
+export { listSharedFolders } from './core/shared-folders.js';
+export {
+  type PathRules,
+  type PathTraits,
+  type Role,
+  decideAccess,
+  hasOwnZone,
+  isNeverWritable,
+  roles,
+  stagedPrefix,
+} from './core/zones.js';
+export { ItemPaths } from './item-paths.js';
+export { type FixedPathsByRole, type PathsByRole, findPlaces, findWordPlaces, readProject } from './read-path-rules.js';
+export { readSavedIncludes, saveAnswer } from './saved-includes.js';

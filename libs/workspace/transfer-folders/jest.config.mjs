@@ -1,0 +1,4 @@
+export default {
+  displayName: 'transfer-folders',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'workspace-executor',
+  preset: '../../../jest.preset.mjs',
+};
