@@ -35,7 +35,7 @@ export class TransferEnvironments implements Environments {
     const settings = await remotePart.readSettings();
     // Bash sets HOSTNAME itself, but other shells do not.
     const variables = combineWithLogin(settings, { HOSTNAME: hostname(), ...login.variables });
-    const lacking = settings.transfer?.requiredVariables?.find((name) => !variables[name]);
+    const lacking = settings.transfer?.requiredVariables.find((name) => !variables[name]);
     if (lacking !== undefined) throw refuseVariable(lacking);
     const confine = await this.confiner.open(spec, settings);
     const { replaced, substitute } = await this.#locales.fit(spec.job, { ...settings.variables, ...variables });

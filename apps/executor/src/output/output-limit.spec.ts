@@ -9,8 +9,10 @@ describe('the output limit of a step', () => {
   });
 
   it('accepts everything if there is no limit', () => {
-    const limit = new OutputLimit(undefined, () => expect(true).toBe(false));
+    const onReached = jest.fn();
+    const limit = new OutputLimit(undefined, onReached);
     expect(limit.accept(1e9)).toBe(true);
     expect(limit.over).toBe(false);
+    expect(onReached).not.toHaveBeenCalled();
   });
 });

@@ -9,7 +9,6 @@ import { ApiRoutes, RendezvousDialer } from './dialer.js';
 import { ExtentCache } from './extent-cache.js';
 import { FileLink } from './file-link.js';
 import { listItemPaths } from './item-paths.js';
-import { moveOldCache } from './move-old-cache.js';
 import { prefetchInputs } from './prefetch/inputs.js';
 import { Profiles } from './prefetch/profiles.js';
 import { RemoteJob } from './remote-job.js';
@@ -80,9 +79,8 @@ export class RemoteJobs {
     return new FileLink(new RendezvousDialer(this.bus, this.routes, spec), this.clock);
   }
 
-  async #openCache(): Promise<ExtentCache> {
+  #openCache(): Promise<ExtentCache> {
     const folder = getRemoteCacheFolder(this.settings, this.node);
-    await moveOldCache(folder);
     return ExtentCache.open(folder, cacheBytesMax.files, this.clock);
   }
 

@@ -15,7 +15,8 @@ const setup = 'find . -mindepth 1 -delete; seq 100000 >a; chmod 750 a; mkdir d; 
 beforeAll(async () => {
   needs('fuse', 'python');
   bench = new MountBench();
-  const transfer = { hostVariables: [], movedVariables: [], movesHome: false, keepsInputs: true as const };
+  const variables = { hostVariables: [], movedVariables: [], requiredVariables: [] };
+  const transfer = { ...variables, movesHome: false, savesOldVersions: true as const, keepsInputs: true as const };
   shell = await bench.startShell({ settings: { ...bench.settings, transfer } });
 });
 afterAll(() => bench?.close());

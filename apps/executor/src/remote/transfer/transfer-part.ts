@@ -157,9 +157,7 @@ export class TransferPart extends RemotePart {
     if (this.context.job.settings?.transfer?.keepsInputs)
       states = restoreInputs(states, await findCopies(this.session, this.#items!, listChangedInputs(states)));
     this.#states = states;
-    // An older file service would replace a file that the job does not name, and make no backup.
-    const returnsUnnamed = this.#isAlone && this.context.job.settings?.transfer?.savesOldVersions === true;
-    return listTransferChanges(states, returnsUnnamed).map((change) => folder.addContent(change));
+    return listTransferChanges(states, this.#isAlone).map((change) => folder.addContent(change));
   }
 
   /** If the part was refused because of a file that the job does not name, its files go into a new folder of the submitter. */

@@ -42,15 +42,6 @@ describe('a changed file that the job does not name', () => {
     expect(host.shell(`cat ../${folder}/runs/1/{m,m.~1~}`)).toBe('old\nedited\n');
   });
 
-  it('does not return to a file service of 0.2.0, which makes no backup', async () => {
-    const host = await createAlone(byOverwrite);
-    const { complete } = await host.start(['1']);
-    delete host.job.settings!.transfer!.savesOldVersions;
-
-    await expect(complete()).rejects.toThrow('runs/1/m');
-    expect(host.shell('cat runs/1/m')).toBe('old\n');
-  });
-
   it.each(['echo $1 >>runs/1/m', 'sed -i "\\$a$1" runs/1/m'])(
     'gets no backup if the job has written its content: %s',
     async (line) => {

@@ -280,7 +280,7 @@ export const fileRequestSchema = z.discriminatedUnion('ask', [
     ask: z.literal('explain'),
     kind: z.enum(['read', 'write']),
     path,
-    revision: z.int().min(0).optional().describe('that of the part; a node without it does not know `isPending`'),
+    revision: z.int().min(0).optional().describe('that of the part; omitted if the part could not begin'),
   }),
   z.object({ ask: z.literal('stage'), ...returned }),
   /** The last step. Records the results, and makes the changes of all steps visible. Repeating it has no effect. */
@@ -324,13 +324,12 @@ export const remoteSettingsSchema = z.object({
     .object({
       hostVariables: z.array(z.string()).describe('such a host takes them from its login'),
       movedVariables: z.array(z.string()).describe('the host variables that otherwise lead to a folder of the worker'),
-      requiredVariables: z
-        .array(z.string())
-        .optional()
-        .describe('the other host variables that the command names; omitted by version 0.2.0'),
+      requiredVariables: z.array(z.string()).describe('the other host variables that the command names'),
       project: path.optional().describe('omitted if the job has none'),
       sendsProject: z.boolean().optional().describe('each part needs the reply to `project`'),
-      savesOldVersions: z.literal(true).optional().describe('the service obeys `keepsOld`, which 0.2.0 ignores'),
+      savesOldVersions: z
+        .literal(true)
+        .describe('the service obeys `keepsOld`; without this, a node refuses its settings'),
       movesHome: z.boolean().describe('`--include` names a path that programs find through HOME'),
       keepsInputs: z.literal(true).optional().describe('all hosts discard removals, and the changes of `sentInputs`'),
     })
