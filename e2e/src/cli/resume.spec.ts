@@ -25,7 +25,7 @@ async function trace(line: string, env = {}) {
   return { ...ended, ran: readLines(join(folder, 'ran')).sort().join(' ') };
 }
 
-const toRefusal = (words: string) => ({ code: 2, ran: '', stderr: expect.stringContaining(words) });
+const toBeRefused = (words: string) => ({ code: 2, ran: '', stderr: expect.stringContaining(words) });
 
 describe('--resume of a workspace job', () => {
   it('runs the failed and the new items, counts equal ones, and prints the whole output', async () => {
@@ -65,12 +65,12 @@ describe('--resume of a workspace job', () => {
   it('keeps results of other variables only with --yes, also those of an older job', async () => {
     const line = 'printenv ::: LR';
     await trace(`das run --resume ${line}`, { LR: '1' });
-    expect(await trace(`das run --resume ${line}`, { LR: '2' })).toMatchObject(toRefusal('LR has changed'));
+    expect(await trace(`das run --resume ${line}`, { LR: '2' })).toMatchObject(toBeRefused('LR has changed'));
     expect((await trace(`das run ${line}`, { LR: '2' })).stdout).toBe('2\n');
     expect((await trace(`das run --resume ${line}`, { LR: '2' })).stdout).toBe('2\n');
 
     await trace('das run printenv ::: HOME', { LR: '3' });
-    expect(await trace(`das run --resume ${line}`, { LR: '3' })).toMatchObject(toRefusal('LR has changed'));
+    expect(await trace(`das run --resume ${line}`, { LR: '3' })).toMatchObject(toBeRefused('LR has changed'));
     expect((await trace(`das run --yes --resume ${line}`, { LR: '3' })).stdout).toBe('2\n');
   });
 
@@ -104,12 +104,12 @@ describe('--resume of a workspace job', () => {
     const line = `das run --resume 'echo {#}{} >> ran'`;
     await trace(`${line} ::: a b`);
     expect((await trace(`${line} ::: a b c`)).ran).toBe('3c');
-    expect(await trace(`${line} ::: b c`)).toMatchObject(toRefusal('position'));
+    expect(await trace(`${line} ::: b c`)).toMatchObject(toBeRefused('position'));
   });
 
   it('refuses if the newest job was deleted, until a run starts over', async () => {
     await trace(`das job delete ${readJobId(await trace(`${run} ::: a`))} --yes`);
-    expect(await trace(`${resume} ::: a`)).toMatchObject(toRefusal('without --resume'));
+    expect(await trace(`${resume} ::: a`)).toMatchObject(toBeRefused('without --resume'));
     await trace(`${run} ::: a`);
     expect(await trace(`${resume} ::: a`)).toMatchObject({ code: 0, ran: '' });
   });
@@ -118,6 +118,6 @@ describe('--resume of a workspace job', () => {
     await writeFiles(folder, {
       'sum.py': 'def map(n): return [("k", n)]\ndef reduce(key, values): return sum(values)\n',
     });
-    expect(await trace('das run sum.py --resume --range 0:2')).toMatchObject(toRefusal('--resume: reduce merges'));
+    expect(await trace('das run sum.py --resume --range 0:2')).toMatchObject(toBeRefused('--resume: reduce merges'));
   });
 });

@@ -2,7 +2,7 @@ import process from 'node:process';
 import { type JobSpec, getMode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeIncompatibleError } from '@das/workers';
-import { explainRefusal } from '@das/path-rules';
+import { explainFallback } from '@das/path-rules';
 import type { MountEnvironments } from './mount-environments.js';
 import type { Environments } from './environment.js';
 import { NotSharedError, createRefusal } from './manifest-checker.js';
@@ -40,7 +40,7 @@ export function chooseEnvironments(choices: Choices): Environments {
 async function chooseRemote({ workspace, language }: JobSpec, reason: string, choices: Choices): Promise<Environments> {
   const { mounts, transfers, traits } = choices;
   if (workspace?.isUntrusted === true) {
-    const { message, hint } = explainRefusal({ kind: 'untrusted' });
+    const { message, hint } = explainFallback({ kind: 'untrusted' });
     throw createRefusal(`${reason}, and ${message}`, hint);
   }
   if (workspace?.mayRunRemotely !== true)

@@ -1,42 +1,42 @@
 import {
   type Assignment,
   type AttemptRef,
-  type RemoteRefusal,
+  type FallbackReason,
   type RemoteSettings,
   type FileReply,
   type FileRequest,
-  type RefusalTopic,
+  type FallbackTopic,
   fileMessagePaths,
 } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
-import { explainRefusal } from '@das/path-rules';
+import { explainFallback } from '@das/path-rules';
 import { measureClockOffset } from '@das/workspace-executor';
 import { RefusedError } from '../output/output.js';
 import { AccessPendingError } from './access-pending-error.js';
 import type { RemoteJob } from './remote-job.js';
-import { RequestRefusedError } from './fact-batcher.js';
+import { RequestFallbackError } from './fact-batcher.js';
 import { createInvalidError } from './file-link.js';
 import type { PrefetchPaths } from './prefetch/prefetcher.js';
 
 type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
 
 /** A remote node cannot run a part exactly, so the part falls back. */
-export class RemoteRefusedError extends NodeIncompatibleError {
-  override readonly topic: RefusalTopic;
+export class PartFallbackError extends NodeIncompatibleError {
+  override readonly topic: FallbackTopic;
 
   constructor(
-    readonly refusal: RemoteRefusal,
+    readonly fallback: FallbackReason,
     readonly settings: RemoteSettings,
   ) {
-    const { message, hint, topic } = explainRefusal(refusal, settings);
+    const { message, hint, topic } = explainFallback(fallback, settings);
     super('REMOTE_REFUSED', message, hint);
     this.topic = topic;
   }
 }
 
-/** The share of one attempt in the stream of its job. After its first refusal or error, the attempt must not commit. */
+/** The share of one attempt in the stream of its job. After its first fallback or error, the attempt must not commit. */
 export class AttemptFileSession {
   /** The reason why the attempt is returned to the leader. */
   failure: Error | undefined;
@@ -53,8 +53,8 @@ export class AttemptFileSession {
   constructor(
     private readonly job: RemoteJob,
     private readonly onFailure: () => void,
-    /** Adds what only the part knows to a refusal. */
-    private readonly interpret = (refusal: RemoteRefusal) => refusal,
+    /** Adds what only the part knows to a fallback. */
+    private readonly interpret = (fallback: FallbackReason) => fallback,
   ) {}
 
   get isOpen(): boolean {
@@ -92,7 +92,7 @@ export class AttemptFileSession {
       if (this.#isClosed) reject(new StoppedError());
       else this.#waiting.add(reject);
     }).catch((error: Error) => {
-      throw error instanceof RequestRefusedError ? this.refuse(error.refusal) : this.fail(error);
+      throw error instanceof RequestFallbackError ? this.fallBack(error.fallback) : this.fail(error);
     });
   }
 
@@ -124,16 +124,16 @@ export class AttemptFileSession {
     if (expected.some((answer) => answer === reply.answer)) return reply as Reply<Answer>;
     if (reply.answer === 'stale') throw this.fail(new RefusedError('staleAttempt'));
     if (reply.answer === 'fenced') throw this.fail(new Error('another attempt has taken the part over'));
-    throw reply.answer === 'refused' ? this.refuse(reply.refusal) : this.rejectReply();
+    throw reply.answer === 'refused' ? this.fallBack(reply.refusal) : this.rejectReply();
   }
 
-  /** Stops the attempt because of a refusal, so that its part falls back. Returns {@link failure}. */
-  refuse(refusal: RemoteRefusal): Error {
+  /** Stops the attempt, so that its part falls back. Returns {@link failure}. */
+  fallBack(fallback: FallbackReason): Error {
     const { settings } = this.job;
-    if (settings !== undefined && refusal.kind !== 'undecided')
-      return this.fail(new RemoteRefusedError(this.interpret(refusal), settings));
-    // The refusal concerns the node and not an item.
-    const { message, hint } = explainRefusal(refusal, settings);
+    if (settings !== undefined && fallback.kind !== 'undecided')
+      return this.fail(new PartFallbackError(this.interpret(fallback), settings));
+    // The reason concerns the node and not an item.
+    const { message, hint } = explainFallback(fallback, settings);
     return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint));
   }
 

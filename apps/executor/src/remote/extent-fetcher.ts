@@ -1,5 +1,5 @@
 import { brotliDecompressSync } from 'node:zlib';
-import { type RemoteRefusal, type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts';
+import { type FallbackReason, type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { createId, freeMemory } from '@das/platform/basics';
 import type { Extent } from '@das/mount';
@@ -9,7 +9,7 @@ import { type FileLink, createInvalidError } from './file-link.js';
 
 type Answer = Extract<FileReply, { readonly answer: 'read' }>['extents'][number];
 /** Has neither field if the extent is in the cache. */
-type Outcome = { readonly error?: string | undefined; readonly refusal?: RemoteRefusal | undefined };
+type Outcome = { readonly error?: string | undefined; readonly refusal?: FallbackReason | undefined };
 
 interface ExtentRequest extends WantedExtent {
   readonly key: string;
@@ -59,7 +59,7 @@ export class ExtentFetcher {
   }
 
   /** Sends the request before it returns. @throws the errors of the link. */
-  async fetch(extent: WantedExtent, isSoftware: boolean): Promise<Extent | { readonly refusal: RemoteRefusal }> {
+  async fetch(extent: WantedExtent, isSoftware: boolean): Promise<Extent | { readonly refusal: FallbackReason }> {
     const extentRequest = this.#toExtentRequest(extent, isSoftware);
     // A prefetch can have failed for a reason of its own, and the cache can have lost the file.
     if (!this.#lacks(extentRequest)) await this.#pending.get(extentRequest.key);

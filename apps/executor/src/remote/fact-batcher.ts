@@ -1,9 +1,9 @@
-import { type RemoteRefusal, type PathFacts, fileMessagePaths } from '@das/contracts';
+import { type FallbackReason, type PathFacts, fileMessagePaths } from '@das/contracts';
 import { type FileLink, createInvalidError } from './file-link.js';
 
 /** The file service has refused a whole request. It counts only for a part that needs the answer. */
-export class RequestRefusedError extends Error {
-  constructor(readonly refusal: RemoteRefusal) {
+export class RequestFallbackError extends Error {
+  constructor(readonly fallback: FallbackReason) {
     super('the file service has refused the request');
   }
 }
@@ -19,7 +19,7 @@ export class FactBatcher {
 
   constructor(private readonly link: Pick<FileLink, 'ask'>) {}
 
-  /** @throws the errors of the link; RequestRefusedError. */
+  /** @throws the errors of the link; RequestFallbackError. */
   async ask(path: string): Promise<PathFacts> {
     if (this.#batch === undefined || this.#batch.paths.length === fileMessagePaths) {
       const paths: string[] = [];
@@ -32,7 +32,7 @@ export class FactBatcher {
   async #send(paths: string[]): Promise<readonly PathFacts[]> {
     if (this.#batch?.paths === paths) this.#batch = undefined;
     const reply = await this.link.ask({ ask: 'stat', paths });
-    if (reply.answer === 'refused') throw new RequestRefusedError(reply.refusal);
+    if (reply.answer === 'refused') throw new RequestFallbackError(reply.refusal);
     if (reply.answer !== 'stat' || reply.facts.length !== paths.length) throw createInvalidError();
     return reply.facts;
   }

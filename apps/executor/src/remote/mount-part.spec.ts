@@ -162,7 +162,7 @@ it('forgets a folder of software on all nodes when a part falls back to change i
   const { part } = await startPart(machines, writer);
   const path = join(machines.home, 'bin/b.py');
   await part.source.stat(path);
-  part.source.refuse({ kind: 'write', path });
+  part.source.fallBack({ kind: 'write', path });
   await flushPromises();
   expect(await read(other)).toEqual([1, 'bin/a.py']);
   // The local part makes its change later.

@@ -107,7 +107,7 @@ export class MountPart extends RemotePart {
     if (locked.length === 0) return;
     const named = new Set(this.#items.flatMap((page) => this.#listPaths(page)));
     const path = locked.find((one) => !named.has(one));
-    if (path !== undefined) throw this.session.refuse({ kind: 'shared', path });
+    if (path !== undefined) throw this.session.fallBack({ kind: 'shared', path });
   }
 
   #listPaths(page: Uint8Array): string[] {

@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import {
-  type RemoteRefusal,
+  type FallbackReason,
   type RemoteSettings,
   type FileAttribute,
   type FileEntry,
@@ -104,11 +104,11 @@ export class PartSource implements MountSource {
     if (!('refusal' in answer)) return answer;
     // Local items rewrite these files at any time, and programs do without them.
     if (answer.refusal.kind === 'changed' && this.#find(path)?.zone === 'cache') return { error: 'ESTALE' };
-    throw this.#refuse(answer.refusal);
+    throw this.#fallBack(answer.refusal);
   }
 
-  refuse(refusal: RemoteRefusal): void {
-    this.#refuse(refusal);
+  fallBack(fallback: FallbackReason): void {
+    this.#fallBack(fallback);
   }
 
   get #software(): Software {
@@ -144,8 +144,8 @@ export class PartSource implements MountSource {
   }
 
   /** Adds what the hint needs to know about the path. The part now runs locally, where it can change what this node knows. */
-  #refuse(refusal: RemoteRefusal): Error {
-    const { kind, path = '' } = refusal;
+  #fallBack(fallback: FallbackReason): Error {
+    const { kind, path = '' } = fallback;
     const facts = this.#find(path);
     if (kind === 'changed' && isCacheableForJob(facts?.zone)) this.job.forgetSoftware();
     if ((kind === 'write' || kind === 'changed') && facts?.zone === 'software') {
@@ -155,7 +155,7 @@ export class PartSource implements MountSource {
     }
     const isListing = kind === 'read' && facts?.entry?.kind === 'folder';
     const secret = kind === 'read' || kind === 'write' ? facts?.secret : undefined;
-    return this.session.refuse({ ...refusal, ...(isListing && { detail: 'folder' }), ...secret });
+    return this.session.fallBack({ ...fallback, ...(isListing && { detail: 'folder' }), ...secret });
   }
 
   #find(path: string): PathFacts | undefined {
@@ -184,7 +184,7 @@ export class PartSource implements MountSource {
       if (next <= from || names.size > next) throw this.session.rejectReply();
       from = next;
     }
-    throw this.session.refuse({ kind: 'unsupported', path, detail: 'lists a folder with too many names' });
+    throw this.session.fallBack({ kind: 'unsupported', path, detail: 'lists a folder with too many names' });
   }
 }
 

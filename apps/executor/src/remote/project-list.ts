@@ -1,6 +1,6 @@
 import { type FileEntry, type FileReply, type TransferInput, transferInputsMax } from '@das/contracts';
 import { AccessPendingError } from './access-pending-error.js';
-import { RequestRefusedError } from './fact-batcher.js';
+import { RequestFallbackError } from './fact-batcher.js';
 import { type FileLink, createInvalidError } from './file-link.js';
 
 /** Limits the requests of one update, whatever the file service answers. A whole project has ten pages. */
@@ -17,7 +17,7 @@ export class ProjectList {
 
   /**
    * Returns the entries in a state that is not older than this call. The parts that wait for an update share the next one.
-   * @throws RequestRefusedError; AccessPendingError; the errors of the link.
+   * @throws RequestFallbackError; AccessPendingError; the errors of the link.
    */
   read(): Promise<TransferInput[]> {
     if (this.#waiting !== undefined) return this.#waiting;
@@ -32,7 +32,7 @@ export class ProjectList {
   async #update(): Promise<TransferInput[]> {
     for (let pages = 0; pages < pagesMax; pages++) {
       const reply = await this.link.ask({ ask: 'project', ...this.#known });
-      if (reply.answer === 'refused') throw new RequestRefusedError(reply.refusal);
+      if (reply.answer === 'refused') throw new RequestFallbackError(reply.refusal);
       if (reply.answer === 'done' && reply.isPending) throw new AccessPendingError();
       if (reply.answer !== 'project' || this.#entries.size > transferInputsMax) break;
       this.#apply(reply);

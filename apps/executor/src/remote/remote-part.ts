@@ -1,6 +1,6 @@
 import {
   type Assignment,
-  type RemoteRefusal,
+  type FallbackReason,
   type RemoteSettings,
   type JobSpec,
   nameItem,
@@ -17,7 +17,7 @@ import type { RemoteJob } from './remote-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
 import { recoverResults } from './recorded-results.js';
 import { AccessPendingError } from './access-pending-error.js';
-import { RemoteRefusedError, AttemptFileSession } from './attempt-file-session.js';
+import { PartFallbackError, AttemptFileSession } from './attempt-file-session.js';
 import type { WaitMeter } from './wait-meter.js';
 
 export interface RemotePartContext {
@@ -34,7 +34,7 @@ export abstract class RemotePart {
   /** The worker that a failure of the session kills. */
   protected process: LaunchedProcess | undefined;
   #hasReturned = false;
-  #fallbackReason: RemoteRefusal | undefined;
+  #fallbackReason: FallbackReason | undefined;
   /** Set when the part has ended. */
   #isFinal = false;
   #requests = 0;
@@ -48,7 +48,7 @@ export abstract class RemotePart {
     this.session.attach(assignment, signal);
   }
 
-  /** Set after a refusal, or if the file service is unavailable. The worker was killed then, so other errors are only consequences. */
+  /** Set after a fallback, or if the file service is unavailable. The worker was killed then, so other errors are only consequences. */
   get failure(): Error | undefined {
     return this.session.failure;
   }
@@ -90,8 +90,8 @@ export abstract class RemotePart {
   }
 
   /** Makes the part fall back at its end, if the job has a local node. */
-  requestFallback(refusal: RemoteRefusal): void {
-    this.#fallbackReason = refusal;
+  requestFallback(fallback: FallbackReason): void {
+    this.#fallbackReason = fallback;
   }
 
   /** Returns the variables and the other settings of the submitter. @throws NodeIncompatibleError; StoppedError. */
@@ -126,14 +126,14 @@ export abstract class RemotePart {
 
   /**
    * Lets the file service explain a refused path. Must be called before the attempt ends, because the job can end with it. Returns the error
-   * that replaces the refusal if the submitter is asked about the path. Never rejects.
+   * that replaces the fallback if the submitter is asked about the path. Never rejects.
    */
   async requestHint(): Promise<AccessPendingError | undefined> {
     const { failure, revision } = this.session;
     const { job, assignment, signal } = this.context;
-    if (!(failure instanceof RemoteRefusedError) || failure.topic.kind !== 'access') return undefined;
-    const { kind, path = '/' } = failure.refusal;
-    // The refusal has closed the session of the part.
+    if (!(failure instanceof PartFallbackError) || failure.topic.kind !== 'access') return undefined;
+    const { kind, path = '/' } = failure.fallback;
+    // The fallback has closed the session of the part.
     const session = new AttemptFileSession(job, () => undefined);
     session.attach(assignment, signal);
     const request = { ask: 'explain', kind: kind === 'write' ? kind : 'read', path, revision } as const;
@@ -172,8 +172,8 @@ export abstract class RemotePart {
   /** Returns the log of the part. @throws WorkerFilesLostError if the worker has exited; {@link failure}. */
   protected abstract listChanges(worker: PooledWorker): Promise<readonly MountChange[]>;
 
-  /** Adds what only the part knows to a refusal. */
-  protected interpret?(refusal: RemoteRefusal): RemoteRefusal;
+  /** Adds what only the part knows to a fallback. */
+  protected interpret?(fallback: FallbackReason): FallbackReason;
 
   /** Must be called if the file service knows no earlier attempt of the part. */
   protected skipRecovery(): void {
@@ -195,7 +195,7 @@ export abstract class RemotePart {
     const results = rows && encodeResults(commit, rows);
     if (results !== undefined && results.length <= recordedBytesMax) return results;
     const detail = `changes files, and its part has more than ${formatBytes(recordedBytesMax)} of results`;
-    throw this.session.refuse({ kind: 'unsupported', detail });
+    throw this.session.fallBack({ kind: 'unsupported', detail });
   }
 
   /** Remote execution can be the cause of a failure, so only a local node may count one. It has done so for the codes of the assignment. */
@@ -219,7 +219,7 @@ export abstract class RemotePart {
     if (this.context.assignment.remoteUse !== 'trial') return;
     const { memory, processes } = await worker.readLimitHits();
     const detail = `reaches the limit of ${memory ? 'memory' : 'processes'} there`;
-    if (memory || processes) throw this.session.refuse({ kind: 'unsupported', detail });
-    if (this.#fallbackReason !== undefined) throw this.session.refuse(this.#fallbackReason);
+    if (memory || processes) throw this.session.fallBack({ kind: 'unsupported', detail });
+    if (this.#fallbackReason !== undefined) throw this.session.fallBack(this.#fallbackReason);
   }
 }

@@ -1,12 +1,12 @@
-import type { RemoteRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
+import type { FallbackReason, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
 import type { Extent, Listing, SoftwareUser, MountSource } from '@das/mount';
 import type { WaitMeter } from './wait-meter.js';
 
 /** Passes the requests of a mount to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */
 export class WorkerSource implements SoftwareUser {
   #part: MountSource | undefined;
-  /** The first refusal stops the worker. */
-  #isRefused = false;
+  /** The first fallback stops the worker. */
+  #hasFallenBack = false;
   #open = 0;
   #meter: WaitMeter | undefined;
   readonly #waiting: Array<(part: MountSource) => void> = [];
@@ -57,10 +57,10 @@ export class WorkerSource implements SoftwareUser {
     return this.#ask((part) => part.fetch(path, entry, extent));
   }
 
-  refuse(refusal: RemoteRefusal): void {
-    if (this.#isRefused) return;
-    this.#isRefused = true;
-    this.#use((part) => part.refuse(refusal));
+  fallBack(fallback: FallbackReason): void {
+    if (this.#hasFallenBack) return;
+    this.#hasFallenBack = true;
+    this.#use((part) => part.fallBack(fallback));
   }
 
   #ask<T>(ask: (part: MountSource) => Promise<T>): Promise<T> {

@@ -19,7 +19,7 @@ import {
   type SchedulerState,
   stepScheduler,
   createScheduler,
-  toRefusal,
+  toPermanentFailure,
   saveTimeoutMs,
   collectProgress,
   countWantedSlots,
@@ -174,7 +174,7 @@ export class Scheduler {
     } catch (error) {
       const about = { job: spec.job, to: node, error: getErrorMessage(error) };
       this.context.log.warn(about, 'leader: an assignment got no reply');
-      const refusal = toRefusal(error);
+      const refusal = toPermanentFailure(error);
       if (refusal !== undefined)
         this.handle({ kind: 'sendRefused', node, attempts: assignments, reason: refusal.message });
     }
@@ -211,7 +211,7 @@ export class Scheduler {
     try {
       return { reply: (await this.context.bus.request(operation, request, { timeoutMs: saveTimeoutMs })).body };
     } catch (error) {
-      const refusal = toRefusal(error);
+      const refusal = toPermanentFailure(error);
       this.context.log.error({ ...about, error: getErrorMessage(error), canPass: refusal === undefined }, message);
       return { reply: undefined, refusal };
     }
@@ -264,7 +264,7 @@ export class Scheduler {
       { error: getErrorMessage(error) },
       'leader: a job could not be read; retrying with the next poll',
     );
-    this.handle({ kind: 'readFailed', read: ask, refusal: toRefusal(error) });
+    this.handle({ kind: 'readFailed', read: ask, refusal: toPermanentFailure(error) });
   }
 
   #note({ job, message }: Of<'note'>): void {

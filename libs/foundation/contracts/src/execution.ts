@@ -15,7 +15,7 @@ import {
 } from './job.js';
 import { pythonSchema, venvSchema } from './job-options.js';
 import { storedObjectSchema } from './store/objects.js';
-import { refusalTopicSchema } from './values/node-statistics.js';
+import { fallbackTopicSchema } from './values/node-statistics.js';
 import { remoteProgressSchema } from './values/remote/remote-progress.js';
 import { exitCodeSchema } from './values/remote/stored-fit.js';
 import { languageSchema } from './values/language.js';
@@ -165,7 +165,7 @@ const abandonedAttemptSchema = z.object({
   incompatible: failureSchema
     .optional()
     .describe('why this node cannot run any part of the job, and what to change on the node'),
-  refusal: refusalTopicSchema.optional(),
+  refusal: fallbackTopicSchema.optional(),
   quietExit,
 });
 /** The node has ended the attempt without a commit. */

@@ -2,7 +2,7 @@ export { failFastThreshold } from './core/assigner/tracker/job-results.js';
 export { apply } from './core/assigner/events.js';
 export { plan } from './core/assigner/plan.js';
 export { defaultAssignerConfig, type AssignerConfig } from './core/assigner/config.js';
-export { toRefusal } from './core/assigner/tracker/store-errors.js';
+export { toPermanentFailure } from './core/assigner/tracker/store-errors.js';
 export {
   onCoordinator,
   resignTerm,

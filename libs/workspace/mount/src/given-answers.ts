@@ -37,7 +37,7 @@ export class GivenAnswers {
     this.#count = Infinity;
   }
 
-  /** Asks for all answers again. Lists a folder only after the check of its zone, so it causes no refusal. @throws the errors of `source`. */
+  /** Asks for all answers again. Lists a folder only after the check of its zone, so it causes no fallback. @throws the errors of `source`. */
   async check(source: MountSource): Promise<boolean> {
     const compare = async (given: ReadonlyMap<string, string>, ask: (path: string) => Promise<string>) =>
       (await Promise.all([...given].map(async ([path, before]) => before === (await ask(path))))).every(Boolean);

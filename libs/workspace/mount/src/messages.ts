@@ -1,4 +1,4 @@
-import type { RemoteRefusal, FileEntry } from '@das/contracts';
+import type { FallbackReason, FileEntry } from '@das/contracts';
 import type { Command } from '@das/sandbox';
 
 /* The messages between the executor and the processes of python/mount.py. No item can reach their sockets, so they are not validated. */
@@ -75,7 +75,7 @@ export type Request =
 export type Question =
   | { readonly ask: 'stat' | 'list' | 'attributes'; readonly path: string }
   | { readonly ask: 'fetch'; readonly path: string; readonly entry: FileEntry; readonly extent: number }
-  | { readonly ask: 'refuse'; readonly refusal: RemoteRefusal };
+  | { readonly ask: 'fallBack'; readonly fallback: FallbackReason };
 
 /** The step at which a start has failed. `code` is the name of the system's error, or empty. */
 export interface StartFailure {
@@ -97,7 +97,7 @@ export interface StartFailure {
 export type Notice =
   | (Question & { readonly id: number })
   | { readonly started: number }
-  | { readonly refused: RemoteRefusal }
+  | { readonly fallback: FallbackReason }
   /** The first call to another machine waits for a reply. */
   | { readonly connects: true }
   | { readonly failed: StartFailure }

@@ -36,10 +36,10 @@ for text in ${JSON.stringify(texts)}:
   return (await (await bench.startShell()).run(`${python} -I -S try.py`)).split('\n');
 }
 
-/** The refusals arrive on another socket than the output. */
+/** The fallbacks arrive on another socket than the output. */
 async function waitForDetails(count: number): Promise<(string | undefined)[]> {
-  await until(() => bench.source.refusals.length >= count);
-  return bench.source.refusals.map(({ detail }) => detail);
+  await until(() => bench.source.fallbacks.length >= count);
+  return bench.source.fallbacks.map(({ detail }) => detail);
 }
 
 describe.each<NodeKind>(['root', 'ordinary'])('an item on a node of the user %s', (kind) => {
@@ -91,7 +91,7 @@ describe.each<NodeKind>(['root', 'ordinary'])('an item on a node of the user %s'
       `[socket(AF_UNIX).connect_ex(path) for path in ('/dev/log', '/var/run/nscd/socket', 'missing')]`,
     ];
     expect(await runPython(...texts)).toEqual(texts.map(() => 'ok'));
-    expect(bench.source.refusals).toEqual([]);
+    expect(bench.source.fallbacks).toEqual([]);
   });
 
   it('is known to use the network when it reaches another machine, and not before', async () => {

@@ -12,7 +12,7 @@ let shell: Awaited<ReturnType<MountBench['startShell']>>;
 
 const at = (name: string): string => join(bench.project, name);
 const py = (code: string): string => `python3 -ISc 'import ctypes, fcntl, os, struct; ${code}'`;
-const takeRefusal = () => bench.source.refusals.splice(0).map(({ kind, detail }) => detail ?? kind)[0];
+const takeFallback = () => bench.source.fallbacks.splice(0).map(({ kind, detail }) => detail ?? kind)[0];
 
 async function runPart(line: string): Promise<string> {
   await shell.mount.beginPart();
@@ -49,7 +49,7 @@ beforeEach(() => void execFileSync('sh', ['-c', 'rm -rf ./* ../data/*; echo old 
 afterEach(() => {
   jest.restoreAllMocks();
   bench.source.clockOffsetMs = 0;
-  expect(takeRefusal()).toBeUndefined();
+  expect(takeFallback()).toBeUndefined();
 });
 
 describe('a part stays on the remote worker', () => {
@@ -106,7 +106,7 @@ describe('a part falls back instead of getting an error that only remote executi
     [py(`assert ctypes.CDLL(None).syscall(${process.arch === 'x64' ? 317 : 277}, 1, 8, 0) >= 0`), 'seccomp'],
   ])('after %s', async (line, reason) => {
     expect(await runPart(line)).toMatch(/@1$/);
-    expect(takeRefusal()).toContain(reason);
+    expect(takeFallback()).toContain(reason);
   });
 
   it('after an operation that the daemon does not know', () => {
@@ -122,13 +122,13 @@ except Exception as outcome: print(type(outcome).__name__)`;
   it('if root gives a file away', async () => {
     const { run } = await bench.startShell({ settings: { ...bench.settings, uid: 0, gid: 0 } });
     await run('chown 77 a');
-    expect(takeRefusal()).toContain('the owner or the group');
+    expect(takeFallback()).toContain('the owner or the group');
   });
 
   it('if it gives its own group to a file of another group', async () => {
     pretend('a', { hasForeignGroup: true });
     await runPart('chgrp 567 a');
-    expect(takeRefusal()).toContain('the owner or the group');
+    expect(takeFallback()).toContain('the owner or the group');
   });
 
   it('if it changes the mode of a read-only file outside the work, unless another user owns that', async () => {
@@ -136,18 +136,18 @@ except Exception as outcome: print(type(outcome).__name__)`;
     pretend('../data/theirs', { isForeign: true });
     expect(await runPart('chmod u+w ../data/theirs')).toContain('Operation not permitted');
     await runPart('chmod u+w ../data/mine');
-    expect(takeRefusal()).toBe('write');
+    expect(takeFallback()).toBe('write');
   });
 
   it.each([
     [1_024, expect.stringContaining('RLIMIT_NOFILE')],
     [256, undefined],
-  ])('if it opens too many files for the node, but not for a limit of %d at home', async (openFiles, refusal) => {
+  ])('if it opens too many files for the node, but not for a limit of %d at home', async (openFiles, fallback) => {
     const { run } = await startLimitedShell(openFiles);
     expect(await run('cat $(yes a | head -400) | wc -w')).toBe('400');
-    expect(takeRefusal()).toBeUndefined();
+    expect(takeFallback()).toBeUndefined();
     await run('paste $(yes a | head -400) 2> /dev/null | wc -w');
-    expect(takeRefusal()).toEqual(refusal);
+    expect(takeFallback()).toEqual(fallback);
   });
 });
 

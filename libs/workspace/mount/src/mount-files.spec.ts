@@ -20,8 +20,8 @@ import { MountBench } from './testing/mount-bench.js';
 let bench: MountBench;
 let shell: Awaited<ReturnType<MountBench['startShell']>>;
 const run = (line: string): Promise<string> => shell.run(line);
-const takeRefusals = () =>
-  bench.source.refusals
+const takeFallbacks = () =>
+  bench.source.fallbacks
     .splice(0)
     .map(({ kind, path = '', detail }) => [kind, relative(bench.project, path), detail ?? []].flat());
 const listFetched = (name: string): string[] => bench.source.fetched.filter((one) => one.includes(`/${name}:`));
@@ -54,7 +54,7 @@ beforeEach(async () => {
   for (const name of readdirSync(bench.project)) rmSync(join(bench.project, name), { recursive: true });
   await shell.mount.beginPart();
 });
-afterEach(() => expect(takeRefusals()).toEqual([]));
+afterEach(() => expect(takeFallbacks()).toEqual([]));
 
 describe('the zones of a mount', () => {
   it.each([
@@ -71,9 +71,9 @@ describe('the zones of a mount', () => {
     ['chmod +x ../tools/lib', 'write', '../tools/lib'],
     ['rm ../tools/lib', 'write', '../tools/lib'],
     ['mkdir new && echo x > new/a && mv new .git', 'write', '.git'],
-  ])('%s fails after a refusal', async (line, ...refusal) => {
+  ])('%s fails after a fallback', async (line, ...fallback) => {
     expect(await run(line)).toMatch(/@[12]$/);
-    expect(takeRefusals()).toEqual([refusal]);
+    expect(takeFallbacks()).toEqual([fallback]);
   });
 
   it.each(['cat ../notes/locked', 'echo x > ../tools/fixed'])('%s fails as it does for the submitter', async (line) => {
@@ -96,14 +96,14 @@ describe('the zones of a mount', () => {
   ])('refuses a program that %s such a file', async (_, code) => {
     const own = await bench.startShell();
     await own.run(`python3 -ISc 'import mmap, os; f = os.open("../data/table", os.O_RDWR); ${code}'`);
-    expect(takeRefusals()).toContainEqual(['write', '../data/table']);
+    expect(takeFallbacks()).toContainEqual(['write', '../data/table']);
   });
 
   it('refuses a part that leaves such a file open, because a mapping could hide a change', async () => {
     await run('exec 4<> ../data/table');
     await shell.mount.endPart();
     await run('exec 4>&-');
-    expect(takeRefusals()).toEqual([['unsupported', '../data/table', 'leaves a file open for writing']]);
+    expect(takeFallbacks()).toEqual([['unsupported', '../data/table', 'leaves a file open for writing']]);
   });
 
   it('keeps cache files for later parts, and returns none', async () => {
@@ -198,13 +198,13 @@ describe('the end of a part', () => {
     await run('touch /dev/shm/a');
     await endPart();
     await run('rm /dev/shm/a');
-    expect(bench.source.refusals.splice(0)).toEqual([{ kind: 'leftover', path: '/dev/shm/a' }]);
+    expect(bench.source.fallbacks.splice(0)).toEqual([{ kind: 'leftover', path: '/dev/shm/a' }]);
   });
 
   it('refuses a write that comes too late to return', async () => {
     await endPart();
     await run('echo x > late');
-    expect(takeRefusals()).toEqual([['unsupported', 'late', 'changes a file after its part has ended']]);
+    expect(takeFallbacks()).toEqual([['unsupported', 'late', 'changes a file after its part has ended']]);
   });
 });
 

@@ -287,7 +287,7 @@ describe('a mount', () => {
     expect(listStores()).toEqual([]);
   });
 
-  it('is a refusal if the disk of the node is full', async () => {
+  it('is a fallback if the disk of the node is full', async () => {
     needs('mount');
     const small = join(bench.root, 'small-python');
     const script = `mount -t tmpfs -o size=1m none ${bench.root}/small && cp -a ${bench.scratch}/. ${bench.root}/small && mount --bind ${bench.root}/small ${bench.scratch} && exec ${python} "$@"`;
@@ -295,7 +295,7 @@ describe('a mount', () => {
     writeFileSync(small, `#!/bin/sh\nexec unshare --mount sh -c '${script}' sh "$@"\n`, { mode: 0o755 });
     const { run } = await bench.startShell({ python: small });
     expect(await run('head -c 2M /dev/zero > large')).toContain('No space left on device');
-    expect(bench.source.refusals).toEqual([{ kind: 'nodeDisk', detail: 'ENOSPC' }]);
+    expect(bench.source.fallbacks).toEqual([{ kind: 'nodeDisk', detail: 'ENOSPC' }]);
   });
 });
 

@@ -42,7 +42,7 @@ function toRun(channel: Duplex): Run {
   };
 }
 
-/** Returns a function that runs one part. Its result has no changes after a refusal. */
+/** Returns a function that runs one part. Its result has no changes after a fallback. */
 async function startMount() {
   const { channel, mount } = await bench.launch({ file: python, args });
   const run = toRun(channel);
@@ -50,7 +50,7 @@ async function startMount() {
     await mount.beginPart();
     const results = await run(folder, operations);
     const { changes } = await mount.endPart();
-    return { results, changes: bench.source.refusals.splice(0).length > 0 ? undefined : changes };
+    return { results, changes: bench.source.fallbacks.splice(0).length > 0 ? undefined : changes };
   };
 }
 

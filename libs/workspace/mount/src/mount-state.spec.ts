@@ -9,13 +9,13 @@ let shell: Awaited<ReturnType<MountBench['startShell']>>;
 
 const runHere = (line: string) => execFileSync('sh', ['-c', line], { cwd: bench.home });
 
-/** Runs a line in the home. Returns its output, or the refusal of its part. */
+/** Runs a line in the home. Returns its output, or the fallback of its part. */
 async function runPart(line: string): Promise<string> {
   await shell.mount.beginPart();
   const output = await shell.run(`cd ${bench.home}; ${line}`);
   await shell.mount.endPart();
-  const [refusal] = bench.source.refusals.splice(0);
-  return refusal === undefined ? output : `${refusal.kind} ${refusal.path?.replace(bench.home, '~')}`;
+  const [fallback] = bench.source.fallbacks.splice(0);
+  return fallback === undefined ? output : `${fallback.kind} ${fallback.path?.replace(bench.home, '~')}`;
 }
 
 beforeAll(() => {
@@ -36,7 +36,7 @@ it.each([
   ['gzip < project/a > .config/undo; sed -i s/old/new/ project/a', 'write ~/.config/undo'],
   ['touch $TMPDIR/result', 'leftover $TMPDIR/result'],
   ['rmdir $TMPDIR; ln -s /etc $TMPDIR', 'leftover $TMPDIR/'],
-])('a part falls back after %s', async (line, refusal) => expect(await runPart(line)).toBe(refusal));
+])('a part falls back after %s', async (line, fallback) => expect(await runPart(line)).toBe(fallback));
 
 it('a part stays if it removes its temporary files, and changes only what programs rebuild', async () => {
   const temporary = 'rm $(mktemp); mkdir .config/t; touch .config/t/a; rm -r .config/t';

@@ -46,7 +46,7 @@ async function runRemotely(suite: string): Promise<Map<string, unknown>> {
     await worker.mount.beginPart();
     const outcome = await ask(name);
     await worker.mount.endPart();
-    if (bench.source.refusals.splice(0).length === 0) outcomes.set(name, outcome);
+    if (bench.source.fallbacks.splice(0).length === 0) outcomes.set(name, outcome);
   }
   return outcomes;
 }

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { RemoteRefusal, FileEntry } from '@das/contracts';
+import type { FallbackReason, FileEntry } from '@das/contracts';
 import { needs } from '@das/testing/run';
 import { completeReplay } from '@das/file-service';
 import { MountBench } from './testing/mount-bench.js';
@@ -16,8 +16,8 @@ const at = (name: string): string => join(bench.project, name);
 const runHere = (line: string, cwd = bench.project): string =>
   execFileSync('sh', ['-c', `umask 022; ${line}`], { cwd, encoding: 'utf8', env: { PATH: '/usr/bin:/bin' } }).trim();
 const py = (code: string): string => `python3 -ISc 'import os, fcntl, struct; ${code}'`;
-const show = ({ kind, path = '' }: RemoteRefusal): string => `${kind} ${relative(bench.project, path)}`;
-const takeRefusals = (): string[] => bench.source.refusals.splice(0).map(show);
+const show = ({ kind, path = '' }: FallbackReason): string => `${kind} ${relative(bench.project, path)}`;
+const takeFallbacks = (): string[] => bench.source.fallbacks.splice(0).map(show);
 
 async function runPart(line: string, worker = 0): Promise<PartWrites & { readonly output: string }> {
   const { mount, run } = shells[worker]!;
@@ -26,7 +26,7 @@ async function runPart(line: string, worker = 0): Promise<PartWrites & { readonl
   return { output, ...(await mount.endPart()) };
 }
 
-/** Returns `done`, the refusal, or the text of a failure. */
+/** Returns `done`, the fallback, or the text of a failure. */
 async function apply({ changes }: PartWrites, afterRecord?: Parameters<MountBench['replay']['apply']>[1]) {
   const outcome = (await bench.replay.apply(changes, afterRecord)) ?? 'done';
   return typeof outcome === 'string' ? outcome : show(outcome);
@@ -42,7 +42,7 @@ beforeEach(() => {
   runHere('chmod -R u+w .; find . -mindepth 1 -delete');
   runHere('echo old > a; mkdir d; echo inner > d/b');
 });
-afterEach(() => expect(takeRefusals()).toEqual([]));
+afterEach(() => expect(takeFallbacks()).toEqual([]));
 
 describe('a part leaves the same files as the shell', () => {
   // The user 77 may write, and the group has no rights.
@@ -205,18 +205,18 @@ describe('a part falls back', () => {
     ['echo x > ../.cache/model; ln -s ../.cache/model s', 'unsupported s'],
     ['ln -s $TMPDIR s', 'unsupported s'],
     ['mkdir __pycache__; echo x > __pycache__/result', 'leftover __pycache__/result'],
-  ])('after %s', async (line, refusal) => {
+  ])('after %s', async (line, fallback) => {
     const { changes } = await runPart(line);
     await shells[0]!.run('exec 7>&-');
-    expect({ changes, refusals: new Set(takeRefusals()) }).toEqual({ changes: [], refusals: new Set([refusal]) });
+    expect({ changes, fallbacks: new Set(takeFallbacks()) }).toEqual({ changes: [], fallbacks: new Set([fallback]) });
   });
 
   it('if it removes bytecode, but not if it replaces it', async () => {
     runHere('mkdir d/__pycache__; touch d/__pycache__/a.pyc d/__pycache__/b.pyc');
     await runPart('(cd d/__pycache__; touch t; mv t a.pyc)');
-    expect(takeRefusals()).toEqual([]);
+    expect(takeFallbacks()).toEqual([]);
     await runPart('rm d/__pycache__/b.pyc');
-    expect(takeRefusals()).toEqual(['unsupported d/__pycache__/b.pyc']);
+    expect(takeFallbacks()).toEqual(['unsupported d/__pycache__/b.pyc']);
   });
 
   it.each<[string, Partial<FileEntry>, string[]]>([
@@ -226,7 +226,7 @@ describe('a part falls back', () => {
     ['sed -i s/old/new/ a', { hasForeignGroup: true }, ['unsupported a']],
     ['gzip a', { hasForeignGroup: true }, ['unsupported a']],
     ['echo new > a', { hasForeignGroup: true }, []],
-  ])('only if it would copy a mode or a group that the mount cannot show: %s, %j', async (line, facts, refusals) => {
+  ])('only if it would copy a mode or a group that the mount cannot show: %s, %j', async (line, facts, fallbacks) => {
     runHere('echo text > ../data/theirs');
     const { source } = bench;
     const stat = source.stat.bind(source);
@@ -236,7 +236,7 @@ describe('a part falls back', () => {
       return isMeant ? { ...found, entry: { ...found.entry!, ...facts } } : found;
     });
     await runPart(line).finally(() => spy.mockRestore());
-    expect(takeRefusals()).toEqual(refusals);
+    expect(takeFallbacks()).toEqual(fallbacks);
   });
 });
 
@@ -249,10 +249,10 @@ describe('locks', () => {
   it('of a folder are reported if the part changes a file under them', async () =>
     expect((await runPart('flock d touch new')).locked).toEqual([at('d')]));
 
-  it('of a file that a remote worker may only read are a refusal', async () => {
+  it('of a file that a remote worker may only read are a fallback', async () => {
     writeFileSync(at('../data/lock'), '');
     await runPart('flock ../data/lock true');
-    expect(takeRefusals()).toEqual(['shared ../data/lock']);
+    expect(takeFallbacks()).toEqual(['shared ../data/lock']);
   });
 
   it('of flock exclude the other processes of the worker', async () => {

@@ -1,4 +1,4 @@
-import type { RemoteRefusal, FileAttribute, FileChange, FileEntry, PathFacts } from '@das/contracts';
+import type { FallbackReason, FileAttribute, FileChange, FileEntry, PathFacts } from '@das/contracts';
 import { DasError } from '@das/kernel';
 import { NotStartedError } from '@das/sandbox';
 import type { StartFailure } from './messages.js';
@@ -10,7 +10,7 @@ export type Listing = { readonly names: ReadonlyMap<string, PathFacts> } | { rea
 export type Extent = { readonly file: string } | { readonly error: string };
 
 /**
- * The files of the submitter, as one mount gets them. A method rejects after a refusal, or when the file service is unavailable. The mount then
+ * The files of the submitter, as one mount gets them. A method rejects after a fallback, or when the file service is unavailable. The mount then
  * gives EIO to the program, and the source has already ended the part.
  */
 export interface MountSource {
@@ -24,7 +24,7 @@ export interface MountSource {
   /** Fetches the extent with this index. The cache may delete its file later, so a mount that finds no file retries. */
   fetch(path: string, entry: FileEntry, extent: number): Promise<Extent>;
   /** Is called before the program learns that its call has failed, so the part cannot commit even if the program ignores the error. */
-  refuse(refusal: RemoteRefusal): void;
+  fallBack(fallback: FallbackReason): void;
 }
 
 /** The source of a worker that shares a software mount. */
@@ -50,7 +50,7 @@ export interface PartWrites {
   readonly locked: readonly string[];
 }
 
-/** The writes of a part that has changed nothing, or that has ended with a refusal. */
+/** The writes of a part that has changed nothing, or that has ended with a fallback. */
 export const noWrites: PartWrites = { changes: [], locked: [] };
 
 /** The root folder of one worker. */
@@ -59,7 +59,7 @@ export interface Mount {
   readonly hasUsedNetwork: boolean;
   /** Forgets the answers about work folders, and the changes of the previous part. */
   beginPart(): Promise<void>;
-  /** Calls `refuse` first if the changes cannot be returned, for example because a file is still open for writing. */
+  /** Calls `fallBack` first if the changes cannot be returned, for example because a file is still open for writing. */
   endPart(): Promise<PartWrites>;
 }
 

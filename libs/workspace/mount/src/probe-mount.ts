@@ -38,7 +38,7 @@ const emptySource: MountSource = {
   list: async () => ({ error: 'ENOENT' }),
   fetch: async () => ({ error: 'ENOENT' }),
   readAttributes: async () => [],
-  refuse: () => undefined,
+  fallBack: () => undefined,
 };
 
 /** Creates an empty mount with a Python or its template. Returns what prevents it, or undefined if this machine can run jobs remotely. */

@@ -134,11 +134,11 @@ export class RunningMount implements LaunchedProcess, Mount {
     return (await this.#daemon.request({ ask: 'endPart' })) as SoftwareUse;
   }
 
-  /** Returns no changes after a refusal. @throws WorkerFilesLostError. */
+  /** Returns no changes after a fallback. @throws WorkerFilesLostError. */
   async endPart(): Promise<PartWrites> {
     const [reply, leftover] = await Promise.all([this.#askWrites(), findLeftover(this.worker!.tempFolder)]);
     if (leftover === undefined) return { ...noWrites, ...(reply as Partial<PartWrites>) };
-    this.source.refuse({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
+    this.source.fallBack({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
     return noWrites;
   }
 
@@ -156,7 +156,7 @@ export class RunningMount implements LaunchedProcess, Mount {
   #take(notice: Notice): void {
     if ('failed' in notice) this.#failure ??= notice.failed;
     else if ('ended' in notice) this.#exit = toExit(notice.ended);
-    else if ('refused' in notice) this.source.refuse(notice.refused);
+    else if ('fallback' in notice) this.source.fallBack(notice.fallback);
     else if ('connects' in notice) this.#permitNetwork();
     else if ('started' in notice) {
       this.pid = notice.started;
@@ -187,8 +187,8 @@ export class RunningMount implements LaunchedProcess, Mount {
 }
 
 async function answer(source: MountSource, question: Question): Promise<object> {
-  if (question.ask === 'refuse') {
-    source.refuse(question.refusal);
+  if (question.ask === 'fallBack') {
+    source.fallBack(question.fallback);
     return {};
   }
   if (question.ask === 'fetch') return source.fetch(question.path, question.entry, question.extent);

@@ -1,4 +1,4 @@
-import type { RemoteRefusal } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import type { MountPlan } from './messages.js';
 import type { SoftwareUser, MountSource } from './ports.js';
@@ -41,7 +41,7 @@ export class SoftwareMount {
       listParts: () => this.#listParts(),
       killAll: () => this.#users.forEach((kill) => kill()),
       waitFor: (answer: Promise<unknown>) => this.#users.forEach((_, user) => user.waitFor(answer)),
-      refuse: (refusal: RemoteRefusal) => this.#refuse(refusal),
+      fallBack: (fallback: FallbackReason) => this.#fallBack(fallback),
       retire: () => this.retire(),
     };
     this.#source = new SoftwareSource(folders, users, extentPrefixes);
@@ -125,9 +125,9 @@ export class SoftwareMount {
     return parts.length > 0 || mayCome ? parts : undefined;
   }
 
-  /** The daemon does not know which worker has caused a refusal, so all their parts fall back. */
-  #refuse(refusal: RemoteRefusal): void {
-    for (const user of this.#users.keys()) user.refuse(refusal);
+  /** The daemon does not know which worker has caused a fallback, so all their parts fall back. */
+  #fallBack(fallback: FallbackReason): void {
+    for (const user of this.#users.keys()) user.fallBack(fallback);
     this.retire();
     this.stop();
   }

@@ -58,7 +58,7 @@ async function start(job: string, { owner = 'ann', profile = 'p', revision = 0 }
 }
 
 const listStores = (): string[] => readdirSync(bench.scratch).filter((name) => name.endsWith('-software'));
-const listKinds = ({ refusals }: User): string[] => [...new Set(refusals.map(({ kind }) => kind))];
+const listKinds = ({ fallbacks }: User): string[] => [...new Set(fallbacks.map(({ kind }) => kind))];
 
 /** Runs a job with one part. Returns its output, and the stores of the mounts that exist during it. */
 async function runJob(job: string, line: string, options?: Parameters<typeof start>[1]) {
@@ -115,7 +115,7 @@ describe('the workers of a job', () => {
   ])('notice whether `%s` leaves a shared folder', async (line, kinds) => {
     const { run, user } = await start('j');
     await run(`{ ${line}; } 2>&1`);
-    await until(() => user.refusals.length >= kinds.length);
+    await until(() => user.fallbacks.length >= kinds.length);
     expect(listKinds(user)).toEqual(kinds);
   });
 
@@ -171,7 +171,7 @@ describe('the workers of a job', () => {
     process.kill(findDaemon(), 'SIGKILL');
     await expect(mount.endPart()).rejects.toThrow(WorkerFilesLostError);
     await worker.exited;
-    expect(user.refusals).toEqual([]);
+    expect(user.fallbacks).toEqual([]);
   });
 
   it.each(['readable', 'private', 'work'] as const)('stop sharing after an answer of the zone %s', async (zone) => {
@@ -179,9 +179,9 @@ describe('the workers of a job', () => {
     const { run, user, end } = await start('j');
     expect({
       run: await run('stat -c %s ../tools/lib/a'),
-      refusals: user.refusals,
+      fallbacks: user.fallbacks,
       beginPart: mounts.beginPart('j', 0),
-    }).toEqual({ run: '3', refusals: [], beginPart: false });
+    }).toEqual({ run: '3', fallbacks: [], beginPart: false });
     expect(await (await start('j')).run('stat -c %d . /usr | uniq | wc -l')).toBe('1');
     await end();
     await until(() => listStores().length === 0);
@@ -232,7 +232,7 @@ describe.each([false, true])('a shared mount (after the first part: %s)', (isLat
     const { run, mount, user } = await begin();
     expect(await run(line)).toBe('');
     await mount.endPart();
-    expect(user.refusals).toMatchObject([{ detail }]);
+    expect(user.fallbacks).toMatchObject([{ detail }]);
   });
 
   it('keeps a removed file of a cache while it is open', async () => {
@@ -250,7 +250,7 @@ it('a cache whose locks the first part has used keeps them', async () => {
   expect(await run(line)).toBe('1\nfree');
   await mount.endPart();
   expect(await run(line)).toBe('1\nfree');
-  expect(user.refusals).toEqual([]);
+  expect(user.fallbacks).toEqual([]);
 });
 
 describe('the next job', () => {

@@ -1,4 +1,4 @@
-import type { RemoteRefusal, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
+import type { FallbackReason, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
 import { contains } from '@das/kernel';
 import { GivenAnswers } from './given-answers.js';
 import type { Extent, Listing, MountSource } from './ports.js';
@@ -10,7 +10,7 @@ export interface SoftwareUsers {
   /** Is called before a question fails, because each program can be the one that gets the error. */
   killAll(): void;
   waitFor(answer: Promise<unknown>): void;
-  refuse(refusal: RemoteRefusal): void;
+  fallBack(fallback: FallbackReason): void;
   /** Is called before the mount gets an answer that holds for only one part. */
   retire(): void;
 }
@@ -70,8 +70,8 @@ export class SoftwareSource implements MountSource {
     });
   }
 
-  refuse(refusal: RemoteRefusal): void {
-    this.users.refuse(refusal);
+  fallBack(fallback: FallbackReason): void {
+    this.users.fallBack(fallback);
   }
 
   #ask<T>(ask: (part: MountSource) => Promise<T>): Promise<T> {

@@ -8,8 +8,8 @@ export {
   toDatabasePath,
 } from './core/database-files.js';
 export { type AllowedPlace, type NeededPath, isLegible, selectUnresolved } from './core/needed-paths.js';
-export { RefusalError } from './core/refusal-error.js';
-export { explainRefusal, findInclude, suggestReturn } from './core/refusals.js';
+export { FallbackError } from './core/fallback-error.js';
+export { explainFallback, findInclude, suggestReturn } from './core/fallbacks.js';
 export { listSharedFolders } from './core/shared-folders.js';
 export {
   type PathRules,

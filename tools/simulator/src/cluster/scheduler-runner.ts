@@ -5,7 +5,7 @@ import {
   type SchedulerEvent,
   type SchedulerState,
   saveTimeoutMs,
-  toRefusal,
+  toPermanentFailure,
   assignTimeoutMs,
 } from '@das/scheduler';
 import { assertNever } from '@das/kernel';
@@ -160,7 +160,7 @@ export class SchedulerRunner {
     read: Extract<SchedulerEvent, { kind: 'readFailed' }>['read'],
     fault?: Fault,
   ): void {
-    this.step(scheduler, { kind: 'readFailed', read, refusal: fault && toRefusal(fault) });
+    this.step(scheduler, { kind: 'readFailed', read, refusal: fault && toPermanentFailure(fault) });
   }
 
   #onPartsRead(
@@ -175,7 +175,7 @@ export class SchedulerRunner {
 
 /** Returns the reply, or the reason why a retry can never succeed, as the real service does. */
 const toResult = <Reply>(outcome: { readonly reply: Reply } | Fault | undefined) =>
-  outcome instanceof Fault ? { reply: undefined, refusal: toRefusal(outcome) } : { reply: outcome?.reply };
+  outcome instanceof Fault ? { reply: undefined, refusal: toPermanentFailure(outcome) } : { reply: outcome?.reply };
 
 /** Returns the mean size of an item. Simulated items are small, so their size never limits a part. */
 const getBytesPerItem = ({ items }: JobRecord): number => (items === 0 ? 0 : 4);

@@ -35,7 +35,7 @@ async function das(variables: Record<string, string>, ...words: string[]) {
 const run = ['run', '--command', 'cp {} {}$EXT', '--range', '0:3'];
 const resume = [...run, '--resume'];
 const logged = [...resume, '--joblog', 'log'];
-const toRefusal = (words: string) => ({ err: expect.stringContaining(words), sent: undefined });
+const toBeRefused = (words: string) => ({ err: expect.stringContaining(words), sent: undefined });
 const toStart = (words = '') => ({ err: expect.stringContaining(words), sent: expect.any(String) });
 
 describe('a lost variable', () => {
@@ -46,14 +46,14 @@ describe('a lost variable', () => {
     ['--resume with a job log', logged, logged],
   ])('stops %s in spite of --yes', async (_, first, next) => {
     await das({ EXT: '.up' }, ...first);
-    expect(await das({}, ...next, '--yes')).toEqual(toRefusal('EXT=… das r'));
+    expect(await das({}, ...next, '--yes')).toEqual(toBeRefused('EXT=… das r'));
     expect(await das({ EXT: '.up' }, ...next)).toEqual(toStart());
   });
 
   it('stops --resume after a complete job, until the person runs the command without it', async () => {
     state = 'succeeded';
     await das({ EXT: '.up' }, ...resume);
-    expect(await das({}, ...resume)).toEqual(toRefusal('since job j-1, EXT is no longer set'));
+    expect(await das({}, ...resume)).toEqual(toBeRefused('since job j-1, EXT is no longer set'));
     await das({}, ...run);
     expect(await das({}, ...resume)).toEqual(toStart());
   });
@@ -61,7 +61,7 @@ describe('a lost variable', () => {
   it('is a question with a job log if the items are commands', async () => {
     const words = ['run', '--resume', '--joblog', 'log', ':::', 'cp a a$EXT'];
     await das({ EXT: '.up' }, ...words);
-    expect(await das({}, ...words)).toEqual(toRefusal('EXT is no longer set'));
+    expect(await das({}, ...words)).toEqual(toBeRefused('EXT is no longer set'));
   });
 
   it('is neither stored nor printed', async () => {
@@ -76,14 +76,14 @@ describe('a lost variable', () => {
 describe('a changed variable', () => {
   it('needs --yes once in a chain of retries', async () => {
     await das({ LR: '1' }, ...run);
-    expect(await das({ LR: '2' }, 'retry', 'j-1')).toEqual(toRefusal('LR has changed'));
+    expect(await das({ LR: '2' }, 'retry', 'j-1')).toEqual(toBeRefused('LR has changed'));
     expect(await das({ LR: '2' }, 'retry', 'j-1', '--yes')).toEqual(toStart('note: since job j-1, LR has changed'));
     expect(await das({ LR: '2' }, 'retry', 'j-2')).toEqual(toStart());
   });
 
   it('stops --resume, and marks an older job for the cluster', async () => {
     await das({ LR: '1' }, ...run);
-    expect(await das({ LR: '2' }, ...resume)).toEqual(toRefusal('LR has changed'));
+    expect(await das({ LR: '2' }, ...resume)).toEqual(toBeRefused('LR has changed'));
     await das({ LR: '2' }, ...run);
     const { sent } = await das({ LR: '2' }, ...resume);
     expect(sent).toContain('[{"job":"j-2"},{"job":"j-1","difference":"LR has changed"}]');
@@ -96,7 +96,7 @@ describe('a changed variable', () => {
 
   it.each([
     ['EXT', toStart],
-    ['TMPDIR', toRefusal],
+    ['TMPDIR', toBeRefused],
   ])('begins another series without a question only if the person has chosen it: %s', async (name, toOutcome) => {
     const words = resume.map((word) => word.replace('EXT', name));
     await das({ [name]: '1' }, ...words);

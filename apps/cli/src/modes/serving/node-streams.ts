@@ -10,7 +10,7 @@ import {
   StreamKey,
   StreamServer,
   offerSession,
-  toRefusedReply,
+  toFallbackReply,
 } from '@das/file-service';
 import { type WorkspaceManifest, markAnnounced } from '@das/local-workspaces';
 import { formatMachines } from '../../core/status/share-lines.js';
@@ -83,7 +83,7 @@ export class NodeStreams {
       return (call) => service.answer(call);
     } catch (error) {
       this.#service = undefined;
-      return () => toRefusedReply(error);
+      return () => toFallbackReply(error);
     }
   }
 

@@ -1,6 +1,6 @@
 import type { Assignment, JobSpec, RemoteSettings } from '@das/contracts';
 import type { RunResult } from '@das/workers';
-import { RemoteRefusedError } from '../../remote/attempt-file-session.js';
+import { PartFallbackError } from '../../remote/attempt-file-session.js';
 import type { PartContext, RunDetails } from './part-context.js';
 import { PartSink } from './part-sink.js';
 
@@ -16,7 +16,7 @@ const context = {
   getOutputs: () => new Set(),
 } as unknown as PartContext;
 const settings = { folder: '/p', home: '/h', workFolders: ['/p'] } as unknown as RemoteSettings;
-const emptied = new RemoteRefusedError({ kind: 'unsupported', path: '/p/out', detail: 'empties a file' }, settings);
+const emptied = new PartFallbackError({ kind: 'unsupported', path: '/p/out', detail: 'empties a file' }, settings);
 const readMessage = (sink: PartSink) => sink.toErrorCommit(emptied)?.request.failures.at(0)?.message;
 
 it('names the error of the command if its files are refused, and no local node can run it', async () => {

@@ -37,7 +37,7 @@ import {
 import { toLostOutputFailure } from '../../commands/command-failures.js';
 import { FilesKeptError } from '../../remote/files-kept-error.js';
 import { suggestOwnMachine } from '../../remote/own-machine-hint.js';
-import { RemoteRefusedError } from '../../remote/attempt-file-session.js';
+import { PartFallbackError } from '../../remote/attempt-file-session.js';
 import { isPermanent } from '../../output/store-faults.js';
 import { Output, RefusedError } from '../../output/output.js';
 import { startedItemsMax } from './crash-outcomes.js';
@@ -130,10 +130,10 @@ export class PartSink extends PartCommits implements WorkSink {
   toErrorCommit(error: unknown): Commit | undefined {
     if (isPermanent(error)) return this.toRefusalCommit(error);
     if (error instanceof FilesKeptError) return this.#toKeptCommit(error.failure);
-    if (!(error instanceof RemoteRefusedError) || this.part.remoteUse !== 'final') return undefined;
+    if (!(error instanceof PartFallbackError) || this.part.remoteUse !== 'final') return undefined;
     const { from, to, attempt } = this.part;
     // The other writer can be a local node that has arrived since the assignment. A larger part is divided, and so runs again anyway.
-    const mayPass = error.refusal.kind === 'changed' && to - from === 1 && attempt < limits.conflictAttemptsMax;
+    const mayPass = error.fallback.kind === 'changed' && to - from === 1 && attempt < limits.conflictAttemptsMax;
     return mayPass ? undefined : this.#toHomelessCommit(error);
   }
 
@@ -143,7 +143,7 @@ export class PartSink extends PartCommits implements WorkSink {
   }
 
   /** Returns the commit for a part that neither a remote node nor a local one can run. Each item gets its own part, so only the causes fail. */
-  #toHomelessCommit({ message, hint: remedy, settings }: RemoteRefusedError): Commit {
+  #toHomelessCommit({ message, hint: remedy, settings }: PartFallbackError): Commit {
     const { from, to } = this.part;
     const alone = { from, to: Math.min(to, from + startedItemsMax) };
     if (to - from > 1) return this.commits.create(toSharedCrashOutcome({ from, to }, from, alone, []), 0);

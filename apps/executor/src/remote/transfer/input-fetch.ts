@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type RemoteRefusal, type TransferInput, transferInputsMax } from '@das/contracts';
+import { type FallbackReason, type TransferInput, transferInputsMax } from '@das/contracts';
 import { formatBytes, listAncestors } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 import { type WantedExtent, listExtents } from '@das/workspace-executor';
 import { type PartItems, listBatches, omitContent } from '../part-items.js';
 import type { RemoteJob } from '../remote-job.js';
@@ -26,14 +26,14 @@ export class InputFetch {
     private readonly folder: TransferFolder,
   ) {}
 
-  /** @throws RefusalError; the failure of the session; file system errors. */
+  /** @throws FallbackError; the failure of the session; file system errors. */
   async fill(items: PartItems): Promise<void> {
     for (let tries = 1; ; tries += 1) {
       try {
         const [named, project] = await Promise.all([this.#list(items), this.#listProject()]);
         return await this.#place(addProject(named, project));
       } catch (error) {
-        if (!(error instanceof RefusalError) || error.refusal.kind !== 'changed' || tries === triesMax) throw error;
+        if (!(error instanceof FallbackError) || error.fallback.kind !== 'changed' || tries === triesMax) throw error;
       }
     }
   }
@@ -44,7 +44,7 @@ export class InputFetch {
       for (let after: string | undefined, hasMore = true; hasMore;) {
         const request = { ask: 'inputs', from: from + start, items, areFiles, after } as const;
         const reply = await this.session.ask(request, 'inputs', 'refused');
-        if (reply.answer === 'refused') throw new RefusalError(reply.refusal);
+        if (reply.answer === 'refused') throw new FallbackError(reply.refusal);
         for (const input of reply.inputs) this.#add(inputs, input, after);
         after = reply.inputs.at(-1)?.path;
         hasMore = reply.hasMore && after !== undefined;
@@ -63,9 +63,9 @@ export class InputFetch {
     const known = inputs.get(path) ?? input;
     if (path <= after) throw this.session.rejectReply();
     const hasFolder = dirname(path) === '/' || inputs.get(dirname(path))?.entry.kind === 'folder';
-    if (!hasFolder || known.entry.kind !== entry.kind) throw new RefusalError({ kind: 'changed', path });
+    if (!hasFolder || known.entry.kind !== entry.kind) throw new FallbackError({ kind: 'changed', path });
     if (inputs.set(path, known.mayChange ? known : input).size > transferInputsMax)
-      throw new RefusalError({ kind: 'oversized', path: dirname(path), detail: `over ${transferInputsMax} files` });
+      throw new FallbackError({ kind: 'oversized', path: dirname(path), detail: `over ${transferInputsMax} files` });
   }
 
   async #place(inputs: readonly TransferInput[]): Promise<void> {
@@ -83,8 +83,8 @@ export class InputFetch {
     const { cache } = this.job;
     const leftBytes = readSpareBytes(this.folder.root) + cache.bytes - sumBytes(files);
     const cachedBytes = Math.min(sumBytes(files), cache.bytesMax);
-    if (leftBytes + sumBytes(files) <= 0) throw new RefusalError({ kind: 'nodeDisk' });
-    if (leftBytes < cachedBytes) throw new RefusalError(describeExcess(files));
+    if (leftBytes + sumBytes(files) <= 0) throw new FallbackError({ kind: 'nodeDisk' });
+    if (leftBytes < cachedBytes) throw new FallbackError(describeExcess(files));
     await cache.shrink((leftBytes - cachedBytes) / 2);
   }
 
@@ -106,9 +106,9 @@ export class InputFetch {
     const { path } = extent;
     const answer = await this.session.guard(this.job.extents.fetch(extent, false));
     if ('file' in answer) return answer.file;
-    if ('refusal' in answer) throw new RefusalError(answer.refusal);
-    if (answer.error === 'ENOENT') throw new RefusalError({ kind: 'changed', path });
-    throw new RefusalError({ kind: 'unsupported', path, detail: 'names a file that you cannot read' });
+    if ('refusal' in answer) throw new FallbackError(answer.refusal);
+    if (answer.error === 'ENOENT') throw new FallbackError({ kind: 'changed', path });
+    throw new FallbackError({ kind: 'unsupported', path, detail: 'names a file that you cannot read' });
   }
 }
 
@@ -126,7 +126,7 @@ function addProject(inputs: Map<string, TransferInput>, project: readonly Transf
 const sumBytes = (files: readonly TransferInput[]): number => files.reduce((sum, { entry }) => sum + entry.bytes, 0);
 
 /** Names the innermost path that has most of the bytes. */
-function describeExcess(files: readonly TransferInput[]): RemoteRefusal {
+function describeExcess(files: readonly TransferInput[]): FallbackReason {
   const largest = files.reduce((one, other) => (other.entry.bytes > one.entry.bytes ? other : one));
   const measure = (place: string): number => sumBytes(files.filter(({ path }) => listAncestors(path).includes(place)));
   const path = listAncestors(largest.path).find((place) => measure(place) > 0.75 * sumBytes(files)) ?? '/';

@@ -6,12 +6,12 @@ import { FilesKeptError } from '../files-kept-error.js';
 import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import type { RemotePartContext } from '../remote-part.js';
 import { returnChanges } from '../return-changes.js';
-import { type RemoteRefusedError, AttemptFileSession } from '../attempt-file-session.js';
+import { type PartFallbackError, AttemptFileSession } from '../attempt-file-session.js';
 import type { TransferFolder } from './transfer-folder.js';
 
 /** A part whose items have succeeded, and whose changes were refused. */
-interface RefusedPart {
-  readonly refused: RemoteRefusedError;
+interface FallbackPart {
+  readonly error: PartFallbackError;
   readonly commit: Commit;
   readonly folder: TransferFolder;
   readonly states: FolderStates;
@@ -23,19 +23,19 @@ interface RefusedPart {
  */
 export async function keepFiles(
   { job, assignment, signal }: RemotePartContext,
-  { refused, commit, folder, states }: RefusedPart,
+  { error, commit, folder, states }: FallbackPart,
 ): Promise<FilesKeptError | undefined> {
   const keptIn = `das-kept-${assignment.job}/item-${assignment.from + 1}`;
-  const { folder: jobFolder } = refused.settings;
+  const { folder: jobFolder } = error.settings;
   const kept = listKeptChanges(states, jobFolder, `${jobFolder}/${keptIn}`);
   if (kept.length === 0) return undefined;
-  const failure = describeFailure(refused, keptIn, assignment.from);
+  const failure = describeFailure(error, keptIn, assignment.from);
   // After a crash of this node, the next attempt reports the recorded outcome.
   const to = Math.max(...[...commit.request.done, ...commit.request.unfinished].map((range) => range.to));
   const { unfinished } = toFailedOnlyOutcome({ from: assignment.from, to }, failure);
   const request = { ...commit.request, done: [], failures: [failure], unfinished: [...unfinished] };
   const results = encodeResults({ ...commit, request, keepsOutput: false }, []);
-  // The refusal has closed the session of the part, and `begin` lets the service forget it.
+  // The fallback has closed the session of the part, and `begin` lets the service forget it.
   const session = new AttemptFileSession(job, () => undefined);
   session.attach(assignment, signal);
   try {
@@ -54,7 +54,7 @@ export async function keepFiles(
 }
 
 function describeFailure(
-  { message, hint, refusal, settings }: RemoteRefusedError,
+  { message, hint, fallback: refusal, settings }: PartFallbackError,
   keptIn: string,
   item: number,
 ): ItemFailure {

@@ -1,5 +1,5 @@
 import { mkdir } from 'node:fs/promises';
-import type { RemoteRefusal } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
 import type { Commit } from '@das/executor-core';
 import { tryOr } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
@@ -11,13 +11,13 @@ import {
   restoreInputs,
 } from '@das/transfer-folders';
 import { type MountChange, WorkerFilesLostError, findLeftover } from '@das/mount';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 import type { PooledWorker } from '@das/workers';
 import type { FilesKeptError } from '../files-kept-error.js';
 import { type PartItems, findCopies, readPartItems } from '../part-items.js';
 import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import { RemotePart } from '../remote-part.js';
-import { RemoteRefusedError } from '../attempt-file-session.js';
+import { PartFallbackError } from '../attempt-file-session.js';
 import { InputFetch } from './input-fetch.js';
 import { keepFiles } from './keep-files.js';
 import { TransferFolder, getTempFolder, getTransferRoot } from './transfer-folder.js';
@@ -102,7 +102,7 @@ export class TransferPart extends RemotePart {
     await Promise.all([this.#reporting, this.#denying]);
     if (!this.#isAlone) return super.complete(...args);
     const [commit, worker] = args;
-    // A refusal must not kill the worker yet, because its files end with it.
+    // A fallback must not kill the worker yet, because its files end with it.
     this.process = undefined;
     await super.complete(...args).catch(async (error: unknown) => {
       this.#kept = await this.#keepFiles(commit);
@@ -113,7 +113,7 @@ export class TransferPart extends RemotePart {
 
   protected override checkResults(commit: Commit, worker: PooledWorker): void {
     const isFull = worker.exceeded?.limit === 'disk' || tryOr(() => readSpareBytes(worker.place.folder) < 0, false);
-    if (isFull || this.#isDiskFull) throw this.session.refuse({ kind: 'nodeDisk' });
+    if (isFull || this.#isDiskFull) throw this.session.fallBack({ kind: 'nodeDisk' });
     this.#hasFailedItem = commit.request.failures.length > 0 || commit.request.fatal !== undefined;
     this.#trouble ??= commit.request.failures[0]?.message;
     super.checkResults(commit, worker);
@@ -124,19 +124,19 @@ export class TransferPart extends RemotePart {
     const leftover = await findLeftover(getTempFolder(worker.place.folder));
     // The folder is deleted with its worker, so the list can be incomplete.
     if (!worker.alive) throw new WorkerFilesLostError();
-    if (leftover !== undefined) throw this.session.refuse({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
+    if (leftover !== undefined) throw this.session.fallBack({ kind: 'leftover', path: `$TMPDIR/${leftover}` });
     // A mere message need not stop a file whose old version is saved. Many libraries print one when they look for an optional file.
     const isAtRisk = ({ change }: MountChange): boolean =>
       change.kind === 'expect' && change.seen !== undefined && (this.#hasFailedItem || !change.keepsOld);
     const replaced = changes.find(isAtRisk)?.change;
     if (replaced === undefined || this.#trouble === undefined) return changes;
     const detail = `would replace a file after an error there: ${this.#trouble.slice(0, 150)}`;
-    throw this.session.refuse({ kind: 'unsupported', path: replaced.path, detail });
+    throw this.session.fallBack({ kind: 'unsupported', path: replaced.path, detail });
   }
 
-  protected override interpret(refusal: RemoteRefusal): RemoteRefusal {
-    const { detail, path = '' } = refusal;
-    return detail === 'written' && this.#folder?.has(path) === false ? { ...refusal, detail: 'unsent' } : refusal;
+  protected override interpret(fallback: FallbackReason): FallbackReason {
+    const { detail, path = '' } = fallback;
+    return detail === 'written' && this.#folder?.has(path) === false ? { ...fallback, detail: 'unsent' } : fallback;
   }
 
   #reportMissing(error: string): void {
@@ -162,18 +162,18 @@ export class TransferPart extends RemotePart {
 
   /** If the part was refused because of a file that the job does not name, its files go into a new folder of the submitter. */
   async #keepFiles(commit: Commit): Promise<FilesKeptError | undefined> {
-    const refused = this.session.failure;
+    const error = this.session.failure;
     const states = this.#states;
-    if (!(refused instanceof RemoteRefusedError) || states === undefined || this.#hasFailedItem) return undefined;
-    if (!concernsUnnamedFile(refused.refusal, states)) return undefined;
-    return keepFiles(this.context, { refused, commit, folder: this.#folder!, states });
+    if (!(error instanceof PartFallbackError) || states === undefined || this.#hasFailedItem) return undefined;
+    if (!concernsUnnamedFile(error.fallback, states)) return undefined;
+    return keepFiles(this.context, { error, commit, folder: this.#folder!, states });
   }
 
   #fail(error: Error): never {
     const { code = '', syscall } = error as NodeJS.ErrnoException;
-    if (error instanceof RefusalError) throw this.session.refuse(error.refusal);
+    if (error instanceof FallbackError) throw this.session.fallBack(error.fallback);
     if (syscall === undefined) throw this.session.fail(error);
-    if (/^E(NOSPC|DQUOT)$/.test(code)) throw this.session.refuse({ kind: 'nodeDisk' });
-    throw this.session.refuse({ kind: 'unsupported', detail: `has files that the disk there cannot hold (${code})` });
+    if (/^E(NOSPC|DQUOT)$/.test(code)) throw this.session.fallBack({ kind: 'nodeDisk' });
+    throw this.session.fallBack({ kind: 'unsupported', detail: `has files that the disk there cannot hold (${code})` });
   }
 }

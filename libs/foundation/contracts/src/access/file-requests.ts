@@ -94,7 +94,7 @@ export const pathFactsSchema = z.object({
 export type PathFacts = z.infer<typeof pathFactsSchema>;
 
 /** The reason why a node cannot continue a job remotely. */
-export const remoteRefusalSchema = z.object({
+export const fallbackReasonSchema = z.object({
   kind: z.enum([
     /** An item reads, lists or examines a path that stays on the machine of the submitter. */
     'read',
@@ -131,7 +131,7 @@ export const remoteRefusalSchema = z.object({
   path: z.string().max(4_096).optional(),
   detail: z.string().max(200).optional(),
 });
-export type RemoteRefusal = z.infer<typeof remoteRefusalSchema>;
+export type FallbackReason = z.infer<typeof fallbackReasonSchema>;
 
 const mode = z.int().min(0).max(0o777);
 
@@ -395,7 +395,7 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
         content: content.optional(),
         isCompressed: z.literal(true).optional().describe('with Brotli'),
         error: errorName.optional(),
-        refusal: remoteRefusalSchema.optional(),
+        refusal: fallbackReasonSchema.optional(),
       }),
     ),
   }),
@@ -409,6 +409,6 @@ export const fileReplySchema = z.discriminatedUnion('answer', [
   z.object({ answer: z.literal('stale') }),
   /** The service has restarted and lacks earlier steps. The node begins again with step 0. */
   z.object({ answer: z.literal('restart') }),
-  z.object({ answer: z.literal('refused'), refusal: remoteRefusalSchema }),
+  z.object({ answer: z.literal('refused'), refusal: fallbackReasonSchema }),
 ]);
 export type FileReply = z.infer<typeof fileReplySchema>;

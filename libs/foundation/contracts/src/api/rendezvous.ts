@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { remoteRefusalSchema } from '../access/file-requests.js';
+import { fallbackReasonSchema } from '../access/file-requests.js';
 import { aboutSender } from '../access/senders.js';
 import { defineKeyedAnnouncement, defineNodeOperation } from '../operation.js';
 import { attemptRefSchema } from '../store/attempt.js';
@@ -37,7 +37,7 @@ export type StreamOffer = z.infer<typeof streamOfferSchema>;
 /** The body of a poll of the file service. A service sends either its key or a refusal. */
 export const filePollSchema = z.strictObject({
   publicKey: publicKey.optional(),
-  refusal: remoteRefusalSchema.optional().describe('the answer to all nodes'),
+  refusal: fallbackReasonSchema.optional().describe('the answer to all nodes'),
 });
 export type FilePoll = z.infer<typeof filePollSchema>;
 export const filePollReplySchema = z.object({
@@ -58,7 +58,7 @@ export const openFileStream = defineNodeOperation(
       outcome: z.literal('offered'),
       url: z.string().max(300).describe('of the rendezvous'),
     }),
-    z.object({ outcome: z.literal('refused'), refusal: remoteRefusalSchema }),
+    z.object({ outcome: z.literal('refused'), refusal: fallbackReasonSchema }),
     z.object({ outcome: z.enum(['extended', 'again', 'staleAttempt']) }),
   ]),
   aboutSender,

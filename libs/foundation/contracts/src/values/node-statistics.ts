@@ -26,10 +26,10 @@ export const causeSchema = z.object({
 export type Cause = z.infer<typeof causeSchema>;
 
 /** How a remote node classifies its own refusal. */
-export const refusalTopicSchema = causeSchema
+export const fallbackTopicSchema = causeSchema
   .pick({ topic: true })
   .extend({ kind: causeKindSchema.extract(['clash', 'access', 'refused']) });
-export type RefusalTopic = z.infer<typeof refusalTopicSchema>;
+export type FallbackTopic = z.infer<typeof fallbackTopicSchema>;
 
 const machineShareSchema = z.object({
   name: nodeIdSchema.describe('the name of its first node'),

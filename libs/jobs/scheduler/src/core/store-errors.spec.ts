@@ -2,7 +2,7 @@ import { Fault } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { checkState, createHeartbeat, createJobRecord } from '../testing/assigner.scenario.js';
 import { defaultAssignerConfig } from './assigner/config.js';
-import { endRefusalsMax, refusalsMax, retryPauseMaxMs, toRefusal } from './assigner/tracker/store-errors.js';
+import { endRefusalsMax, refusalsMax, retryPauseMaxMs, toPermanentFailure } from './assigner/tracker/store-errors.js';
 import { createScheduler, stepScheduler } from './scheduler.js';
 import { type SchedulerEffect, type SchedulerEvent, pollMs, resetPauseMaxMs } from './scheduler-types.js';
 
@@ -80,13 +80,13 @@ class FakeCluster {
 
 describe('a store error', () => {
   it('is temporary only if its field `retryable` is set', () => {
-    expect(toRefusal(new Fault('STORE_UNAVAILABLE', 'away'))).toBeUndefined();
-    expect(toRefusal(new Fault('REQUEST_INVALID', 'no', { hint: 'h' }))).toEqual({
+    expect(toPermanentFailure(new Fault('STORE_UNAVAILABLE', 'away'))).toBeUndefined();
+    expect(toPermanentFailure(new Fault('REQUEST_INVALID', 'no', { hint: 'h' }))).toEqual({
       code: 'REQUEST_INVALID',
       message: 'no',
       hint: 'h',
     });
-    expect(toRefusal(new TypeError('defect'))).toEqual({ code: 'INTERNAL', message: 'defect' });
+    expect(toPermanentFailure(new TypeError('defect'))).toEqual({ code: 'INTERNAL', message: 'defect' });
   });
 
   it('fails the job with its reason if it is permanent', () => {

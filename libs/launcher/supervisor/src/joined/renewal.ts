@@ -42,7 +42,7 @@ export async function requestRenewal(
     const message = { method, body: JSON.stringify(request), headers: { 'content-type': 'application/json' } };
     const response = await requestHttp(`${url}${target}`, { ...message, ca: current.ca, tunnel, signal });
     const body: unknown = JSON.parse(await response.text());
-    if (!response.ok) throw toRefusal(body);
+    if (!response.ok) throw toRenewalError(body);
     const reply = api.renewNode.reply.parse(body);
     // Nothing signs this address. That is safe only for NATS, which the node recognizes by the CA.
     if (current.natsJwt !== undefined && isMqttUrl(reply.brokerUrl))
@@ -62,7 +62,7 @@ export async function requestRenewal(
   }
 }
 
-function toRefusal(body: unknown): StartError {
+function toRenewalError(body: unknown): StartError {
   const { code, detail, hint } = problemSchema.parse(body);
   return code === 'UNAUTHORIZED' ? new CredentialError(detail, { hint }) : new ReplyError(detail, { hint });
 }

@@ -1,4 +1,4 @@
-import type { Failure, RefusalTopic } from '@das/contracts';
+import type { Failure, FallbackTopic } from '@das/contracts';
 import { DasError } from '@das/kernel';
 import type { Exit } from '@das/sandbox';
 
@@ -16,7 +16,7 @@ export class NodeIncompatibleError extends DasError {
   readonly code = 'EXECUTION_NODE_UNFIT';
   readonly retryable = false;
   /** For `REMOTE_REFUSED`: the entry in the node statistics of the job. */
-  readonly topic: RefusalTopic | undefined;
+  readonly topic: FallbackTopic | undefined;
   constructor(
     /** The error code that the job gets if no node can run it. */
     readonly failure:

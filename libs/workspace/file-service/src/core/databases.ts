@@ -4,7 +4,7 @@
  */
 import type { FileChange } from '@das/contracts';
 import type { DryRun } from './dry-run.js';
-import { RefusalError, journalEndings, listJournalPaths, pageBytesMin, toDatabasePath } from '@das/path-rules/core';
+import { FallbackError, journalEndings, listJournalPaths, pageBytesMin, toDatabasePath } from '@das/path-rules/core';
 
 type ContentChange = Extract<FileChange, { dataBytes: number }>;
 
@@ -13,7 +13,7 @@ const hasContent = (change: FileChange): change is ContentChange => ['create', '
 /**
  * Checks the state that a log leaves, after `run` has followed it. If the log writes a database or its journal, and both remain, it must have
  * created both. The versions of the files would not suffice, because a local program can commit between the check and the replay.
- * @throws RefusalError.
+ * @throws FallbackError.
  */
 export function checkDatabases(log: readonly FileChange[], run: DryRun): void {
   const written = new Map(log.filter(hasContent).map((change) => [change.path, change]));
@@ -28,7 +28,7 @@ export function checkDatabases(log: readonly FileChange[], run: DryRun): void {
       const isDatabase = bytes === undefined ? journal.endsWith('-wal') : bytes % pageBytesMin === 0;
       const isPair = isDatabase && Boolean(measure(journal));
       if (isPair && !(isCreated(database) && isCreated(journal)))
-        throw new RefusalError({ kind: 'shared', path: database, detail: 'journal' });
+        throw new FallbackError({ kind: 'shared', path: database, detail: 'journal' });
     }
   }
 }

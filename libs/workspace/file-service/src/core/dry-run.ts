@@ -1,7 +1,7 @@
 import type { FileEntry, PathFacts, Zone } from '@das/contracts';
 import { getName, getParent, listAncestors, listNamesBelow } from '@das/kernel';
 import type { Identity } from '@das/local-workspaces/core';
-import { RefusalError } from '@das/path-rules/core';
+import { FallbackError } from '@das/path-rules/core';
 
 /** An entry on the disk of the submitter. */
 export interface DiskEntry extends Pick<FileEntry, 'kind' | 'links' | 'version' | 'device' | 'mode'> {
@@ -46,7 +46,7 @@ export interface Entry {
 /** Limits the time for the check of a log. */
 const inspectionsMax = 400_000;
 
-/** The names of the disk as the changes of a log would leave them. All methods throw RefusalError. */
+/** The names of the disk as the changes of a log would leave them. All methods throw FallbackError. */
 export class DryRun {
   readonly #inspections = new Map<string, ReturnType<Disk['inspect']>>();
   readonly #byOrigin = new Map<string, Entry>();
@@ -57,9 +57,9 @@ export class DryRun {
   /** Returns the state of a path before the log, which must be work. */
   inspectWork(path: string): ReturnType<Disk['inspect']> {
     const found = this.#inspect(path);
-    if (found.zone !== 'work') throw new RefusalError({ kind: 'write', path, ...found.secret });
+    if (found.zone !== 'work') throw new FallbackError({ kind: 'write', path, ...found.secret });
     if (found.error === undefined || ['ENOENT', 'ENOTDIR'].includes(found.error)) return found;
-    throw new RefusalError({ kind: 'submitterDisk', path, detail: found.error });
+    throw new FallbackError({ kind: 'submitterDisk', path, detail: found.error });
   }
 
   /** Returns the folder of a path that a change may use, and the entry that has the name. */
@@ -68,7 +68,7 @@ export class DryRun {
     const folder = this.#walk(getParent(path)).at(-1)!;
     const entry = this.#find(folder, getName(path));
     if (entry?.origin !== undefined) this.inspectWork(entry.origin);
-    if (entry?.isFinal) throw new RefusalError({ kind: 'unsupported', path, detail: 'returns a path twice' });
+    if (entry?.isFinal) throw new FallbackError({ kind: 'unsupported', path, detail: 'returns a path twice' });
     return { folder, entry };
   }
 
@@ -88,7 +88,7 @@ export class DryRun {
   /** Returns the current path of a folder that an earlier call has reached. */
   locate(origin: string): string {
     const entry = this.#byOrigin.get(origin);
-    if (entry === undefined) throw new RefusalError({ kind: 'changed', path: origin });
+    if (entry === undefined) throw new FallbackError({ kind: 'changed', path: origin });
     return entry.path;
   }
 
@@ -102,7 +102,7 @@ export class DryRun {
       const isListed = !folder.children.has(name);
       const entry = this.#find(folder, name);
       // The rules hide the name, as they do for the staged files of another part.
-      if (entry === undefined && isListed) throw new RefusalError({ kind: 'changed', path: folder.path });
+      if (entry === undefined && isListed) throw new FallbackError({ kind: 'changed', path: folder.path });
       return entry ?? [];
     });
   }
@@ -121,14 +121,14 @@ export class DryRun {
   /** Checks the right to change a file, or the names in a folder. */
   checkRight({ origin, path }: Entry): void {
     const detail = origin && this.disk.findDenial(origin);
-    if (detail) throw new RefusalError({ kind: 'submitterDisk', path, detail });
+    if (detail) throw new FallbackError({ kind: 'submitterDisk', path, detail });
   }
 
   #walk(folder: string): Entry[] {
     const entries = [this.#root];
     for (const name of listNamesBelow('/', folder)) {
       const entry = this.#find(entries.at(-1)!, name);
-      if (entry?.kind !== 'folder' || entry.isFinal) throw new RefusalError({ kind: 'changed', path: folder });
+      if (entry?.kind !== 'folder' || entry.isFinal) throw new FallbackError({ kind: 'changed', path: folder });
       entries.push(entry);
     }
     return entries;
@@ -147,7 +147,7 @@ export class DryRun {
 
   #inspect(path: string): ReturnType<Disk['inspect']> {
     if (this.#inspections.size >= inspectionsMax)
-      throw new RefusalError({ kind: 'unsupported', path, detail: 'changes too many files at once' });
+      throw new FallbackError({ kind: 'unsupported', path, detail: 'changes too many files at once' });
     const found = this.#inspections.get(path) ?? this.disk.inspect(path);
     this.#inspections.set(path, found);
     return found;

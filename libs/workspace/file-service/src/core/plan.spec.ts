@@ -1,7 +1,7 @@
 import type { FileChange } from '@das/contracts';
 import { getName, getParent } from '@das/kernel';
 import type { Disk, DiskEntry } from './dry-run.js';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 import { explainFailure } from './failure.js';
 import { planReplay } from './plan.js';
 import { type Step, divideIntoBatches } from '@das/local-workspaces';
@@ -70,8 +70,8 @@ function findRefusal(log: FileChange[], host?: string): string | undefined {
   try {
     return void plan(log, host);
   } catch (error) {
-    if (!(error instanceof RefusalError)) throw error;
-    return error.refusal.kind === 'submitterDisk' ? error.refusal.detail : error.refusal.kind;
+    if (!(error instanceof FallbackError)) throw error;
+    return error.fallback.kind === 'submitterDisk' ? error.fallback.detail : error.fallback.kind;
   }
 }
 

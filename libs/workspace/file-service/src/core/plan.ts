@@ -2,7 +2,7 @@ import type { FileChange } from '@das/contracts';
 import { contains, getName, getParent } from '@das/kernel';
 import { checkDatabases } from './databases.js';
 import { type Disk, type Entry, DryRun } from './dry-run.js';
-import { RefusalError } from '@das/path-rules/core';
+import { FallbackError } from '@das/path-rules/core';
 import type { Range, Step } from '@das/local-workspaces/core';
 
 type Change<Kind> = Extract<FileChange, { kind: Kind }>;
@@ -17,13 +17,15 @@ const sticky = 0o1000;
 /** Limits the time for a log that renames large folders again and again. */
 const movesMax = 400_000;
 
-const refuse = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
-const deny = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'submitterDisk', path, detail });
-const conflict = (path: string): RefusalError => new RefusalError({ kind: 'changed', path, detail: 'written' });
+const fallBack = (detail: string, path: string): FallbackError =>
+  new FallbackError({ kind: 'unsupported', path, detail });
+const deny = (detail: string, path: string): FallbackError =>
+  new FallbackError({ kind: 'submitterDisk', path, detail });
+const conflict = (path: string): FallbackError => new FallbackError({ kind: 'changed', path, detail: 'written' });
 
 /**
  * Checks a log against the rules and the disk, and returns the steps of its replay. The log can be forged: every path of every change must be
- * work, both where it is before the log and where the change finds it. @throws RefusalError if a step is forbidden or would fail.
+ * work, both where it is before the log and where the change finds it. @throws FallbackError if a step is forbidden or would fail.
  */
 export function planReplay(log: readonly FileChange[], disk: Disk, findStaged: FindStaged): Step[] {
   const run = new DryRun(disk);
@@ -70,7 +72,7 @@ class Planner {
   /** Local items follow a link with all rights of the submitter. So a link may lead only to what its part has created. */
   checkLinks(): void {
     for (const [{ path }, target] of this.#targets)
-      if (!this.run.leadsToNew(path, target)) throw refuse('makes a link to a file that it has not created', path);
+      if (!this.run.leadsToNew(path, target)) throw fallBack('makes a link to a file that it has not created', path);
   }
 
   /** The version of a folder changes with the files of other parts, so it does not count. */
@@ -107,9 +109,9 @@ class Planner {
   }
 
   #move(entry: Entry, path: string): void {
-    if ((this.#moves += 1) > movesMax) throw refuse('changes too many files at once', path);
+    if ((this.#moves += 1) > movesMax) throw fallBack('changes too many files at once', path);
     for (const one of [entry.origin ?? path, path]) this.run.inspectWork(one);
-    if (entry.old?.kind === 'link' || this.#targets.has(entry)) throw refuse('moves a link', entry.path);
+    if (entry.old?.kind === 'link' || this.#targets.has(entry)) throw fallBack('moves a link', entry.path);
     const inner = entry.kind === 'folder' ? this.run.list(entry) : [];
     entry.path = path;
     for (const one of inner) this.#move(one, `${path}/${getName(one.path)}`);
@@ -124,7 +126,7 @@ class Planner {
   }
 
   #checkRemoval(entry: Entry, isFolder: boolean): void {
-    if (entry.kind === 'other') throw refuse('changes a pipe, a socket or a device', entry.path);
+    if (entry.kind === 'other') throw fallBack('changes a pipe, a socket or a device', entry.path);
     if ((entry.kind === 'folder') !== isFolder || (isFolder && this.run.list(entry).length > 0))
       throw conflict(entry.path);
   }
@@ -133,7 +135,7 @@ class Planner {
     const { path } = change;
     const { folder, entry } = this.run.open(path);
     if (change.kind === 'link' && !(change.file < index && this.log[change.file]?.kind === 'create'))
-      throw refuse('creates a hard link to an existing file', path);
+      throw fallBack('creates a hard link to an existing file', path);
     if (change.kind !== 'link') checkMode(change, 'file');
     if (entry !== undefined) this.#checkRemoval(entry, false);
     const placed: Entry = { kind: 'file', device: folder.device, path, children: new Map(), isFinal: true };
@@ -189,8 +191,9 @@ class Planner {
 function finish(entry: Entry, change: Change<'write' | 'append' | 'attributes'>, needsOwner: boolean): void {
   const { kind, old, path } = entry;
   if (kind !== 'folder' && old !== undefined && old.links > 1)
-    throw refuse('changes a file with several hard links', path);
-  if (kind === 'file' && (old?.mode ?? 0) > 0o777) throw refuse('changes a file with a special bit in its mode', path);
+    throw fallBack('changes a file with several hard links', path);
+  if (kind === 'file' && (old?.mode ?? 0) > 0o777)
+    throw fallBack('changes a file with a special bit in its mode', path);
   if (needsOwner && old?.isOwn === false) throw deny('EPERM', path);
   checkMode(change, kind);
   entry.isFinal = true;
@@ -198,5 +201,5 @@ function finish(entry: Entry, change: Change<'write' | 'append' | 'attributes'>,
 
 function checkMode({ path, set: { mode } }: Pick<Change<'attributes'>, 'path' | 'set'>, kind: Entry['kind']): void {
   if (mode !== undefined && (kind === 'link' || (kind === 'file' && mode > 0o777)))
-    throw refuse('sets a special bit of a mode', path);
+    throw fallBack('sets a special bit of a mode', path);
 }

@@ -1,4 +1,4 @@
-import type { RemoteRefusal, RemoteSettings, FileRequest } from '@das/contracts';
+import type { FallbackReason, RemoteSettings, FileRequest } from '@das/contracts';
 import { type NeededPath, findInclude, toDatabasePath } from '@das/path-rules';
 import { resolveLinks } from '@das/private-files';
 import type { AccessQuestions, QuestionContext } from './access-questions.js';
@@ -36,9 +36,9 @@ export class AccessHints {
   explain(request: Request, node: string): boolean {
     const { kind, path, revision } = request;
     const { rules, submitter } = this.context;
-    const refusal = this.#findRefusal(request);
-    if (refusal === undefined) return kind === 'read' && revision !== undefined && revision < rules.revision;
-    const include = findInclude(refusal, this.#folders, [...this.#read]);
+    const fallback = this.#findFallback(request);
+    if (fallback === undefined) return kind === 'read' && revision !== undefined && revision < rules.revision;
+    const include = findInclude(fallback, this.#folders, [...this.#read]);
     const needed = include && { node, ...include, isReported: submitter !== undefined && this.#shown.size < shownMax };
     if (needed === undefined || !this.#record(needed, path)) return false;
     const isAsked = revision !== undefined && this.questions.tryAsk(needed, path, () => this.#show(needed));
@@ -46,7 +46,7 @@ export class AccessHints {
     return isAsked;
   }
 
-  #findRefusal({ kind, path }: Request): RemoteRefusal | undefined {
+  #findFallback({ kind, path }: Request): FallbackReason | undefined {
     const { zone, secret, stats } = withWalker((walker) => this.context.inspector.look(walker, path, true));
     const isRefused = kind === 'write' ? zone !== 'work' : zone === 'private' && (stats ?? secret) !== undefined;
     if (!isRefused || zone === 'hidden') return undefined;

@@ -1,7 +1,7 @@
 import type { FileReply } from '@das/contracts';
 import { Helper } from './helper.js';
 import type { Inspector } from './inspector.js';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 import { withWalker } from './walker.js';
 
 /** Answers the requests for extended attributes. It has its own helper, which never waits for a replay. */
@@ -12,10 +12,10 @@ export class AttributeReader {
 
   constructor(private readonly inspector: Inspector) {}
 
-  /** An access control list is a part of the mode. The value of another attribute counts as content. @throws RefusalError. */
+  /** An access control list is a part of the mode. The value of another attribute counts as content. @throws FallbackError. */
   async read({ path }: { readonly path: string }): Promise<Extract<FileReply, { answer: 'attributes' }>> {
     const { zone, stats } = withWalker((walker) => this.inspector.look(walker, path, true));
-    if (zone === 'hidden') throw new RefusalError({ kind: 'read', path, detail: 'hidden' });
+    if (zone === 'hidden') throw new FallbackError({ kind: 'read', path, detail: 'hidden' });
     if (stats === undefined) return { answer: 'attributes', attributes: [] };
     const { attributes } = await this.#helper.ask('attributes', { path }).finally(() => this.#isClosed && this.close());
     const isWithheld = (name: string): boolean => zone === 'private' && name.startsWith('user.');

@@ -3,8 +3,8 @@ import { yieldTurn } from '@das/platform/basics';
 import { type UsedNames, mayJoinGroup } from '../core/groups.js';
 import { type RecordDraft, type ManifestFolder, divideIntoBatches } from '@das/local-workspaces';
 import { Helper, type PartOutcome, type SealedChange } from './helper.js';
-import { toRefusal } from './refusal.js';
-import { RefusalError } from '@das/path-rules';
+import { toFallbackReason } from './fallback.js';
+import { FallbackError } from '@das/path-rules';
 import { type RecordedPlan, getReplayLock, replayPlans } from './replay.js';
 import type { StagedPart } from './staged-part.js';
 import { withWalker } from './walker.js';
@@ -39,7 +39,7 @@ export class Committer {
 
   constructor(private readonly manifests: ManifestFolder) {}
 
-  /** The caller discards both arguments afterwards. @throws RefusalError and file system errors; the real files are unchanged then. */
+  /** The caller discards both arguments afterwards. @throws FallbackError and file system errors; the real files are unchanged then. */
   async commit(staged: StagedPart, draft: RecordDraft): Promise<CommitOutcome> {
     const outcome = await this.#submit({ ...(await staged.seal()), staged, draft, outcome: { isRecorded: false } });
     if ('error' in outcome) throw outcome.error;
@@ -90,8 +90,8 @@ function planPart(member: Member): Planned {
 /** Runs `next` unless the helper has reported a failure for the part. A failure ends only this part. */
 function continuePart(member: Member, { code, path, openPath }: PartOutcome, next: () => Planned[]): Planned[] {
   try {
-    if (openPath !== undefined) throw new RefusalError({ kind: 'shared', path: openPath, detail: 'open' });
-    if (code !== undefined) throw new RefusalError(toRefusal({ code }, path ?? undefined));
+    if (openPath !== undefined) throw new FallbackError({ kind: 'shared', path: openPath, detail: 'open' });
+    if (code !== undefined) throw new FallbackError(toFallbackReason({ code }, path ?? undefined));
     return next();
   } catch (error) {
     member.outcome = { error };

@@ -5,7 +5,7 @@
 import { type BigIntStats, constants, readFileSync, readSync } from 'node:fs';
 import { type Clock, tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
-import { databaseHeaderBytes, isDatabaseHeader, listWriteLockedInodes, RefusalError } from '@das/path-rules';
+import { databaseHeaderBytes, isDatabaseHeader, listWriteLockedInodes, FallbackError } from '@das/path-rules';
 import { type Inspector, hasJournal, mayBeDatabase } from './inspector.js';
 import type { Walker } from './walker.js';
 
@@ -35,19 +35,19 @@ export class DatabaseGuard {
 
   /**
    * Must precede a read, after which the caller must verify the version again. Does nothing for other files than databases.
-   * @throws RefusalError if the database is in use, and file system errors.
+   * @throws FallbackError if the database is in use, and file system errors.
    */
   check(walker: Walker, { path, stats, version }: WantedFile): void {
     if (!mayBeDatabase(stats)) return;
     const isCurrent = this.inspector.toVersion(stats) === version;
     if (isCurrent && this.#checked.has(version)) return;
-    if (hasJournal(walker, path)) throw new RefusalError({ kind: 'shared', path, detail: 'busy' });
+    if (hasJournal(walker, path)) throw new FallbackError({ kind: 'shared', path, detail: 'busy' });
     if (isDatabaseHeader(readHeader(walker, path))) {
       // A file that only grows may travel with its listed size, but a database would then have pages of two states.
-      if (!isCurrent) throw new RefusalError({ kind: 'changed', path });
+      if (!isCurrent) throw new FallbackError({ kind: 'changed', path });
       // With `journal_mode=memory`, only the lock shows that the file has uncommitted pages.
       if (this.#isJustChanged(stats) || isWriteLocked(stats))
-        throw new RefusalError({ kind: 'shared', path, detail: 'busy' });
+        throw new FallbackError({ kind: 'shared', path, detail: 'busy' });
     }
     if (isCurrent) this.#checked.set(version, true);
   }

@@ -27,8 +27,8 @@ import { LibraryHints } from './library-hints.js';
 import { type FindNodes, LiveAttempts, toCaller } from './live-attempts.js';
 import { OldVersions } from './old-versions.js';
 import { ReadLog, Reader } from './reader.js';
-import { toRefusedReply } from './refusal.js';
-import { RefusalError } from '@das/path-rules';
+import { toFallbackReply } from './fallback.js';
+import { FallbackError } from '@das/path-rules';
 import { ReturnedParts } from './returned-parts.js';
 import { Snapshots } from './snapshots.js';
 import { Writer } from './writer.js';
@@ -135,15 +135,15 @@ export class FileService {
     return new FileService(manifest, options, returns, await JobRules.open(manifest, options.manifests));
   }
 
-  /** Never fails: a failure becomes a refusal. Calls may overlap. Answers a read at once. */
+  /** Never fails: a failure becomes a fallback. Calls may overlap. Answers a read at once. */
   answer(call: FileCall): FileReply | Promise<FileReply> {
     try {
       this.#announce(call.node);
       this.rules.grantNewItems();
       const reply = this.#dispatch(call);
-      return 'then' in reply ? reply.catch(toRefusedReply) : reply;
+      return 'then' in reply ? reply.catch(toFallbackReply) : reply;
     } catch (error) {
-      return toRefusedReply(error);
+      return toFallbackReply(error);
     }
   }
 
@@ -216,7 +216,7 @@ export class FileService {
   async #listInputs(request: Request<'inputs' | 'sentInputs'>, node: string): Promise<FileReply> {
     const { manifest, options } = this;
     if (manifest.transfer === undefined || options.openRenderer === undefined)
-      throw new RefusalError({ kind: 'unsupported', detail: 'may not use the programs of a host' });
+      throw new FallbackError({ kind: 'unsupported', detail: 'may not use the programs of a host' });
     const inputs = await this.#openInputs();
     const renderer = await options.openRenderer(request.areFiles);
     return request.ask === 'inputs'
@@ -243,7 +243,7 @@ export class FileService {
 
   async #writePage({ key, page, content }: Extract<FileRequest, { ask: 'page' }>): Promise<FileReply> {
     if ((await this.options.storage?.tryPut(key, page, content)) === true) return { answer: 'done' };
-    throw new RefusalError({ kind: 'write' });
+    throw new FallbackError({ kind: 'write' });
   }
 
   /** A node can skip `describe`, so every kind of request counts. */
@@ -258,6 +258,6 @@ const formatTokenNote = (names: readonly string[]): string =>
 
 function describe(settings: RemoteSettings, arch: string, obstacle: string | undefined): FileReply {
   const detail = arch === process.arch || settings.transfer ? obstacle : `needs the processor ${process.arch}`;
-  if (detail !== undefined) throw new RefusalError({ kind: 'unsupported', detail });
+  if (detail !== undefined) throw new FallbackError({ kind: 'unsupported', detail });
   return { answer: 'describe', settings };
 }

@@ -5,7 +5,7 @@ import { type PathRules, hasOwnZone, roles, stagedPrefix } from '@das/path-rules
 import { getName, getParent } from '@das/kernel';
 import type { Inspector } from './inspector.js';
 import { listNames } from './reader.js';
-import { getCode } from './refusal.js';
+import { getCode } from './fallback.js';
 import { type Walker, pathErrors, withWalker } from './walker.js';
 
 type Reply = Extract<FileReply, { answer: 'names' }>;

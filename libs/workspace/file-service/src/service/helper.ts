@@ -4,8 +4,8 @@ import type { Readable, Writable } from 'node:stream';
 import type { FileAttribute, FileChange } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { type Range, type ReplayPlan, createHelperCommand } from '@das/local-workspaces';
-import { toRefusal } from './refusal.js';
-import { RefusalError } from '@das/path-rules';
+import { toFallbackReason } from './fallback.js';
+import { FallbackError } from '@das/path-rules';
 
 /** A change with its staged file. `origin` is the file that a write changes, or the staged file that a link names. */
 export type SealedChange = FileChange & {
@@ -50,7 +50,7 @@ interface Running {
 }
 
 /** The helper has ended before its reply. A replay may be partly made. */
-export class HelperEndedError extends RefusalError {
+export class HelperEndedError extends FallbackError {
   constructor() {
     super({ kind: 'unsupported', detail: 'uses files in a way that needs Python 3.9 or newer on your machine' });
   }
@@ -60,13 +60,13 @@ export class HelperEndedError extends RefusalError {
 export class Helper {
   #running: Running | undefined;
 
-  /** @throws RefusalError. After a HelperEndedError, the next request starts a new process. */
+  /** @throws FallbackError. After a HelperEndedError, the next request starts a new process. */
   async ask<Ask extends keyof Calls>(ask: Ask, request: Calls[Ask][0]): Promise<Calls[Ask][1]> {
     const { child, waiting } = (this.#running ??= this.#start());
     child.stdin.write(`${JSON.stringify({ ask, ...request })}\n`);
     const { value, code } = await new Promise<Reply>((resolve) => waiting.push(resolve));
     if (value !== undefined) return value as Calls[Ask][1];
-    throw code === undefined ? new HelperEndedError() : new RefusalError(toRefusal({ code }));
+    throw code === undefined ? new HelperEndedError() : new FallbackError(toFallbackReason({ code }));
   }
 
   /** Resolves when the process has answered all requests, and has ended. */

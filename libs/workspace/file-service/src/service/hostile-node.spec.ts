@@ -263,8 +263,8 @@ describe('one round of following a hint is enough', () => {
       ask: 'read',
       extents: [{ path, version: await home.getVersion(paths[0]!), extent: 0 }],
     });
-    const refusal = kind === 'read' && reply.answer === 'read' ? reply.extents[0]!.refusal! : { kind, path };
-    const { place, isWritten } = findInclude(refusal, { home: home.path, folder: home.at('p') })!;
+    const fallback = kind === 'read' && reply.answer === 'read' ? reply.extents[0]!.refusal! : { kind, path };
+    const { place, isWritten } = findInclude(fallback, { home: home.path, folder: home.at('p') })!;
     expect(place + (isWritten ? ':rw' : '')).toBe(option);
 
     await open([home.at(option.slice(2).replaceAll("'", ''))]);

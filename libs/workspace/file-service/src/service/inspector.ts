@@ -7,7 +7,7 @@ import { searchedBytesMax } from '@das/private-files';
 import { decideAccess, listJournalPaths, pageBytesMin, toDatabaseOfScratchFile } from '@das/path-rules';
 import { readUser } from '@das/local-workspaces';
 import type { JobRules } from './job-rules.js';
-import { getCode } from './refusal.js';
+import { getCode } from './fallback.js';
 import { type WalkResult, type Walker, pathErrors, withWalker } from './walker.js';
 
 /** A walk keeps one descriptor open for each name of a path. */

@@ -7,8 +7,8 @@ import { toDescriptorPath, tryOr, contains, getParent, listAncestors, shortenPat
 import { readSpareBytes } from '@das/platform/basics';
 import { type WorkspaceManifest, type ManifestFolder, toWorkspaceId } from '@das/local-workspaces';
 import { toKeptPath } from '@das/transfer-folders';
-import { actOn, getCode, toRefusal } from './refusal.js';
-import { RefusalError } from '@das/path-rules';
+import { actOn, getCode, toFallbackReason } from './fallback.js';
+import { FallbackError } from '@das/path-rules';
 import { withWalker } from './walker.js';
 
 /** A file that a part replaces. */
@@ -47,7 +47,7 @@ export class OldVersions {
 
   /**
    * Copies a file that has passed the path rules. Returns the path of the copy, which is on the disk then. Makes no copy if the file has
-   * exactly the content that the job has returned, because a serial loop would overwrite that too. @throws RefusalError.
+   * exactly the content that the job has returned, because a serial loop would overwrite that too. @throws FallbackError.
    */
   async save(path: string): Promise<string | undefined> {
     const target = toKeptPath(path, this.manifest.folder, this.#folder);
@@ -56,13 +56,13 @@ export class OldVersions {
       const returned = this.#returned.get(path);
       if (returned !== undefined && returned === (await readDigest(source))) return undefined;
       if (fstatSync(source).size > readSpareBytes(this.#root))
-        throw new RefusalError({ kind: 'submitterDisk', detail: 'ENOSPC' });
+        throw new FallbackError({ kind: 'submitterDisk', detail: 'ENOSPC' });
       await mkdir(encodeExactly(getParent(target)), { recursive: true, mode: 0o700 });
       const copy = await copyToFreeName(source, target);
       for (const one of listAncestors(copy)) if (contains(this.#root, one)) await flush(one);
       return copy;
     } catch (error) {
-      throw new RefusalError({ ...toRefusal(error), path: this.#root });
+      throw new FallbackError({ ...toFallbackReason(error), path: this.#root });
     } finally {
       closeSync(source);
     }

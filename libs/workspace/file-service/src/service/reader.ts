@@ -16,8 +16,8 @@ import type { FolderRead } from '@das/local-workspaces';
 import type { DatabaseGuard } from './database-guard.js';
 import { type Inspector, holdsData } from './inspector.js';
 import type { JobRules } from './job-rules.js';
-import { getCode, toRefusal } from './refusal.js';
-import { RefusalError } from '@das/path-rules';
+import { getCode, toFallbackReason } from './fallback.js';
+import { FallbackError } from '@das/path-rules';
 import type { Snapshots } from './snapshots.js';
 import { type Walker, pathErrors, withWalker } from './walker.js';
 
@@ -67,12 +67,12 @@ export class Reader {
     };
   }
 
-  /** @throws file system errors and RefusalError. */
+  /** @throws file system errors and FallbackError. */
   list({ path, from }: Request<'list'>, node: string): Reply<'list'> {
     return withWalker((walker) => {
       const { zone, secret, error } = this.inspector.look(walker, path);
       if (error !== undefined) return { answer: 'list', names: [], error };
-      if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, detail: 'folder', ...secret });
+      if (closedZones.has(zone)) throw new FallbackError({ kind: 'read', path, detail: 'folder', ...secret });
       try {
         const page = this.#listPage(walker, path, from, `${node}\0${path}`);
         if (!this.#isSoftware(walker, path, zone)) this.log.add(node, path);
@@ -94,7 +94,7 @@ export class Reader {
           bytes += content.length;
           return mayCompress === true ? compress(content) : { content };
         } catch (error) {
-          return getCode(error) === 'EACCES' ? { error: 'EACCES' } : { refusal: toRefusal(error, extent.path) };
+          return getCode(error) === 'EACCES' ? { error: 'EACCES' } : { refusal: toFallbackReason(error, extent.path) };
         }
       }),
     );
@@ -151,16 +151,16 @@ export class Reader {
     node: string,
   ): Buffer | string {
     const { zone, secret, stats } = this.inspector.look(walker, path, true);
-    if (closedZones.has(zone)) throw new RefusalError({ kind: 'read', path, ...secret });
+    if (closedZones.has(zone)) throw new FallbackError({ kind: 'read', path, ...secret });
     if (stats !== undefined && holdsData(zone)) this.databases.check(walker, { path, stats, version });
     const size = stats && this.#findSize(version, stats);
     if (stats === undefined || size === undefined) {
       // Local items renew caches at any time, and a program computes a missing cache again.
       if (zone === 'cache') return 'ENOENT';
-      throw new RefusalError({ kind: 'changed', path });
+      throw new FallbackError({ kind: 'changed', path });
     }
     if (!stats.isFile())
-      throw new RefusalError({ kind: 'unsupported', path, detail: 'reads a pipe, a socket or a device' });
+      throw new FallbackError({ kind: 'unsupported', path, detail: 'reads a pipe, a socket or a device' });
     const start = Math.min(extent * fileExtentBytes, size);
     const bytes = Math.min(fileExtentBytes, size - start);
     if (bytes > bytesMax) return 'EMSGSIZE';
@@ -170,7 +170,7 @@ export class Reader {
       const isComplete = readSync(file, content, 0, bytes, start) === bytes;
       // This also proves that the inspected file was opened.
       if (isComplete && this.#findSize(version, fstatSync(file, { bigint: true })) === size) return content;
-      throw new RefusalError({ kind: 'changed', path });
+      throw new FallbackError({ kind: 'changed', path });
     });
   }
 }

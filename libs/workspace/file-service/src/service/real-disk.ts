@@ -7,7 +7,7 @@ import { getName } from '@das/kernel';
 import type { Disk } from '../core/dry-run.js';
 import { type Inspector, getKind } from './inspector.js';
 import { listNames } from './reader.js';
-import { actOn, getCode } from './refusal.js';
+import { actOn, getCode } from './fallback.js';
 import { Walker } from './walker.js';
 
 const nameBytesMax = 255;
@@ -28,7 +28,7 @@ function areApart(walker: Walker, one: string, other: string): boolean {
   }
 }
 
-/** Returns the disk as the check of a log sees it. `staged` has the staged files of that log. Its methods throw RefusalError. */
+/** Returns the disk as the check of a log sees it. `staged` has the staged files of that log. Its methods throw FallbackError. */
 export function openDisk(inspector: Inspector, walker: Walker, staged: ReadonlySet<string>): Disk {
   let folderBytes = 0;
   return {

@@ -1,7 +1,7 @@
 import { explainFailure } from '../core/failure.js';
 import type { ReplayPlan, ManifestFolder } from '@das/local-workspaces';
 import { Helper, HelperEndedError, type PartOutcome } from './helper.js';
-import type { RefusalError } from '@das/path-rules';
+import type { FallbackError } from '@das/path-rules';
 
 /** A plan, with the path of its record. */
 export type RecordedPlan = ReplayPlan & { readonly record: string };
@@ -35,7 +35,7 @@ export async function replayPlans(
     return plans.map((plan, at) => describeOutcome(plan, outcomes[at]!));
   } catch (error) {
     const hasEnded = error instanceof HelperEndedError;
-    const reason = hasEnded ? 'Python has ended' : `${(error as RefusalError).refusal.detail}`;
+    const reason = hasEnded ? 'Python has ended' : `${(error as FallbackError).fallback.detail}`;
     if (!hasEnded || tries === triesMax) return plans.map((plan) => describeOutcome(plan, { reason }));
     // One plan can be the cause, so each continues alone.
     const failures = [];

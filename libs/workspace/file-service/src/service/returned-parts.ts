@@ -18,7 +18,7 @@ import {
   toWorkspaceId,
 } from '@das/local-workspaces';
 import { LateReplays } from './late-replays.js';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 import { completeReplay } from './replay.js';
 
 type Request<Ask> = Extract<FileRequest, { readonly ask: Ask }>;
@@ -64,12 +64,12 @@ export class ReturnedParts {
     return { answer: 'recover', content, resultBytes: results.length, failure };
   }
 
-  /** Adds results to a draft. @throws RefusalError if they are too large, or if the disk lacks space. */
+  /** Adds results to a draft. @throws FallbackError if they are too large, or if the disk lacks space. */
   save(draft: RecordDraft, bytes: Uint8Array): void {
     if (draft.bytes + bytes.length > recordedBytesMax)
-      throw new RefusalError({ kind: 'unsupported', detail: 'returns too many results' });
+      throw new FallbackError({ kind: 'unsupported', detail: 'returns too many results' });
     if (bytes.length > readSpareBytes(this.manifests.path))
-      throw new RefusalError({ kind: 'submitterDisk', path: this.manifests.path, detail: 'ENOSPC' });
+      throw new FallbackError({ kind: 'submitterDisk', path: this.manifests.path, detail: 'ENOSPC' });
     draft.append(bytes);
   }
 

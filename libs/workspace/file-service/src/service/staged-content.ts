@@ -14,7 +14,7 @@ export class StagedContent {
   /** The kernel reports a lost write only once, so the flush of the helper would succeed. */
   #error: Error | undefined;
 
-  /** Makes a file the one that gets the next pieces, and returns its address. @throws file system errors and RefusalError. */
+  /** Makes a file the one that gets the next pieces, and returns its address. @throws file system errors and FallbackError. */
   select(path: string, flags = 0): string {
     if (this.#open?.path !== path) {
       this.close();

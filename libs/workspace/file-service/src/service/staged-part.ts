@@ -11,8 +11,8 @@ import type { SealedChange } from './helper.js';
 import type { Inspector } from './inspector.js';
 import { type OldVersions, type Replacement, createContentHash } from './old-versions.js';
 import { blockBytes, openDisk } from './real-disk.js';
-import { actOn } from './refusal.js';
-import { RefusalError } from '@das/path-rules';
+import { actOn } from './fallback.js';
+import { FallbackError } from '@das/path-rules';
 import { StagedContent } from './staged-content.js';
 import { type Walker, withWalker } from './walker.js';
 
@@ -42,7 +42,8 @@ interface StagedFile {
   receivedBytes: number;
 }
 
-const refuse = (detail: string, path?: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
+const fallBack = (detail: string, path?: string): FallbackError =>
+  new FallbackError({ kind: 'unsupported', path, detail });
 
 /** A change of an existing file also needs space in that file, and a write needs space for the old bytes. */
 function measureSpace(change: FileChange): number {
@@ -53,10 +54,10 @@ function measureSpace(change: FileChange): number {
 
 function checkSpace({ path }: FileChange, bytes: number, locate: () => string): void {
   if (bytes > actOn(path, () => readSpareBytes(locate())))
-    throw new RefusalError({ kind: 'submitterDisk', path, detail: 'ENOSPC' });
+    throw new FallbackError({ kind: 'submitterDisk', path, detail: 'ENOSPC' });
 }
 
-/** The log of one attempt and its staged files, before they are visible. All methods except {@link discard} throw RefusalError. */
+/** The log of one attempt and its staged files, before they are visible. All methods except {@link discard} throw FallbackError. */
 export class StagedPart {
   readonly stage: Stage;
   readonly #content = new StagedContent();
@@ -80,7 +81,7 @@ export class StagedPart {
   }
 
   add(change: FileChange): void {
-    if (this.#steps !== undefined) throw refuse('returns a change after its content', change.path);
+    if (this.#steps !== undefined) throw fallBack('returns a change after its content', change.path);
     this.#count('listBytes', 256 + 2 * JSON.stringify(change).length);
     this.#log.push(change);
     if (change.kind === 'expect' && change.keepsOld && change.seen) this.#hashes.set(change.path, createContentHash());
@@ -92,12 +93,12 @@ export class StagedPart {
     const change = this.#log[index];
     const file = this.#files.get(index);
     if (file === undefined || change === undefined || !('dataBytes' in change))
-      throw refuse('returns content without a file');
+      throw fallBack('returns content without a file');
     const [start, size] = file.ranges.at(-1) ?? [0, 0];
     const isTooLong =
       file.receivedBytes + piece.length > change.dataBytes ||
       ('bytes' in change && offset + piece.length > change.bytes);
-    if (isTooLong || offset < start + size) throw refuse('returns more content than it has announced', change.path);
+    if (isTooLong || offset < start + size) throw fallBack('returns more content than it has announced', change.path);
     // A piece can use more space than it has bytes.
     checkSpace(change, this.context.load.awaitedBytes, () => this.#content.select(file.path));
     actOn(change.path, () => this.#content.write(piece, change.kind === 'create' ? offset : file.receivedBytes));
@@ -118,7 +119,7 @@ export class StagedPart {
     const changes = [...this.#files].map(([index, { path: staged, ranges, receivedBytes }]): SealedChange => {
       const change = this.#log[index]!;
       if ('dataBytes' in change && receivedBytes < change.dataBytes)
-        throw refuse('returns an incomplete file', change.path);
+        throw fallBack('returns an incomplete file', change.path);
       const origin = change.kind === 'link' ? this.#files.get(change.file)?.path : origins.get(change.path);
       return { ...change, staged, ranges, origin };
     });
@@ -201,7 +202,7 @@ export class StagedPart {
   #count(kind: keyof StagingLoad, bytes: number): void {
     const { load } = this.context;
     if (kind === 'listBytes' && bytes > 0 && load.listBytes > listBytesMax)
-      throw refuse('changes too many files at once');
+      throw fallBack('changes too many files at once');
     load[kind] += bytes;
     this.#load[kind] += bytes;
   }

@@ -1,8 +1,8 @@
 import { type BigIntStats, type Stats, closeSync, constants, fstatSync, lstatSync, openSync } from 'node:fs';
 import { encodeExactly } from '@das/bundles';
 import { toDescriptorPath, getName, getParent } from '@das/kernel';
-import { type PathTraits, RefusalError } from '@das/path-rules';
-import { getCode } from './refusal.js';
+import { type PathTraits, FallbackError } from '@das/path-rules';
+import { getCode } from './fallback.js';
 
 /** O_PATH, which Node.js does not export. It needs no right to read the folder. */
 const onlyPath = 0o10_000_000;
@@ -72,12 +72,12 @@ export class Walker {
     }
   }
 
-  /** Returns a descriptor of a regular file. @throws file system errors, and RefusalError if the path is something else. */
+  /** Returns a descriptor of a regular file. @throws file system errors, and FallbackError if the path is something else. */
   openFile(path: string, flags: number): number {
     const descriptor = openSync(this.locate(path), flags | safeFlags, 0o600);
     if (readStatsOrClose(descriptor).isFile()) return descriptor;
     closeSync(descriptor);
-    throw new RefusalError({ kind: 'changed', path });
+    throw new FallbackError({ kind: 'changed', path });
   }
 
   /** Runs `use` with the descriptor of {@link openFile}. */

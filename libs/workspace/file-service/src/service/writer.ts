@@ -5,7 +5,7 @@ import { type ManifestFolder, RecordDraft } from '@das/local-workspaces';
 import { StagingJournal } from './staging-journal.js';
 import { Committer } from './committer.js';
 import { type LiveAttempts, toCaller } from './live-attempts.js';
-import { toRefusedReply } from './refusal.js';
+import { toFallbackReply } from './fallback.js';
 import type { ReturnedParts } from './returned-parts.js';
 import { StagedPart, type StagingContext } from './staged-part.js';
 import { withWalker } from './walker.js';
@@ -62,7 +62,7 @@ export class Writer {
     if (this.#isClosed) return { answer: 'restart' };
     const attempt = this.#touch(node, ref);
     const replying = attempt.turn.then(async () => {
-      const reply = attempt.rejection ?? (await this.#handle(attempt, request).catch(toRefusedReply));
+      const reply = attempt.rejection ?? (await this.#handle(attempt, request).catch(toFallbackReply));
       if (reply.answer !== 'done') discard(attempt);
       if (reply.answer !== 'done' && reply.answer !== 'restart') attempt.rejection = reply;
       // Invented attempts must not displace real ones.

@@ -75,8 +75,8 @@ export class StreamServer {
     try {
       this.#socket.send({ ...reply, id }, freeMemory);
     } catch {
-      const refusal = { kind: 'unsupported', detail: 'needs an answer that is too large' } as const;
-      this.#socket.send({ answer: 'refused', refusal, id });
+      const fallback = { kind: 'unsupported', detail: 'needs an answer that is too large' } as const;
+      this.#socket.send({ answer: 'refused', refusal: fallback, id });
     }
   }
 }

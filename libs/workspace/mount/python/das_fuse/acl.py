@@ -5,7 +5,7 @@ from __future__ import annotations
 import stat
 from struct import Struct
 
-from .outcomes import Refusal
+from .outcomes import Fallback
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -34,5 +34,5 @@ def read_heritage(source: Source, folder: Node) -> tuple[bytes, int | None]:
     else:
         acl, group = source.read_attributes(folder.origin).get(DEFAULT_ACL, b''), folder.entry['group']
     if acl is None:
-        raise Refusal('unsupported', folder.path, 'uses a long access control list')
+        raise Fallback('unsupported', folder.path, 'uses a long access control list')
     return acl, group if folder.mode & stat.S_ISGID else None

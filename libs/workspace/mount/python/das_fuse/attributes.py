@@ -8,7 +8,7 @@ import stat
 
 from . import protocol as fuse
 from .acl import ACCESS_ACL, DEFAULT_ACL, MASK, parse_acl, to_mode
-from .outcomes import Failure, Refusal
+from .outcomes import Failure, Fallback
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ class Attributes:
         value = self._read_all(node)[name]
         # The kernel rejects an ACL with users that the namespace does not know.
         if value is None or not name.startswith('user.'):
-            raise Refusal('unsupported', node.path, 'reads an access control list or a private attribute')
+            raise Fallback('unsupported', node.path, 'reads an access control list or a private attribute')
         return pack_value(value, body)
 
     def set(self, node: Node, body: bytes) -> None:
@@ -61,7 +61,7 @@ class Attributes:
 
     def _check_change(self, node: Node, name: str, is_too_large: bool) -> None:
         if is_too_large or not (name.startswith('user.') and node.is_new and stat.S_ISREG(node.mode)):
-            raise Refusal('unsupported', node.path, 'changes an access control list or an extended attribute')
+            raise Fallback('unsupported', node.path, 'changes an access control list or an extended attribute')
         self._overlay.change(node, 'attributes')
 
     def _read_all(self, node: Node) -> dict[str, bytes | None]:

@@ -18,7 +18,7 @@ from .call_filter import ATTRIBUTE_CALLS, HANDOVER_FLAGS, OWNER_CALLS, UNCHANGED
 from .connections import CALLS, ConnectionWatch
 from .crossings import AT_FDCWD, MOVES, Crossings
 from .local_services import LocalServices
-from .outcomes import Refusal
+from .outcomes import Fallback
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -31,7 +31,7 @@ WAIT_KILLABLE = 32
 CONTINUE = 1
 # `seccomp_notif_resp`: ID, negative error number, flags.
 REPLY = struct.Struct('=Q8xiI')
-# Only these denied calls fail without a refusal. Libraries such as libuv, libudev and MPI try them at their start, and
+# Only these denied calls fail without a fallback. Libraries such as libuv, libudev and MPI try them at their start, and
 # then use another way.
 PROBES = ('io_uring_setup', 'name_to_handle_at', 'process_vm_readv', 'socket')
 
@@ -56,10 +56,10 @@ class CallWatch:
     """`root`: the mount point of the FUSE file system. `announce` is called before the first call to another machine continues."""
 
     def __init__(
-        self, plan: JsonObject, root: str, refuse: Callable[[JsonObject], None], announce: Callable[[], None]
+        self, plan: JsonObject, root: str, fall_back: Callable[[JsonObject], None], announce: Callable[[], None]
     ) -> None:
         services = LocalServices(root)
-        self._uid, self._refuse, self._names = plan['uid'], refuse, name_calls()
+        self._uid, self._fall_back, self._names = plan['uid'], fall_back, name_calls()
         self._paths = Crossings(root, services.processes, plan.get('software', {}).get('folders', []))
         self._checks: dict[str, Callable[[int, str, list[int]], int]] = {
             **dict.fromkeys(CALLS, ConnectionWatch(services, self._paths, announce).check),
@@ -69,7 +69,7 @@ class CallWatch:
         }
 
     def answer(self, listener: int) -> None:
-        """Handles one call. A refusal precedes the reply, so the part cannot end without it."""
+        """Handles one call. A fallback precedes the reply, so the part cannot end without it."""
         # The requests and the memory are missing if a signal has interrupted or killed the caller.
         with contextlib.suppress(FileNotFoundError, ProcessLookupError, InterruptedError):
             received = fcntl.ioctl(listener, RECEIVE, bytes(seccomp.REQUEST.size))
@@ -78,14 +78,14 @@ class CallWatch:
             try:
                 # Each check returns the error number for the caller, or 0.
                 error = self._checks.get(call, deny)(thread, call, values)
-            except Refusal as refusal:
-                self._refuse(refusal.fields)
+            except Fallback as fallback:
+                self._fall_back(fallback.fields)
                 error = errno.EACCES
             fcntl.ioctl(listener, SEND, REPLY.pack(request, -error, 0 if error else CONTINUE))
 
     def _check_move(self, thread: int, call: str, values: list[int]) -> int:
         if self._paths.crosses(thread, call, values):
-            raise Refusal('unsupported', detail='links or moves a file between software and another folder')
+            raise Fallback('unsupported', detail='links or moves a file between software and another folder')
         return 0
 
     def _check_owner(self, thread: int, call: str, values: list[int]) -> int:
@@ -94,16 +94,16 @@ class CallWatch:
         place = {'fchown': [values[0], 0], 'fchownat': values[:2]}.get(call, [AT_FDCWD, values[0]])
         if self._uid != 0 and uid not in (self._uid, UNCHANGED) and self._paths.exists(thread, *place):
             return errno.EPERM
-        raise Refusal('unsupported', detail='changes the owner or the group of a file')
+        raise Fallback('unsupported', detail='changes the owner or the group of a file')
 
     def _check_attribute(self, thread: int, _call: str, values: list[int]) -> int:
         with contextlib.suppress(OSError, OverflowError):
             if self._paths.read_text(thread, values[1]) not in (ACCESS_ACL, DEFAULT_ACL):
                 return 0
-        raise Refusal('unsupported', detail='changes an access control list or an extended attribute')
+        raise Fallback('unsupported', detail='changes an access control list or an extended attribute')
 
 
 def deny(_thread: int, call: str, _values: list[int]) -> int:
     if call in PROBES:
         return errno.EPERM
-    raise Refusal('unsupported', detail='makes a call of %s that remote execution does not permit' % call)
+    raise Fallback('unsupported', detail='makes a call of %s that remote execution does not permit' % call)

@@ -9,7 +9,7 @@ import stat
 from .log import describe_folder
 from .losses import check_discarded, check_new
 from .node import is_writable_zone
-from .outcomes import Refusal
+from .outcomes import Fallback
 from .tree import list_ancestors
 
 TYPE_CHECKING = False
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 def list_writes(log: Log, software: JsonObject) -> JsonObject:
-    """Returns the `PartWrites`. Raises Refusal if the log cannot express the changes. `software`: the `SoftwareUse`
+    """Returns the `PartWrites`. Raises Fallback if the log cannot express the changes. `software`: the `SoftwareUse`
     of the shared mount, or empty."""
     check_writers(log)
     names = {os.path.join(folder.path, name): folder.children.get(name) for folder, name in log.names if folder.names}
@@ -67,15 +67,15 @@ def check_writers(log: Log) -> None:
 
 def check_closed(node: Node) -> None:
     if node.writers > 0:
-        raise Refusal('unsupported', node.path, 'leaves a file open for writing')
+        raise Fallback('unsupported', node.path, 'leaves a file open for writing')
 
 
 def check_node(node: Node) -> None:
     check_closed(node)
     if stat.S_IFMT(node.mode) not in (stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK):
-        raise Refusal('unsupported', node.path, 'leaves a pipe or a socket')
+        raise Fallback('unsupported', node.path, 'leaves a pipe or a socket')
     if node.mode & (stat.S_ISUID if node.is_folder else 0o7000):
-        raise Refusal('unsupported', node.path, 'changes a file with a special bit in its mode')
+        raise Fallback('unsupported', node.path, 'changes a file with a special bit in its mode')
 
 
 def divide_steps(steps: list[JsonObject], new: dict[str, Node]) -> tuple[list[JsonObject], list[JsonObject]]:

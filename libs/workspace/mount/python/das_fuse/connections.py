@@ -10,7 +10,7 @@ import socket
 import struct
 
 from .local_services import is_remote
-from .outcomes import Refusal
+from .outcomes import Fallback
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -40,7 +40,7 @@ class ConnectionWatch:
         self._announce, self._has_announced = announce, False
 
     def check(self, thread: int, call: str, values: list[int]) -> int:
-        """Returns the error number for the caller, or 0. Raises Refusal."""
+        """Returns the error number for the caller, or 0. Raises Fallback."""
         addresses: set[bytes] = set()
         try:
             with open('%s/%d/mem' % (self._services.processes, thread), 'rb', buffering=0) as memory:
@@ -57,7 +57,7 @@ class ConnectionWatch:
                 self._announce()
                 self._has_announced = True
             return 0
-        raise Refusal('unsupported', detail='connects to ' + service)
+        raise Fallback('unsupported', detail='connects to ' + service)
 
     def _find_service(self, thread: int, address: bytes) -> str | None:
         path = address[2:].partition(b'\0')[0] if address.startswith(UNIX) else b''

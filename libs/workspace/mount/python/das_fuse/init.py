@@ -40,7 +40,7 @@ class Init:
             if self._plan.get('isSoftware'):
                 self._keep_namespaces()
             self._add_folders()
-            watch = CallWatch(self._plan, self._mounts.root, self._refuse, self._announce_network)
+            watch = CallWatch(self._plan, self._mounts.root, self._fall_back, self._announce_network)
             self._serve(*self._start_worker(), watch)
         except EOFError:
             pass
@@ -158,8 +158,8 @@ class Init:
             if listener in ready:
                 watch.answer(listener)
 
-    def _refuse(self, refusal: JsonObject) -> None:
-        self._executor.send({'refused': refusal})
+    def _fall_back(self, fallback: JsonObject) -> None:
+        self._executor.send({'fallback': fallback})
 
     def _announce_network(self) -> None:
         """Waits for the reply, so the executor cannot agree to a take-back after a request has left (ADR 110)."""

@@ -7,7 +7,7 @@ import re
 import stat
 
 from .node import is_discarded_zone
-from .outcomes import Refusal
+from .outcomes import Fallback
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -21,22 +21,22 @@ BYTECODE = re.compile(r'\.(pyc|nbi|nbc)(\.[^/]+)?$')
 
 
 def check_new(log: Log, new: dict[str, Node], software: JsonObject) -> None:
-    """Raises Refusal if a new entry would differ on the machine of the submitter."""
+    """Raises Fallback if a new entry would differ on the machine of the submitter."""
     # A program can copy a mode, but the mount shows only the rights of the submitter for the file of another user.
     masked = [node for node in log.foreign if not node.mode & stat.S_IWUSR]
     sizes = {*(node.content.size for node in masked), *software.get('maskedSizes', ())}
     has_data = software.get('hasMaskedData') or any(node.zone != 'software' for node in masked)
     for path, node in new.items():
         if not node.mode & stat.S_IWUSR and (has_data or node.content.size in sizes):
-            raise Refusal('unsupported', path, 'copies the mode of a file of another user')
+            raise Fallback('unsupported', path, 'copies the mode of a file of another user')
         target = node.target and os.path.normpath(os.path.join(os.path.dirname(path), node.target))
         if target and (is_only_here(log, target) or target in software.get('cached', ())):
-            raise Refusal('unsupported', path, 'creates a link to a file that does not return')
+            raise Fallback('unsupported', path, 'creates a link to a file that does not return')
     # `sed -i` and `gzip` pass on the group of the file that they remove, but the mount shows only one group.
     groups = {node.heritage[1] for node in new.values() if stat.S_ISREG(node.mode)}
     for node in log.removed:
         if node in log.read and node.entry.get('hasForeignGroup') and groups - {node.entry['group']}:
-            raise Refusal('unsupported', node.origin, 'replaces a file of another group')
+            raise Fallback('unsupported', node.origin, 'replaces a file of another group')
 
 
 def is_only_here(log: Log, path: str) -> bool:
@@ -55,18 +55,18 @@ def list_left(log: Log) -> list[Node]:
 
 
 def check_discarded(log: Log, old: list[Node], software: JsonObject) -> None:
-    """Raises Refusal if a change does not return, and no program rebuilds it. `old`: the changed files of the work."""
+    """Raises Fallback if a change does not return, and no program rebuilds it. `old`: the changed files of the work."""
     left = list_left(log)
     state = [node.path for node in left if node.zone == 'state' and not node.is_cache_parent]
     if state:
         # A file sorts after its new folders, and gives the narrower hint.
-        raise Refusal('write', max(state))
+        raise Fallback('write', max(state))
     own = [(node.path, node.content.size) for node in left if node.zone == 'cache' and stat.S_ISREG(node.mode)]
     cached = [(path, size) for path, size in (*own, *software.get('cached', {}).items()) if size > 0]
     check_moves(log, old, cached)
     for path, _ in cached:
         if '/__pycache__/' in path and not BYTECODE.search(path):
-            raise Refusal('leftover', path)
+            raise Fallback('leftover', path)
 
 
 def check_moves(log: Log, old: list[Node], cached: list[tuple[str, int]]) -> None:
@@ -77,4 +77,4 @@ def check_moves(log: Log, old: list[Node], cached: list[tuple[str, int]]) -> Non
     for node in lost:
         is_archived = may_be_archived and log.tree.resolve(node.path) is None
         if node in log.read and (is_archived or node.entry['bytes'] in sizes):
-            raise Refusal('unsupported', node.origin, 'changes a cache, and also removes or overwrites a file')
+            raise Fallback('unsupported', node.origin, 'changes a cache, and also removes or overwrites a file')

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
     from .content import Content
 
-# The kernel would open a pipe or a socket without a request. As a regular file, it causes a refusal.
+# The kernel would open a pipe or a socket without a request. As a regular file, it causes a fallback.
 TYPES = {'file': stat.S_IFREG, 'folder': stat.S_IFDIR, 'link': stat.S_IFLNK, 'other': stat.S_IFREG}
 # A folder passes on its default ACL, and its group if it has the setgid bit.
 NO_HERITAGE: tuple[bytes, int | None] = (b'', None)

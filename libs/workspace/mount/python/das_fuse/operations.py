@@ -13,7 +13,7 @@ from .attributes import Attributes
 from .changes import list_writes
 from .clock import clock
 from .locks import Lock, Locks, list_kernel_locks
-from .outcomes import Failure, Refusal
+from .outcomes import Failure, Fallback
 from .tree import NAME_BYTES_MAX
 
 TYPE_CHECKING = False
@@ -89,7 +89,7 @@ class Operations:
             return self._handlers[opcode](self._tree.get(number) if number else self._tree.root, body) or b''
         if opcode in fuse.OPTIONAL:
             raise Failure(errno.ENOSYS)
-        raise Refusal('unsupported', detail='uses the operation %d of FUSE' % opcode)
+        raise Fallback('unsupported', detail='uses the operation %d of FUSE' % opcode)
 
     def end_part(self, request: JsonObject, /) -> JsonObject:
         """Returns the `PartWrites`."""
@@ -124,7 +124,7 @@ class Operations:
         self._tree.refresh(node)
         # The kernel passes on only the IDs of the submitter.
         if valid & fuse.SET_OWNERS and (node.entry.get('isForeign') or node.entry.get('hasForeignGroup')):
-            raise Refusal('unsupported', node.path, 'changes the owner or the group of a file')
+            raise Fallback('unsupported', node.path, 'changes the owner or the group of a file')
         if valid & fuse.SET_SIZE:
             self._overlay.truncate(node, size)
         if valid & fuse.SET_MODE:
@@ -182,7 +182,7 @@ class Operations:
     def _rename2(self, folder: Node, body: bytes) -> None:
         # The kernel has already checked RENAME_NOREPLACE.
         if fuse.RENAME2_IN.unpack_from(body)[1] & ~fuse.RENAME_NOREPLACE:
-            raise Refusal('unsupported', folder.path, 'exchanges two files')
+            raise Fallback('unsupported', folder.path, 'exchanges two files')
         self._rename(folder, body, fuse.RENAME2_IN.size)
 
     def _open(self, node: Node, body: bytes) -> bytes:
@@ -227,7 +227,7 @@ class Operations:
         end = min(start + size, node.content.size) if mode & fuse.KEEP_SIZE else start + size
         if start < end:
             if mode & ~fuse.KEEP_SIZE:
-                raise Refusal('unsupported', node.path, 'erases a range of a file')
+                raise Fallback('unsupported', node.path, 'erases a range of a file')
             self._overlay.allocate(node, start, end)
 
     def _opendir(self, folder: Node, _: bytes) -> bytes:
@@ -277,4 +277,4 @@ class Operations:
     def _ioctl(self, node: Node, body: bytes) -> None:
         if fuse.IOCTL_IN.unpack_from(body)[0] in fuse.DEVICE_CONTROLS:
             raise Failure(errno.ENOTTY)
-        raise Refusal('unsupported', node.path, 'uses a special function of the file system')
+        raise Fallback('unsupported', node.path, 'uses a special function of the file system')

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import errno
 
-# The limit of `remoteRefusalSchema`.
+# The limit of `fallbackReasonSchema`.
 PATH_CHARS_MAX = 4096
 
 
@@ -19,8 +19,8 @@ class Failure(Exception):
         return Failure(getattr(errno, name, errno.EIO))
 
 
-class Refusal(Exception):
-    """The part cannot continue on this remote worker. The arguments are the fields of `RemoteRefusal`."""
+class Fallback(Exception):
+    """The part cannot continue on this remote worker. The arguments are the fields of `FallbackReason`."""
 
     def __init__(self, kind: str, path: str = '', detail: str = '') -> None:
         fields = {'kind': kind, 'path': path[:PATH_CHARS_MAX], 'detail': detail}

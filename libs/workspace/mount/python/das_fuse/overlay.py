@@ -1,5 +1,5 @@
 """The operations of programs on files. The kernel has already checked the modes, which show the rights of the
-submitter. So an operation that a zone does not permit here would have succeeded there, and is a refusal."""
+submitter. So an operation that a zone does not permit here would have succeeded there, and is a fallback."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .acl import read_heritage, to_mode
 from .clock import clock
 from .log import Log
 from .node import NO_HERITAGE, is_discarded_zone, is_writable_zone
-from .outcomes import Failure, Refusal
+from .outcomes import Failure, Fallback
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -56,14 +56,14 @@ class Overlay:
     def open(self, node: Node, flags: int) -> bool:
         """Returns whether the handle can write."""
         if self._handles == self._handles_max:
-            raise Refusal('unsupported', detail='opens too many files for RLIMIT_NOFILE of that machine')
+            raise Fallback('unsupported', detail='opens too many files for RLIMIT_NOFILE of that machine')
         access = flags & os.O_ACCMODE
         is_writer = access != os.O_RDONLY
         if is_writer and not self._may_only_read(node, access):
             self._check_zone(node.path, node.zone)
         # The kernel sends no request to read an empty file.
         if node.entry.get('kind') == 'other' or (node.is_private and node.content.size == 0):
-            raise Refusal('read', node.path)
+            raise Fallback('read', node.path)
         if flags & os.O_TRUNC:
             self.truncate(node, 0)
         if is_writer:
@@ -82,7 +82,7 @@ class Overlay:
         return is_writer
 
     def _may_only_read(self, node: Node, access: int) -> bool:
-        """Returns whether a refusal waits for the first change. SQLite opens a database for writing even for a query."""
+        """Returns whether a fallback waits for the first change. SQLite opens a database for writing even for a query."""
         return access == os.O_RDWR and node.zone in ('readable', 'private') and not self.has_ended
 
     def close(self, node: Node, is_writer: bool) -> None:
@@ -93,7 +93,7 @@ class Overlay:
 
     def read(self, node: Node, offset: int, size: int) -> bytes:
         if node.is_private:
-            raise Refusal('read', node.path)
+            raise Fallback('read', node.path)
         return node.content.read(offset, size)
 
     def write(self, node: Node, offset: int, data: bytes, is_append: bool) -> None:
@@ -132,7 +132,7 @@ class Overlay:
         if node.names > 0 or not is_writable_zone(node.zone):
             self._check_zone(node.path, node.zone)
         if node.zone == 'work' and node.has_twins:
-            raise Refusal('unsupported', node.path, 'changes a file that has several hard links')
+            raise Fallback('unsupported', node.path, 'changes a file that has several hard links')
         # Programs write a header into a file that they find empty.
         may_merge = kind == 'append' and node.entry.get('bytes') != 0
         if node.zone == 'work' and not may_merge and not (node.is_new and node.is_folder):
@@ -148,7 +148,7 @@ class Overlay:
             self.log.expect(node)
             self.log.locked.update([node] if node.entry else [])
         elif not is_discarded_zone(node.zone):
-            raise Refusal('shared', node.path)
+            raise Fallback('shared', node.path)
 
     def create(self, folder: Node, name: str, mode: int, umask: int, is_appender: bool = False) -> Node:
         path, zone = self._claim_free(folder, name)
@@ -181,7 +181,7 @@ class Overlay:
     def link(self, node: Node, folder: Node, name: str) -> None:
         path, zone = self._claim_free(folder, name)
         if node.zone != zone or (zone == 'work' and not (node.is_new and stat.S_ISREG(node.mode))):
-            raise Refusal('unsupported', node.path, 'creates a hard link to an existing file')
+            raise Fallback('unsupported', node.path, 'creates a hard link to an existing file')
         self._check_move(node, folder, zone)
         if zone == 'work':
             self.log.expect(node)
@@ -196,7 +196,7 @@ class Overlay:
             self.log.remove(node)
         elif node.entry and '/__pycache__' in node.path:
             # Python only replaces these files, so the removal is the purpose of the item.
-            raise Refusal('unsupported', node.path, 'removes bytecode')
+            raise Fallback('unsupported', node.path, 'removes bytecode')
         self._note_unlink(node)
         self._set_name(folder, name, None, node.zone)
 
@@ -211,7 +211,7 @@ class Overlay:
             raise Failure(errno.EXDEV)
         if replaced is not None:
             if replaced.inode == node.inode:
-                raise Refusal('unsupported', path, 'renames a file to another of its hard links')
+                raise Fallback('unsupported', path, 'renames a file to another of its hard links')
             self._check_removal(replaced)
             self._note_unlink(replaced)
         if zone == 'work':
@@ -247,9 +247,9 @@ class Overlay:
 
     def _check_zone(self, path: str, zone: str) -> None:
         if not is_writable_zone(zone):
-            raise Refusal('write', path)
+            raise Fallback('write', path)
         if self.has_ended and zone != 'cache':
-            raise Refusal('unsupported', path, 'changes a file after its part has ended')
+            raise Fallback('unsupported', path, 'changes a file after its part has ended')
 
     def _check_removal(self, node: Node) -> None:
         self._check_zone(node.path, node.zone)
@@ -258,12 +258,12 @@ class Overlay:
 
     def _check_move(self, node: Node, folder: Node, zone: str) -> None:
         if node.zone == 'work' and zone != 'work':
-            raise Refusal('unsupported', node.path, 'moves a file of the work to a place whose changes do not return')
+            raise Fallback('unsupported', node.path, 'moves a file of the work to a place whose changes do not return')
         if node.zone != 'work' and zone == 'work' and (node.is_folder or not node.is_new or node.names > 1):
-            raise Refusal('unsupported', node.path, 'moves settings or a cache into the work')
+            raise Fallback('unsupported', node.path, 'moves settings or a cache into the work')
         # The file service creates an entry in its last folder.
         if zone == 'work' and node.is_new and node.heritage != read_heritage(self.tree.source, folder):
-            raise Refusal('unsupported', node.path, 'moves a new file between folders with different default rights')
+            raise Fallback('unsupported', node.path, 'moves a new file between folders with different default rights')
 
     def _note_unlink(self, node: Node) -> None:
         if node.has_twins:

@@ -12,7 +12,7 @@ from . import protocol as fuse
 from .clock import clock
 from .kept_names import KeptNames
 from .operations import Operations
-from .outcomes import Blocked, Failure, Pending, Refusal
+from .outcomes import Blocked, Failure, Pending, Fallback
 from .software import SoftwareOperations
 
 TYPE_CHECKING = False
@@ -115,7 +115,7 @@ class Server:
             reply = self._operations.handle(opcode, number, user, body)
         except Failure as failure:
             return self._reply(unique, failure.code)
-        except (Blocked, Pending, Refusal, OSError) as outcome:
+        except (Blocked, Pending, Fallback, OSError) as outcome:
             step, fail = partial(self._answer, unique, opcode, number, user, bytes(body)), partial(self._reply, unique)
             if isinstance(outcome, Blocked):
                 self._blocked[unique] = (step, fail)
@@ -156,12 +156,12 @@ class Server:
         self._overlay.has_ended = True
 
         def fail(_: int) -> None:
-            # Each failure here is a refusal, which the executor already knows.
+            # Each failure here is a fallback, which the executor already knows.
             self._executor.send({'reply': request['id'], 'value': {}})
 
         def reply() -> None:
             for name in os.listdir(self._shared_memory):
-                raise Refusal('leftover', '/dev/shm/' + name)
+                raise Fallback('leftover', '/dev/shm/' + name)
             self._executor.send({'reply': request['id'], 'value': self._operations.end_part(request)})
 
         self._run(reply, fail)
@@ -172,21 +172,21 @@ class Server:
             step()
         except Failure as failure:
             fail(failure.code)
-        except (Pending, Refusal, OSError) as outcome:
+        except (Pending, Fallback, OSError) as outcome:
             self._settle(outcome, step, fail)
 
-    def _settle(self, outcome: Pending | Refusal | OSError, step: Step, fail: Fail) -> None:
+    def _settle(self, outcome: Pending | Fallback | OSError, step: Step, fail: Fail) -> None:
         if isinstance(outcome, Pending):
             self._waiting.setdefault(outcome.key, []).append((step, fail))
-        elif isinstance(outcome, Refusal):
-            self._run(partial(self._refuse, outcome, errno.EACCES, fail), fail)
+        elif isinstance(outcome, Fallback):
+            self._run(partial(self._fall_back, outcome, errno.EACCES, fail), fail)
         else:
             code = outcome.errno or errno.EIO
-            self._run(partial(self._refuse, Refusal('nodeDisk', detail=errno.errorcode[code]), code, fail), fail)
+            self._run(partial(self._fall_back, Fallback('nodeDisk', detail=errno.errorcode[code]), code, fail), fail)
 
-    def _refuse(self, refusal: Refusal, code: int, fail: Fail) -> None:
+    def _fall_back(self, fallback: Fallback, code: int, fail: Fail) -> None:
         """The executor learns first, so the part cannot commit even if the program ignores the error."""
-        self._source.report(refusal)
+        self._source.report(fallback)
         fail(code)
 
     def _resume(self, key: object) -> None:

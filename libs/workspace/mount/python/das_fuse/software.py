@@ -14,7 +14,7 @@ from . import protocol as fuse
 from .locks import Lock
 from .losses import list_left
 from .operations import Operations
-from .outcomes import Failure, Refusal
+from .outcomes import Failure, Fallback
 from .overlay import Overlay
 
 TYPE_CHECKING = False
@@ -42,7 +42,7 @@ class SoftwareOverlay(Overlay):
 
     def lock(self, node: Node) -> None:
         if node.zone != 'cache':
-            raise Refusal('shared', node.path)
+            raise Fallback('shared', node.path)
 
     def _may_only_read(self, node: Node, access: int) -> bool:
         # No part would notice a mapping that stays open.
@@ -50,7 +50,7 @@ class SoftwareOverlay(Overlay):
 
     def _check_zone(self, path: str, zone: str) -> None:
         if zone in ('work', 'state'):
-            raise Refusal('unsupported', path, 'changes a file within a folder of software')
+            raise Fallback('unsupported', path, 'changes a file within a folder of software')
         super()._check_zone(path, zone)
 
     def _set_name(self, folder: Node, name: str, node: Node | None, zone: str) -> None:
@@ -89,7 +89,7 @@ class SoftwareOperations(Operations):
     def _pack_entry(self, folder: Node, name: str, node: Node) -> bytes:
         # A socket or a device appears as an empty file, and the kernel sends no request to read one.
         if node.entry.get('kind') == 'other':
-            raise Refusal('read', node.path)
+            raise Fallback('read', node.path)
         if node.entry.get('bytes') == 0 and stat.S_ISREG(node.mode):
             self._note_read(node)
         if node.zone == 'cache' and '/__pycache__' not in node.path:
@@ -116,7 +116,7 @@ class SoftwareOperations(Operations):
             # A shared lock needs no record, because an exclusive one is refused.
             return self._overlay.lock(node) if kind == fcntl.F_WRLCK else None
         if not self._sees_handles and kind != fcntl.F_UNLCK:
-            raise Refusal('unsupported', node.path, 'locks a cache within a folder of software')
+            raise Fallback('unsupported', node.path, 'locks a cache within a folder of software')
         return super()._setlk(node, body, may_wait)
 
     def _identify_listing(self, folder: Node, _handle: int, /) -> int:

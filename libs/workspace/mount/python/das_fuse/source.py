@@ -9,7 +9,7 @@ import itertools
 import os
 from collections import Counter
 
-from .outcomes import PATH_CHARS_MAX, Failure, Pending, Refusal
+from .outcomes import PATH_CHARS_MAX, Failure, Pending, Fallback
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -40,7 +40,7 @@ class Source:
     def stat(self, path: str) -> JsonObject:
         """Returns `PathFacts`."""
         if len(path) > PATH_CHARS_MAX:
-            raise Refusal('unsupported', path, 'uses a path that is too long')
+            raise Fallback('unsupported', path, 'uses a path that is too long')
         return self._ask(('stat', path), {'ask': 'stat', 'path': path})
 
     def list(self, path: str) -> dict[str, JsonObject]:
@@ -81,12 +81,12 @@ class Source:
             return self.read(path, entry, offset, size)
         self._losses.pop(key, None)
         if len(data) < size:
-            raise Refusal('changed', path)
+            raise Fallback('changed', path)
         return data
 
-    def report(self, refusal: Refusal) -> None:
-        """Returns when the executor knows the refusal."""
-        self._ask(('refuse', *refusal.fields.values()), {'ask': 'refuse', 'refusal': refusal.fields})
+    def report(self, fallback: Fallback) -> None:
+        """Returns when the executor knows the fallback."""
+        self._ask(('fallBack', *fallback.fields.values()), {'ask': 'fallBack', 'fallback': fallback.fields})
 
     def accept(self, reply: JsonObject, resume: Callable[[Key], None]) -> None:
         """Stores an answer, and resumes the requests that wait for it. Only these see a failure."""

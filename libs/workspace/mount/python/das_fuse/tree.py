@@ -10,7 +10,7 @@ from collections import Counter
 
 from .content import Content
 from .node import TYPES, Node, is_lasting_zone
-from .outcomes import Failure, Refusal
+from .outcomes import Failure, Fallback
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -98,7 +98,7 @@ class Tree:
     def list(self, folder: Node) -> dict[str, int]:
         """Returns the names in a folder with their file types. The type is 0 if only a lookup can find it."""
         if self.refresh(folder).is_private:
-            raise Refusal('read', folder.path)
+            raise Fallback('read', folder.path)
         listing = {} if folder.is_new else self.source.list(folder.origin)
         types = {
             name: 0 if find_kind(facts) == 'other' else TYPES.get(find_kind(facts), 0)
@@ -172,7 +172,7 @@ class Tree:
         kind = find_kind(facts)
         if path in self._above_made_up and kind != 'folder':
             if kind:
-                raise Refusal('unsupported', path, 'needs a folder of the node below a link or a file')
+                raise Fallback('unsupported', path, 'needs a folder of the node below a link or a file')
             return self._make_up(path, None)
         check_lookup(path, facts)
         if not kind:
@@ -201,8 +201,8 @@ def is_same(node: Node, entry: JsonObject) -> bool:
 
 def check_lookup(path: str, facts: JsonObject) -> None:
     if facts['zone'] == 'hidden':
-        raise Refusal('read', path, 'hidden')
+        raise Fallback('read', path, 'hidden')
     if facts['zone'] == 'work' and find_kind(facts) == 'other':
-        raise Refusal('unsupported', path, 'uses a pipe, a socket or a device')
+        raise Fallback('unsupported', path, 'uses a pipe, a socket or a device')
     if facts.get('error', 'ENOENT') != 'ENOENT':
         raise Failure.from_name(facts['error'])

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RemoteRefusal } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
 import { type ReplayPlan, PartRecord, RecordDraft, ManifestFolder } from '@das/local-workspaces';
 import {
   type Inspector,
@@ -10,7 +10,7 @@ import {
   OldVersions,
   StagedPart,
 } from '@das/file-service';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 import type { MountChange } from '../ports.js';
 import { type LocalSource, toVersion } from './local-source.js';
 import { createManifest } from '@das/local-workspaces/testing';
@@ -41,11 +41,11 @@ export class LocalReplay {
     };
   }
 
-  /** Returns a refusal, or the text of a failure. `afterRecord` runs between the record and the replay. */
+  /** Returns a fallback, or the text of a failure. `afterRecord` runs between the record and the replay. */
   async apply(
     changes: readonly MountChange[],
     afterRecord: (plan: RecordedPlan) => unknown = () => undefined,
-  ): Promise<RemoteRefusal | string | undefined> {
+  ): Promise<FallbackReason | string | undefined> {
     const staged = new StagedPart(this.#context);
     const { path, replays } = this.manifests;
     const draft = new RecordDraft(new PartRecord({ folder: path, manifest: path, replays }, 'record'));
@@ -61,7 +61,7 @@ export class LocalReplay {
       return failure;
     } catch (error) {
       staged.discard();
-      if (error instanceof RefusalError) return error.refusal;
+      if (error instanceof FallbackError) return error.fallback;
       throw error;
     }
   }

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import {
-  type RemoteRefusal,
+  type FallbackReason,
   type FileAttribute,
   type FileEntry,
   type PathFacts,
@@ -33,7 +33,7 @@ const getCode = (error: unknown): string => (error as { code: string }).code;
 export class LocalSource implements MountSource {
   readonly helper = new Helper();
   clockOffsetMs = 0;
-  readonly refusals: RemoteRefusal[] = [];
+  readonly fallbacks: FallbackReason[] = [];
   /** The path and the index of each extent that the mount has requested. */
   readonly fetched: string[] = [];
   /** Each fetch waits for the result of this function. */
@@ -77,8 +77,8 @@ export class LocalSource implements MountSource {
     return { file };
   }
 
-  refuse(refusal: RemoteRefusal): void {
-    this.refusals.push(refusal);
+  fallBack(fallback: FallbackReason): void {
+    this.fallbacks.push(fallback);
   }
 }
 

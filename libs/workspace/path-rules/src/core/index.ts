@@ -6,4 +6,4 @@ export {
   toDatabasePath,
 } from './database-files.js';
 export type { NeededPath } from './needed-paths.js';
-export { RefusalError } from './refusal-error.js';
+export { FallbackError } from './fallback-error.js';

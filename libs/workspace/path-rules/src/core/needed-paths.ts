@@ -1,6 +1,6 @@
 /* The private paths that nodes have needed, and the answers of the submitter (ADR 139). */
 import { contains } from '@das/kernel';
-import type { Include } from './refusals.js';
+import type { Include } from './fallbacks.js';
 import type { Role } from './zones.js';
 
 /** A line of the file `includes`: a refused access, with the node that has tried it. */

@@ -1,5 +1,5 @@
 import type { FileEntry } from '@das/contracts';
-import { type RefusalError, explainRefusal } from '@das/path-rules';
+import { type FallbackError, explainFallback } from '@das/path-rules';
 import { type HostEntry, type PlacedInput, listTransferChanges } from './changes.js';
 
 const placed: HostEntry = { kind: 'file', bytes: 1, mode: 0o644, links: 1, inode: 1n, modifiedNs: 1n, changedNs: 1n };
@@ -7,7 +7,7 @@ const entry = { version: 'v', modifiedNs: '2', hasForeignGroup: true } as FileEn
 const fixed: PlacedInput = { path: '/a', entry, placed };
 const named: PlacedInput = { ...fixed, mayChange: true };
 
-/** Returns the kinds of the changes of one path, or the reason for their refusal. */
+/** Returns the kinds of the changes of one path, or the reason for their fallback. */
 function compare(old: PlacedInput | undefined, now: Partial<HostEntry> | undefined): string {
   const before = new Map<string, PlacedInput>(old ? [['/a', old]] : []);
   const after = new Map<string, HostEntry>(now ? [['/a', { ...placed, changedNs: 6n, modifiedNs: 6n, ...now }]] : []);
@@ -15,7 +15,7 @@ function compare(old: PlacedInput | undefined, now: Partial<HostEntry> | undefin
     const changes = listTransferChanges({ before, after, periodNs: [5n, 9n], clockOffsetNs: 0n });
     return changes.map(({ kind }) => kind).join();
   } catch (error) {
-    return explainRefusal((error as RefusalError).refusal).message;
+    return explainFallback((error as FallbackError).fallback).message;
   }
 }
 

@@ -1,6 +1,6 @@
 /* Compares a transfer folder before and after a part, and writes the log that the file service replays (ADR 138). */
 import type { FileChange, FileEntry, TransferInput } from '@das/contracts';
-import { pageBytesMin, toDatabaseOfScratchFile, RefusalError } from '@das/path-rules/core';
+import { pageBytesMin, toDatabaseOfScratchFile, FallbackError } from '@das/path-rules/core';
 
 /** An entry of a transfer folder, as the host sees it. */
 export interface HostEntry extends Pick<FileEntry, 'kind' | 'bytes' | 'mode' | 'links' | 'target'> {
@@ -33,7 +33,8 @@ export const isUntouched = (old: HostEntry, now: HostEntry): boolean =>
   old.inode === now.inode &&
   (now.kind === 'folder' ? old.mode === now.mode : old.changedNs === now.changedNs);
 
-const refuse = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
+const fallBack = (detail: string, path: string): FallbackError =>
+  new FallbackError({ kind: 'unsupported', path, detail });
 
 /** Returns the new and the changed entries, each folder before its content. */
 export const listChangedEntries = ({ before, after }: FolderStates): (readonly [string, HostEntry])[] =>
@@ -51,12 +52,12 @@ function isScratchFile(path: string, { kind, bytes }: HostEntry, before: FolderS
 
 /**
  * Returns the log of a part. Each file expects what was sent: that version, or no file. `isFinal`: no local item can be writing to a file,
- * so one that the job does not name returns too (ADR 150). @throws RefusalError if a change cannot return.
+ * so one that the job does not name returns too (ADR 150). @throws FallbackError if a change cannot return.
  */
 export function listTransferChanges(states: FolderStates, isFinal = false): FileChange[] {
   const { before, after } = states;
   const removed = [...before.keys()].find((path) => !after.has(path) && !bytecode.test(path));
-  if (removed !== undefined) throw new RefusalError({ kind: 'removed', path: removed });
+  if (removed !== undefined) throw new FallbackError({ kind: 'removed', path: removed });
   const changed = listChangedEntries(states);
   for (const [path, now] of changed) checkChange(path, now, before.get(path), isFinal);
   const convertTime = createTimeConverter(states);
@@ -81,16 +82,16 @@ const expectSent = (path: string, old: PlacedInput | undefined): FileChange => (
 });
 
 function checkChange(path: string, now: HostEntry, old: PlacedInput | undefined, isFinal: boolean): void {
-  if (now.kind === 'other') throw refuse('leaves a pipe or a socket', path);
-  if (now.kind === 'file' && now.links > 1) throw refuse('creates a hard link', path);
-  if (now.kind === 'file' && now.mode > 0o777) throw refuse('sets a special bit of a mode', path);
+  if (now.kind === 'other') throw fallBack('leaves a pipe or a socket', path);
+  if (now.kind === 'file' && now.links > 1) throw fallBack('creates a hard link', path);
+  if (now.kind === 'file' && now.mode > 0o777) throw fallBack('sets a special bit of a mode', path);
   if (old === undefined) return;
-  if (old.placed.kind !== 'file' || now.kind !== 'file') throw refuse('changes or replaces a folder or a link', path);
-  if (!old.mayChange && !isFinal) throw new RefusalError({ kind: 'unnamed', path });
+  if (old.placed.kind !== 'file' || now.kind !== 'file') throw fallBack('changes or replaces a folder or a link', path);
+  if (!old.mayChange && !isFinal) throw new FallbackError({ kind: 'unnamed', path });
   // That is what `tool a | sponge a` leaves if the host lacks something, and it can hide every other sign. Only an unnamed file has a backup.
-  if (old.mayChange && now.bytes === 0 && old.placed.bytes > 0) throw refuse('empties a file', path);
+  if (old.mayChange && now.bytes === 0 && old.placed.bytes > 0) throw fallBack('empties a file', path);
   if (old.entry.hasForeignGroup && old.placed.inode !== now.inode)
-    throw refuse('replaces a file of another group', path);
+    throw fallBack('replaces a file of another group', path);
 }
 
 function describeChange(path: string, now: HostEntry, old: HostEntry | undefined, modifiedNs: string): FileChange {

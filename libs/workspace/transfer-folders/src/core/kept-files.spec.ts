@@ -1,4 +1,4 @@
-import type { FileEntry, RemoteRefusal } from '@das/contracts';
+import type { FileEntry, FallbackReason } from '@das/contracts';
 import { suggestReturn } from '@das/path-rules';
 import type { FolderStates, HostEntry, PlacedInput } from './changes.js';
 import { concernsUnnamedFile, listKeptChanges } from './kept-files.js';
@@ -21,7 +21,7 @@ const states: FolderStates = {
   clockOffsetNs: 0n,
 };
 
-it.each<[RemoteRefusal, boolean]>([
+it.each<[FallbackReason, boolean]>([
   [{ kind: 'changed', path: '/p/other', detail: 'unsent' }, true],
   [{ kind: 'shared', path: '/p/unnamed', detail: 'open' }, true],
   [{ kind: 'shared', path: '/p/named', detail: 'open' }, false],

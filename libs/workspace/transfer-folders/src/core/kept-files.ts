@@ -1,5 +1,5 @@
 /* Saves the files of a part whose changes can neither return nor fall back (ADR 150). */
-import type { FileChange, RemoteRefusal } from '@das/contracts';
+import type { FileChange, FallbackReason } from '@das/contracts';
 import { contains, getParent, listAncestors } from '@das/kernel';
 import { type FolderStates, listChangedEntries } from './changes.js';
 
@@ -13,8 +13,8 @@ interface KeptChange {
 export const toKeptPath = (path: string, folder: string, keptIn: string): string =>
   path.startsWith(`${folder}/`) ? keptIn + path.slice(folder.length) : `${keptIn}/root${path}`;
 
-/** Returns whether a refusal concerns an existing file that the job does not name. Further items would probably meet it too. */
-export function concernsUnnamedFile({ kind, path = '', detail }: RemoteRefusal, { before }: FolderStates): boolean {
+/** Returns whether a fallback concerns an existing file that the job does not name. Further items would probably meet it too. */
+export function concernsUnnamedFile({ kind, path = '', detail }: FallbackReason, { before }: FolderStates): boolean {
   const sent = before.get(path);
   if (sent === undefined) return kind === 'changed' && detail === 'unsent';
   return !sent.mayChange && ['changed', 'shared', 'removed', 'unsupported'].includes(kind);

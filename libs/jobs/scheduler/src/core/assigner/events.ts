@@ -32,7 +32,7 @@ import { setDeadline } from './conditions/deadlines.js';
 import { calculatePace, finishTakeBack } from './remote/take-backs.js';
 import { finishDeferred } from './deferred.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
-import { recordCause, toRefusal } from './fit/causes.js';
+import { recordCause, toNodeCause } from './fit/causes.js';
 import {
   applyFit,
   hasOtherNode,
@@ -256,7 +256,7 @@ function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: Aba
     if (ignoresRemoteUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
     const pin = recordRefusal(state, job, live, { ...incompatible, exitCode: finished.quietExit?.exitCode }, now);
     if (incompatible.code === 'REMOTE_REFUSED')
-      recordCause(state, job, live.node, toRefusal(incompatible, finished.refusal));
+      recordCause(state, job, live.node, toNodeCause(incompatible, finished.refusal));
     endAttempt(state, live, reason, now, { unstarted, cause: 'returned', pin });
   } else if (live.isSpeculative) endAttempt(state, live, reason, now, { cause: 'returned' });
   else returnPart(state, job, live, reason, now, unstarted);

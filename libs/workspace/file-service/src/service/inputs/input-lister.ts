@@ -15,7 +15,7 @@ import { LRUCache } from 'lru-cache';
 import { type WorkspaceManifest, explainWithheld } from '@das/local-workspaces';
 import { isOwnPath, namesLoopback, listVariablePaths, selectCertainVariables } from '@das/transfer-folders';
 import { listNames } from '../reader.js';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 import { type Walker, withWalker } from '../walker.js';
 import { type InputContext, InputSet } from './input-set.js';
 import { type CommandRenderer, type InputWord, ItemWords } from './item-words.js';
@@ -46,7 +46,7 @@ export class InputLister {
     this.#variablePaths = listVariablePaths(settings).filter(isPossiblePath);
   }
 
-  /** Returns the page after the path `after`, so a new service can continue a list. @throws RefusalError. */
+  /** Returns the page after the path `after`, so a new service can continue a list. @throws FallbackError. */
   list(
     { after, ...request }: Request,
     node: string,
@@ -71,7 +71,7 @@ export class InputLister {
         for (const value of renderer.listValues(json).filter(isRelativePath)) set.addSiblings(value);
       }
       const undecided = set.listOmittedSiblings().find((path) => !this.project.mayOmit(path));
-      if (undecided !== undefined) throw new RefusalError({ kind: 'undecided', path: undecided });
+      if (undecided !== undefined) throw new FallbackError({ kind: 'undecided', path: undecided });
       return set.list();
     });
   }
@@ -92,7 +92,7 @@ export class InputLister {
     });
   }
 
-  /** Returns those of the paths whose changes GNU parallel would leave on the host. @throws RefusalError. */
+  /** Returns those of the paths whose changes GNU parallel would leave on the host. @throws FallbackError. */
   selectCopies(
     { items, from, paths }: Extract<FileRequest, { ask: 'sentInputs' }>,
     node: string,
@@ -121,14 +121,14 @@ export class InputLister {
   /** An item can be a whole command line, whose variables the job does not name. */
   #checkVariables(shellText: string): void {
     const detail = explainWithheld({ ...this.manifest, shellText }, this.#certain, this.tokens);
-    if (detail !== undefined) throw new RefusalError({ kind: 'unsupported', detail });
+    if (detail !== undefined) throw new FallbackError({ kind: 'unsupported', detail });
   }
 
   #listWords(renderer: CommandRenderer, json: string, number: number): InputWord[] {
     try {
       return this.#words.list(renderer, json, number);
     } catch {
-      throw new RefusalError({ kind: 'unsupported', detail: 'has too many words for a search of its files' });
+      throw new FallbackError({ kind: 'unsupported', detail: 'has too many words for a search of its files' });
     }
   }
 
@@ -138,7 +138,7 @@ export class InputLister {
     if (isOption) return set.add(word);
     const isAbsolute = names[0] === '';
     if (namesLoopback(text) || (isAbsolute && isOwnPath(findFixedPath(word), openOwnDisk(this.context.inspector))))
-      throw new RefusalError({ kind: 'elsewhere', path: text });
+      throw new FallbackError({ kind: 'elsewhere', path: text });
     if (!isAbsolute) set.add(word);
   }
 }

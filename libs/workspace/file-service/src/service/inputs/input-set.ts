@@ -4,8 +4,8 @@ import { groupBy, getParent } from '@das/kernel';
 import { isOfHost } from '@das/transfer-folders';
 import { type Inspector, isScratchFile } from '../inspector.js';
 import { type ReadLog, listNames } from '../reader.js';
-import { actOn } from '../refusal.js';
-import { RefusalError } from '@das/path-rules';
+import { actOn } from '../fallback.js';
+import { FallbackError } from '@das/path-rules';
 import type { Snapshots } from '../snapshots.js';
 import type { Walker } from '../walker.js';
 import type { InputWord } from './item-words.js';
@@ -34,7 +34,7 @@ type Use = Pick<InputWord, 'text' | 'opensFolder' | 'mayChange'>;
 
 /**
  * Collects the entries that words name. Every path passes the inspector, so a node learns nothing that a mount would not show it. All methods
- * throw RefusalError.
+ * throw FallbackError.
  */
 export class InputSet {
   readonly #inputs = new Map<string, TransferInput>();
@@ -138,7 +138,7 @@ export class InputSet {
     if (entry.kind === 'folder') return use.opensFolder ? this.#addContent(path, use) : undefined;
     this.#checkOpen(path);
     if (entry.kind !== 'file')
-      throw new RefusalError({ kind: 'unsupported', path, detail: 'names a pipe, a socket or a device' });
+      throw new FallbackError({ kind: 'unsupported', path, detail: 'names a pipe, a socket or a device' });
     this.#store(path, entry, use.mayChange === true || this.#inputs.get(path)?.mayChange === true);
     this.#checkSize(use);
   }
@@ -168,7 +168,7 @@ export class InputSet {
 
   #checkSize({ text }: Use): void {
     if (this.#inputs.size > transferInputsMax)
-      throw new RefusalError({ kind: 'oversized', path: text, detail: `over ${transferInputsMax} files` });
+      throw new FallbackError({ kind: 'oversized', path: text, detail: `over ${transferInputsMax} files` });
   }
 
   #isOpen(path: string): boolean {
@@ -184,12 +184,12 @@ export class InputSet {
   #checkOpen(path: string): void {
     if (this.#isOpen(path)) return;
     const { entry, secret } = this.#describe(path);
-    throw new RefusalError({ kind: 'read', path, ...(entry?.kind === 'folder' && { detail: 'folder' }), ...secret });
+    throw new FallbackError({ kind: 'read', path, ...(entry?.kind === 'folder' && { detail: 'folder' }), ...secret });
   }
 
   #spend(steps: number, path: string): void {
     this.#steps += steps;
-    if (this.#steps > work.stepsMax) throw new RefusalError({ kind: 'oversized', path, detail: 'too many names' });
+    if (this.#steps > work.stepsMax) throw new FallbackError({ kind: 'oversized', path, detail: 'too many names' });
   }
 
   /** Returns names that the node will learn. */

@@ -4,7 +4,7 @@ import { getErrorMessage, contains, getName, listAncestors } from '@das/kernel';
 import { isEnvironmentName, installationMarkers, tryRead } from '@das/private-files';
 import { type Omission, formatUndecidedNote, toIgnoreLine, toRelative, undecidedShownMax } from '@das/transfer-folders';
 import { type AccessQuestions, isAgreement } from '../access-questions.js';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 
 export interface OmissionContext {
   /** The project, which contains the working directory `folder`. Both have no links. */
@@ -45,13 +45,13 @@ export class PrivateOmissions {
 
   constructor(private readonly context: OmissionContext) {}
 
-  /** Returns `pending` while the submitter is asked. @throws RefusalError if a decision is missing; file system errors. */
+  /** Returns `pending` while the submitter is asked. @throws FallbackError if a decision is missing; file system errors. */
   async check(omissions: readonly Omission[], node: string): Promise<'decided' | 'pending'> {
     const undecided = await this.#listUndecided(omissions, node);
     if (undecided.length === 0) return 'decided';
     if (this.#tryAsk(undecided, node)) return 'pending';
     this.#noteUndecided(undecided);
-    throw new RefusalError({ kind: 'undecided', path: undecided[0] });
+    throw new FallbackError({ kind: 'undecided', path: undecided[0] });
   }
 
   async #listUndecided(omissions: readonly Omission[], node: string): Promise<string[]> {

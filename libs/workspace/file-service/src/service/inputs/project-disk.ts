@@ -6,7 +6,7 @@ import { namesCredentialPlace, isEnvironmentName } from '@das/private-files';
 import { isNeverWritable, stagedPrefix } from '@das/path-rules';
 import type { ListedEntry, Omission, ProjectDisk } from '@das/transfer-folders';
 import { type Inspector, hasRight } from '../inspector.js';
-import { getCode } from '../refusal.js';
+import { getCode } from '../fallback.js';
 import { type Walker, pathErrors } from '../walker.js';
 
 /** The default rules exclude `.env`. Its siblings and templates stay too, because the placeholders in a template look like passwords. */

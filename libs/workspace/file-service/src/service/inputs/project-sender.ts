@@ -10,7 +10,7 @@ import {
 } from '@das/transfer-folders';
 import { resolveLinks } from '@das/private-files';
 import type { JobRules } from '../job-rules.js';
-import { RefusalError } from '@das/path-rules';
+import { FallbackError } from '@das/path-rules';
 import { withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
 import { type OmissionContext, PrivateOmissions } from './private-omissions.js';
@@ -43,10 +43,10 @@ export class ProjectSender {
 
   constructor(private readonly context: SenderContext) {}
 
-  /** @throws RefusalError; file system errors. */
+  /** @throws FallbackError; file system errors. */
   async list(request: Extract<FileRequest, { ask: 'project' }>, node: string): Promise<FileReply> {
     const root = findSentProject(this.context.manifest, this.context.rules);
-    if (root === undefined) throw new RefusalError({ kind: 'unsupported', detail: 'may not get the whole project' });
+    if (root === undefined) throw new FallbackError({ kind: 'unsupported', detail: 'may not get the whole project' });
     const { feed, privateOmissions } = this.#open(root);
     // This reads the disk again, so the check also sees a file that has just become private.
     const reply = feed.list(request, node);

@@ -1,7 +1,7 @@
 import {
   type Cause,
   type Failure,
-  type RefusalTopic,
+  type FallbackTopic,
   nodeStatisticsLimits,
   hasNodeStatistics,
   onlyHostsHint,
@@ -37,7 +37,7 @@ export function recordCause(state: AssignerState, job: TrackedJob, node: NodeId,
 const shorten = (text: string): string => text.slice(0, nodeStatisticsLimits.textChars);
 
 /** Returns the cause for a text of a node. */
-export const toRefusal = ({ message, hint }: Pick<Failure, 'message' | 'hint'>, topic?: RefusalTopic): Cause => ({
+export const toNodeCause = ({ message, hint }: Pick<Failure, 'message' | 'hint'>, topic?: FallbackTopic): Cause => ({
   kind: 'refused',
   topic: shorten(message),
   ...topic,

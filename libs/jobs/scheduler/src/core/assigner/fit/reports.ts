@@ -15,7 +15,7 @@ import type { AssignerState } from '../state.js';
 import type { LiveAttempt } from '../tracker/tracked-node.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isRestricted, listOwnNodes, takesWork } from './admission.js';
-import { type Delay, recordCause, saveFit, toDelay, toRefusal } from './causes.js';
+import { type Delay, recordCause, saveFit, toDelay, toNodeCause } from './causes.js';
 import { describeChange, describeRemoteOnlyFailure, describeStrikes, unnamedRemoteNode } from './sentences.js';
 import {
   type FitEvent,
@@ -52,7 +52,7 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   if (isLocal && !isKnown) saveFit(state, job, node);
   // Each strike has its own cause. A pause can end, so it only explains a node that does nothing.
   if (isExcluded(after) && event.kind !== 'struckOut' && !isExcluded(before) && after.reason !== unnamedRemoteNode)
-    recordCause(state, job, node, toRefusal(after.reason));
+    recordCause(state, job, node, toNodeCause(after.reason));
   if (after.kind === 'paused') recordCause(state, job, node, toDelay(pauseDelays[after.cause] ?? 'files'));
 }
 
@@ -131,7 +131,7 @@ export function verifyRemoteFailure(
   const isOpen = commit.children.some((child) => child.tries > tries || child.pin?.suspicion !== undefined);
   if (commit.failed.length > 0 || isOpen) return;
   const reason = describeRemoteOnlyFailure(suspicion, job);
-  recordCause(state, job, node, toRefusal(reason, { kind: 'refused', topic: 'differs' }));
+  recordCause(state, job, node, toNodeCause(reason, { kind: 'refused', topic: 'differs' }));
   addStrike(state, job, { node, sentAt: former?.node === node ? former.sentAt : now }, reason, now);
 }
 

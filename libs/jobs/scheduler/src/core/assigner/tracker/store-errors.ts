@@ -23,7 +23,7 @@ export const retryPauseMaxMs = 4_000;
  * Returns the reason why a request can never succeed, or undefined if a retry may succeed. Only the field `retryable` of the error decides
  * this.
  */
-export function toRefusal(error: unknown): Failure | undefined {
+export function toPermanentFailure(error: unknown): Failure | undefined {
   if (error instanceof DasError && error.retryable) return undefined;
   const { code, hint } = error instanceof DasError ? error : { code: 'INTERNAL', hint: undefined };
   const message = getErrorMessage(error).slice(0, limits.messageChars);

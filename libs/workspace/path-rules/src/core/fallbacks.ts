@@ -1,13 +1,13 @@
-import type { RemoteRefusal, RemoteSettings, RefusalTopic } from '@das/contracts';
+import type { FallbackReason, RemoteSettings, FallbackTopic } from '@das/contracts';
 import { formatShellWords, toOneLine, contains, listAncestors, listNamesBelow, shortenPath } from '@das/kernel';
 import { sharedInHome, temporaryFolders } from '@das/private-files/core';
 import { isNeverWritable } from './zones.js';
 
 /** `message` completes "The node cannot run the item, because". `hint` is empty if the node knows no remedy. */
-export interface RefusalText {
+export interface FallbackText {
   readonly message: string;
   readonly hint: string;
-  readonly topic: RefusalTopic;
+  readonly topic: FallbackTopic;
 }
 
 type Folders = Pick<RemoteSettings, 'folder' | 'home'>;
@@ -35,7 +35,7 @@ const editHint =
 
 /** Returns the place that a program needs if it uses a path. Returns undefined if that would be a folder of all programs. */
 function findNeededPlace(
-  { kind, path = '/', detail }: RemoteRefusal,
+  { kind, path = '/', detail }: FallbackReason,
   home: string,
   earlier: readonly string[],
 ): string | undefined {
@@ -56,7 +56,7 @@ function findNeededPlace(
 }
 
 /** Returns why no option permits a read or a write, with another remedy. `detail` is `folder`, or the detail in `PathFacts.secret`. */
-function findBar({ kind, path = '/', detail }: RemoteRefusal, { folder, home }: Folders): Text | undefined {
+function findBar({ kind, path = '/', detail }: FallbackReason, { folder, home }: Folders): Text | undefined {
   if (detail === 'hidden') return ['which never leaves your machine', noRemedy];
   if (kind !== 'write') return undefined;
   if (isNeverWritable(path))
@@ -82,14 +82,14 @@ export interface Include {
 
 /** Returns how the submitter can permit a refused read or write. Returns undefined if no flag does that. `earlier`: the private paths that items have read. */
 export function findInclude(
-  refusal: RemoteRefusal,
+  fallback: FallbackReason,
   folders: Folders,
   earlier: readonly string[] = [],
 ): Include | undefined {
-  const { kind, path = '/', detail } = refusal;
+  const { kind, path = '/', detail } = fallback;
   const { home } = folders;
-  if ((kind !== 'read' && kind !== 'write') || findBar(refusal, folders) !== undefined) return undefined;
-  const place = detail === 'credential' ? path : findNeededPlace(refusal, home, earlier);
+  if ((kind !== 'read' && kind !== 'write') || findBar(fallback, folders) !== undefined) return undefined;
+  const place = detail === 'credential' ? path : findNeededPlace(fallback, home, earlier);
   // A node chooses the name. It must neither control the terminal, nor become a pattern that permits other paths.
   // The file service checks that an ordinary file to read exists, and an existing path is never a pattern.
   const forbidden = kind === 'read' && detail !== 'credential' ? /:rw$/ : /[*?[{]|:rw$/;
@@ -104,13 +104,13 @@ export function findInclude(
 }
 
 /** The text has no `--include`, because only the submitter's own machine may give that advice. */
-function explainAccess(refusal: RemoteRefusal, folders: Folders): Text {
-  const { kind, path = '/', detail } = refusal;
+function explainAccess(fallback: FallbackReason, folders: Folders): Text {
+  const { kind, path = '/', detail } = fallback;
   const rule =
     detail === 'credential'
       ? 'can contain credentials'
       : `other machines may not ${kind === 'write' ? 'change' : 'read'}`;
-  const [reason, hint] = findBar(refusal, folders) ?? [`which ${rule}`, noRemedy];
+  const [reason, hint] = findBar(fallback, folders) ?? [`which ${rule}`, noRemedy];
   return [`an item ${kind}s ${abbreviate(path, folders)}, ${reason}`, hint];
 }
 
@@ -141,7 +141,7 @@ function explainSharing(shown: string, detail: string): Text {
 }
 
 /** Returns the texts for a host that uses its own programs. */
-const explainTransfer = ({ path = '/', detail = '' }: RemoteRefusal, shown: string, returnHint: string) =>
+const explainTransfer = ({ path = '/', detail = '' }: FallbackReason, shown: string, returnHint: string) =>
   ({
     elsewhere: [
       `an item names ${path}, which would mean something else there`,
@@ -160,12 +160,12 @@ const explainTransfer = ({ path = '/', detail = '' }: RemoteRefusal, shown: stri
     ],
   }) satisfies Record<string, Text>;
 
-function classify(refusal: RemoteRefusal, folders: Folders, hint: string): RefusalTopic {
-  const { kind, detail = '' } = refusal;
+function classify(fallback: FallbackReason, folders: Folders, hint: string): FallbackTopic {
+  const { kind, detail = '' } = fallback;
   if (hint === clashHint) return { kind: 'clash', topic: '' };
   // These details differ from item to item, and the job needs only one note.
   if (kind === 'missing' || kind === 'oversized' || kind === 'unnamed') return { kind: 'refused', topic: kind };
-  if (findInclude(refusal, folders) !== undefined) return { kind: 'access', topic: kind };
+  if (findInclude(fallback, folders) !== undefined) return { kind: 'access', topic: kind };
   return { kind: 'refused', topic: `${kind} ${detail} ${hint}` };
 }
 
@@ -173,14 +173,14 @@ function classify(refusal: RemoteRefusal, folders: Folders, hint: string): Refus
 export const suggestReturn = (path: string, folders: Folders): string =>
   `If each item writes its own files, add --return ${quotePath(findReturnValue(path, folders))}`;
 
-/** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */
-export function explainRefusal(refusal: RemoteRefusal, folders: Folders = { folder: '/', home: '/' }): RefusalText {
-  const { kind, path = '/', detail = '' } = refusal;
+/** Returns the reason for a fallback, and its remedy. `folders` is unknown before the first reply of a job. */
+export function explainFallback(fallback: FallbackReason, folders: Folders = { folder: '/', home: '/' }): FallbackText {
+  const { kind, path = '/', detail = '' } = fallback;
   const shown = abbreviate(path, folders);
   const returnHint = suggestReturn(path, folders);
-  const texts: Record<RemoteRefusal['kind'], Text> = {
-    read: explainAccess(refusal, folders),
-    write: explainAccess(refusal, folders),
+  const texts: Record<FallbackReason['kind'], Text> = {
+    read: explainAccess(fallback, folders),
+    write: explainAccess(fallback, folders),
     changed: explainChange(shown, detail, returnHint),
     shared: explainSharing(shown, detail),
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
@@ -193,8 +193,8 @@ export function explainRefusal(refusal: RemoteRefusal, folders: Folders = { fold
           /^E(NOSPC|DQUOT)$/.test(detail) ? 'Make room on your disk' : noRemedy,
         ],
     nodeDisk: ['its disk is full', 'Make room on its disk'],
-    ...explainTransfer(refusal, shown, returnHint),
+    ...explainTransfer(fallback, shown, returnHint),
   };
   const [message, hint] = texts[kind];
-  return { message, hint, topic: classify(refusal, folders, hint) };
+  return { message, hint, topic: classify(fallback, folders, hint) };
 }

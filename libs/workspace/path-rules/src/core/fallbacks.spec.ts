@@ -1,9 +1,9 @@
-import type { RemoteRefusal } from '@das/contracts';
-import { explainRefusal, findInclude } from './refusals.js';
+import type { FallbackReason } from '@das/contracts';
+import { explainFallback, findInclude } from './fallbacks.js';
 
 const folders = { home: '/home/ann', folder: '/home/ann/video' };
 
-it.each<[RemoteRefusal, string]>([
+it.each<[FallbackReason, string]>([
   [{ kind: 'read', path: '/home/ann/.reportrc' }, 'an item reads ~/.reportrc, which other machines may not read. .'],
   [{ kind: 'write', path: '/home/ann/r/a' }, 'an item writes ~/r/a, which other machines may not change. .'],
   [{ kind: 'read', path: '/home/ann/.config/das/login', detail: 'hidden' }, 'which never leaves your machine. .'],
@@ -20,28 +20,28 @@ it.each<[RemoteRefusal, string]>([
   [{ kind: 'unsupported', path: '/a', detail: 'creates a link' }, 'an item creates a link (/a)'],
   [{ kind: 'untrusted' }, 'das login --trust for this cluster. Run it, or use --sandbox'],
 ])('explains %j', (refusal, text) => {
-  const { message, hint } = explainRefusal(refusal, folders);
+  const { message, hint } = explainFallback(refusal, folders);
   expect(`${message}. ${hint}.`).toContain(text);
 });
 
 it('advises a folder for a job in the home that creates other names there', () => {
   const inHome = { home: '/home/ann', folder: '/home/ann' };
-  expect(explainRefusal({ kind: 'write', path: '/home/ann/sedA1' }, inHome).hint).toContain('into a folder');
+  expect(explainFallback({ kind: 'write', path: '/home/ann/sedA1' }, inHome).hint).toContain('into a folder');
 });
 
 it('shows the whole path while the home is unknown', () => {
-  expect(explainRefusal({ kind: 'changed', path: '/home/ann/a' }).message).toMatch(/^\/home\/ann\/a has changed/);
+  expect(explainFallback({ kind: 'changed', path: '/home/ann/a' }).message).toMatch(/^\/home\/ann\/a has changed/);
 });
 
-it.each<[RemoteRefusal, string]>([
+it.each<[FallbackReason, string]>([
   [{ kind: 'changed', path: '/a', detail: 'written' }, 'clash'],
   [{ kind: 'shared', path: '/a', detail: 'open' }, 'clash'],
   [{ kind: 'changed', path: '/a' }, 'refused'],
   [{ kind: 'read', path: '/home/ann/a' }, 'access'],
   [{ kind: 'write', path: '/home/ann/video/.git/index' }, 'refused'],
-])('classifies %j', (refusal, kind) => expect(explainRefusal(refusal, folders).topic.kind).toBe(kind));
+])('classifies %j', (refusal, kind) => expect(explainFallback(refusal, folders).topic.kind).toBe(kind));
 
-it.each<[RemoteRefusal, object]>([
+it.each<[FallbackReason, object]>([
   [
     { kind: 'read', path: '/home/ann/.reportrc' },
     { place: '~/.reportrc', risk: 'hidden' },

@@ -1,0 +1,8 @@
+import type { FallbackReason } from '@das/contracts';
+
+/** Stops the work on a request, which is then answered with the fallback. */
+export class FallbackError extends Error {
+  constructor(readonly fallback: FallbackReason) {
+    super(`the file service refuses the request (${fallback.kind})`);
+  }
+}
