@@ -157,7 +157,7 @@ export const getScratchFolder = ({ DAS_SCRATCH, DAS_HOME }: ExecutorConfig, node
 export const getNodeRecordFile = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_HOME, 'nodes', `${node}.json`);
 
-/** Returns the directory for commands that run once: the claims that prevent a second run, and output that is not stored yet. */
+/** Returns the directory for commands that run once: the start markers that prevent a second run, and output that is not stored yet. */
 export const getCommandFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_HOME, 'commands', node);
 

@@ -14,7 +14,7 @@ import { needs } from '@das/testing/run';
 import { JobLogsService } from './output/job-logs.service.js';
 import { JobBundles } from './code/job-bundles.js';
 import { PackageLayers } from './code/package-layers.js';
-import { CommandClaims } from './commands/command-claims.js';
+import { StartMarkers } from './commands/start-markers.js';
 import { MountEnvironments } from './environments/mount-environments.js';
 import { RemoteJobs } from './remote/remote-jobs.js';
 import { Outbox } from './output/outbox.js';
@@ -81,7 +81,7 @@ beforeEach(() => {
   record('open workers', ScriptWorkers, 'open');
   record('open input files', ObjectCache.prototype, 'open');
   record('open code', PackageLayers.prototype, 'open');
-  record('open claims', CommandClaims.prototype, 'open');
+  record('open markers', StartMarkers.prototype, 'open');
   record('open outbox', Outbox.prototype, 'open');
   record('open remote cache', ExtentCache, 'open');
   record('start outbox', Outbox.prototype, 'start');
@@ -107,7 +107,7 @@ describe('the start of the executor', () => {
     const probe = jest.spyOn(MountEnvironments.prototype, 'findObstacle');
     await start();
     expect(steps).toEqual([
-      ...inTurn('open workers', 'open input files', 'open code', 'open claims', 'open outbox', 'start outbox'),
+      ...inTurn('open workers', 'open input files', 'open code', 'open markers', 'open outbox', 'start outbox'),
       'heartbeat',
       'accept assignments',
     ]);
@@ -126,7 +126,7 @@ describe('the start of the executor', () => {
   it.each([
     ['the cache of input files', `code/${node}/objects`],
     ['the cache of packages', `code/${node}/packages`],
-    ['the folder of claims', `commands/${node}`],
+    ['the folder of start markers', `commands/${node}`],
   ])('stops the workers again if it cannot create %s', async (_, path) => {
     mkdirSync(join(home, path, '..'), { recursive: true });
     writeFileSync(join(home, path), '');

@@ -69,10 +69,13 @@ while [ $(({} % 5)) = 2 -a -e $gate ]; do sleep 0.05; done; echo $(({} * 2))`;
   try {
     successorGate.open();
     await waitForEnd(rest, id);
-    // The workers of the node continue, and nothing but their fences can stop them.
+    // The workers of the node continue, and nothing but their stop files can stop them.
     gate.open();
     const ended = join(env.HOME, '.local/state/das/workspaces/ended');
-    await until('a worker finds its fence', async () => spawnSync('grep', ['-rq', 'unstarted', ended]).status === 0);
+    await until(
+      'a worker finds its stop file',
+      async () => spawnSync('grep', ['-rq', 'unstarted', ended]).status === 0,
+    );
   } finally {
     process.kill(-pid, 'SIGCONT');
   }

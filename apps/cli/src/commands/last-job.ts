@@ -11,7 +11,7 @@ import { UsageError } from '../core/parse.js';
 export async function resolveLast(context: Context, path: string): Promise<string> {
   const client = await context.createClient();
   const { cwd } = context.io;
-  const finding = path === 'retry' ? findRetried(client, cwd) : findShown(client, cwd);
+  const finding = path === 'retry' ? findResubmitted(client, cwd) : findShown(client, cwd);
   return (await withWaitNotes({ client }, finding)).id;
 }
 
@@ -22,10 +22,10 @@ const findShown = async (client: ClusterClient, folder: string): Promise<JobView
   (await findNewest(client, { folder })) ?? client.call(api.getJob, { job: 'last' });
 
 /**
- * Skips the commands of `das exec`, because people use them to examine a failure. Refuses the job of another folder, because its retry
+ * Skips the commands of `das exec`, because people use them to examine a failure. Refuses the job of another folder, because its resubmission
  * would change files that the person does not have in mind.
  */
-async function findRetried(client: ClusterClient, folder: string): Promise<JobView> {
+async function findResubmitted(client: ClusterClient, folder: string): Promise<JobView> {
   const own = await findNewest(client, { once: false, folder });
   if (own !== undefined) return own;
   const other = await findNewest(client, { once: false });

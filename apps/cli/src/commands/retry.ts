@@ -26,11 +26,11 @@ import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import type { ProgramPlan } from '../plan/program.js';
 import { deliverResults } from './results.js';
-import { openGnuOutput, prepareRetry, withCommandFields } from './run/open-gnu-output.js';
+import { openGnuOutput, prepareResubmission, withCommandFields } from './run/open-gnu-output.js';
 import { type JobFlags, type JobPlan, planJob } from './run/plan-run.js';
 import { JobRun } from './run/run-job.js';
 
-type RetryPlan = JobPlan & { readonly all: boolean };
+type ResubmissionPlan = JobPlan & { readonly all: boolean };
 
 /**
  * `das retry ID`: runs the items that failed or never ran, and prints the complete result. The items and all options that are not given
@@ -43,10 +43,10 @@ export async function retry(given: Context<JobFlags & { readonly all?: boolean }
   const found = await withWaitNotes({ client }, client.call(api.getJob, { job: id }));
   const job = await awaitAbandonedJob({ client, manifests: new ManifestFolder(context.io.env) }, found);
   const continues = getMode(job) === 'workspace' && !isJobEnded(job.state) && !hasChanges(plan);
-  await (continues ? awaitJob : submitRetry)(context, client, job, plan);
+  await (continues ? awaitJob : resubmit)(context, client, job, plan);
 }
 
-async function submitRetry(context: Context, client: ClusterClient, job: JobView, plan: RetryPlan): Promise<void> {
+async function resubmit(context: Context, client: ClusterClient, job: JobView, plan: ResubmissionPlan): Promise<void> {
   const old = await readSubmission(client, job);
   const mode = await inheritMode(context, plan.mode, client, job);
   const { isWorkspaceJob } = mode;
@@ -61,11 +61,11 @@ async function submitRetry(context: Context, client: ClusterClient, job: JobView
   const stored = isWorkspaceJob ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
   for (const note of await describeChanges(stored)) context.note(note);
   const gnuOutput = await openGnuOutput(context, output, true);
-  const fields = gnuOutput && prepareRetry(gnuOutput, old, program, isWorkspaceJob);
+  const fields = gnuOutput && prepareResubmission(gnuOutput, old, program, isWorkspaceJob);
   const { named } = plan.machines;
   const spec = {
     ...withCommandFields(plan.spec, fields),
-    // With `-S :`, the retry has none of the old hosts.
+    // With `-S :`, the resubmission has none of the old hosts.
     ...(named && { hosts: {} }),
     items: plan.all ? 'all' : 'failed',
     origin: createOrigin(context, { program: code, output }, kept),
@@ -80,8 +80,8 @@ async function submitRetry(context: Context, client: ClusterClient, job: JobView
   await jobRun.complete(submitting.then((accepted) => ({ job: accepted })));
 }
 
-/** Returns whether the retry asks for more than the result of its job. */
-function hasChanges({ all, program: { script, command, include }, machines, mode, spec }: RetryPlan): boolean {
+/** Returns whether the resubmission asks for more than the result of its job. */
+function hasChanges({ all, program: { script, command, include }, machines, mode, spec }: ResubmissionPlan): boolean {
   const isSet = (value: unknown): boolean =>
     typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value !== undefined;
   return (
@@ -89,7 +89,7 @@ function hasChanges({ all, program: { script, command, include }, machines, mode
   );
 }
 
-/** Continues a job that has not ended, and prints its result. As in every retry, Ctrl-C cancels the job. */
+/** Continues a job that has not ended, and prints its result. As in every resubmission, Ctrl-C cancels the job. */
 async function awaitJob(context: Context, client: ClusterClient, job: JobView, plan: JobPlan): Promise<void> {
   context.note(`job ${job.id} has not ended, so it continues`);
   const view = await continueOpenJob(context, client, job).catch((thrown: unknown) => {
@@ -110,7 +110,7 @@ async function awaitJob(context: Context, client: ClusterClient, job: JobView, p
 const isFrozen = (role: Origin['sources'][number]['role'], job: JobView, old: Submission): boolean =>
   ({ script: old.command === undefined, input: job.inputFiles !== true, include: false })[role];
 
-/** Adds what the new code takes from the old job. @throws UsageError if a flag describes new code, but the retry has none. */
+/** Adds what the new code takes from the old job. @throws UsageError if a flag describes new code, but the resubmission has none. */
 async function recallProgram(
   cwd: string,
   given: ProgramPlan,
@@ -188,7 +188,7 @@ async function resolveNewCode(
 const keepsFiles = (old: Submission, program: Program): boolean =>
   old.command !== undefined && isCommand(program) && program.code.bundle === undefined;
 
-/** Returns the local files of the old job that the retry does not read again. */
+/** Returns the local files of the old job that the resubmission does not read again. */
 function listKeptSources(old: Submission, program: Program | undefined): Origin['sources'] {
   const isKept = {
     input: true,

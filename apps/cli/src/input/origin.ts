@@ -20,7 +20,7 @@ type Source = Origin['sources'][number];
 
 type StoredGnuOptions = NonNullable<Origin['gnuOptions']>;
 
-/** The parts of a plan that name local files. A retry has no items of its own. */
+/** The parts of a plan that name local files. A resubmission has no items of its own. */
 interface LocalFiles {
   readonly program: ProgramPlan;
   readonly output: OutputPlan;
@@ -53,7 +53,7 @@ export function createBareOrigin({ cwd, env }: Context['io']): Origin {
   return { client: getClient(), parent: findParent(env), folder: cwd, sources: [] };
 }
 
-/** Returns the origin of a new job. A retry passes the sources of the old job that it keeps. */
+/** Returns the origin of a new job. A resubmission passes the sources of the old job that it keeps. */
 export function createOrigin(
   { io: { cwd, env }, clock }: Context,
   plan: LocalFiles,
@@ -94,7 +94,7 @@ function describeGnuOptions(options: GnuSettings, cwd: string): StoredGnuOptions
 }
 
 /**
- * Returns the options of GNU parallel that a retry takes from the old job. The cluster must not choose where files are written. A joblog is
+ * Returns the options of GNU parallel that a resubmission takes from the old job. The cluster must not choose where files are written. A joblog is
  * safe, because any other file is refused. So is a folder for results, unless placeholders lead out of it.
  */
 export async function inheritGnuOptions(
@@ -112,7 +112,7 @@ export async function inheritGnuOptions(
 }
 
 /**
- * Returns the values of `--output` and `--output-dir` that a retry takes from the old job.
+ * Returns the values of `--output` and `--output-dir` that a resubmission takes from the old job.
  * @throws UsageError if the user must confirm a path.
  */
 export async function inheritOutputs(

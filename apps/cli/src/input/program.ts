@@ -138,7 +138,7 @@ export function resolveCommand(command: string | true, words: readonly string[],
 }
 
 function toCommandSpec(run: 'shell' | 'words' | 'file', words: readonly string[], plan: ProgramPlan): Program['spec'] {
-  // Empty arguments are omitted, so that a retry with a corrected program keeps the arguments of the old job.
+  // Empty arguments are omitted, so that a resubmission with a corrected program keeps the arguments of the old job.
   return {
     code: { language: 'command' },
     command: { run, ...(words.length > 0 && { words }), ...plan.commandOptions },

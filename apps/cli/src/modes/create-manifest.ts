@@ -37,7 +37,7 @@ export interface ManifestSource extends ClusterAccount {
   readonly acceptsChanges?: boolean | undefined;
   /** `das retry --in-doubt`. */
   readonly acceptsDoubts?: boolean | undefined;
-  /** For a retry: the note of the old job. Nothing in a manifest comes from the cluster, which could otherwise choose what runs. */
+  /** For a resubmission: the note of the old job. Nothing in a manifest comes from the cluster, which could otherwise choose what runs. */
   readonly earlier?: (LocalJobRecord & { readonly id: string }) | undefined;
 }
 
@@ -99,7 +99,7 @@ export function predictLackingProgram(program: Program | undefined, source: Mani
   });
 }
 
-/** A retry stays in the series of its job, even with other code. A job of Python has none, so its retries form one. */
+/** A resubmission stays in the series of its job, even with other code. A job of Python has none, so its resubmissions form one. */
 function findSeries(
   manifest: WorkspaceManifest,
   earlier: ManifestSource['earlier'],

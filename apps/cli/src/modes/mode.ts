@@ -13,7 +13,7 @@ import type { ProgramPlan } from '../plan/program.js';
 export interface Draft extends Pick<SubmissionParts, 'retryOf' | 'input' | 'close'> {
   /** The fields of the submission, except those of the code. */
   readonly spec: Readonly<Record<string, unknown>>;
-  /** Omitted for a retry with the old code. */
+  /** Omitted for a resubmission with the old code. */
   readonly program?: Program | undefined;
   /** The files of the job, if each file is one item. */
   readonly list?: FileList | undefined;
@@ -30,9 +30,9 @@ export interface JobMode {
   resolveProgram(words: readonly string[], plan: ProgramPlan): Promise<Program>;
   /** Adds to a program what its items need in this mode. */
   completeWork?(work: Work): Promise<Work>;
-  /** For a retry: returns how the command of the old job runs. `stored` comes from the cluster. */
+  /** For a resubmission: returns how the command of the old job runs. `stored` comes from the cluster. */
   recallCommand(stored: OldCommand | undefined): OldCommand | undefined;
-  /** Returns the machines that can run the program. It is undefined for a retry with the old code. */
+  /** Returns the machines that can run the program. It is undefined for a resubmission with the old code. */
   narrowMachines?(machines: MachinePlan, program: Program | undefined): MachinePlan;
   submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView>;
   /** The headers with which the client adds items to the submitted job. */

@@ -55,7 +55,7 @@ export class SandboxMode implements JobMode {
   ): Promise<JobView> {
     const { io, note } = this.context;
     const { signal } = submission;
-    // The standard error of `das exec` belongs to its command, and a retry has the variables of the old job.
+    // The standard error of `das exec` belongs to its command, and a resubmission has the variables of the old job.
     if (parts.retryOf === undefined && 'origin' in spec && program !== undefined && isCommand(program))
       listVariableNotes(new TextDecoder().decode(program.code.bytes), spec['env'] ?? {}, io.env).forEach(note);
     if (list !== undefined) await checkSentList(list, io);

@@ -117,7 +117,7 @@ export class WorkspaceMode implements JobMode {
     try {
       const joined = await this.#store(client, manifest, draft, signal);
       if (draft.spec['items'] !== 'all') this.#earlierJobs = joined?.fields.series?.jobs ?? [];
-      // A retry runs in the folder of the old job, so it belongs to that folder.
+      // A resubmission runs in the folder of the old job, so it belongs to that folder.
       const origin = { ...(draft.spec as JobOptions).origin, folder: manifest.folder };
       const ownNodes: string[] =
         client instanceof CliClient ? await listOwnNodes(client.endpoint, this.options, this.source.io) : [];

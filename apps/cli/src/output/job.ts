@@ -53,7 +53,7 @@ export function formatNextSteps(job: JobView, outputDir = 'DIR'): string[] {
   const { id, items, outputFiles, outputFormat } = job;
   const succeeded = `${formatNumber(items.committed)} of ${formatCount(items.total, 'item')} succeeded`;
   const download = formatShellWords(['das', 'files', id, '--output-dir', outputDir]);
-  // A plain retry would fail such an item again. The hint of the failure has the next step.
+  // A plain resubmission would fail such an item again. The hint of the failure has the next step.
   const needsFlag = [inDoubtFailure.code, 'FILES_KEPT'].includes(job.failure?.code ?? '');
   const steps = [
     ...(items.failed > 1 ? [`  to see all failures: das failures ${id}`] : []),
@@ -192,7 +192,7 @@ function formatCommand({ code, command }: Submission): string | undefined {
   return formatShellWords(run === 'file' ? [code?.filename ?? '', ...words] : words);
 }
 
-/** Describes the kept results of a retry that come from other code or parameters. Returns undefined if there are none. */
+/** Describes the kept results of a resubmission that come from other code or parameters. Returns undefined if there are none. */
 export function formatMixedResults({ mixedResults: mixed }: JobView): string | undefined {
   const causes = mixed?.causes.map((cause) => `other ${cause}`).join(' or ');
   return mixed && `the results of ${formatCount(mixed.items, 'item')} come from ${causes}`;

@@ -12,7 +12,7 @@ export interface ModePlan {
   readonly detach?: boolean | undefined;
   /** A continuation accepts changed variables. */
   readonly yes?: boolean | undefined;
-  /** A retry also runs the interrupted items whose files have changed. */
+  /** A resubmission also runs the interrupted items whose files have changed. */
   readonly inDoubt?: boolean | undefined;
   readonly include?: readonly string[] | undefined;
   readonly read?: readonly string[] | undefined;

@@ -43,7 +43,7 @@ function checkPlaces(files: readonly string[], changesFolder = false): void {
     });
 }
 
-/** A retry keeps the permission and the files of its job. It can only add `--host-programs`. */
+/** A resubmission keeps the permission and the files of its job. It can only add `--host-programs`. */
 export const inheritTransfer = (
   earlier: TransferOptions | undefined,
   given: TransferOptions | undefined,

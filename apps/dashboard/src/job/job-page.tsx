@@ -23,7 +23,7 @@ import { Progress } from './progress.js';
 import { ReportPanel, useReport } from './report-panel.js';
 import { OutputPanel } from './output-panel.js';
 import { ResultsPanel } from './results-panel.js';
-import { RetryButtons } from './retry-buttons.js';
+import { ResubmitButtons } from './resubmit-buttons.js';
 import { hasEnded, useJob, useSubmission } from '../live/use-job.js';
 
 interface Tab {
@@ -116,7 +116,7 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
         <p>{describeJob(job, row, report, now).join(' ')}</p>
       </div>
       <div className={ui.actions}>
-        <RetryButtons job={job} row={row} />
+        <ResubmitButtons job={job} row={row} />
         <JobControls job={job} row={row} />
         <CancelButton job={job} row={row} />
       </div>

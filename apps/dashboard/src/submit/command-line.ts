@@ -15,7 +15,7 @@ export function toCommandLine(
     old === undefined ? toRunWords(draft, included.length > 0) : [['retry', old, ...toRetryWords(draft)], []];
   const params = Object.entries(draft.params).flatMap(([name, value]) => ['--param', `${name}=${toParamText(value)}`]);
   const include = included.flatMap((path) => ['--include', path]);
-  // The page submits only sandbox jobs, and a retry keeps the mode of its job.
+  // The page submits only sandbox jobs, and a resubmission keeps the mode of its job.
   const mode = old === undefined ? ['--sandbox'] : [];
   const options = [...mode, ...include, ...toOptionArguments(selectFields(fields, draft), draft.options)];
   return ['das', ...first, ...toInputWords(draft, input, files), ...params, ...options, ...last].map(quote).join(' ');

@@ -9,7 +9,7 @@ import type { FileSpool } from '../files/file-spool.js';
 import type { InputFiles } from '../files/input-files.js';
 import type { JobCode } from '../code/job-code.js';
 import type { ObjectClient, OutputStorage, WritePage } from '@das/objects';
-import type { CommandClaims } from '../commands/command-claims.js';
+import type { StartMarkers } from '../commands/start-markers.js';
 import type { RecentAborts } from './recent-aborts.js';
 import type { StartTimes } from './start-times.js';
 import type { JobLogsService } from '../output/job-logs.service.js';
@@ -42,7 +42,7 @@ export interface AttemptContext {
   readonly workspaces: Workspaces;
   readonly flusher: Flusher;
   readonly remoteJobs: RemoteJobs;
-  readonly claims: CommandClaims;
+  readonly markers: StartMarkers;
   readonly objects: ObjectClient;
   readonly outputStorage: OutputStorage;
   /** Set if the storage is a folder of this machine. */

@@ -7,7 +7,7 @@ import { Flusher } from '@das/local-workspaces';
 import { LockClient, StoreClient } from '@das/store-client';
 import { Inject, Injectable } from '@nestjs/common';
 import { JobCode } from '../code/job-code.js';
-import { CommandClaims } from '../commands/command-claims.js';
+import { StartMarkers } from '../commands/start-markers.js';
 import { ExecutorSettings } from '../config.js';
 import { EnvironmentsService } from '../environments/environments.service.js';
 import { Workspaces } from '../environments/workspaces.js';
@@ -43,7 +43,7 @@ export class AttemptFactory {
     private readonly environments: EnvironmentsService,
     private readonly workspaces: Workspaces,
     private readonly remoteJobs: RemoteJobs,
-    private readonly claims: CommandClaims,
+    private readonly markers: StartMarkers,
     private readonly flusher: Flusher,
     private readonly fileSpool: FileSpool,
     private readonly outputBudget: OutputBudget,
@@ -78,7 +78,7 @@ export class AttemptFactory {
       environments: this.environments,
       workspaces: this.workspaces,
       remoteJobs: this.remoteJobs,
-      claims: this.claims,
+      markers: this.markers,
       flusher: this.flusher,
       fileSpool: this.fileSpool,
       outputBudget: this.outputBudget,

@@ -4,7 +4,7 @@ import { type RequestOf, type appendCommandOutput, parseFrames } from '@das/cont
 import type { StoreClient } from '@das/store-client';
 import { FakeClock } from '@das/testing';
 import type { PooledWorker } from '@das/workers';
-import { CommandClaims } from './command-claims.js';
+import { StartMarkers } from './start-markers.js';
 import { createAssignment, node } from '../testing/fixtures.js';
 import { CommandRun } from './command-run.js';
 
@@ -30,8 +30,8 @@ describe('the run of a command', () => {
 
   /** Simulates a restart of the service, which uses the same folder again. `onAppend` is called for each request to the store. */
   const open = (onAppend: (request: Request, text: string) => Promise<void> = async () => undefined): CommandRun => {
-    const claims = new CommandClaims(folder);
-    claims.open();
+    const markers = new StartMarkers(folder);
+    markers.open();
     const ask = async (_: unknown, request: Request, signal: AbortSignal, raw: Uint8Array) => {
       await onAppend(
         request,
@@ -43,7 +43,7 @@ describe('the run of a command', () => {
       return { body: { outcome: 'stored' } };
     };
     const store = { askUntilReply: ask } as unknown as StoreClient;
-    return new CommandRun({ node, clock, store, claims }, assignment, undefined);
+    return new CommandRun({ node, clock, store, markers }, assignment, undefined);
   };
   const createWorker = (): PooledWorker =>
     ({ waitUntilDrained: async () => undefined, holdOutput: () => undefined }) as unknown as PooledWorker;
@@ -107,7 +107,7 @@ describe('the run of a command', () => {
     await run.waitUntilSent();
   });
 
-  it('can be returned even if the disk rejects the claim', () => {
+  it('can be returned even if the disk rejects the marker', () => {
     const run = open();
     rmSync(folder, { recursive: true });
     expect(() => run.start(createWorker())).toThrow('ENOENT');

@@ -3,7 +3,7 @@ import { type Clock, type NodeId, tryOr } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 import type { PooledWorker } from '@das/workers';
 import { z } from 'zod';
-import type { CommandClaims } from './command-claims.js';
+import type { StartMarkers } from './start-markers.js';
 import { sleep } from '@das/platform';
 import { RefusedError } from '../output/output.js';
 import { type MaskedStream, noMask } from '../workers/script-variables.js';
@@ -32,11 +32,11 @@ interface CommandContext {
   readonly node: NodeId;
   readonly clock: Clock;
   readonly store: StoreClient;
-  readonly claims: CommandClaims;
+  readonly markers: StartMarkers;
 }
 type RunState = NonNullable<RequestOf<typeof appendCommandOutput>['run']>;
 
-/** The execution of a command that runs once, with its claim, its output and its result. */
+/** The execution of a command that runs once, with its start marker, its output and its result. */
 export class CommandRun {
   readonly #output: OutputFile;
   readonly #stopped = new AbortController();
@@ -55,7 +55,7 @@ export class CommandRun {
     private readonly assignment: Assignment,
     outputBytesMax: number | undefined,
   ) {
-    const path = context.claims.getOutputPath(assignment);
+    const path = context.markers.getOutputPath(assignment);
     this.#output = new OutputFile(path, outputBytesMax ?? outputBytesDefault, (held) => this.#worker?.holdOutput(held));
   }
 
@@ -70,12 +70,12 @@ export class CommandRun {
   }
 
   /**
-   * Claims the attempt and starts to send the output of the worker. The command must run only if this function returns true. Returns false
+   * Marks the attempt and starts to send the output of the worker. The command must run only if this function returns true. Returns false
    * if the command may have started in an earlier run. `mask` applies only to standard error, because standard output is the result.
-   * @throws Error if the attempt was already returned to the leader, or if the disk rejects the claim.
+   * @throws Error if the attempt was already returned to the leader, or if the disk rejects the marker.
    */
   start(worker: PooledWorker, mask = noMask): boolean {
-    if (!this.context.claims.claim(this.assignment)) {
+    if (!this.context.markers.mark(this.assignment)) {
       if (this.preventStart()) throw new Error('the node had already returned the command');
       return false;
     }
@@ -96,7 +96,7 @@ export class CommandRun {
   /** Ensures that the attempt never starts. Returns false if it may have started already. Can be called more than once. */
   preventStart(): boolean {
     // With a full or broken disk, this node cannot guarantee that the command never starts.
-    return tryOr(() => this.context.claims.preventStart(this.assignment), false);
+    return tryOr(() => this.context.markers.preventStart(this.assignment), false);
   }
 
   /** Call this when the worker was killed. Resolves when all processes of the command have ended and all output is in the file. */

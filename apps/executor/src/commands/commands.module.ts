@@ -2,17 +2,17 @@ import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';
 import { Module } from '@nestjs/common';
 import { ExecutorSettings, getCommandFolder } from '../config.js';
-import { ClaimCleanupService } from './claim-cleanup.service.js';
-import { CommandClaims } from './command-claims.js';
+import { MarkerCleanupService } from './marker-cleanup.service.js';
+import { StartMarkers } from './start-markers.js';
 
-const createClaims = (settings: ExecutorSettings, node: NodeId) => new CommandClaims(getCommandFolder(settings, node));
+const createMarkers = (settings: ExecutorSettings, node: NodeId) => new StartMarkers(getCommandFolder(settings, node));
 
-/** The claims that prevent a second start of a command that must run once. */
+/** The start markers that prevent a second start of a command that must run once. */
 @Module({
   providers: [
-    ClaimCleanupService,
-    { provide: CommandClaims, useFactory: createClaims, inject: [ExecutorSettings, NODE_ID] },
+    MarkerCleanupService,
+    { provide: StartMarkers, useFactory: createMarkers, inject: [ExecutorSettings, NODE_ID] },
   ],
-  exports: [CommandClaims],
+  exports: [StartMarkers],
 })
 export class CommandsModule {}

@@ -153,7 +153,7 @@ export class JobsService {
 
   /**
    * Deletes an ended job with its results and files.
-   * @throws Fault JOB_UNFINISHED; JOB_IN_USE if a retry refers to the job; JOB_NOT_FOUND, also if the request is repeated.
+   * @throws Fault JOB_UNFINISHED; JOB_IN_USE if a resubmission refers to the job; JOB_NOT_FOUND, also if the request is repeated.
    */
   async delete(id: string): Promise<{ deleted: JobId }> {
     const job = await this.store.resolve(id);

@@ -6,7 +6,7 @@ import {
   jobEventSchema,
   jobViewSchema,
   problemSchema,
-  retryRequestSchema,
+  resubmissionRequestSchema,
   submissionSchema,
 } from '@das/contracts';
 import { z } from 'zod';
@@ -33,7 +33,7 @@ const problem = problemSchema.extend({
 /** The schemas that the document contains once, with their names. All others appear where they are used. */
 const components = new Map<unknown, string>([
   [submissionSchema, 'Submission'],
-  [retryRequestSchema, 'Retry'],
+  [resubmissionRequestSchema, 'Retry'],
   [jobViewSchema, 'Job'],
   [jobEventSchema, 'Event'],
   [problem, 'Problem'],

@@ -22,7 +22,7 @@ const neutral = formatOptions(optionFields, {
   command: { items: 'text', results: 'text' },
 });
 
-const retryHint = '; if the old job has it, submit a new job, because a retry keeps every option';
+const resubmissionHint = '; if the old job has it, submit a new job, because a retry keeps every option';
 
 /** @throws Fault REQUEST_INVALID if an option of the submission would have no effect on this kind of job. */
 export function checkOptions(submission: Submission, { language, functions, input }: JobKind): void {
@@ -39,13 +39,13 @@ export function checkOptions(submission: Submission, { language, functions, inpu
     repeatable: submission.command?.once !== true,
     storedFiles: submission.outputFiles === true || language === 'python' || language === 'javascript',
   };
-  const isRetry = submission.input !== undefined && 'job' in submission.input;
+  const isResubmission = submission.input !== undefined && 'job' in submission.input;
   const given = formatOptions(optionFields, submission);
   for (const { path, needs } of optionFields) {
     if (needs === undefined || has[needs] || given[path] === undefined || given[path] === neutral[path]) continue;
     throw new Fault('REQUEST_INVALID', `${path}: this option applies only to ${optionNeeds[needs]}`, {
       field: path,
-      hint: `submit the job without this option${isRetry ? retryHint : ''}`,
+      hint: `submit the job without this option${isResubmission ? resubmissionHint : ''}`,
     });
   }
   checkItemsPerSlot(submission);

@@ -12,7 +12,7 @@ import type { SubmitOptions } from './submit-options.js';
 
 /** The input of a job before it is stored. */
 interface OpenedInput {
-  /** Reads the upload block by block. Undefined if the job has no new items to store, like a range or a retry. */
+  /** Reads the upload block by block. Undefined if the job has no new items to store, like a range or a resubmission. */
   readonly blocks: InputBlocks | undefined;
   /** The fields of the first items, if a command can use them. Undefined if there are no items. */
   readonly fields: string[] | undefined;

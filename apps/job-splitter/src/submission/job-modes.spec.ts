@@ -1,5 +1,5 @@
 import { Fault, jobIdSchema, submissionSchema } from '@das/contracts';
-import { checkFileMode, checkMode, checkRetryMode, checkVariableSource } from './job-modes.js';
+import { checkFileMode, checkMode, checkResubmissionMode, checkVariableSource } from './job-modes.js';
 
 const workspace = { id: 'a'.repeat(64) };
 const otherId = 'b'.repeat(64);
@@ -52,7 +52,7 @@ describe('the mode of a job', () => {
     ['in a sandbox, with a key', undefined, otherId, 'Das-Workspace-Key'],
     ['in a sandbox, without a key', undefined, undefined, undefined],
   ])('stays in the retry of a job %s', (_, old, id, expected) => {
-    expect(findRefusal(() => checkRetryMode({ job, workspace: old }, id))).toBe(expected);
+    expect(findRefusal(() => checkResubmissionMode({ job, workspace: old }, id))).toBe(expected);
   });
 
   it('lets only a sandbox job pass its variables on', () => {

@@ -92,7 +92,7 @@ export function checkFileMode({ name, path }: Pick<FileItem, 'name' | 'path'>, w
  * Checks that a new job with the workspace `id` may run the items of an earlier job.
  * @throws Fault WORKSPACE_KEY_MISSING unless a workspace job gets a new key; REQUEST_INVALID if a sandbox job gets a key.
  */
-export function checkRetryMode({ job, workspace }: ModalJob, id: string | undefined): void {
+export function checkResubmissionMode({ job, workspace }: ModalJob, id: string | undefined): void {
   if (workspace === undefined && id !== undefined)
     throw new Fault('REQUEST_INVALID', `job ${job} ran in a sandbox, so its retry cannot be a workspace job`, {
       field: workspaceKeyHeader,

@@ -6,7 +6,7 @@ import type { Response } from 'express';
 import { type Call, Serves } from '../operations/serves.js';
 import { toParamsSchema } from './params.js';
 import { ScriptsService } from './scripts.service.js';
-import { StoredSubmissionsService } from './retrier.service.js';
+import { StoredSubmissionsService } from './resubmission.service.js';
 import { CodeBundlesService } from './code-bundles.service.js';
 
 /** Requests that help to write a script: its functions, the options of a job, and the code of earlier jobs. */

@@ -16,7 +16,7 @@ import { checkMode } from './job-modes.js';
 import { JobVariablesService, describeLateVariables } from './job-variables.service.js';
 import { OfferedSlotsService } from './offered-slots.service.js';
 import { completeParams } from './params.js';
-import { toRetry } from './retry-rules.js';
+import { toResubmission } from './resubmission-rules.js';
 import { mayRunRemotely } from './submission-scopes.js';
 import { type ValidatedSubmission, listObjects } from './submission-validator.service.js';
 import { type JobPlan, getDefaultBuckets, planJob } from './submission.js';
@@ -68,14 +68,14 @@ export class SpecBuilderService {
 
   /**
    * Returns the job that can be stored. `itemFields` are the fields of the first items, or undefined if there are no items.
-   * @throws Fault with a 4xx status if a command needs a field that the items lack, or if a retry does not fit its earlier job.
+   * @throws Fault with a 4xx status if a command needs a field that the items lack, or if a resubmission does not fit its earlier job.
    */
   async completeDraft(draft: JobDraft, itemFields: string[] | undefined, options: SubmitOptions): Promise<NewJob> {
     const { submission, inspected, earlier, sealedEnv, keyed } = draft;
     const { fields, notes: fieldNotes } = resolveFields(draft.fieldUses, itemFields);
     const notes = await this.listNotes(draft, fieldNotes, options.caller);
     const own = { ...this.toSpec(draft, options), fields, sealedEnv, notes };
-    const retry = earlier && toRetry(earlier, own, this.variables.haveEqualValues(earlier.record.spec, own));
+    const retry = earlier && toResubmission(earlier, own, this.variables.haveEqualValues(earlier.record.spec, own));
     return {
       spec: retry === undefined ? own : { ...own, retry },
       codeText: inspected.code.bundle === undefined ? submission.code.text : '',

@@ -6,16 +6,16 @@ import { UserObjects } from '../objects/user-objects.js';
 import { OwnersService } from '../shared/owners.service.js';
 import type { CheckedSubmission } from './checked-submission.js';
 import { checkObjects } from './input/open-jobs.service.js';
-import { checkMode, checkRetryMode, checkVariableSource } from './job-modes.js';
+import { checkMode, checkResubmissionMode, checkVariableSource } from './job-modes.js';
 import { permitSubmission } from './permit-submission.js';
-import { type EarlierJob, checkEarlierJob } from './retry-rules.js';
+import { type EarlierJob, checkEarlierJob } from './resubmission-rules.js';
 import { parseSubmission } from './submission.js';
 import type { SubmitOptions } from './submit-options.js';
 
 /** A submission that its caller may make, and that the cluster can run. Its code has not been read yet. */
 export interface ValidatedSubmission {
   readonly submission: CheckedSubmission;
-  /** For a retry: the ended job whose items the submission uses. */
+  /** For a resubmission: the ended job whose items the submission uses. */
   readonly earlier: EarlierJob | undefined;
   /** Notes for the user about the nodes that the job names. */
   readonly placementNotes: readonly string[];
@@ -55,7 +55,7 @@ export class SubmissionValidatorService {
   private async readEarlierJob({ input, workspace, series }: CheckedSubmission): Promise<EarlierJob | undefined> {
     if (input === undefined || !('job' in input)) return undefined;
     const earlier = { ...(await this.store.readJob(input.job)), items: input.retry };
-    checkRetryMode(earlier.record.spec, workspace?.id);
+    checkResubmissionMode(earlier.record.spec, workspace?.id);
     checkEarlierJob(earlier, series);
     return earlier;
   }

@@ -13,7 +13,7 @@ import { EarlierResultsService } from './reuse/earlier-results.service.js';
 import { ReuserService } from './reuse/reuser.service.js';
 import { SeriesPlannerService } from './series/series-planner.service.js';
 import { JobVariablesService } from './job-variables.service.js';
-import { RetrierService, StoredSubmissionsService } from './retrier.service.js';
+import { ResubmissionService, StoredSubmissionsService } from './resubmission.service.js';
 import { ScriptsService } from './scripts.service.js';
 import { InputReaderService } from './input-reader.service.js';
 import { InputStorerService } from './input-storer.service.js';
@@ -46,7 +46,7 @@ import { ScriptsController } from './scripts.controller.js';
     InputReaderService,
     InputStorerService,
     StoredSubmissionsService,
-    RetrierService,
+    ResubmissionService,
     EarlierResultsService,
     ReuserService,
     SeriesPlannerService,

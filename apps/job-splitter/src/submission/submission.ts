@@ -21,7 +21,7 @@ import { formatExactJson } from '@das/input';
 import { itemsMax } from './input/blocks.js';
 import { checkInputFormat, checkOptions } from './check-options.js';
 import { toFilename, listCommandFunctions, withCommand } from './command.js';
-import { checkFunctions } from './retry-rules.js';
+import { checkFunctions } from './resubmission-rules.js';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 
 /** Maximum size of the parameters as JSON. Each assignment contains them, so large data must be sent as items. */

@@ -21,7 +21,7 @@ import { prefersText, sendLines } from '../shared/streaming.js';
 import { CodeBundlesService } from './code-bundles.service.js';
 import { parseKey } from './idempotency-key.js';
 import { jsonBodyBytesMax } from './submission.js';
-import { RetrierService } from './retrier.service.js';
+import { ResubmissionService } from './resubmission.service.js';
 import type { SubmitOptions } from './submit-options.js';
 import { SubmitterService } from './submitter.service.js';
 import { RunningUploadsService } from './input/running-uploads.service.js';
@@ -49,7 +49,7 @@ export class SubmitController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     private readonly submitter: SubmitterService,
-    private readonly retrier: RetrierService,
+    private readonly resubmissions: ResubmissionService,
     private readonly signals: JobSignalsService,
     private readonly jobs: JobsService,
     private readonly results: ResultsService,
@@ -65,12 +65,12 @@ export class SubmitController {
   }
 
   @Serves(api.retryJob)
-  retry(
+  resubmit(
     { job, ...query }: RequestOf<typeof api.retryJob>,
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    return this.create(request, response, query, (body, options) => this.retrier.retry(job, body, options));
+    return this.create(request, response, query, (body, options) => this.resubmissions.resubmit(job, body, options));
   }
 
   @Serves(api.submitJobOverNats)
@@ -92,7 +92,7 @@ export class SubmitController {
       key,
       caller: getCaller(message),
     };
-    return toJobView(await this.retrier.retry(job, readExactly(message), options), undefined);
+    return toJobView(await this.resubmissions.resubmit(job, readExactly(message), options), undefined);
   }
 
   /**

@@ -11,7 +11,7 @@ import { SubmissionValidatorService } from './submission-validator.service.js';
 import type { SubmitOptions } from './submit-options.js';
 
 /**
- * Accepts jobs and retries from REST, NATS and gRPC. It validates the submission, builds the spec of the job, and stores the job with its
+ * Accepts jobs and resubmissions from REST, NATS and gRPC. It validates the submission, builds the spec of the job, and stores the job with its
  * input. The store then notifies the leader.
  */
 @Injectable()

@@ -31,7 +31,7 @@ export type Query = <Row extends QueryResultRow>(statement: Sql) => Promise<Row[
 
 /**
  * Sends a statement together with the commit of the transaction, which saves a round trip. If the statement fails, the transaction fails.
- * Pass `changesRows` only if the statement changes at least one row. The commit then needs no {@link waitForStandbySql}.
+ * Pass `changesRows` only if the statement changes at least one row. The commit then needs no {@link standbyWaitSql}.
  */
 export type WriteAtCommit = (statement: Sql, certainty?: 'changesRows') => undefined;
 
@@ -45,7 +45,7 @@ type Transaction<T> = (query: Query, writeAtCommit: WriteAtCommit, connect: Conn
  * A commit that waits for a standby becomes visible if its session ends or Postgres restarts, and a failover can then still lose it. So a
  * row that can be read does not justify the reply "already stored". Postgres waits only for transactions that have written to its log.
  */
-export const waitForStandbySql = sql`select pg_logical_emit_message(true, 'das', '')
+export const standbyWaitSql = sql`select pg_logical_emit_message(true, 'das', '')
   where current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') <> 'off'`;
 
 /** The connection pool. It converts database errors to faults that callers can handle. */
@@ -223,7 +223,7 @@ async function runOnClient<T>(client: PoolClient, act: Transaction<T>): Promise<
   try {
     const result = await act(query, writeAtCommit, () => began.then(() => client));
     await began;
-    if (!hasWritten) writeAtCommit(waitForStandbySql);
+    if (!hasWritten) writeAtCommit(standbyWaitSql);
     void send(() => client.query('commit'));
     await waitForAnswers();
     return result;

@@ -6,7 +6,7 @@ import { decompress } from '../database/compression.js';
 import { Database } from '../database/database.service.js';
 import { inline, sql } from '../database/sql.js';
 import { findJob, requireData } from '../jobs/job-rows.js';
-import { findInput } from '../jobs/retries.js';
+import { findInput } from '../jobs/resubmissions.js';
 import { BlobEntity } from '../objects/blob.entity.js';
 import { BlockCache } from './block-cache.js';
 import { BlockEntity } from './block.entity.js';

@@ -17,7 +17,7 @@ import { findStored } from '../objects/object-rows.js';
 import { type IdempotencyKeyRow, compareStoredKey, lockKey } from './idempotency-keys.js';
 import { createJobInsert } from './job-insert.js';
 import { findRecord } from './job-rows.js';
-import { insertRetry } from './retries.js';
+import { insertResubmission } from './resubmissions.js';
 
 /** Creates jobs. A repeated submission finds its job by the ID or by the idempotency key. */
 @Injectable()
@@ -76,7 +76,7 @@ async function prepareInsert(
   const statement = await createJobInsert(request, first, raw);
   const insert = async (query: Query): Promise<Made | undefined> => (await query<Made>(statement))[0];
   const { retry } = request.spec;
-  return retry === undefined ? insert : (query) => insertRetry(query, retry, insert);
+  return retry === undefined ? insert : (query) => insertResubmission(query, retry, insert);
 }
 
 function toCreatedReply(request: RequestOf<typeof createJob>, first: First, { created_at, term }: Made): Reply {

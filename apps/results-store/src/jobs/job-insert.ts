@@ -32,16 +32,16 @@ const commandNotStarted = '{}';
 export async function createJobInsert(request: Request, first: First, raw: Uint8Array): Promise<Sql> {
   const { spec, codeText, block, key, objects = [], startOn } = request;
   const only = findOnlyPart(request, first);
-  const takeKey =
+  const keySql =
     key &&
     sql`key as (
     insert into submission_keys (owner, key, job, digest) values (${key.owner}, ${key.key}, ${spec.job}, ${key.digest})
     on conflict do nothing returning job),`;
-  const startPart = only && insertOnlyPart(only, startOn);
-  return sql`with ${takeKey ?? empty}
+  const onlyPartSql = only && insertOnlyPart(only, startOn);
+  return sql`with ${keySql ?? empty}
     job as (${insertJob(spec, first, only ? first.items : 0)} ${key ? sql`from key` : empty}
       on conflict (id) do nothing returning no, id, state, code, items, created_at),
-    ${spec.bundle ? empty : insertCode(codeText)} ${block ? await insertBlock(block, raw) : empty} ${startPart ?? empty}
+    ${spec.bundle ? empty : insertCode(codeText)} ${block ? await insertBlock(block, raw) : empty} ${onlyPartSql ?? empty}
     objects as (insert into job_objects (job_no, sha256) select distinct no, unnest(${objects}::text[]) from job),
     event as (insert into events (job, kind, event)
       select id, 'state', json_build_object('event', 'state', 'job', id, 'at', created_at, 'state', state, 'generation', ${firstGeneration})

@@ -50,7 +50,7 @@ export class JobEntity {
   @Column('boolean') is_kept!: boolean;
   /** True if the items and results of a job with `keep: false` are deleted, or are being deleted. */
   @Column('boolean') has_only_log!: boolean;
-  /** For a retry: the job that has the input, the earlier jobs whose results are kept, and the number of items with such results. */
+  /** For a resubmission: the job that has the input, the earlier jobs whose results are kept, and the number of items with such results. */
   @Column('int', { nullable: true }) input_of!: number | null;
   @Column('int', { array: true, nullable: true }) results_of!: number[] | null;
   @Column('bigint') kept!: number;

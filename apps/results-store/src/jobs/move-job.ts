@@ -1,6 +1,6 @@
 import { type Failure, type JobState, isJobEnded } from '@das/contracts';
 import type { PartTally } from '@das/store-core';
-import { insertEndedJobs } from '@das/store-core/database';
+import { endedJobsInsertSql } from '@das/store-core/database';
 import { encodeEndedState, encodePartKind } from '../database/codes.js';
 import type { Query, WriteAtCommit } from '../database/database.service.js';
 import { inline, nowMs, raw, sql } from '../database/sql.js';
@@ -43,7 +43,7 @@ export function moveJob(writeAtCommit: WriteAtCommit, job: FactsRow, to: JobStat
     sql`with ended as (update jobs set state = ${to}, failure = ${failure ? JSON.stringify(failure) : null},
        finished_at = ${isJobEnded(to) ? nowMs : null} where no = ${job.no}
        returning finished_at, owner, id, state, is_kept, open_input)
-     ${raw(insertEndedJobs)}`,
+     ${raw(endedJobsInsertSql)}`,
   );
   writeAtCommit(createEventInsert(job.id, [createStateEvent(job.id, job.now, to, job.generation, failure)]));
 }

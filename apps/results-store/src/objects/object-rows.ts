@@ -1,6 +1,6 @@
 import type { StoredObject } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { type Query, waitForStandbySql } from '../database/database.service.js';
+import { type Query, standbyWaitSql } from '../database/database.service.js';
 import { type Sql, inline, nowMs, sql } from '../database/sql.js';
 
 /**
@@ -24,7 +24,7 @@ interface ObjectRow {
 const selectCopies = (names: readonly string[]): Sql => sql`
   select distinct on (sha256) key, sha256, bytes, files, doubted,
     touched_at < (extract(epoch from now()) * 1000)::bigint - ${inline(touchMs)} as unused,
-    (${waitForStandbySql}) as confirmed
+    (${standbyWaitSql}) as confirmed
   from objects where sha256 = any(${names}) and sealed order by sha256, doubted, key`;
 
 /** Records that copies of objects are in use. Locks the copies in a fixed order, which prevents deadlocks. */

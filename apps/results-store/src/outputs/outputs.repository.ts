@@ -3,7 +3,7 @@ import { type RowPosition, type StoredOutputRow, type WithRaw, takeOutputPage } 
 import { Injectable } from '@nestjs/common';
 import { decodeCode, encodeOutputKind, outputKinds } from '../database/codes.js';
 import { decompress } from '../database/compression.js';
-import { Database, waitForStandbySql } from '../database/database.service.js';
+import { Database, standbyWaitSql } from '../database/database.service.js';
 import { type Sql, empty, inline, nowMs, sql } from '../database/sql.js';
 import { type FactsRow, requireData, requireRow } from '../jobs/job-rows.js';
 import type { JobEntity } from '../jobs/job.entity.js';
@@ -35,7 +35,7 @@ type FoundOutput = Pick<FactsRow, 'state' | 'generation'> &
  * A commit can be visible although no standby has it. If a failover loses it, another commit gets its number, and a cursor would skip that
  * one. So a read that returns rows or the end of the job waits for the standby. Jobs that ended an hour ago stay readable without one.
  */
-const confirmedSql = sql`case when coalesce(j.finished_at > ${nowMs} - 3600000, page."from" is not null) then (${waitForStandbySql}) end`;
+const confirmedSql = sql`case when coalesce(j.finished_at > ${nowMs} - 3600000, page."from" is not null) then (${standbyWaitSql}) end`;
 
 const getOrder = (byCommit: boolean): Sql => (byCommit ? sql`commit_no, from_item, seq` : sql`from_item, seq`);
 

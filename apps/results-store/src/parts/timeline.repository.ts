@@ -67,7 +67,7 @@ const division = sql`split_part(attempts, ',', 6)`;
  * Settings for a transaction that reads many parts of one job. By default, Postgres plans each statement for a job of average size, and for
  * less memory. It would then read all parts several times, and sort them before it adds them up.
  */
-const planForMany = sql`select set_config('plan_cache_mode', 'force_custom_plan', true), set_config('work_mem', '256MB', true)`;
+const manyRowsSettingsSql = sql`select set_config('plan_cache_mode', 'force_custom_plan', true), set_config('work_mem', '256MB', true)`;
 
 /** Reads when the attempts of a job ran, and on which slots. */
 @Injectable()
@@ -93,7 +93,7 @@ export class TimelineRepository {
     const parts = count?.parts ?? 0;
     if (parts > Math.min(attemptsMax, timelineLimits.lanesMax) || runningNodes !== undefined) {
       const binned = await this.db.runTransaction(async (query) => {
-        await query(planForMany);
+        await query(manyRowsSettingsSql);
         const lanes = planLanes(await readSlots(query, job), runningNodes);
         if (parts <= attemptsMax && lanes.wide === undefined) return undefined;
         return readBins(query, job, times, { from, to, attemptsMax }, lanes);

@@ -19,7 +19,7 @@ import { jobTables } from '../entities.js';
 import { BlockEntity } from '../inputs/block.entity.js';
 import { IdempotencyKeyEntity } from '../jobs/idempotency-key.entity.js';
 import { JobEntity } from '../jobs/job.entity.js';
-import { lockReferences } from '../jobs/retries.js';
+import { lockReferences } from '../jobs/resubmissions.js';
 import { BlobEntity } from '../objects/blob.entity.js';
 import { OBJECT_STORAGE } from '../objects/object-storage.module.js';
 import { JobObjectEntity } from '../objects/object.entity.js';

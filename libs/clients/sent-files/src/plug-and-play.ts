@@ -5,14 +5,14 @@ import { InvalidBundleError } from '@das/bundles';
 import { isInstalled } from './npm-packages.js';
 
 /** The files in which Yarn lists the packages of a project. The second one exists only with `pnpEnableInlining: false`. */
-const listNames = ['.pnp.cjs', '.pnp.data.json'];
+const packageListNames = ['.pnp.cjs', '.pnp.data.json'];
 
 /** Returns the folder of the project if a file in `folder` finds the package only through Plug'n'Play. @throws file system errors. */
 export function findPlugAndPlay(name: string, folder: string): string | undefined {
   const project = findProject(folder);
   if (project === undefined || isInstalled(name, folder)) return undefined;
   // A package that Yarn does not list is not installed at all, and can be optional.
-  const lists = listNames.map((list) => join(project, list)).filter((path) => existsSync(path));
+  const lists = packageListNames.map((list) => join(project, list)).filter((path) => existsSync(path));
   return lists.some((path) => readFileSync(path, 'utf8').includes(`["${name}",`)) ? project : undefined;
 }
 

@@ -10,7 +10,7 @@ import {
   functionsSchema,
   jobStateSchema,
   mixedResultsSchema,
-  retrySchema,
+  resubmissionSchema,
   notesSchema,
   openInputSchema,
 } from './job.js';
@@ -83,7 +83,7 @@ export const submissionSchema = z
           .strictObject({ open: openInputSchema })
           .describe('the job starts without items, and accepts them while it runs (POST /v1/jobs/{id}/items)'),
         z
-          .strictObject({ job: jobIdSchema, retry: retrySchema.shape.items })
+          .strictObject({ job: jobIdSchema, retry: resubmissionSchema.shape.items })
           .describe('the stored items of an ended job. With `failed`, the new job keeps the existing results'),
         z
           .strictObject({ files: z.array(fileItemSchema).max(limits.blockItemsMax) })

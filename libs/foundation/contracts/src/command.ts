@@ -19,7 +19,7 @@ export const graceMsDefault = 10_000;
 
 const lineFormatSchema = z.enum(['text', 'json']);
 
-/** The options of a command with items. A retry keeps them, even if it replaces the command. */
+/** The options of a command with items. A resubmission keeps them, even if it replaces the command. */
 export const commandOptionsSchema = z.strictObject({
   perItem: defineOption(z.boolean(), {
     flag: '--per-item',

@@ -47,7 +47,7 @@ export * from './objects.js';
 export * from './locks.js';
 export * from './policy/policies.js';
 export * from './policy/texts.js';
-export * from './retry.js';
+export * from './resubmission.js';
 export * from './failures.js';
 export * from './timeline.js';
 export * from './downtime.js';

@@ -33,7 +33,7 @@ const shareSchema = z
 
 /**
  * The options of a job. A submission contains these fields, and the job stores them in `options`. To add an option, declare it here and use
- * `spec.options` where it takes effect. The command line, the page, retries and docs/reference/options.md follow from the declaration.
+ * `spec.options` where it takes effect. The command line, the page, resubmissions and docs/reference/options.md follow from the declaration.
  */
 export const jobOptionsSchema = z.strictObject({
   name: defineOption(z.string().min(1).max(200), {

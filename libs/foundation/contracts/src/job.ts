@@ -114,7 +114,7 @@ export const bundleSchema = z.object({
   objects: count('number of files that are stored as separate objects; omitted if there are none').optional(),
 });
 
-/** Results that a retry has kept, although other code, parameters or variables produced them. */
+/** Results that a resubmission has kept, although other code, parameters or variables produced them. */
 export const mixedResultsSchema = z.object({
   items: count('number of items with such results'),
   causes: z.array(z.enum(['code', 'parameters', 'variables'])).describe('what was different'),
@@ -124,7 +124,7 @@ export const mixedResultsSchema = z.object({
  * The ended job that a new job continues. The new job has the same items, with the same numbers, and reads them from the stored input.
  * `failed`: only the items without a result run, and the existing results are kept.
  */
-export const retrySchema = z.object({
+export const resubmissionSchema = z.object({
   of: jobIdSchema.describe('the ended job'),
   items: z.enum(['failed', 'all']).describe('failed: items that failed or never ran; all: every item'),
   mixed: mixedResultsSchema.optional(),
@@ -176,7 +176,7 @@ export const jobSpecSchema = z.object({
   revision: count('number of changes since the creation').optional(),
   sealedEnv: z.string().optional().describe('encrypted values of the option `env`, which contains only their names'),
   contact: nodeIdSchema.describe('node that received the submission; steps run there if possible'),
-  retry: retrySchema.optional(),
+  retry: resubmissionSchema.optional(),
   inDoubt: rangesSchema
     .optional()
     .describe('items that fail without a run, because an earlier job may have finished them'),

@@ -30,13 +30,13 @@ export interface LoggerOptions {
 
 /** Size of the buffer for lines that cannot be written yet (bytes). If it is full, further lines are lost. */
 const unwrittenBytesMax = 1024 * 1024;
-const toStderr = pino.destination({ fd: 2, sync: true, maxLength: unwrittenBytesMax });
+const stderrDestination = pino.destination({ fd: 2, sync: true, maxLength: unwrittenBytesMax });
 // A full disk must not stop the service. Without this listener, a failed write would end the process.
-toStderr.on('error', () => undefined);
+stderrDestination.on('error', () => undefined);
 
 /** Creates a logger. Each line contains the node, the service and, inside a span, the trace ID. The level omits no audit line. */
 export function createLogger(options: LoggerOptions): Logger {
-  const { node, service, level, destination = toStderr, onWarning, onLine } = options;
+  const { node, service, level, destination = stderrDestination, onWarning, onLine } = options;
   const settings = {
     level,
     base: { node, service },

@@ -11,7 +11,7 @@ type JournalEntry = Range & { readonly name: string };
 interface JournalFiles {
   list(): Promise<{ readonly journals: readonly JournalEntry[]; readonly isLost: boolean }>;
   /** Returns undefined if the journal is no longer needed. */
-  fenceAndRead(name: string): Promise<string | undefined>;
+  stopAndRead(name: string): Promise<string | undefined>;
 }
 
 /** The record of a remote part. */
@@ -36,7 +36,7 @@ export async function takeOverJournals(
   const { journals: entries, isLost } = await files.list();
   const journals: FoundJournal[] = [];
   for (const entry of entries.filter(isWanted)) {
-    const text = await files.fenceAndRead(entry.name);
+    const text = await files.stopAndRead(entry.name);
     if (text !== undefined) journals.push({ ...entry, ...parseJournal(text) });
   }
   return { journals, boot, isLost };

@@ -4,4 +4,4 @@ export * from './database/database-client.js';
 export * from './database/database-hosts.js';
 export type * from './database/migration.js';
 export * from './database/migrations.js';
-export { insertEndedJobs } from './database/migrations/ended-jobs.js';
+export { endedJobsInsertSql } from './database/migrations/ended-jobs.js';

@@ -8,7 +8,7 @@ import { type Master, dialControl, exchangeLines, replySchema } from './control-
 export const sessionScript = 'session';
 
 /** Runs a command with descriptor 3 as its input and output. */
-export const joinStreams = 'exec "$@" <&3 >&3 3>&-';
+export const streamJoiningScript = 'exec "$@" <&3 >&3 3>&-';
 
 /**
  * Without a configuration, the session forwards nothing. If the server refuses it, ssh would log in again, which could ask the person or
@@ -25,7 +25,7 @@ export async function dialSession(home: string, node: string, socketName: string
   if (master === undefined) return undefined;
   const words = [master.program, ...options, '-S', master.path.replaceAll('%', '%%'), `files-for-${node}`, 'sh'];
   // Ctrl-C must not reach ssh, because running items still return their files.
-  const ssh = spawn('/bin/sh', ['-c', joinStreams, 'sh', ...words], {
+  const ssh = spawn('/bin/sh', ['-c', streamJoiningScript, 'sh', ...words], {
     detached: true,
     stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
   });

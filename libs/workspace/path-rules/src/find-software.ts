@@ -12,7 +12,7 @@ type Job = Pick<WorkspaceManifest, 'folder' | 'codeFolder' | 'code' | 'interpret
 /** Limits the search in a long shell text, because each word is looked up in each folder of `PATH`. */
 const wordsMax = 1_000;
 /** The editable packages of setuptools are not on `sys.path`. Their finders map each name to a folder, or to a file without its ending. */
-const printPath = `import sys
+const searchPathScript = `import sys
 print(*sys.path, sep="\\n")
 for name, finder in list(sys.modules.items()):
     for path in getattr(finder, "MAPPING", {}).values() if name.startswith("__editable__") else ():
@@ -63,7 +63,7 @@ function readShebang(path: string): string | undefined {
 
 /** An interpreter that fails has no places. */
 async function askModulePath(python: string, cwd: string, { variables: env }: Job): Promise<string[]> {
-  const asking = promisify(execFile)(python, ['-c', printPath], { cwd, env, timeout: startLimitMs });
+  const asking = promisify(execFile)(python, ['-c', searchPathScript], { cwd, env, timeout: startLimitMs });
   const { stdout } = await asking.catch(() => ({ stdout: '' }));
   return stdout.split('\n');
 }

@@ -2,7 +2,7 @@ import { tryOr } from '@das/kernel';
 import { type WorkspaceManifest, type GrantFolder, type StoredItem, JobWords, mayLeave } from '@das/local-workspaces';
 import { readProject } from './read-path-rules.js';
 
-/** The first items are always stored, because a retry can have another command. */
+/** The first items are always stored, because a resubmission can have another command. */
 const unexaminedMax = 256;
 /** Longer texts grant nothing. */
 const charsMax = { word: 4_096, item: 128 * 1_024 };

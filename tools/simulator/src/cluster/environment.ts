@@ -172,10 +172,10 @@ export abstract class Environment {
     this.checker.checkTerm(process.name, term);
     this.watch.checkAssignments(process, assignments);
   }
-  claim(machine: NodeId, attempt: string): boolean {
-    const { claims } = this.getNode(machine).disk;
-    if (claims.has(attempt)) return false;
-    claims.add(attempt);
+  markStart(machine: NodeId, attempt: string): boolean {
+    const { startMarkers } = this.getNode(machine).disk;
+    if (startMarkers.has(attempt)) return false;
+    startMarkers.add(attempt);
     return true;
   }
   isCommand(job: JobId): boolean {

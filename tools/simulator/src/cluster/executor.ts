@@ -199,7 +199,7 @@ export class Executor {
     const hasReason = isAbandoned && (report.reason ?? drainReport.reason) !== drainReport.reason;
     if (isAbandoned && !hasReason && !this.state.draining && !this.#finishing.has(key))
       this.cluster.fail(`${name} returned ${key} without a reason`);
-    const isUnstarted = isAbandoned && this.cluster.isCommand(assignment.job) && this.cluster.claim(name, key);
+    const isUnstarted = isAbandoned && this.cluster.isCommand(assignment.job) && this.cluster.markStart(name, key);
     this.#reporter.tell(key, assignment, { ...report, ...(isUnstarted && { unstarted: true }) });
   }
 

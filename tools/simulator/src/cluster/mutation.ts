@@ -19,7 +19,7 @@ export interface Mutation {
   readonly wrapCoordinator?: (real: CoordinatorStep) => CoordinatorStep;
   readonly wrapRecovery?: (real: typeof planRecovery) => typeof planRecovery;
   /** If true, a worker starts items although its journal is fenced. */
-  readonly ignoresFence?: boolean;
+  readonly ignoresStopFile?: boolean;
   /** Replaces the highest term that an executor reads from its disk after a restart. */
   readonly replaceKeptTerm?: (kept: number) => number;
   /** If true, an attempt does not look for the record of an earlier one. */

@@ -22,7 +22,7 @@ interface ExecutorInbox {
 /** The services of a node, as the senders of messages see them. A service is undefined while it does not run. */
 export interface NodeServices {
   readonly machine: Machine;
-  readonly disk: { highestTerm: number; readonly claims: Set<string> };
+  readonly disk: { highestTerm: number; readonly startMarkers: Set<string> };
   readonly election: ElectionInbox | undefined;
   readonly splitter: SplitterInbox | undefined;
   readonly executor: ExecutorInbox | undefined;

@@ -20,7 +20,7 @@ export class SimNode {
    * Data that survives restarts: the votes, the highest term that the executor accepted, and the started attempts of commands that run
    * once.
    */
-  readonly disk: { readonly votes: SimDisk; highestTerm: number; readonly claims: Set<string> };
+  readonly disk: { readonly votes: SimDisk; highestTerm: number; readonly startMarkers: Set<string> };
   members: Members | undefined;
   election: Election | undefined;
   splitter: Splitter | undefined;
@@ -37,7 +37,7 @@ export class SimNode {
   ) {
     const clock = new SimClock(1 + (rng() * 2 - 1) * 0.05, Math.floor(rng() * 1e6));
     this.machine = new Machine(name, no, clock, cluster.time, rng);
-    this.disk = { votes: new SimDisk(rng), highestTerm: 0, claims: new Set() };
+    this.disk = { votes: new SimDisk(rng), highestTerm: 0, startMarkers: new Set() };
   }
 
   get runs(): boolean {

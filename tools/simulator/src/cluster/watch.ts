@@ -51,11 +51,11 @@ export class Watch {
 
   /** Checks that an executor process starts an attempt only once. */
   checkStart(process: Process, attempt: string): void {
-    let checkStart = this.#started.get(process);
-    if (checkStart === undefined) this.#started.set(process, (checkStart = new Set()));
-    if (checkStart.has(attempt))
+    let started = this.#started.get(process);
+    if (started === undefined) this.#started.set(process, (started = new Set()));
+    if (started.has(attempt))
       this.checker.fail('an executor process runs an attempt only once', `${process.name} ${attempt}`);
-    checkStart.add(attempt);
+    started.add(attempt);
   }
 
   /** Checks that a node has the slots and GPUs that the jobs of its running attempts request, even if an assignment names fewer. */

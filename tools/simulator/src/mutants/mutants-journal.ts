@@ -22,7 +22,7 @@ export const journalMutants: Readonly<Record<string, Mutant>> = {
     directed: localNodePauses,
   },
   'no note names an interrupted item': { mutation: changeRecovery({ notes: [] }), directed: localNodePauses },
-  'a worker ignores the fence': { mutation: { ignoresFence: true }, directed: localNodePauses },
+  'a worker ignores the stop file': { mutation: { ignoresStopFile: true }, directed: localNodePauses },
   'a later attempt runs a part that a remote worker has returned': {
     mutation: { ignoresRecords: true },
     directed: remoteNodeDiesBeforeCommit,

@@ -10,7 +10,7 @@ import type { OutputPlan } from '../../plan/output.js';
 export async function openGnuOutput(
   context: Context,
   plan: OutputPlan,
-  isRetry = false,
+  isResubmission = false,
 ): Promise<GnuOutput | undefined> {
   const { tagString, verbose, traces, lineBuffer, joblog, resultsDir } = plan.gnu;
   const ofBytes = findGiven({
@@ -33,11 +33,11 @@ export async function openGnuOutput(
     'output-format=json': plan.outputFormat === 'json' || undefined,
     ...(ofBytes && forms),
   });
-  if (other !== undefined && isRetry)
+  if (other !== undefined && isResubmission)
     return void context.note(`with ${other}, the retry does not use ${option} of the old job`);
   if (other !== undefined)
     throw new UsageError(`${option} cannot be combined with ${other}`, { hint: 'omit one of them' });
-  return (await import('../../output/items/gnu-output.js')).GnuOutput.open(context, plan, isRetry);
+  return (await import('../../output/items/gnu-output.js')).GnuOutput.open(context, plan, isResubmission);
 }
 
 /** Returns the program as a command, because the options of GNU parallel apply only to commands. @throws UsageError. */
@@ -61,8 +61,8 @@ export function withCommandFields(spec: Program['spec'], fields: Partial<Command
   return fields === undefined ? spec : { ...spec, command: { ...(spec['command'] as object), ...fields } };
 }
 
-/** Prepares the GNU options of a retry for its command, and returns the fields that its request needs. @throws UsageError. */
-export function prepareRetry(
+/** Prepares the GNU options of a resubmission for its command, and returns the fields that its request needs. @throws UsageError. */
+export function prepareResubmission(
   gnuOutput: GnuOutput,
   { code, command }: Submission,
   program: Program | undefined,

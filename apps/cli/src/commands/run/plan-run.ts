@@ -28,7 +28,7 @@ export type RunFlags = JobFlags & ItemFlags & { readonly gnu?: Translated['optio
 /** Fields of a submission that go to the cluster as they are. The cluster validates them. */
 export type SpecFields = Readonly<Record<string, unknown>>;
 
-/** The plan of a retry, whose items come from the old job. */
+/** The plan of a resubmission, whose items come from the old job. */
 export interface JobPlan {
   readonly program: ProgramPlan;
   readonly mode: ModePlan;

@@ -64,7 +64,7 @@ export class JobRun {
     this.#removeListener = () => (removeInterrupt(), removeSuspend?.());
   }
 
-  /** Connects to the cluster and to the hosts. `oldHosts` are the hosts of the job that a retry continues. */
+  /** Connects to the cluster and to the hosts. `oldHosts` are the hosts of the job that a resubmission continues. */
   static async open(
     context: Context,
     mode: JobMode,
@@ -92,7 +92,7 @@ export class JobRun {
 
   /** Sends the job to the cluster. After a refusal, it can be called again. */
   async submit(draft: Draft): Promise<JobView> {
-    // A retry has the stored items of its job.
+    // A resubmission has the stored items of its job.
     if (draft.retryOf === undefined)
       await checkLateChanges(this.context).catch((thrown: unknown) => {
         draft.close?.();
@@ -252,7 +252,7 @@ async function finish(
     if (plan.outputDir !== undefined && plan.output === undefined && plan.withItems !== true) return;
     return copy();
   }
-  // Without the flags of the closing note, a retry would fail again.
+  // Without the flags of the closing note, a resubmission would fail again.
   if (job.state === 'failed' && !suggestsRetry(job, readLocalCauses(context.io, job).includes))
     context.report(undefined, ...formatNextSteps(job, plan.outputDir));
   if (job.state === 'cancelled') await keepFinishedWork(context, job, plan);

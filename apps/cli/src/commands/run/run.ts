@@ -38,7 +38,7 @@ export async function run(given: Context<RunFlags>, _: string, typed: readonly s
   await jobRun.complete(submitRun(jobRun, request, code, named));
 }
 
-/** Adds the fields of the submission that a retry does not have. */
+/** Adds the fields of the submission that a resubmission does not have. */
 function completeSpec(context: Context, plan: RunPlan): SpecFields {
   const input = describeInput(plan.items);
   const { sample } = plan.items;

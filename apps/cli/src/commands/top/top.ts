@@ -55,7 +55,7 @@ const leave = '\u001b[?7h\u001b[?25h\u001b[?1049l';
 const beginUpdate = '\u001b[?2026h';
 /** Lets the terminal redraw its content again. */
 const endUpdate = '\u001b[?2026l';
-const toStart = '\u001b[H';
+const cursorHome = '\u001b[H';
 const clearLine = '\u001b[K';
 const clearBelow = '\u001b[J';
 
@@ -89,7 +89,7 @@ class Screen {
   /** Writes the new lines over the old ones. If the screen were cleared first, it would flicker. */
   draw(lines: readonly string[]): void {
     const text = lines.map((line) => `${line}${clearLine}`).join('\r\n');
-    this.terminal.output.write(`${beginUpdate}${toStart}${text}${clearBelow}${endUpdate}`);
+    this.terminal.output.write(`${beginUpdate}${cursorHome}${text}${clearBelow}${endUpdate}`);
   }
 
   close(): void {

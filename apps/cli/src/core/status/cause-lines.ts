@@ -136,7 +136,7 @@ function formatIncludes(includes: readonly NeededPath[], loss: string, step: str
   return `${event}.${caution} ${aim}, ${saving}${step} ${flags.join(' ')}`;
 }
 
-/** Returns whether the notes end with a retry. A command of `das exec` has no items, and a program adds the items of an open job. */
+/** Returns whether the notes end with a resubmission. A command of `das exec` has no items, and a program adds the items of an open job. */
 export const suggestsRetry = ({ failure, items, command, open }: JobView, includes: readonly NeededPath[]): boolean =>
   includes.length > 0 && failure?.code === 'REMOTE_REFUSED' && items.final && (command ?? open) === undefined;
 

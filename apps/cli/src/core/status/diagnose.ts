@@ -22,7 +22,7 @@ const symptoms = {
 };
 const describe = (probes: readonly Probe[]): string =>
   formatList(probes.map(({ name, reach }) => `${name} ${symptoms[reach]}`));
-const askServers = 'run `das status` on the first machine or on a server machine, and follow its step';
+const serversStep = 'run `das status` on the first machine or on a server machine, and follow its step';
 
 /** Returns the step that brings back one of these machines. */
 function suggestReturn(absent: readonly Probe[]): string {
@@ -153,18 +153,18 @@ export function diagnoseCluster(
   machine?: MachineFacts,
 ): Diagnosis[] {
   const hasServers = machine?.role === 'first' || machine?.role === 'server';
-  const readLogs = `wait 30 s; if this lasts, remove the cause that the logs in ${machine?.home ?? ''}/log show`;
+  const logsStep = `wait 30 s; if this lasts, remove the cause that the logs in ${machine?.home ?? ''}/log show`;
   if (unreachable)
     return [
       createFault(
         'unreachable',
         `no node replies: ${describe(unreachable)}`,
         machine
-          ? readLogs
+          ? logsStep
           : `${unreachable.some(({ name }) => isLoopbackUrl(name)) ? restoreTunnel : suggestReturn(unreachable)}. If the cluster has a new address, run \`das login NEW_URL\` here`,
       ),
     ];
-  const next = hasServers ? readLogs : askServers;
+  const next = hasServers ? logsStep : serversStep;
   const find = (code: string): string | undefined =>
     reasons.find((one) => one.startsWith(`${code}: `))?.slice(code.length + 2);
   if (find('bus') !== undefined) return [createFault('bus', 'the node has no connection to the message bus', next)];

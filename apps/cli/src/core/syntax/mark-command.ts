@@ -44,7 +44,7 @@ export function markCommand(args: readonly string[], vocabulary: Vocabulary): Ma
   return { args: [...start.own, 'run', ...flags, ...own, ...rest], options };
 }
 
-/** A retry keeps the items of its job, so it has only the GNU options of scheduling. The parser reports all others. */
+/** A resubmission keeps the items of its job, so it has only the GNU options of scheduling. The parser reports all others. */
 function translateRetry(start: Reading, vocabulary: Vocabulary): MarkedLine {
   const own: string[] = [];
   const used: UsedGnuOption[] = [];

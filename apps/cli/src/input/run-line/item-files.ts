@@ -22,14 +22,15 @@ interface ItemContext {
   readonly note: (message: string) => void;
 }
 
-const useFiles = 'name the files with --files before the command';
+const filesHint = 'name the files with --files before the command';
 /** Why an existing path is not sent, and how to send it. `word` is the quoted path. */
 const obstacles = {
   credential: (word: string) =>
     `${word} can contain credentials. If the job needs it, use a copy in the current folder, and name it with --include`,
-  outside: (word: string) => `${word} is not a relative path below the current folder. Use such a path, or ${useFiles}`,
+  outside: (word: string) =>
+    `${word} is not a relative path below the current folder. Use such a path, or ${filesHint}`,
   folder: (word: string) => `${word} is a folder. To send it, add --include ${word}`,
-  name: (word: string) => `a sandbox would change the name ${word}. Rename the file, or ${useFiles}`,
+  name: (word: string) => `a sandbox would change the name ${word}. Rename the file, or ${filesHint}`,
   unreadable: (word: string) => `you cannot read ${word}`,
 };
 type Obstacle = keyof typeof obstacles;

@@ -29,7 +29,7 @@ export const toEnding = ({ state, items }: JobView, now: number): Ending => ({
   isComplete: state === 'succeeded' && items.failed === 0,
 });
 
-/** Returns whether a job can have results of earlier ones. A retry only refers to them, so it does not count them. */
+/** Returns whether a job can have results of earlier ones. A resubmission only refers to them, so it does not count them. */
 export const hasKeptItems = ({ keptItems = 0, retryOf }: JobView): boolean => keptItems > 0 || retryOf !== undefined;
 
 /** Returns undefined if the job was deleted, or belongs to another cluster or user. @throws the errors of requests. */
@@ -45,7 +45,7 @@ export async function readOpenManifests(manifests: ManifestFolder): Promise<Work
   return found.filter((manifest) => manifest !== undefined);
 }
 
-/** Returns whether a job can continue without a retry. Only a new job can run the items whose files a power cut has lost. */
+/** Returns whether a job can continue without a resubmission. Only a new job can run the items whose files a power cut has lost. */
 async function mayWait(manifests: ManifestFolder, { isDetached, key }: WorkspaceManifest): Promise<boolean> {
   return isDetached === true && (await readUnflushed(manifests, toWorkspaceId(key))).length === 0;
 }

@@ -55,12 +55,12 @@ export async function readInDoubtItems(
 }
 
 /**
- * For `das retry --in-doubt`: lets the items run that the retried job or a newer one has reported, unless one of their files is missing.
+ * For `das retry --in-doubt`: lets the items run that the resubmitted job or a newer one has reported, unless one of their files is missing.
  * @throws file system errors, and the errors of requests.
  */
-export async function acceptInDoubtItems(context: InDoubtContext, retried: string): Promise<SeriesJob[]> {
+export async function acceptInDoubtItems(context: InDoubtContext, resubmitted: string): Promise<SeriesJob[]> {
   const jobs = [...context.earlier];
-  const last = jobs.findIndex(({ job }) => job === retried);
+  const last = jobs.findIndex(({ job }) => job === resubmitted);
   for (const [at, entry] of jobs.slice(0, last + 1).entries()) {
     const view = await findJob(context, entry.job);
     if (view === undefined || view.items.failed === 0) continue;

@@ -37,13 +37,13 @@ export interface Joined {
   readonly fields: { readonly series?: Series; readonly resume?: true | undefined };
 }
 
-/** `retried` is the workspace of the job that a retry continues. @throws UsageError, file system errors, and the errors of requests. */
+/** `resubmitted` is the workspace of the job that a resubmission continues. @throws UsageError, file system errors, and the errors of requests. */
 export async function joinSeries(
   context: JoinContext,
   manifest: WorkspaceManifest,
   given: SeriesPosition,
   draft: Draft,
-  retried?: string,
+  resubmitted?: string,
 ): Promise<Joined> {
   const { number, earlier } = await context.manifests.getSeries(given.key).add(toWorkspaceId(manifest.key));
   const others = await joinOtherSeries(context.manifests, manifest, given);
@@ -52,19 +52,19 @@ export async function joinSeries(
   const { spec } = draft;
   const joblog = await compareJoblogWithIndex(context.manifests, given, draft.joblog);
   const check = new EnvironmentCheck(context, manifest, draft);
-  if (retried !== undefined) await check.checkJob(draft.retryOf!, retried);
-  if (retried !== undefined && spec['items'] !== 'all') {
-    const memory = await readRetryMemory(members, retried, others);
+  if (resubmitted !== undefined) await check.checkJob(draft.retryOf!, resubmitted);
+  if (resubmitted !== undefined && spec['items'] !== 'all') {
+    const memory = await readResubmissionMemory(members, resubmitted, others);
     const jobs = await check.markJobs(await describeJobs(context, memory), memory);
     return { place, fields: { series: { jobs: await applyInDoubtFlag(context, manifest, jobs, draft.retryOf!) } } };
   }
   const isResumed = spec['resume'] === true || joblog?.isResumed === true;
   const found = isResumed ? await members.readAll() : await members.readCurrent();
-  const isNewLog = retried === undefined && joblog !== undefined && isNew(joblog, found);
+  const isNewLog = resubmitted === undefined && joblog !== undefined && isNew(joblog, found);
   if (isResumed) await check.checkSameText(others.withSameText, found.length === 0 && joblog === undefined);
   if (isResumed && !isNewLog) return resume(context, check, place, found, joblog);
   if (isResumed) context.note('the joblog is missing or empty, so all items run');
-  if (retried === undefined) await noteUnfinished(context, found[0]);
+  if (resubmitted === undefined) await noteUnfinished(context, found[0]);
   const jobs = selectConflictingJobs(found).map((member) => toConflictingJob(member, draft));
   return { place: { ...place, isFirst: isNewLog }, fields: jobs.length === 0 ? {} : { series: { jobs } } };
 }
@@ -73,13 +73,15 @@ async function applyInDoubtFlag(
   context: JoinContext,
   manifest: WorkspaceManifest,
   earlier: SeriesJob[],
-  retried: string,
+  resubmitted: string,
 ): Promise<SeriesJob[]> {
   if (!context.acceptsDoubts) return earlier;
   const { acceptInDoubtItems } = await import('./in-doubt-items.js');
-  const jobs = await acceptInDoubtItems({ ...context, manifest, earlier }, retried);
+  const jobs = await acceptInDoubtItems({ ...context, manifest, earlier }, resubmitted);
   if (!jobs.some(({ acceptedDoubts = [] }) => acceptedDoubts.length > 0))
-    context.note(`--in-doubt has no effect, because job ${retried} has reported no item whose files have only changed`);
+    context.note(
+      `--in-doubt has no effect, because job ${resubmitted} has reported no item whose files have only changed`,
+    );
   return jobs;
 }
 
@@ -121,11 +123,15 @@ async function resume(
   };
 }
 
-/** The retried job is missing in the series if Python has submitted it, or if its log has begun again. */
-async function readRetryMemory(members: SeriesMembers, retried: string, others: OtherSeries): Promise<FoundMember[]> {
+/** The resubmitted job is missing in the series if Python has submitted it, or if its log has begun again. */
+async function readResubmissionMemory(
+  members: SeriesMembers,
+  resubmitted: string,
+  others: OtherSeries,
+): Promise<FoundMember[]> {
   const memory = selectHistoryJobs(await members.readAll());
-  const own = memory.some(({ workspace }) => workspace === retried) ? undefined : await members.read(retried);
-  return addLaterJobs(own ? [...memory, own] : memory, retried, others.ofNewCommand, members);
+  const own = memory.some(({ workspace }) => workspace === resubmitted) ? undefined : await members.read(resubmitted);
+  return addLaterJobs(own ? [...memory, own] : memory, resubmitted, others.ofNewCommand, members);
 }
 
 /** `joblog` learns about the jobs whose lines it may lack. */

@@ -18,7 +18,7 @@ const pollMs = 20;
 /** Time after which the person learns the reason of that wait (ms). */
 const explainAfterMs = 3_000;
 const readsAtOnce = 16;
-/** A retry can add its own job to the list. */
+/** A resubmission can add its own job to the list. */
 const membersMax = seriesEntriesMax - 1;
 
 /** `workspace` and `localRecord` are missing for a job that this cluster does not know. */

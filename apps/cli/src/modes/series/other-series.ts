@@ -1,4 +1,4 @@
-/* Besides its own series, a job is listed under the text of its command, and a retry in the series of its new command (ADR 121). */
+/* Besides its own series, a job is listed under the text of its command, and a resubmission in the series of its new command (ADR 121). */
 import { createHash } from 'node:crypto';
 import {
   type LocalJobRecord,
@@ -64,17 +64,17 @@ async function* readJobs(
 const getEnd = ({ localRecord, isOpen }: FoundMember): number => (isOpen ? Infinity : (localRecord?.ending?.at ?? 0));
 
 /**
- * Adds the jobs of the new command that have ended after the retried one, or are open. Two series have no common order, so the ends of
+ * Adds the jobs of the new command that have ended after the resubmitted one, or are open. Two series have no common order, so the ends of
  * their jobs decide. @throws file system errors, and the errors of requests.
  */
 export async function addLaterJobs(
   memory: readonly FoundMember[],
-  retried: string,
+  resubmitted: string,
   others: AsyncIterable<RecordedJob>,
   members: Pick<SeriesMembers, 'read'>,
 ): Promise<FoundMember[]> {
   const all = [...memory];
-  const since = memory.find(({ workspace }) => workspace === retried)?.localRecord?.ending?.at ?? Infinity;
+  const since = memory.find(({ workspace }) => workspace === resubmitted)?.localRecord?.ending?.at ?? Infinity;
   for await (const { workspace, localRecord } of others) {
     if ((localRecord.ending?.at ?? Infinity) <= since || all.some(({ job }) => job === localRecord.job)) continue;
     const later = await members.read(workspace);

@@ -162,7 +162,7 @@ class World {
     if (differs(retried ?? this.jobs[0], this.variables)) return 'changed';
     const match = createMatch(items);
     const kept = new Map<number, number>();
-    let search = { hasSource: false, awaitsRetried: retried !== undefined };
+    let search = { hasSource: false, awaitsResubmitted: retried !== undefined };
     for (const job of selectHistoryJobs(this.jobs)) {
       const step = decideSearch(job.isDeleted ? undefined : toFacts(job), search);
       if (step === 'refuse') return 'deleted';
@@ -173,7 +173,7 @@ class World {
       if (step === 'read' && isConflictingJob(toFacts(job)) && match.findUnfinished() !== undefined) return 'rival';
       search = {
         hasSource: search.hasSource || step === 'read',
-        awaitsRetried: search.awaitsRetried && job !== retried,
+        awaitsResubmitted: search.awaitsResubmitted && job !== retried,
       };
     }
     return { kept, inDoubt: match.listInDoubt(), isStopped: false };

@@ -24,23 +24,23 @@ export class GnuOutput implements GnuPrinting {
   private constructor(
     private readonly context: Context,
     private readonly settings: OutputPlan['gnu'],
-    private readonly isRetry: boolean,
+    private readonly isResubmission: boolean,
     readonly joblog?: Joblog,
   ) {}
 
   /**
-   * Opens the joblog, so that a wrong path stops the command before its job starts. A retry adds only what the joblog lacks.
+   * Opens the joblog, so that a wrong path stops the command before its job starts. A resubmission adds only what the joblog lacks.
    * @throws UsageError, OutputError.
    */
-  static async open(context: Context, plan: OutputPlan, isRetry: boolean): Promise<GnuOutput> {
+  static async open(context: Context, plan: OutputPlan, isResubmission: boolean): Promise<GnuOutput> {
     const { gnu, output = '-', resume = false } = plan;
     const { joblog: name } = gnu;
-    if (name === undefined) return new GnuOutput(context, gnu, isRetry);
+    if (name === undefined) return new GnuOutput(context, gnu, isResubmission);
     if (resume && output !== '-')
       throw new UsageError('with --resume and --joblog, -o would replace its file without the skipped items', {
         hint: 'append the output with >> FILE in every run, or omit --joblog',
       });
-    return new GnuOutput(context, gnu, isRetry, await Joblog.open(name, plan, isRetry, context.io));
+    return new GnuOutput(context, gnu, isResubmission, await Joblog.open(name, plan, isResubmission, context.io));
   }
 
   get joblogStart(): JoblogStart | undefined {
@@ -73,7 +73,7 @@ export class GnuOutput implements GnuPrinting {
 
   /** As in GNU parallel, `--resume` prints only the items that the joblog lacks. */
   hideLogged(outcome: CommandOutcome): CommandOutcome {
-    return !this.isRetry && this.joblog?.wasLogged(outcome) === true
+    return !this.isResubmission && this.joblog?.wasLogged(outcome) === true
       ? { ...outcome, output: { ...outcome.output, skipped: true } }
       : outcome;
   }

@@ -52,15 +52,15 @@ export class Joblog {
   ) {}
 
   /** A name that begins with `+` appends to its file. */
-  static async open(name: string, plan: OutputPlan, isRetry: boolean, io: ProcessIo): Promise<Joblog> {
+  static async open(name: string, plan: OutputPlan, isResubmission: boolean, io: ProcessIo): Promise<Joblog> {
     const { gnu, dryRun, resume: isResumed = false } = plan;
     const path = name.replace(/^\+/, '');
     const { isFile, text } = await readJoblog(path, io.cwd);
-    const continued = (isResumed || isRetry) && text !== undefined ? text : '';
+    const continued = (isResumed || isResubmission) && text !== undefined ? text : '';
     const kept = path === name ? continued : (text ?? '');
     const file = dryRun === true ? undefined : await JoblogFile.open(path, kept, io);
     const stamp = text === undefined ? undefined : toLogStamp(text);
-    const keepsFailed = gnu.resumeFailed !== true && !isRetry;
+    const keepsFailed = gnu.resumeFailed !== true && !isResubmission;
     return new Joblog(file, { path: resolve(io.cwd, path), stamp, isResumed, keepsFailed, isFile, kept, continued });
   }
 

@@ -51,26 +51,28 @@ async function commit(journal: AttemptJournal, to: number): Promise<void> {
 
 describe('a later attempt', () => {
   it('fences the earlier one, takes its results, and names its running item', async () => {
-    const { fence } = await runKilled();
+    const { stopFile } = await runKilled();
     const next = await runAttempt();
-    expect(statSync(fence).size).toBe(1);
-    expect(statSync(next.fence).size).toBe(0);
+    expect(statSync(stopFile).size).toBe(1);
+    expect(statSync(next.stopFile).size).toBe(0);
     expect({ finished: next.finished, notes }).toEqual({ finished: [end(0)], notes: [interrupted] });
   });
 
-  it('reads a journal only behind its fence', async () => {
-    const { fence } = await runKilled();
+  it('reads a journal only behind its stop file', async () => {
+    const { stopFile } = await runKilled();
     const read = folder.read.bind(folder);
     const sizes: number[] = [];
-    folder.read = (name) => (sizes.push(statSync(fence).size), read(name));
+    folder.read = (name) => (sizes.push(statSync(stopFile).size), read(name));
     await runAttempt();
     expect(sizes).toEqual([1, 1]);
   });
 
   it('asks whether it is live after it has created its journal and read the others', async () => {
-    const { fence } = await runKilled();
+    const { stopFile } = await runKilled();
     let seen: unknown;
-    await runAttempt([], { findNode: () => ((seen = [readdirSync(folder.path).length, statSync(fence).size]), node) });
+    await runAttempt([], {
+      findNode: () => ((seen = [readdirSync(folder.path).length, statSync(stopFile).size]), node),
+    });
     expect(seen).toEqual([5, 1]);
   });
 
@@ -106,8 +108,8 @@ describe('a later attempt', () => {
 
 describe('the end of an attempt', () => {
   it.each([true, false])('deletes a journal whose items are committed (reported: %s)', async (isReported) => {
-    const { journal, path, fence } = await runAttempt([start(0), end(0)]);
-    expect([folder.path, path, fence].map((file) => statSync(file).mode & 0o77)).toEqual([0, 0, 0]);
+    const { journal, path, stopFile } = await runAttempt([start(0), end(0)]);
+    expect([folder.path, path, stopFile].map((file) => statSync(file).mode & 0o77)).toEqual([0, 0, 0]);
     if (isReported) journal.markReported();
     await commit(journal, 1);
     expect(readdirSync(folder.path)).toEqual(['origin']);

@@ -88,18 +88,18 @@ export interface RecentAttempts {
   readonly event: AttemptsEvent;
 }
 
-const requestAgain = { again: true } as const;
+const repeatedRequest = { again: true } as const;
 
 /**
  * Returns the `spans` event for a web page. `recent` is undefined if there are too many attempts for events. `before`: the attempts of the
  * previous call for this page. Returns undefined if the page already knows all attempts.
  */
 export function findSpansEvent(recent?: RecentAttempts, before?: RecentAttempts): SpansEvent | undefined {
-  if (recent === undefined) return requestAgain;
+  if (recent === undefined) return repeatedRequest;
   if (recent === before) return undefined;
   const { event, since } = recent;
   const isGap = before === undefined || since > before.event.now;
-  if (isGap || event.spans.lane.length > timelineLimits.eventAttemptsMax) return requestAgain;
+  if (isGap || event.spans.lane.length > timelineLimits.eventAttemptsMax) return repeatedRequest;
   // Ended attempts are sent several times, because the page may have read its timeline from a cache since the first time.
   const hasEnded = event.spans.out.some((out) => out !== 'running');
   return hasEnded || listRunning(event) !== listRunning(before.event) ? event : undefined;

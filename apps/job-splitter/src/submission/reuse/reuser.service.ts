@@ -6,7 +6,7 @@ import { StoreClient } from '@das/store-client';
 import { JobFilesService } from '../../jobs/results/job-files.service.js';
 import { type ItemResult, PartialResultsService } from '../../jobs/results/partial-results.service.js';
 import type { NewJob } from '../job-creator.service.js';
-import { checkUpToDate } from '../retry-rules.js';
+import { checkUpToDate } from '../resubmission-rules.js';
 import { JobVariablesService } from '../job-variables.service.js';
 import { EarlierResultsService, findOutputWith } from './earlier-results.service.js';
 import { createSandboxKeys } from './item-keys.js';

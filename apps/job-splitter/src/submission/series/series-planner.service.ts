@@ -71,7 +71,7 @@ export class SeriesPlannerService {
     return { ...record, spec: { ...record.spec, notes: [...kept.notes, ...(record.spec.notes ?? [])] } };
   }
 
-  /** Returns whether results must be copied. A retry only refers to the results of its job, if nothing else decides. */
+  /** Returns whether results must be copied. A resubmission only refers to the results of its job, if nothing else decides. */
   async #keepsResults(spec: JobSpec, { jobs, logged }: Series, search: SeriesSearch): Promise<boolean> {
     if (spec.options.resume === true) {
       checkReusingJob(spec);
@@ -89,7 +89,7 @@ export class SeriesPlannerService {
 const hasItemsAtStart = ({ input }: JobSpec): boolean =>
   (input.kind === 'blocks' || input.kind === 'range') && getOpenInput({ input }) === undefined;
 
-/** For the store, a retry with copied results runs all items that it is not told to skip. */
+/** For the store, a resubmission with copied results runs all items that it is not told to skip. */
 const toKeepingSpec = (spec: JobSpec, { jobs }: Series): JobSpec =>
   spec.retry
     ? { ...spec, retry: { ...spec.retry, items: 'all' } }

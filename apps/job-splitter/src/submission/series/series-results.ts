@@ -106,7 +106,7 @@ export class SeriesResults {
     for await (const source of search.listSources()) {
       if (match === undefined && source.entry.job === this.spec.retry?.of)
         return this.#copy(new NumberMatch(own.items), source);
-      // A job with other items must not make a large retry fail.
+      // A job with other items must not make a large resubmission fail.
       if (own.items > reuseItemsMax && this.spec.retry && !(await search.sharesItem(own, source.record))) continue;
       match ??= await earlier.index(own, createSeriesKeys(this.spec));
       await search.claim(match, source);

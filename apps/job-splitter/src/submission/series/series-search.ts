@@ -22,7 +22,7 @@ import {
   parseResultLine,
 } from '../../jobs/results/partial-results.service.js';
 import type { NewJob } from '../job-creator.service.js';
-import { checkUpToDate } from '../retry-rules.js';
+import { checkUpToDate } from '../resubmission-rules.js';
 import { type EarlierResultsService, checkSize } from '../reuse/earlier-results.service.js';
 import { createSeriesKeys, usesPosition } from '../reuse/item-keys.js';
 import {
@@ -80,8 +80,8 @@ export class SeriesSearch {
 
   /** Yields the jobs that can decide items, newest first. @throws Fault REQUEST_INVALID if a deleted job would decide. */
   async *listSources(): AsyncGenerator<Source, void> {
-    const retried = this.#spec.retry?.of;
-    let search = { hasSource: false, awaitsRetried: retried !== undefined };
+    const resubmitted = this.#spec.retry?.of;
+    let search = { hasSource: false, awaitsResubmitted: resubmitted !== undefined };
     for (const entry of this.series.jobs) {
       const source = await this.read(entry);
       const step = decideSearch(source, search);
@@ -91,12 +91,12 @@ export class SeriesSearch {
         return;
       }
       if (step === 'read') yield source!;
-      const isRetried = entry.job === retried;
-      // The retried job contains all items.
-      if (step === 'read' && isRetried) return;
+      const isResubmitted = entry.job === resubmitted;
+      // The resubmitted job contains all items.
+      if (step === 'read' && isResubmitted) return;
       search = {
-        hasSource: search.hasSource || step === 'read' || isRetried,
-        awaitsRetried: search.awaitsRetried && !isRetried,
+        hasSource: search.hasSource || step === 'read' || isResubmitted,
+        awaitsResubmitted: search.awaitsResubmitted && !isResubmitted,
       };
     }
   }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { jobViewSchema, submissionSchema } from '../api-bodies.js';
 import { inspectionRequestSchema, scriptInspectionSchema } from '../dashboard.js';
 import { bundleSchema } from '../job.js';
-import { retryRequestSchema } from '../retry.js';
+import { resubmissionRequestSchema } from '../resubmission.js';
 import { idempotencyKeySchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import type { OptionField } from '../values/option-text.js';
@@ -73,13 +73,16 @@ export const retryJob = defineRoute({
     'Everything that is not given is taken from the old job.',
   http: 'POST /v1/jobs/{id}/retry',
   request: ofJob.extend(waiting),
-  upload: { 'application/json': retryRequestSchema, 'multipart/form-data': toForm({ spec: retryRequestSchema, code }) },
+  upload: {
+    'application/json': resubmissionRequestSchema,
+    'multipart/form-data': toForm({ spec: resubmissionRequestSchema, code }),
+  },
 });
 
 export const retryJobOverNats = defineApiOperation('jobs.retry', {
   summary: retryJob.summary,
   scope: 'submit',
-  request: retryRequestSchema.extend({ ...ofJob.shape, idempotencyKey: idempotencyKeySchema }),
+  request: resubmissionRequestSchema.extend({ ...ofJob.shape, idempotencyKey: idempotencyKeySchema }),
   reply: jobViewSchema,
 });
 

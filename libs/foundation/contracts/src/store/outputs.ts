@@ -78,7 +78,7 @@ export const outputRowSchema = z.object({
 export type OutputRow = z.infer<typeof outputRowSchema>;
 
 /**
- * Returns whether the rows contain the output of single items. If a job is a retry, its result also contains such rows of the job that it
+ * Returns whether the rows contain the output of single items. If a job is a resubmission, its result also contains such rows of the job that it
  * continues.
  */
 export const isOutputOfItems = ({ kind, bucket }: Pick<OutputRow, 'kind' | 'bucket'>): boolean =>

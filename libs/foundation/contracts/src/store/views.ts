@@ -107,7 +107,7 @@ export const listParts = defineOperation(
 
 /**
  * Deletes an ended job. It is invisible at once. Its rows, and its objects that no other job uses, are removed within two minutes. A job is
- * kept while retries use its items or results; `retries` then lists some of them, newest first.
+ * kept while resubmissions use its items or results; `retries` then lists some of them, newest first.
  */
 export const deleteJob = defineOperation(
   'store.delete-job',

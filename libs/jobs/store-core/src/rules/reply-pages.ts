@@ -2,7 +2,7 @@ import { Fault, type OpenPart } from '@das/contracts';
 
 /** Limits that every implementation of the store uses. They keep each message well below its maximum size. */
 export const pages = {
-  /** Maximum number of retries that a refused deletion names. */
+  /** Maximum number of resubmissions that a refused deletion names. */
   retriesMax: 10,
   jobsMax: 100,
   /** Maximum number of open parts in one reply. If the parts are unusually large, {@link takeFittingParts} returns fewer parts. */

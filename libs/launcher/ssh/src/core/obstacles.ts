@@ -55,7 +55,7 @@ const drop = /timed out|not responding|Connection (closed|reset)|Broken pipe|clo
 export function explainExit(target: Target, errors: string, wasLoggedIn: boolean, hasAsked = false): Obstacle {
   const lines = errors.split(/[\r\n]+/).flatMap((line) => line.trim().replace(/^ssh: /, '') || []);
   const find = (pattern: RegExp): string | undefined => lines.find((line) => pattern.test(line));
-  const tryIt = `check that ${formatSsh(target)} works`;
+  const loginHint = `check that ${formatSsh(target)} works`;
   if (wasLoggedIn) return new Obstacle('dropped', `the connection was lost${lines.at(-1) ? ` (${lines.at(-1)})` : ''}`);
   if (find(/IDENTIFICATION HAS CHANGED/))
     return new Obstacle(
@@ -65,15 +65,15 @@ export function explainExit(target: Target, errors: string, wasLoggedIn: boolean
     );
   if (find(/Host key verification failed/))
     return new Obstacle('refused', 'its host key was not accepted', `run ${formatSsh(target)}, and check the key`);
-  if (find(refusal)) return new Obstacle('refused', `it has refused the login (${find(refusal)})`, tryIt);
+  if (find(refusal)) return new Obstacle('refused', `it has refused the login (${find(refusal)})`, loginHint);
   if (find(/Could not resolve/))
     return new Obstacle('network', `its name is unknown (${find(/Could not resolve/)})`, 'check the name');
-  if (find(networkFailure)) return new Obstacle('network', `it cannot be reached (${find(networkFailure)})`, tryIt);
+  if (find(networkFailure)) return new Obstacle('network', `it cannot be reached (${find(networkFailure)})`, loginHint);
   const kind = find(earlyClose) && !hasAsked ? 'busy' : 'dropped';
-  if (find(drop)) return new Obstacle(kind, `it has closed the connection (${find(drop)})`, tryIt);
+  if (find(drop)) return new Obstacle(kind, `it has closed the connection (${find(drop)})`, loginHint);
   if (find(/ssh: (not found|command not found)/))
     return new Obstacle('unfit', 'this machine has no program ssh', "install OpenSSH's client");
-  return new Obstacle('refused', `ssh has ended before it could run sh (${lines.at(-1) ?? 'no message'})`, tryIt);
+  return new Obstacle('refused', `ssh has ended before it could run sh (${lines.at(-1) ?? 'no message'})`, loginHint);
 }
 
 /** For a host that has stopped replying. */

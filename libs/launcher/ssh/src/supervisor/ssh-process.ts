@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { type Clock, withTimeout } from '@das/kernel';
 import type { Env } from '@das/platform/basics';
 import type { Target } from '../core/targets.js';
-import { joinStreams } from '../session.js';
+import { streamJoiningScript } from '../session.js';
 
 /**
  * The first value of an option wins, so these precede the options of the person, and ~/.ssh/config. No option concerns host keys.
@@ -41,7 +41,7 @@ export class SshProcess {
   constructor({ command, destination }: Target, { env, cwd }: { env: Env; cwd: string }, clock: Clock) {
     const [program = '', ...own] = command;
     const words = [program, ...options, ...own, ...flags, '--', destination, 'sh'];
-    const child = spawn('/bin/sh', ['-c', joinStreams, 'sh', ...words], {
+    const child = spawn('/bin/sh', ['-c', streamJoiningScript, 'sh', ...words], {
       env,
       cwd,
       detached: true,

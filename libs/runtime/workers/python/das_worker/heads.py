@@ -43,7 +43,7 @@ CommandHead = TypedDict('CommandHead', {'codeFolder': Opt[str], 'command': Comma
     'workspace': Opt[WorkerWorkspace]})
 Overlap = TypedDict('Overlap', {'failuresMax': int, 'runningMax': int, 'startedMax': int, 'timeoutMs': Opt[float],
     'wallMs': Opt[float]})
-WorkerJournal = TypedDict('WorkerJournal', {'fence': str, 'isShared': bool, 'path': str, 'replay': Opt[str]})
+WorkerJournal = TypedDict('WorkerJournal', {'isShared': bool, 'path': str, 'replay': Opt[str], 'stopFile': str})
 MapHead = TypedDict('MapHead', {'attempt': int, 'base': Opt[int], 'buckets': int, 'endsAtFailure': Opt[bool],
     'from': int, 'jobSlot': Opt[int], 'journal': Opt[WorkerJournal], 'kind': Literal['map'], 'overlap': Opt[Overlap],
     'part': str, 'runMs': Opt[float], 'startsAhead': Opt[int], 'to': int, 'traceparent': Opt[str]})

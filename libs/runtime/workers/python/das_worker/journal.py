@@ -29,7 +29,7 @@ class Journal:
 
     def __init__(self, head: WorkerJournal) -> None:
         """Raises OSError."""
-        self._fence, self._is_shared = head['fence'], head['isShared']
+        self._stop_file, self._is_shared = head['stopFile'], head['isShared']
         self._finished = read_finished(head['replay']) if 'replay' in head else {}
         self._handle = os.open(head['path'], os.O_WRONLY)
         self._size = max(0, os.fstat(self._handle).st_size - len(LAST_LINE))
@@ -39,19 +39,19 @@ class Journal:
         self.is_closed = False
 
     def start(self, number: int, item: bytes) -> bool:
-        """Returns whether the item may start. The record comes before the test of the fence. So a successor either
-        reads the record, or has closed the fence in time."""
+        """Returns whether the item may start. The record comes before the test of the stop file. So a successor either
+        reads the record, or has written to the stop file in time."""
         text = item[:TEXT_BYTES].decode('utf-8', 'replace')
-        if self._append('{"start":%d,"text":%s}' % (number, encode(text))) and self._is_fence_open():
+        if self._append('{"start":%d,"text":%s}' % (number, encode(text))) and self._may_start():
             return True
         self.is_closed = True
         self.withdraw(number)
         return False
 
-    def _is_fence_open(self) -> bool:
+    def _may_start(self) -> bool:
         try:
             # A network file system asks its server when a file is opened. It could answer `stat` from its cache.
-            handle = os.open(self._fence, os.O_RDONLY)
+            handle = os.open(self._stop_file, os.O_RDONLY)
         except OSError:
             return False
         try:

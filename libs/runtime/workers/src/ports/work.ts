@@ -35,7 +35,7 @@ export interface Overlap {
 export interface WorkerJournal {
   readonly path: string;
   /** The worker starts items only while this file exists and is empty. */
-  readonly fence: string;
+  readonly stopFile: string;
   /** The file with the results of the items that have finished in earlier attempts. */
   readonly replay?: string | undefined;
   /** Other machines read the journal, so the worker flushes each record. */

@@ -24,15 +24,15 @@ describe('the journal of a worker', () => {
   const workers = useWorkers(() => benchHarness({ how: 'fork' }));
   let folder = '';
   let path = '';
-  let fence = '';
+  let stopFile = '';
 
   beforeEach(() => {
     folder = createTestFolder();
     path = join(folder, 'journal');
-    fence = join(folder, 'fence');
+    stopFile = join(folder, 'stop');
     writeFileSync(path, '.\n');
-    writeFileSync(fence, '');
-    for (const file of [folder, path, fence]) chmodSync(file, 0o777);
+    writeFileSync(stopFile, '');
+    for (const file of [folder, path, stopFile]) chmodSync(file, 0o777);
   });
 
   async function run(text: string, { finished = [], command, ...more }: Options = {}) {
@@ -40,7 +40,7 @@ describe('the journal of a worker', () => {
     writeFileSync(replay, JSON.stringify(finished));
     const code = { language: 'command', filename: 'a.sh', text: `cd ${folder}; ${text}`, node: 'node-1' } as const;
     const { worker } = await workers.load({ ...code, command: { ...plainCommand, perItem: true, ...command } });
-    return runPart(worker, { ...mapRange(0, 3), journal: { path, fence, replay, isShared: true }, ...more } as Work);
+    return runPart(worker, { ...mapRange(0, 3), journal: { path, stopFile, replay, isShared: true }, ...more } as Work);
   }
 
   function readRecords(): object[] {
@@ -63,18 +63,18 @@ describe('the journal of a worker', () => {
   });
 
   it.each([
-    ['is closed', 'echo x > fence'],
-    ['is missing', 'rm fence'],
-  ])('stops the part if the fence %s, and tests it after the record of the start', async (_, close) => {
+    ['is closed', 'echo x > stop'],
+    ['is missing', 'rm stop'],
+  ])('stops the part if the stop file %s, and tests it after the record of the start', async (_, close) => {
     expect((await run(`touch ran-{}; ${close}`)).received).toBe(1);
     expect(listSteps()).toEqual(['start 0', 'end 0', 'start 1', 'unstarted 1']);
     expect(existsSync(join(folder, 'ran-1'))).toBe(false);
   });
 
-  it('lets running items end behind a closed fence', async () => {
-    // Both items append. With `>`, the later one would empty the fence for a moment, and a third item could start.
+  it('lets running items end behind a closed stop file', async () => {
+    // Both items append. With `>`, the later one would empty the stop file for a moment, and a third item could start.
     const text =
-      'touch {}; until [ -e 1 ]; do sleep 0.01; done; echo x >> fence; [ {} = 1 ] || until grep -q unstarted journal; do sleep 0.01; done';
+      'touch {}; until [ -e 1 ]; do sleep 0.01; done; echo x >> stop; [ {} = 1 ] || until grep -q unstarted journal; do sleep 0.01; done';
     expect(await run(text, { overlap })).toMatchObject({ received: 2, end: { isSpent: false } });
   });
 

@@ -189,7 +189,7 @@ export class FileService {
 
   /** Needs no check of the attempt, because it only reads, and deletes only what this node has sent. */
   async #begin(node: string, attempt: JobAttempt | undefined, request: Request<'begin'>): Promise<FileReply> {
-    // Otherwise a retry would take this job for one that never started, and keep the results of an older one.
+    // Otherwise a resubmission would take this job for one that never started, and keep the results of an older one.
     if (!this.#hasBegun) this.rules.grants.append('begun', [node], true);
     this.#hasBegun = true;
     this.rules.markChanging(request.changing);

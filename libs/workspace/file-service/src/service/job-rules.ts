@@ -166,7 +166,7 @@ export class JobRules {
     this.#revision += 1;
   }
 
-  /** A retry inherits only the file `granted`. */
+  /** A resubmission inherits only the file `granted`. */
   #store(line: Granted, file: 'granted' | 'places' = 'granted'): void {
     this.grants.append(file, [line]);
     this.#apply(line);

@@ -76,7 +76,7 @@ it('lets neither the begin nor the results of another node reach a draft', async
   });
 });
 
-it('lets exactly one of the record and the fence win', async () => {
+it('lets exactly one of the record and the tombstone win', async () => {
   for (let item = 0; item < 30; item += 1) {
     const ending = send('end', 'a', 0, ofItem(item));
     for (let turn = 0; turn < 3 * item; turn += 1) await returns.records.get(toAttempt(9)).readOutcome();
@@ -103,7 +103,7 @@ it('deletes a record only if its own node reports the commit', async () => {
   expect(readdirSync(returns.records.places.folder)).toEqual([]);
 });
 
-it('limits the fences of all parts together, even if the cluster confirms each attempt', async () => {
+it('limits the tombstones of all parts together, even if the cluster confirms each attempt', async () => {
   await send('end', 'a');
   const replies = [await recover(4, 2 ** 50), await recover(4, 100_000), await recover(5, 3), await recover(6, 1)];
   expect(replies.map(({ answer }) => answer)).toEqual(['refused', 'recover', 'refused', 'done']);

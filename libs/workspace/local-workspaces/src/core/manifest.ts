@@ -31,7 +31,7 @@ export interface SeriesPosition {
   readonly isFirst?: boolean | undefined;
   /** The job has kept the lines of its log, so the lines that earlier jobs have lost are still wanted. */
   readonly continuesLog?: boolean | undefined;
-  /** Its places among the jobs with the same text, and for a retry in the series of its new command. */
+  /** Its places among the jobs with the same text, and for a resubmission in the series of its new command. */
   readonly others?: readonly { readonly key: string; readonly number: number }[] | undefined;
 }
 

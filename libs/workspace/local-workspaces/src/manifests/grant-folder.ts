@@ -62,7 +62,7 @@ export class GrantFolder {
     return Object.fromEntries([...reads].map(([node, folders]) => [node, [...folders].sort()]));
   }
 
-  /** A retry has the items of an earlier job. */
+  /** A resubmission has the items of an earlier job. */
   inherit(earlier: GrantFolder): void {
     for (const file of ['granted', 'items'].filter((name) => existsSync(join(earlier.path, name)))) {
       mkdirSync(this.path, { recursive: true, mode: 0o700 });

@@ -14,7 +14,7 @@ export interface JournalEntry {
 /** The client creates this file before the job. If it is missing, any journal can be missing too. */
 const origin = 'origin';
 /** This file is empty while the worker may start items. It also proves that its journal has existed. */
-const fence = '.fence';
+const stopEnding = '.fence';
 const replay = '.replay';
 /** The folder with the records of remote parts. */
 export const recordsFolder = 'returned';
@@ -34,7 +34,7 @@ export class JournalFolder {
     await writeFile(join(this.path, origin), '', ownFile);
   }
 
-  /** Lists the journals. One counts even if only its fence remains. */
+  /** Lists the journals. One counts even if only its stop file remains. */
   readonly list = shareRuns(async (): Promise<{ journals: readonly JournalEntry[]; isLost: boolean }> => {
     const names = (await readdir(this.path).catch(ignoreMissing)) ?? [];
     const journals = new Map<string, JournalEntry>();
@@ -52,10 +52,10 @@ export class JournalFolder {
     return Math.max(...found.map((stats) => stats?.mtimeMs ?? 0));
   }
 
-  /** Creates the journal of an attempt. The fence comes second, because a fence without its journal means that records are lost. */
+  /** Creates the journal of an attempt. The stop file comes second, because a stop file without its journal means that records are lost. */
   async add(name: string, text: string): Promise<void> {
     await writeFile(join(this.path, name), text, ownFile);
-    await writeFile(join(this.path, name + fence), '', ownFile);
+    await writeFile(join(this.path, name + stopEnding), '', ownFile);
     // Without their names, nobody would know after a power cut that items may have run.
     await this.#flush();
   }
@@ -70,8 +70,8 @@ export class JournalFolder {
    * Makes the worker of a journal start no further item, and only then reads the journal. Returns an empty text if the journal is lost.
    * Returns undefined if it was deleted after its commit, or if its worker never got it.
    */
-  async fenceAndRead(name: string): Promise<string | undefined> {
-    const path = join(this.path, name + fence);
+  async stopAndRead(name: string): Promise<string | undefined> {
+    const path = join(this.path, name + stopEnding);
     await writeFile(path, 'x', { flag: 'r+' }).catch(ignoreMissing);
     let text = await this.read(name);
     // The worker still appends the end of its item. A read at that moment is cut off, which would look like damage.
@@ -84,10 +84,10 @@ export class JournalFolder {
   }
 
   /** Returns the paths that the worker of a journal needs. `finished` is the JSON of the results that it reports without a run. */
-  async handOver(name: string, finished?: string): Promise<{ path: string; fence: string; replay?: string }> {
+  async handOver(name: string, finished?: string): Promise<{ path: string; stopFile: string; replay?: string }> {
     const path = join(this.path, name);
     if (finished !== undefined) await writeFile(path + replay, finished, ownFile);
-    return { path, fence: path + fence, ...(finished !== undefined && { replay: path + replay }) };
+    return { path, stopFile: path + stopEnding, ...(finished !== undefined && { replay: path + replay }) };
   }
 
   /** Replaces a journal whose worker has ended. The new text survives a power cut. */
@@ -96,12 +96,12 @@ export class JournalFolder {
     await replaceFile(join(this.path, name), text);
   }
 
-  /** Deletes a journal that has no replay file. The fence goes first, see {@link add}. */
+  /** Deletes a journal that has no replay file. The stop file goes first, see {@link add}. */
   async delete(name: string): Promise<void> {
-    for (const file of [name + fence, name]) await unlink(join(this.path, file)).catch(ignoreMissing);
+    for (const file of [name + stopEnding, name]) await unlink(join(this.path, file)).catch(ignoreMissing);
   }
 
-  /** Deletes all journals, because every item of the job has a result. A worker takes a missing fence for a closed one. */
+  /** Deletes all journals, because every item of the job has a result. A worker takes a missing stop file for a closed one. */
   async clear(): Promise<void> {
     const names = (await readdir(this.path).catch(ignoreMissing)) ?? [];
     for (const name of names) if (name !== origin) await rm(join(this.path, name), { recursive: true, force: true });

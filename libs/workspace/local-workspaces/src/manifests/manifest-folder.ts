@@ -125,7 +125,7 @@ export class ManifestFolder {
     return new SeriesFolder(join(this.path, 'series', key));
   }
 
-  /** The journals stay as long as the local record, because a retry needs them. */
+  /** The journals stay as long as the local record, because a resubmission needs them. */
   getJournals(id: string): JournalFolder {
     return new JournalFolder(this.#getFile('ended', id, '.journals'));
   }

@@ -2,7 +2,7 @@
  * The records of the parts that remote nodes have returned (ADR 107). With its record, a part has ended, even if its node dies before the commit.
  *
  * Each attempt has one name, and the first process that creates this name decides. The file service links its record there. A successor
- * creates an empty file there, which is the fence. Both calls are atomic, also on a network file system.
+ * creates an empty file there, which is a tombstone. Both calls are atomic, also on a network file system.
  */
 import { closeSync, constants, linkSync, mkdirSync, openSync, statSync, unlinkSync, writeFileSync } from 'node:fs';
 import { mkdir, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
@@ -19,7 +19,7 @@ const failed = '.failure';
 /** `GENERATION.PART.ATTEMPT`. */
 const namePattern = /^\d+\.(\w+:(\d+)-(\d+)(?:~\d+)?)\.\d+$/;
 /** The cluster chooses the parts and the numbers of their attempts. Without a limit, a hostile one could use up the inodes of the home. */
-const fencesMax = 100_000;
+const tombstonesMax = 100_000;
 
 const toName = ({ generation, part, attempt }: JobAttempt): string => `${generation}.${part}.${attempt}`;
 
@@ -135,7 +135,7 @@ export interface ListedRecord extends Range {
 
 /** The records of one job. All methods throw file system errors. */
 export class PartRecords {
-  #fences = 0;
+  #tombstones = 0;
 
   constructor(readonly places: RecordPlaces) {}
 
@@ -148,10 +148,10 @@ export class PartRecords {
    * again. So a local successor, which needs no record, also fences its own attempt.
    */
   async takeOver(successor: JobAttempt, isLocal: boolean): Promise<PartRecord | undefined> {
-    const fences = this.#fences + successor.attempt - 1;
-    if (fences > fencesMax)
-      throw Object.assign(new Error(`the job has repeated more than ${fencesMax} attempts`), { code: 'EDQUOT' });
-    this.#fences = fences;
+    const tombstones = this.#tombstones + successor.attempt - 1;
+    if (tombstones > tombstonesMax)
+      throw Object.assign(new Error(`the job has repeated more than ${tombstonesMax} attempts`), { code: 'EDQUOT' });
+    this.#tombstones = tombstones;
     await mkdir(this.places.folder, { recursive: true, mode: 0o700 });
     for (let attempt = 1; attempt <= successor.attempt; attempt += 1) {
       const record = this.get({ ...successor, attempt });

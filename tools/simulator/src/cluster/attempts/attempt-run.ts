@@ -98,8 +98,8 @@ export class AttemptRun {
 
   #startWorker(Worker: new (run: AttemptRun) => Work): void {
     if (isOnce(this.spec)) {
-      if (!this.cluster.claim(this.executor.process.name, this.#key))
-        return this.failPart({ code: 'COMMAND_LOST', message: 'the attempt was claimed before' });
+      if (!this.cluster.markStart(this.executor.process.name, this.#key))
+        return this.failPart({ code: 'COMMAND_LOST', message: 'the attempt was marked before' });
       this.cluster.onCommandStarted(this.spec.job);
     }
     this.#work = new Worker(this);

@@ -95,7 +95,7 @@ export class CommandWork implements Work {
   #runItem(): void {
     const { cluster, plan, assignment } = this.run;
     const item = this.#item;
-    if (this.#journal.isFenced && cluster.mutation.ignoresFence !== true) {
+    if (this.#journal.isFenced && cluster.mutation.ignoresStopFile !== true) {
       this.#journal.append({ unstarted: item });
       return this.countFinished() === 0 ? this.run.refuse() : this.#end();
     }

@@ -10,7 +10,7 @@ import {
 } from '@das/executor-core';
 import type { Rng } from '@das/kernel';
 
-/** The journal of one attempt, and its fence. */
+/** The journal of one attempt, and its stop file. */
 export class JournalFile {
   isFenced = false;
   text = formatJournal([]);

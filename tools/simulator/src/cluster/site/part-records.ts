@@ -21,11 +21,11 @@ interface PartRecord {
 
 const toKey = ({ job, generation, part }: Assignment): string => `${job} ${generation} ${part}`;
 
-/** The records of the parts that remote nodes have returned, and their fences (ADR 107). */
+/** The records of the parts that remote nodes have returned, and their tombstones (ADR 107). */
 export class PartRecords {
   readonly #records = new Map<string, PartRecord>();
   /** For each part, the latest attempt that has begun. */
-  readonly #fences = new Map<string, number>();
+  readonly #tombstones = new Map<string, number>();
 
   has(assignment: Assignment): boolean {
     return this.#records.has(toKey(assignment));
@@ -34,7 +34,7 @@ export class PartRecords {
   /** Returns false if the attempt is fenced, or if another run of it has a record. */
   record(assignment: Assignment, worked: Worked): boolean {
     const key = toKey(assignment);
-    if ((this.#fences.get(key) ?? 0) > assignment.attempt || this.#records.has(key)) return false;
+    if ((this.#tombstones.get(key) ?? 0) > assignment.attempt || this.#records.has(key)) return false;
     this.#records.set(key, { assignment, worked });
     return true;
   }
@@ -42,7 +42,7 @@ export class PartRecords {
   /** Fences the earlier attempts of a part. Returns the results that it must commit instead of a run. */
   takeOver(assignment: Assignment): Worked | undefined {
     const key = toKey(assignment);
-    this.#fences.set(key, Math.max(assignment.attempt, this.#fences.get(key) ?? 0));
+    this.#tombstones.set(key, Math.max(assignment.attempt, this.#tombstones.get(key) ?? 0));
     return this.#records.get(key)?.worked;
   }
 

@@ -3,7 +3,7 @@ export interface Cipher {
   /** Returns the ciphertext, followed by its tag. */
   seal(key: Uint8Array, nonce: Uint8Array, aad: Uint8Array, plaintext: Uint8Array): Uint8Array;
   /** Returns the plaintext, or undefined if the key, nonce, additional data or tag is wrong. Never throws for invalid input. */
-  open(key: Uint8Array, createNonce: Uint8Array, aad: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
+  open(key: Uint8Array, nonce: Uint8Array, aad: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
   /**
    * Returns a nonce of 12 bytes. No nonce may be used twice with the same key. Outside of simulations, the nonces must come from a
    * cryptographically secure source.

@@ -186,10 +186,10 @@ describe('dead', () => {
     expect(listChanges(bench.hearDead('b', 5))).toEqual(['leave b']);
     bench.node.queue.reset();
     expect({
-      hearDead: bench.hearDead('b', 9),
+      effects: bench.hearDead('b', 9),
       queued: bench.queued,
       incarnation: bench.getMember('b').incarnation,
-    }).toEqual({ hearDead: [], queued: [], incarnation: 5 });
+    }).toEqual({ effects: [], queued: [], incarnation: 5 });
   });
 
   it('is not reverted by an alive of the same incarnation', () => {

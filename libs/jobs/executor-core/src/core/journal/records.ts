@@ -32,9 +32,9 @@ export interface EndRecord {
 
 export type JournalRecord =
   | { readonly head: JournalHead }
-  /** The worker starts the item next, unless it finds the fence. `text` is the beginning of the item. */
+  /** The worker starts the item next, unless it finds the stop file. `text` is the beginning of the item. */
   | { readonly start: number; readonly text: string }
-  /** The worker has found the fence. */
+  /** The worker has found the stop file. */
   | { readonly unstarted: number }
   | EndRecord;
 

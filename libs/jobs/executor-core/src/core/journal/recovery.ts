@@ -6,9 +6,9 @@
  *   2. It fences each other journal that can contain its items, and then reads it.
  *   3. It asks the store whether it is still live, and ends if it is not.
  *   4. It publishes the notes of `planRecovery`.
- *   5. For each unfinished item, its worker appends the start, tests the fence, runs the item, and appends the end.
+ *   5. For each unfinished item, its worker appends the start, tests the stop file, runs the item, and appends the end.
  * A successor begins only after step 3 has stopped succeeding, so it finds the journal of step 1. Either it reads the start of an item, or
- * the worker finds the fence. A journal is deleted only after a commit, and step 3 then fails for every other attempt of that part.
+ * the worker finds the stop file. A journal is deleted only after a commit, and step 3 then fails for every other attempt of that part.
  */
 import {
   type Assignment,

@@ -10,7 +10,7 @@ const createFacts = (entry: EarlierFacts['entry'], spec: object = {}, more: obje
   counts: undefined,
   ...more,
 });
-const first = { hasSource: false, awaitsRetried: false };
+const first = { hasSource: false, awaitsResubmitted: false };
 
 it.each([
   ['has neither started nor kept an item', createFacts({}), 'skip'],
@@ -23,6 +23,6 @@ it.each([
 ])('decides on a job that %s', (_, facts, step) => expect(decideSearch(facts, first)).toBe(step));
 
 it('never passes a deleted job, and refuses if that job would decide first', () => {
-  const searches = [first, { hasSource: true, awaitsRetried: true }, { hasSource: true, awaitsRetried: false }];
+  const searches = [first, { hasSource: true, awaitsResubmitted: true }, { hasSource: true, awaitsResubmitted: false }];
   expect(searches.map((search) => decideSearch(undefined, search))).toEqual(['refuse', 'refuse', 'stop']);
 });

@@ -45,8 +45,8 @@ export function hasBegun({ entry, record, counts }: EarlierFacts): boolean {
 export interface Search {
   /** Whether a newer job has had its say. */
   readonly hasSource: boolean;
-  /** Whether the job that the new one retries is still to come. */
-  readonly awaitsRetried: boolean;
+  /** Whether the job that the new one resubmits is still to come. */
+  readonly awaitsResubmitted: boolean;
 }
 
 /**
@@ -55,8 +55,8 @@ export interface Search {
  */
 export function decideSearch(
   facts: EarlierFacts | undefined,
-  { hasSource, awaitsRetried }: Search,
+  { hasSource, awaitsResubmitted }: Search,
 ): 'read' | 'skip' | 'stop' | 'refuse' {
   if (facts !== undefined) return isConflictingJob(facts) || hasBegun(facts) ? 'read' : 'skip';
-  return awaitsRetried || !hasSource ? 'refuse' : 'stop';
+  return awaitsResubmitted || !hasSource ? 'refuse' : 'stop';
 }

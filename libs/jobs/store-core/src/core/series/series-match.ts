@@ -194,7 +194,7 @@ export class SeriesMatch implements ItemMatch {
   }
 }
 
-/** Compares items by their numbers. This needs only one byte for each item, so a retry can have any size. */
+/** Compares items by their numbers. This needs only one byte for each item, so a resubmission can have any size. */
 export class NumberMatch implements ItemMatch {
   readonly #isDone: Uint8Array;
   readonly #inDoubt = new Set<number>();

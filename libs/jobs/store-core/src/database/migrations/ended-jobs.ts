@@ -27,5 +27,5 @@ export const endedJobs: Migration = {
  * SQL that adds the rows of `jobs` in the table expression `ended` to the streams of their owners. An open job with `keep: false` is the
  * session of a pool or a map, whose client reads the results itself.
  */
-export const insertEndedJobs = `insert into ended_jobs (finished_at, owner, job, state)
+export const endedJobsInsertSql = `insert into ended_jobs (finished_at, owner, job, state)
   select finished_at, owner, id, state from ended where finished_at is not null and (is_kept or open_input is null)`;

@@ -12,7 +12,7 @@ import { lastCommitRules } from './last-commits.contract.js';
 import { liveAttemptRules } from './live-attempts.contract.js';
 import { lockRules } from './locks.contract.js';
 import { keyRules } from './keys.contract.js';
-import { retryRules } from './retries.contract.js';
+import { resubmissionRules } from './resubmissions.contract.js';
 import { Scenario, type StoreHarness } from './scenario.js';
 import { splitRules } from './split.contract.js';
 import { stagingRules } from './staging.contract.js';
@@ -47,7 +47,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       savePlanRules,
       commitRules,
       lastCommitRules,
-      retryRules,
+      resubmissionRules,
       stagingRules,
       timingRules,
       viewRules,

@@ -20,7 +20,7 @@ export interface Continuation {
   readonly environment: Environment;
   /** The variables that its command names. */
   readonly named: ReadonlySet<string>;
-  /** The variables of `--env`, also those of the retried job. */
+  /** The variables of `--env`, also those of the resubmitted job. */
   readonly granted: readonly string[];
   /** The variables to which the person has just given a value with `--env`. */
   readonly given: readonly string[];

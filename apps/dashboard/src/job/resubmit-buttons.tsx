@@ -14,7 +14,7 @@ type Items = 'all' | 'failed';
  * Buttons that run an ended job again: with all items, or only with the items that have no result. The link `Clone and edit` opens the page
  * Submit with the code of the job. Only its submitter can run a workspace job again, so the page shows the command instead.
  */
-export function RetryButtons({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
+export function ResubmitButtons({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
   const isSupported = useSupport('POST /v1/jobs/{id}/retry');
   const canCopy = useSupport('GET /v1/jobs/{id}/submission');
   const isLost = useLive('connection')?.state === 'lost';

@@ -3,7 +3,7 @@ import {
   Fault,
   type Functions,
   type JobSpec,
-  type RetryRequest,
+  type ResubmissionRequest,
   type Series,
   type Submission,
   createOutdatedFailure,
@@ -12,19 +12,19 @@ import {
 } from '@das/contracts';
 import type { JobWithCounts } from '@das/store-client';
 
-type Retry = NonNullable<JobSpec['retry']>;
+type Resubmission = NonNullable<JobSpec['retry']>;
 
 /** The ended job whose items a new job runs. */
 export interface EarlierJob extends JobWithCounts {
-  readonly items: Retry['items'];
+  readonly items: Resubmission['items'];
 }
 
-/** The fields of a retry as the client sent them, without the defaults of the schema. */
-export type Changes = Omit<Partial<RetryRequest>, 'items' | 'command'> & {
-  readonly command?: Partial<RetryRequest['command']>;
+/** The fields of a resubmission as the client sent them, without the defaults of the schema. */
+export type Changes = Omit<Partial<ResubmissionRequest>, 'items' | 'command'> & {
+  readonly command?: Partial<ResubmissionRequest['command']>;
 };
 
-/** Returns the submission of a job with the changes of a retry. `hasArchive`: the request contains new code as an archive. */
+/** Returns the submission of a job with the changes of a resubmission. `hasArchive`: the request contains new code as an archive. */
 export function mergeChanges(old: Submission, changes: Changes, hasArchive: boolean): object {
   const isNewCode = changes.code !== undefined || hasArchive;
   const code = isNewCode
@@ -104,11 +104,11 @@ export function checkFunctions(old: Functions, now: Functions, filename: string)
  * Returns how a new job continues the earlier job.
  * @throws Fault REQUEST_INVALID if the results that the new job keeps do not fit its options.
  */
-export function toRetry(
+export function toResubmission(
   { record: { spec: old }, counts, items }: EarlierJob,
   spec: JobSpec,
   hasSameVariables: boolean,
-): Retry {
+): Resubmission {
   if (spec.options.sample !== undefined && spec.options.sample !== old.options.sample)
     throw new Fault('REQUEST_INVALID', 'sample: such a job cannot use the stored items of another job', {
       field: 'sample',

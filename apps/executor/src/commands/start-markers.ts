@@ -6,22 +6,22 @@ import { createFileSync } from '@das/atomic-fs';
 import { type JobId, parseJobId } from '@das/kernel';
 
 /**
- * Minimum age of a claim before it is deleted (ms). The leader may repeat an assignment for a few seconds after the job has ended. The
- * claim must still exist then, so that the command does not run again.
+ * Minimum age of a start marker before it is deleted (ms). The leader may repeat an assignment for a few seconds after the job has ended. The
+ * marker must still exist then, so that the command does not run again.
  */
 const keptMs = 24 * 3_600_000;
-/** Maximum number of claims that are checked in one call. */
+/** Maximum number of markers that are checked in one call. */
 const checkedMax = 1_000;
 const outputEnding = '.output';
-/** Content of the claim's file if the attempt will never start. The files of all other claims are empty. */
+/** Content of the marker's file if the attempt will never start. The files of all other markers are empty. */
 const prevented = 'prevented';
 
 /**
- * Ensures that a command never runs twice. Before the command starts, its attempt is claimed: a file with the name of the attempt is
- * created and synced. An attempt cannot be claimed a second time, even after a restart of the service.
+ * Ensures that a command never runs twice. Before the command starts, its attempt is marked: a file with the name of the attempt is
+ * created and synced. An attempt cannot be marked a second time, even after a restart of the service.
  */
-export class CommandClaims {
-  /** Number of claims that {@link deleteOld} has checked. The next call continues after them. */
+export class StartMarkers {
+  /** Number of markers that {@link deleteOld} has checked. The next call continues after them. */
   #checked = 0;
 
   constructor(private readonly folder: string) {}
@@ -33,7 +33,7 @@ export class CommandClaims {
       if (name.endsWith(outputEnding)) rmSync(join(this.folder, name), { force: true });
   }
 
-  /** Deletes old claims of ended jobs. `now` is in ms since 1970. `hasEnded` asks the store whether a job has ended. */
+  /** Deletes old start markers of ended jobs. `now` is in ms since 1970. `hasEnded` asks the store whether a job has ended. */
   async deleteOld(now: number, hasEnded: (job: JobId) => Promise<boolean>): Promise<void> {
     const names = (await readdir(this.folder)).filter((name) => !name.endsWith(outputEnding));
     const start = this.#checked % Math.max(1, names.length);
@@ -47,15 +47,15 @@ export class CommandClaims {
   }
 
   /**
-   * Claims an attempt before its start. Returns false if it was claimed before.
+   * Marks an attempt before its start. Returns false if it was marked before.
    * @throws the system error if the disk rejects the file. In this case, the attempt must not run.
    */
-  claim(attempt: AttemptRef): boolean {
+  mark(attempt: AttemptRef): boolean {
     return createFileSync(this.#getPath(attempt), '');
   }
 
   /**
-   * Claims an attempt, so that it can never start. Returns false if the attempt may have started already. Can be called more than once,
+   * Marks an attempt, so that it can never start. Returns false if the attempt may have started already. Can be called more than once,
    * also after a restart of the service.
    * @throws the system error if the disk rejects the file.
    */

@@ -20,7 +20,7 @@ async function run(s: Scenario, job: JobId, part: string, outcome: Parameters<Sc
 }
 
 /** Tests jobs that continue an ended job. */
-export function retryRules(given: NewScenario): void {
+export function resubmissionRules(given: NewScenario): void {
   describe('a job that reuses results', () => {
     it('starts with the kept rows and with parts for the gaps, also if its requests are repeated', async () => {
       const s = await given();

@@ -5,7 +5,7 @@ import { encodeEndedState, encodePartKind } from '../database/codes.js';
 import { type FactsRow, requireData } from './job-rows.js';
 
 /**
- * Advisory lock that protects the references from retries to the jobs that they continue. The transaction that creates a retry takes the
+ * Advisory lock that protects the references from resubmissions to the jobs that they continue. The transaction that creates a resubmission takes the
  * lock in shared mode, and the deletion of old jobs in exclusive mode. So no job is deleted while a transaction creates a reference to it.
  */
 const referencesLock = 0x726566;
@@ -60,7 +60,7 @@ export async function findInput(
 }
 
 /** Creates the job and its references in one transaction. */
-export async function insertRetry<T extends { readonly no: number }>(
+export async function insertResubmission<T extends { readonly no: number }>(
   query: Query,
   retry: NonNullable<JobSpec['retry']>,
   insert: (query: Query) => Promise<T | undefined>,

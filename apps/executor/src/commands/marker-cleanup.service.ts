@@ -3,25 +3,25 @@ import type { Cancel, Clock, JobId } from '@das/kernel';
 import { CLOCK, LOGGER, type Logger } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
-import { CommandClaims } from './command-claims.js';
+import { StartMarkers } from './start-markers.js';
 
-/** Interval at which old claims of commands are deleted (ms). */
+/** Interval at which old start markers of commands are deleted (ms). */
 const cleanupEveryMs = 3_600_000;
 
-/** Deletes the files with which this node claimed commands, if they are old and the job has ended. */
+/** Deletes the files with which this node marked commands, if they are old and the job has ended. */
 @Injectable()
-export class ClaimCleanupService implements OnModuleInit, OnModuleDestroy {
+export class MarkerCleanupService implements OnModuleInit, OnModuleDestroy {
   #cancelTimer: Cancel | undefined;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
     private readonly store: StoreClient,
-    private readonly claims: CommandClaims,
+    private readonly markers: StartMarkers,
   ) {}
 
   onModuleInit(): void {
-    this.claims.open();
+    this.markers.open();
     this.#cancelTimer = this.clock.callEvery(cleanupEveryMs, () => void this.#deleteOld());
   }
 
@@ -31,13 +31,13 @@ export class ClaimCleanupService implements OnModuleInit, OnModuleDestroy {
 
   async #deleteOld(): Promise<void> {
     try {
-      await this.claims.deleteOld(this.clock.now(), (job) => this.#hasEnded(job));
+      await this.markers.deleteOld(this.clock.now(), (job) => this.#hasEnded(job));
     } catch (error) {
-      this.log.warn({ err: error }, 'old claims of commands could not be deleted; the next try is in an hour');
+      this.log.warn({ err: error }, 'old start markers of commands could not be deleted; the next try is in an hour');
     }
   }
 
-  /** Returns false while the store is unavailable, so that the claim stays. */
+  /** Returns false while the store is unavailable, so that the marker stays. */
   async #hasEnded(job: JobId): Promise<boolean> {
     const reply = await this.store.tryAsk(getJob, { job });
     return reply !== undefined && (reply.body.job === undefined || isJobEnded(reply.body.job.state));

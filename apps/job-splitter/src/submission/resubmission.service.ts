@@ -5,7 +5,7 @@ import {
   jobDefaults,
   parseValid,
   readBlob,
-  retryRequestSchema,
+  resubmissionRequestSchema,
   type JobRecord,
   type JobSpec,
   type Submission,
@@ -13,8 +13,8 @@ import {
 import { parseTypedValue } from '@das/input';
 import { StoreClient, readCode } from '@das/store-client';
 import { Injectable } from '@nestjs/common';
-import { checkRetryMode } from './job-modes.js';
-import { type Changes, mergeChanges } from './retry-rules.js';
+import { checkResubmissionMode } from './job-modes.js';
+import { type Changes, mergeChanges } from './resubmission-rules.js';
 import type { SubmitOptions } from './submit-options.js';
 import { SubmitterService } from './submitter.service.js';
 
@@ -33,7 +33,7 @@ export class StoredSubmissionsService {
       reuse: undefined,
       resume: undefined,
       envFrom: options.env && spec.job,
-      // A number would make a retry repeat errors too.
+      // A number would make a resubmission repeat errors too.
       retries: spec.retriesOnlyCrashes === true ? undefined : options.retries,
       buckets: functions.reduce ? options.buckets : undefined,
       code: await this.#readCode(spec),
@@ -54,9 +54,9 @@ export class StoredSubmissionsService {
   }
 }
 
-/** Runs the items of an ended job again. A retry is the submission of that job with some changes, and with the stored items as its input. */
+/** Runs the items of an ended job again. A resubmission is the submission of that job with some changes, and with the stored items as its input. */
 @Injectable()
-export class RetrierService {
+export class ResubmissionService {
   constructor(
     private readonly store: StoreClient,
     private readonly submitter: SubmitterService,
@@ -67,17 +67,17 @@ export class RetrierService {
    * Returns the new job, or the job that was created earlier with the same Idempotency-Key.
    * @throws Fault JOB_NOT_FOUND; the faults of {@link Submitter.submit}.
    */
-  async retry(id: string, value: unknown, options: SubmitOptions): Promise<JobRecord> {
+  async resubmit(id: string, value: unknown, options: SubmitOptions): Promise<JobRecord> {
     const { spec } = (await this.store.readJob(id)).record;
     const { job } = spec;
     // The options of the old job could cause another fault first, which would hide this reason.
-    checkRetryMode(spec, options.workspace);
-    const { items } = parseValid(retryRequestSchema, value, 'the retry');
+    checkResubmissionMode(spec, options.workspace);
+    const { items } = parseValid(resubmissionRequestSchema, value, 'the retry');
     // The parsed request is not used for the changes, because its defaults would replace the values of the old job.
     const { items: _, ...changes } = value as Changes & { items?: string };
-    // The caller owns the retry, and `das` trusts the local paths of its user's jobs.
+    // The caller owns the resubmission, and `das` trusts the local paths of its user's jobs.
     const origin = getOwner(spec) === options.caller.user ? spec.options.origin : undefined;
-    // An operator may have raised the priority, which must not prevent the retry of the owner.
+    // An operator may have raised the priority, which must not prevent the resubmission of the owner.
     const priorityMax = hasScope(options.caller.scopes, 'operate') ? Infinity : jobDefaults.priority;
     const old = { ...(await this.stored.find(job)), origin, priority: Math.min(spec.options.priority, priorityMax) };
     const merged = mergeChanges(old, changes, options.archive !== undefined);
