@@ -298,6 +298,7 @@ export const tests = ['*.spec.ts', '*.contract.ts', 'testing/**/*.ts'];
 export const folders = {
   'libs/foundation/contracts': {
     values: [],
+    parallel: ['values'],
     access: ['values'],
     store: ['values', 'access'],
     nodes: ['values'],

@@ -90,7 +90,7 @@ export const purityRules = [
     files: ['libs/*/*/src/core/**/*.ts'],
     excludeFiles: testFiles,
     rules: {
-      'no-restricted-imports': limitValues('^@das/contracts$', coreValues, 'A core must not import schemas.'),
+      'no-restricted-imports': limitValues('^@das/contracts(?:/|$)', coreValues, 'A core must not import schemas.'),
       'no-restricted-globals': [
         'error',
         ...forbidGlobals(allGlobals, 'A core is deterministic and does no I/O: pass this as an argument.'),

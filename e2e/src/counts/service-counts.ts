@@ -2,7 +2,8 @@
 import childProcess from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { type FileChange, type FileRequest, partIdSchema } from '@das/contracts';
+import { partIdSchema } from '@das/contracts';
+import type { FileChange, FileRequest } from '@das/contracts/file-protocol';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { FileService } from '@das/file-service';

@@ -1,4 +1,4 @@
-import { includeFile } from '@das/contracts';
+import { includeFile } from '@das/contracts/file-protocol';
 import { toOneLine } from '@das/kernel';
 import type { AccessAnswer, AccessQuestion } from '@das/file-service';
 

@@ -1,4 +1,4 @@
-import { recordedBytesMax } from '@das/contracts';
+import { recordedBytesMax } from '@das/contracts/file-protocol';
 import type { Commit } from '@das/executor-core';
 import type { PartAttempt } from './parts/part-attempt.js';
 import type { PartInput } from './parts/part-input.js';

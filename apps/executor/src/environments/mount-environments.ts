@@ -1,4 +1,5 @@
-import { type Assignment, type JobSpec, type RemoteSettings } from '@das/contracts';
+import type { Assignment, JobSpec } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { lowerProcessLimit } from '@das/local-workspaces';

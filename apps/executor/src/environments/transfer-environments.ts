@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
-import type { Assignment, JobSpec, RemoteSettings } from '@das/contracts';
+import type { Assignment, JobSpec } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { combineWithLogin, moveVariables } from '@das/transfer-folders';
 import type { WorkerWorkspace } from '@das/workers';
 import { Injectable } from '@nestjs/common';

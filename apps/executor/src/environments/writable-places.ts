@@ -1,7 +1,8 @@
 /* Finds the places of a host that items with `--host-programs` may change, besides the folders of their worker (ADR 155). */
 import { mkdir, mkdtemp, readdir, realpath } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
-import type { RemoteSettings, Variables } from '@das/contracts';
+import type { Variables } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { succeeds, contains } from '@das/kernel';
 import { cachePlaces, downloadPlaces } from '@das/private-files';
 import { createRefusal } from './manifest-checker.js';

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
-import type { JobSpec, RemoteSettings } from '@das/contracts';
+import type { JobSpec } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { type Clock, succeeds } from '@das/kernel';
 import { locateFile } from '@das/kernel/installation';
 import { CLOCK } from '@das/platform';

@@ -1,13 +1,5 @@
-import {
-  type Assignment,
-  type AttemptRef,
-  type FallbackReason,
-  type RemoteSettings,
-  type FileReply,
-  type FileRequest,
-  type FallbackTopic,
-  fileMessagePaths,
-} from '@das/contracts';
+import type { Assignment, AttemptRef, FallbackReason, FallbackTopic } from '@das/contracts';
+import { type RemoteSettings, type FileReply, type FileRequest, fileMessagePaths } from '@das/contracts/file-protocol';
 import type { Cancel } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';

@@ -1,5 +1,6 @@
 import { brotliDecompressSync } from 'node:zlib';
-import { type FallbackReason, type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import { type FileReply, fileMessageBytes, fileMessagePaths } from '@das/contracts/file-protocol';
 import { tryOr } from '@das/kernel';
 import { createId, freeMemory } from '@das/platform/basics';
 import type { Extent } from '@das/mount';

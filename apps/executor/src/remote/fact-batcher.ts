@@ -1,4 +1,5 @@
-import { type FallbackReason, type PathFacts, fileMessagePaths } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import { type PathFacts, fileMessagePaths } from '@das/contracts/file-protocol';
 import { type FileLink, createInvalidError } from './file-link.js';
 
 /** The file service has refused a whole request. It counts only for a part that needs the answer. */

@@ -1,4 +1,5 @@
-import { type FileReply, type FileRequest, formatPartId } from '@das/contracts';
+import { formatPartId } from '@das/contracts';
+import type { FileReply, FileRequest } from '@das/contracts/file-protocol';
 import { parseJobId } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import { FakeClock, flushPromises } from '@das/testing';

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
-import { type AttemptRef, type FileReply, type FileRequest, rendezvousLimits } from '@das/contracts';
+import { type AttemptRef, rendezvousLimits } from '@das/contracts';
+import type { FileReply, FileRequest } from '@das/contracts/file-protocol';
 import type { Cancel, Clock } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { StoppedError } from '@das/store-client';

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
-import { type JobSpec, filePathCharsMax } from '@das/contracts';
+import type { JobSpec } from '@das/contracts';
+import { filePathCharsMax } from '@das/contracts/file-protocol';
 import { tryOr } from '@das/kernel';
 
 function parseItem(line: string): unknown {

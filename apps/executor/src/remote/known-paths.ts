@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import type { PathFacts } from '@das/contracts';
+import type { PathFacts } from '@das/contracts/file-protocol';
 import type { KnownFile } from '@das/workspace-executor';
 import type { Listing } from '@das/mount';
 

@@ -1,4 +1,5 @@
-import { type FileReply, type FileRequest, type JobAttempt, fileReplySchema } from '@das/contracts';
+import type { JobAttempt } from '@das/contracts';
+import { type FileReply, type FileRequest, fileReplySchema } from '@das/contracts/file-protocol';
 import type { Clock } from '@das/kernel';
 import { type Frame, FrameError } from '@das/file-service';
 import { LinkMeter } from '@das/workspace-executor';

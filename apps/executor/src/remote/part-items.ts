@@ -1,4 +1,5 @@
-import { type FileItem, type JobSpec, fileMessageBytes, fileMessagePaths, transferRequestItems } from '@das/contracts';
+import type { FileItem, JobSpec } from '@das/contracts';
+import { fileMessageBytes, fileMessagePaths, transferRequestItems } from '@das/contracts/file-protocol';
 import type { AttemptFileSession } from './attempt-file-session.js';
 
 /** The items of a part, as the store has them. `from` is the number of the first one, from 0. */

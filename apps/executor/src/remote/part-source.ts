@@ -1,13 +1,13 @@
 import { join, resolve } from 'node:path';
+import type { FallbackReason } from '@das/contracts';
 import {
-  type FallbackReason,
   type RemoteSettings,
   type FileAttribute,
   type FileEntry,
   type PathFacts,
   fileMessagePaths,
   filePathCharsMax,
-} from '@das/contracts';
+} from '@das/contracts/file-protocol';
 import type { Extent, Listing, MountSource } from '@das/mount';
 import { listAncestors } from '@das/kernel';
 import type { RemoteJob, Software } from './remote-job.js';

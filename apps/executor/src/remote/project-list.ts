@@ -1,4 +1,4 @@
-import { type FileEntry, type FileReply, type TransferInput, transferInputsMax } from '@das/contracts';
+import { type FileEntry, type FileReply, type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
 import { AccessPendingError } from './access-pending-error.js';
 import { RequestFallbackError } from './fact-batcher.js';
 import { type FileLink, createInvalidError } from './file-link.js';

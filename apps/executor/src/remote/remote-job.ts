@@ -1,5 +1,6 @@
 import process from 'node:process';
-import type { RemoteSettings, FileReply, JobAttempt } from '@das/contracts';
+import type { JobAttempt } from '@das/contracts';
+import type { RemoteSettings, FileReply } from '@das/contracts/file-protocol';
 import type { Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import type { ExtentCache } from './extent-cache.js';

@@ -1,12 +1,5 @@
-import {
-  type Assignment,
-  type FallbackReason,
-  type RemoteSettings,
-  type JobSpec,
-  nameItem,
-  recordedBytesMax,
-  benignEndReasons,
-} from '@das/contracts';
+import { type Assignment, type FallbackReason, type JobSpec, nameItem, benignEndReasons } from '@das/contracts';
+import { type RemoteSettings, recordedBytesMax } from '@das/contracts/file-protocol';
 import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/executor-core';
 import { formatBytes } from '@das/kernel';
 import type { WritePage } from '@das/objects';

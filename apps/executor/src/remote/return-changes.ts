@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { encodeExactly } from '@das/bundles';
-import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts';
+import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts/file-protocol';
 import { freeMemory } from '@das/platform/basics';
 import type { MountChange } from '@das/mount';
 import { createReplayFault } from '@das/executor-core';

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from 'node:path';
-import { type PathFacts, type Zone, fileMessagePaths, filePathCharsMax } from '@das/contracts';
+import { type PathFacts, type Zone, fileMessagePaths, filePathCharsMax } from '@das/contracts/file-protocol';
 import type { KnownFile, WantedExtent } from '@das/workspace-executor';
 import type { Listing } from '@das/mount';
 import { hasOwnZone } from '@das/path-rules';

@@ -1,4 +1,5 @@
-import type { FallbackReason, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { FileAttribute, FileEntry, PathFacts } from '@das/contracts/file-protocol';
 import type { Extent, Listing, SoftwareUser, MountSource } from '@das/mount';
 import type { WaitMeter } from './wait-meter.js';
 

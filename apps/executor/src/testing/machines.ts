@@ -1,6 +1,6 @@
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FileRequest } from '@das/contracts';
+import type { FileRequest } from '@das/contracts/file-protocol';
 import { type CommandRenderer, type Submitter, FileService } from '@das/file-service';
 import { type WorkspaceManifest, ManifestFolder, readMachineFingerprint } from '@das/local-workspaces';
 import { FakeClock } from '@das/testing';

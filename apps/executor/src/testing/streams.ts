@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream';
-import type { FileReply } from '@das/contracts';
+import type { FileReply } from '@das/contracts/file-protocol';
 import type { Clock } from '@das/kernel';
 import { StreamServer } from '@das/file-service';
 import type { Dialing } from '../remote/dialer.js';

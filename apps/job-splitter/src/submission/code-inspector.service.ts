@@ -1,5 +1,6 @@
 import { Injectable } from '@nestjs/common';
-import type { FieldUse, Functions, JobSpec } from '@das/contracts';
+import type { Functions, JobSpec } from '@das/contracts';
+import type { FieldUse } from '@das/contracts/parallel';
 import type { Caller } from '../shared/caller.js';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 import { CodeBundlesService, type StoredBundle } from './code-bundles.service.js';

@@ -1,12 +1,5 @@
-import {
-  type CommandSpec,
-  Fault,
-  type FieldUse,
-  type Functions,
-  type Submission,
-  commandSchema,
-  withUnixLines,
-} from '@das/contracts';
+import { type CommandSpec, Fault, type Functions, type Submission, commandSchema, withUnixLines } from '@das/contracts';
+import type { FieldUse } from '@das/contracts/parallel';
 import type { CheckedSubmission, CheckedCode } from './checked-submission.js';
 
 /** Maximum length of one process argument in bytes (Linux: MAX_ARG_STRLEN without the final NUL). */

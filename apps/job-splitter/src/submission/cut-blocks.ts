@@ -1,4 +1,5 @@
-import { Fault, type FieldUse, limits, nameItem } from '@das/contracts';
+import { Fault, limits, nameItem } from '@das/contracts';
+import type { FieldUse } from '@das/contracts/parallel';
 import { ExactText, type InputFile, InputSummary, describeGrid, formatExactJson, formatGridItems } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';

@@ -2,17 +2,16 @@ import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
 import {
   Fault,
-  type FieldUse,
   type Functions,
   type Language,
   type ReplyOf,
   type RequestOf,
   type StoredObject,
-  findWordFields,
   getMode,
   inspectScript,
   limits,
 } from '@das/contracts';
+import { type FieldUse, findWordFields } from '@das/contracts/parallel';
 import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';

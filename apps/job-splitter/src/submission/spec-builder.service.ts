@@ -1,5 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type FieldUse, type JobSpec, hasScope } from '@das/contracts';
+import { type JobSpec, hasScope } from '@das/contracts';
+import type { FieldUse } from '@das/contracts/parallel';
 import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';

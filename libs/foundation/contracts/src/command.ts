@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { digestSchema } from './values/ids.js';
 import { defineOption } from './values/option.js';
-import { valueRulesSchema } from './values/placeholders.js';
+import { valueRulesSchema } from './parallel/placeholders.js';
 
 /**
  * Maximum length of one argument of a command (characters). Linux accepts 128 KiB. The difference is reserved for the values that replace

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
 import { assignmentSchema, occupied } from './assignment.js';
-import { fieldUseSchema } from './values/placeholders.js';
+import { fieldUseSchema } from './parallel/placeholders.js';
 import { pendingOutputSchema } from './values/output/item-output.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import {

@@ -6,7 +6,7 @@ import { jobDefaults } from './values/job-defaults.js';
 import { limits } from './values/limits.js';
 import { defineOption } from './values/option.js';
 import { haltPattern } from './values/option-text.js';
-import { originSchema } from './values/origin.js';
+import { originSchema } from './origin.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { schedulingOptions } from './values/scheduling-options.js';
 import { variablesSchema } from './values/variables.js';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { PathFacts } from '@das/contracts';
+import type { PathFacts } from '@das/contracts/file-protocol';
 import type { Listing, MountSource } from './ports.js';
 
 /** A mount with more answers is not kept, because their check would take longer than a new mount. */

@@ -1,4 +1,5 @@
-import type { FallbackReason, FileEntry } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { FileEntry } from '@das/contracts/file-protocol';
 import type { Command } from '@das/sandbox';
 
 /* The messages between the executor and the processes of python/mount.py. No item can reach their sockets, so they are not validated. */

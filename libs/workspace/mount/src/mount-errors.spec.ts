@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FileEntry } from '@das/contracts';
+import type { FileEntry } from '@das/contracts/file-protocol';
 import { needs } from '@das/testing/run';
 import { MountBench, python } from './testing/mount-bench.js';
 

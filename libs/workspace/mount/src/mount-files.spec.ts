@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { release } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { fileExtentBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts/file-protocol';
 import { needs } from '@das/testing/run';
 import { until } from '@das/testing';
 import { MountBench } from './testing/mount-bench.js';

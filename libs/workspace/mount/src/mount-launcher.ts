@@ -1,6 +1,6 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { RemoteSettings } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import type { Command, LaunchContext, LaunchedProcess, Launcher } from '@das/sandbox';
 import type { MountPlan } from './messages.js';
 import type { Mount, MountSource } from './ports.js';

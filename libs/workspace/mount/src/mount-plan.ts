@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type RemoteSettings, fileExtentBytes, limits } from '@das/contracts';
+import { limits } from '@das/contracts';
+import { type RemoteSettings, fileExtentBytes } from '@das/contracts/file-protocol';
 import {
   type Command,
   type JobFolders,

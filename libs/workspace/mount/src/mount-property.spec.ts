@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { fileExtentBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts/file-protocol';
 import { needs } from '@das/testing/run';
 import fc from 'fast-check';
 import { MountBench, connect, python } from './testing/mount-bench.js';

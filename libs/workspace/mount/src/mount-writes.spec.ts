@@ -3,7 +3,8 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { FallbackReason, FileEntry } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { FileEntry } from '@das/contracts/file-protocol';
 import { needs } from '@das/testing/run';
 import { completeReplay } from '@das/file-service';
 import { MountBench } from './testing/mount-bench.js';

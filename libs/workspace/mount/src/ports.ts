@@ -1,4 +1,5 @@
-import type { FallbackReason, FileAttribute, FileChange, FileEntry, PathFacts } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { FileAttribute, FileChange, FileEntry, PathFacts } from '@das/contracts/file-protocol';
 import { DasError } from '@das/kernel';
 import { NotStartedError } from '@das/sandbox';
 import type { StartFailure } from './messages.js';

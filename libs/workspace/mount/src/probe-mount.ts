@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { promisify } from 'node:util';
-import type { RemoteSettings } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { getErrorMessage } from '@das/kernel';
 import { type NodeLimits, createLibraryEnvironment, reaperPath, removeFolder } from '@das/sandbox';
 import { type MountSource, MountStartError } from './ports.js';

@@ -3,7 +3,7 @@
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
-import type { PathFacts, Zone } from '@das/contracts';
+import type { PathFacts, Zone } from '@das/contracts/file-protocol';
 import { FakeClock, isRunning, until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { LocalSource } from './testing/local-source.js';

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import type { RemoteSettings } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { type Clock, contains, listAncestors } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import type { MountPlan } from './messages.js';

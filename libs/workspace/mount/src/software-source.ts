@@ -1,4 +1,5 @@
-import type { FallbackReason, FileAttribute, FileEntry, PathFacts } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { FileAttribute, FileEntry, PathFacts } from '@das/contracts/file-protocol';
 import { contains } from '@das/kernel';
 import { GivenAnswers } from './given-answers.js';
 import type { Extent, Listing, MountSource } from './ports.js';

@@ -1,6 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { Fault, includeFile } from '@das/contracts';
+import { Fault } from '@das/contracts';
+import { includeFile } from '@das/contracts/file-protocol';
 import { tryOr } from '@das/kernel';
 import { z } from 'zod';
 import type { AllowedPlace } from './core/needed-paths.js';

@@ -1,5 +1,5 @@
 /* The settings with which GNU options say what the items of a command are. */
-import type { ValueRules } from '@das/contracts';
+import type { ValueRules } from '@das/contracts/parallel';
 import { createValueError } from '../parse.js';
 
 /** How the bytes of standard input are cut into blocks. */

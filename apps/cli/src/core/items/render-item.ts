@@ -1,5 +1,6 @@
 /* Shows the items of a command to the person. Import this module only when it is needed, because it loads a parser of shell text. */
-import type { FileItem, PlaceholderRules } from '@das/contracts';
+import type { FileItem } from '@das/contracts';
+import type { PlaceholderRules } from '@das/contracts/parallel';
 import { listMembers } from '@das/input';
 import { type RenderedCommand, type RenderedItem, createRenderer, fillPaths, fillText } from '@das/workers/command';
 

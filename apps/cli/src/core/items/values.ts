@@ -1,5 +1,5 @@
 /* Turns the lines of a command's input into items with values, by the rules of GNU parallel (ADR 98). */
-import type { ValueRules } from '@das/contracts';
+import type { ValueRules } from '@das/contracts/parallel';
 import { type List, combineLists } from '../syntax/lists.js';
 import type { ItemOptions } from '../gnu-options/item-options.js';
 import { UsageError } from '../parse.js';

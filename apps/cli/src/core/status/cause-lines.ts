@@ -1,5 +1,6 @@
 /* The notes about the items that machines have not run: one for each cause in the node statistics of a job. */
-import { type NodeStatistics, type JobView, appendHint, includeFile } from '@das/contracts';
+import { type NodeStatistics, type JobView, appendHint } from '@das/contracts';
+import { includeFile } from '@das/contracts/file-protocol';
 import { markSender } from '@das/kernel';
 import type { NeededPath } from '@das/path-rules/core';
 import { formatCount } from '../format.js';

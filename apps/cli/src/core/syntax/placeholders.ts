@@ -2,7 +2,7 @@
  * Prepares a typed command for its items. No value of an item is involved, so a mistake about quotes here cannot turn an item into shell
  * text (ADR 29).
  */
-import { type PlaceholderRules, type ValueRules, findPlaceholders, placeholderPattern } from '@das/contracts';
+import { type PlaceholderRules, type ValueRules, findPlaceholders, placeholderPattern } from '@das/contracts/parallel';
 import { formatShellWords } from '@das/kernel';
 import { checkPerl } from '../gnu-options/refused-table.js';
 import { UsageError } from '../parse.js';

@@ -1,5 +1,5 @@
 /* Opens the input of a command by the rules of GNU parallel. The client cuts it into items, so the cluster guesses no format (ADR 98). */
-import { findPlaceholders } from '@das/contracts';
+import { findPlaceholders } from '@das/contracts/parallel';
 import { standardInputName } from '@das/input';
 import { countCores } from '@das/platform/basics';
 import { type CommandSizeLimits, countCommands } from '../../core/items/groups.js';

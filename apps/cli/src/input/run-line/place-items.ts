@@ -1,5 +1,6 @@
 /* Connects a typed command with its items: it gets the rules of its placeholders, and the item if it has none. */
-import { type CommandSpec, type ValueRules, runsItems } from '@das/contracts';
+import type { CommandSpec } from '@das/contracts';
+import { type ValueRules, runsItems } from '@das/contracts/parallel';
 import {
   type Placing,
   findMissingPosition,

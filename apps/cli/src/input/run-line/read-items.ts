@@ -1,5 +1,6 @@
 /* Reads the items of a job on this machine, as the cluster would. */
-import { type CommandSpec, findWordFields, limits } from '@das/contracts';
+import { type CommandSpec, limits } from '@das/contracts';
+import { findWordFields } from '@das/contracts/parallel';
 import { InputError, formatGridItems, listMembers, parseGrid } from '@das/input';
 import { UsageError } from '../../core/parse.js';
 import type { ItemPlan } from '../../plan/items.js';

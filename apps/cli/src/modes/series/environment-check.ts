@@ -1,5 +1,6 @@
 /* `das retry` and `--resume` compare their environment with that of the earlier jobs, before any item starts (ADR 121). */
-import { type SeriesJob, differenceCharsMax, runsItems } from '@das/contracts';
+import { type SeriesJob, differenceCharsMax } from '@das/contracts';
+import { runsItems } from '@das/contracts/parallel';
 import {
   type Continuation,
   type Difference,

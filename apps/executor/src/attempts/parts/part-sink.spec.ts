@@ -1,4 +1,5 @@
-import type { Assignment, JobSpec, RemoteSettings } from '@das/contracts';
+import type { Assignment, JobSpec } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import type { RunResult } from '@das/workers';
 import { PartFallbackError } from '../../remote/attempt-file-session.js';
 import type { PartContext, RunDetails } from './part-context.js';

@@ -1,4 +1,4 @@
-import { type PathFacts, fileExtentBytes, fileMessageBytes } from '@das/contracts';
+import { type PathFacts, fileExtentBytes, fileMessageBytes } from '@das/contracts/file-protocol';
 import { type WantedExtent, listExtents } from '@das/workspace-executor';
 import type { RemoteJob } from '../remote-job.js';
 import type { PrefetchedReplies } from './prefetched-replies.js';

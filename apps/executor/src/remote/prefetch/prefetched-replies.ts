@@ -1,4 +1,4 @@
-import { type FileReply, type PathFacts, fileMessagePaths } from '@das/contracts';
+import { type FileReply, type PathFacts, fileMessagePaths } from '@das/contracts/file-protocol';
 import type { RemoteJob } from '../remote-job.js';
 import type { PrefetchPaths } from './prefetcher.js';
 

@@ -1,4 +1,4 @@
-import type { FileRequest, PathFacts } from '@das/contracts';
+import type { FileRequest, PathFacts } from '@das/contracts/file-protocol';
 import type { Listing } from '@das/mount';
 import type { WantedExtent } from '@das/workspace-executor';
 import type { FileLink } from '../file-link.js';

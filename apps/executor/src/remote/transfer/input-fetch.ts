@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type FallbackReason, type TransferInput, transferInputsMax } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import { type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
 import { formatBytes, listAncestors } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import { FallbackError } from '@das/path-rules';

@@ -1,7 +1,7 @@
 import { chmod, lstat, lutimes, mkdir, readdir, readlink, rmdir, symlink, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';
-import type { FileChange, TransferInput } from '@das/contracts';
+import type { FileChange, TransferInput } from '@das/contracts/file-protocol';
 import { type FolderStates, type HostEntry, type PlacedInput, isUntouched, isOfHost } from '@das/transfer-folders';
 import type { MountChange } from '@das/mount';
 import { getKind } from '@das/file-service';

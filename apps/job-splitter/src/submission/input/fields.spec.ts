@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { findWordFields } from '@das/contracts';
+import { findWordFields } from '@das/contracts/parallel';
 import { InputSummary, readItems } from '@das/input';
 import { createFieldTest, listFields, resolveFields } from './fields.js';
 

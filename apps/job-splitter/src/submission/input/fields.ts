@@ -1,5 +1,6 @@
 /* A command names fields of its items as `{NAME}`. The first items show which fields exist, before the job is created. */
-import { type CommandSpec, Fault, type FieldUse, findField, findPlaceholders } from '@das/contracts';
+import { type CommandSpec, Fault } from '@das/contracts';
+import { type FieldUse, findField, findPlaceholders } from '@das/contracts/parallel';
 import { listMembers } from '@das/input';
 import { isSimilar } from '@das/kernel';
 import type { Block } from './block-builder.js';

@@ -1,6 +1,7 @@
 /* Gives equal keys to the items that have equal results. */
 import { createHash } from 'node:crypto';
-import { type FileItem, type JobSpec, findPlaceholders } from '@das/contracts';
+import type { FileItem, JobSpec } from '@das/contracts';
+import { findPlaceholders } from '@das/contracts/parallel';
 import { formatMembers, listMembers } from '@das/input';
 import { hasFiles } from './reuse-rules.js';
 

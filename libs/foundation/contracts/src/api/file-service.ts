@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { checkedAttemptsMax, jobAttemptSchema } from '../access/file-requests.js';
+import { checkedAttemptsMax, jobAttemptSchema } from '../store/attempt.js';
 import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
 import { nodeIdSchema } from '../values/ids.js';
 import { defineRoute } from './define.js';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { fallbackReasonSchema } from '../access/file-requests.js';
+import { fallbackReasonSchema } from '../values/remote/fallback-reason.js';
 import { aboutSender } from '../access/senders.js';
 import { defineKeyedAnnouncement, defineNodeOperation } from '../operation.js';
 import { attemptRefSchema } from '../store/attempt.js';

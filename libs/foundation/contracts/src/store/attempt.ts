@@ -16,6 +16,16 @@ export type Range = z.infer<typeof rangeSchema>;
 export const attemptRefSchema = z.object({ job: jobIdSchema, generation, part: partIdSchema, attempt: attemptNumber });
 export type AttemptRef = z.infer<typeof attemptRefSchema>;
 
+/** An attempt of the job that a file service serves. */
+export const jobAttemptSchema = z.object({
+  generation: z.int().min(1),
+  part: partIdSchema.refine(({ length }) => length <= 64),
+  attempt: z.int().min(1),
+});
+export type JobAttempt = z.infer<typeof jobAttemptSchema>;
+/** The file service asks the cluster about at most this number of attempts at once. */
+export const checkedAttemptsMax = 64;
+
 export const phasesSchema = z
   .array(z.int().min(0))
   .length(4)

@@ -5,11 +5,14 @@
 export {
   type AttemptRef,
   type AttemptTiming,
+  type JobAttempt,
   type Range,
   attemptRefSchema,
   attemptTimingSchema,
   phasesSchema,
   rangeSchema,
+  checkedAttemptsMax,
+  jobAttemptSchema,
 } from './attempt.js';
 export * from './command-output.js';
 export * from './sessions.js';

@@ -1,8 +1,7 @@
 import { z } from 'zod';
-import { checkedAttemptsMax, jobAttemptSchema } from '../access/file-requests.js';
 import { defineOperation } from '../operation.js';
 import { jobIdSchema, nodeIdSchema } from '../values/ids.js';
-import { attemptRefSchema } from './attempt.js';
+import { attemptRefSchema, checkedAttemptsMax, jobAttemptSchema } from './attempt.js';
 
 /** Returns the node of an attempt if the attempt is live, or if it was lost with this node and its part has no later attempt. */
 export const findLiveAttempt = defineOperation(

@@ -68,3 +68,6 @@ export const storageKeySchema = z
   .string()
   .regex(/^[A-Za-z0-9_-]{1,63}$/)
   .describe('random name of one copy of an object in the storage');
+
+/** A path on the machine of a client. */
+export const localPathSchema = z.string().min(1).max(4_096);

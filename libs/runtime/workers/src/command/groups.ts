@@ -1,5 +1,5 @@
 /* An item can have several values. A group is the part of shell text that is written once for each of them. */
-import { meansAllValues } from '@das/contracts';
+import { meansAllValues } from '@das/contracts/parallel';
 import type { Placeholder } from './placeholders.js';
 import type { Quoting } from './shell-uses.js';
 

@@ -1,5 +1,5 @@
 /* GNU parallel writes an item into the text of its command. So the item can continue a number or a name there. */
-import type { FoundPlaceholder } from '@das/contracts';
+import type { FoundPlaceholder } from '@das/contracts/parallel';
 
 /** Matches a text that ends inside a number: `10#`, `0x` or `1`. */
 const openNumber = /(?<![\w$#{}])(?:([2-9]|[12]\d|3[0-6])#[\da-z]*|(0x)[\da-f]*|[1-9]\d*)"?$/i;

@@ -1,4 +1,4 @@
-import { type PlaceholderMeaning, type PlaceholderRules, findPlaceholders } from '@das/contracts';
+import { type PlaceholderMeaning, type PlaceholderRules, findPlaceholders } from '@das/contracts/parallel';
 
 /** One occurrence of a placeholder in a command. */
 export interface Placeholder extends PlaceholderMeaning {

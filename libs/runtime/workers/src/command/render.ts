@@ -1,6 +1,6 @@
 /* Writes the command of an item as one text for bash. Workers never run this text, but it does the same (python/das_worker/item_values.py). */
+import type { CommandSpec } from '@das/contracts';
 import {
-  type CommandSpec,
   type FoundPlaceholder,
   type ItemValues,
   type PlaceholderMeaning,
@@ -9,7 +9,7 @@ import {
   findValue,
   meansAllValues,
   runsItems,
-} from '@das/contracts';
+} from '@das/contracts/parallel';
 import { type Group, type Slot, formatReference } from './groups.js';
 import { type Placeholder, type WordTemplate, isBound, parseWords } from './placeholders.js';
 import { compileShell } from './shell-template.js';

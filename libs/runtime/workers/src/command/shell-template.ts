@@ -7,7 +7,7 @@ import {
   mayBeOther,
   runPlaceholders,
   shellBracePattern,
-} from '@das/contracts';
+} from '@das/contracts/parallel';
 import type { ScriptSyntaxError } from '../ports/script.js';
 import { type Group, type Slot, formatGroup, groupPieces } from './groups.js';
 import { explainName, findBase } from './joined-text.js';

@@ -1,4 +1,5 @@
-import type { CommandSpec, FieldUse, Functions, InspectedParams, Language } from '@das/contracts';
+import type { CommandSpec, Functions, InspectedParams, Language } from '@das/contracts';
+import type { FieldUse } from '@das/contracts/parallel';
 import type { EffectiveLimits } from '../core/effective-limits.js';
 
 /** A script as the user submitted it. */

@@ -1,4 +1,4 @@
-import { type FieldUse, runsItems } from '@das/contracts';
+import { type FieldUse, runsItems } from '@das/contracts/parallel';
 import { formatGroup } from '../command/groups.js';
 import { parseWords } from '../command/placeholders.js';
 import { type ShellTemplate, compileShell, findShellFields, hasShellSyntax } from '../command/shell-template.js';

@@ -2,7 +2,7 @@
  * Keeps a database together with its journal (ADR 106). A journal has pages of one state of its database, and the next program that opens
  * the database copies them into it. So a journal destroys a database that is in any other state.
  */
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import type { DryRun } from './dry-run.js';
 import { FallbackError, journalEndings, listJournalPaths, pageBytesMin, toDatabasePath } from '@das/path-rules/core';
 

@@ -1,4 +1,4 @@
-import type { FileEntry, PathFacts, Zone } from '@das/contracts';
+import type { FileEntry, PathFacts, Zone } from '@das/contracts/file-protocol';
 import { getName, getParent, listAncestors, listNamesBelow } from '@das/kernel';
 import type { Identity } from '@das/local-workspaces/core';
 import { FallbackError } from '@das/path-rules/core';

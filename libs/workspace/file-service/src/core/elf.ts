@@ -1,5 +1,5 @@
 /* Guesses what the dynamic loader reads of a 64-bit ELF file (System V ABI, chapter 5). A wrong guess costs only time. */
-import { fileExtentBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts/file-protocol';
 
 /** Returns up to `bytes` bytes at an offset of the file. */
 export type ReadAt = (offset: number, bytes: number) => Uint8Array;

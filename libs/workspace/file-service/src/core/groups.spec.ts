@@ -1,4 +1,4 @@
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import { type UsedNames, listUsedNames, mayJoinGroup } from './groups.js';
 
 const remove = (path: string): FileChange => ({ kind: 'remove', path, isFolder: false });

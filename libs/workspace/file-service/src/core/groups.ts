@@ -1,5 +1,5 @@
 /* Parts that end together are checked against one state of the disk (ADR 125). So none of them may depend on the changes of another. */
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import { getParent } from '@das/kernel';
 
 /** The paths on which the check and the replay of a log depend. */

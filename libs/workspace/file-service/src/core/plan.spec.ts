@@ -1,4 +1,4 @@
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import { getName, getParent } from '@das/kernel';
 import type { Disk, DiskEntry } from './dry-run.js';
 import { FallbackError } from '@das/path-rules';

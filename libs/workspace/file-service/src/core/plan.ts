@@ -1,4 +1,4 @@
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import { contains, getName, getParent } from '@das/kernel';
 import { checkDatabases } from './databases.js';
 import { type Disk, type Entry, DryRun } from './dry-run.js';

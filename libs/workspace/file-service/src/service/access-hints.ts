@@ -1,4 +1,5 @@
-import type { FallbackReason, RemoteSettings, FileRequest } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { RemoteSettings, FileRequest } from '@das/contracts/file-protocol';
 import { type NeededPath, findInclude, toDatabasePath } from '@das/path-rules';
 import { resolveLinks } from '@das/private-files';
 import type { AccessQuestions, QuestionContext } from './access-questions.js';

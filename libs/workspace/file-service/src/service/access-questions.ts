@@ -1,4 +1,5 @@
-import { formatList, includeFile } from '@das/contracts';
+import { formatList } from '@das/contracts';
+import { includeFile } from '@das/contracts/file-protocol';
 import { getErrorMessage, contains, shortenPath } from '@das/kernel';
 import { type AllowedPlace, type NeededPath, isLegible, saveAnswer } from '@das/path-rules';
 import type { Inspector } from './inspector.js';

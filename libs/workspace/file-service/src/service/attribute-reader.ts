@@ -1,4 +1,4 @@
-import type { FileReply } from '@das/contracts';
+import type { FileReply } from '@das/contracts/file-protocol';
 import { Helper } from './helper.js';
 import type { Inspector } from './inspector.js';
 import { FallbackError } from '@das/path-rules';

@@ -1,7 +1,7 @@
 // @tier ci
 // The requests of a test arrive in one turn, so their parts wait for the same group.
 import { closeSync, openSync, readFileSync, readdirSync, rmSync, truncateSync } from 'node:fs';
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import type { ReplayPlan } from '@das/local-workspaces';
 import { crashReplay } from '../testing/crash-replay.js';
 import { ServedHome, ofItem } from '../testing/served-home.js';

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type RemoteSettings, type Variables, sharedFoldersMax } from '@das/contracts';
+import type { Variables } from '@das/contracts';
+import { type RemoteSettings, sharedFoldersMax } from '@das/contracts/file-protocol';
 import { getUserFolder } from '@das/platform/basics';
 import {
   type WorkspaceManifest,

@@ -1,4 +1,5 @@
-import type { FallbackReason, FileReply } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { FileReply } from '@das/contracts/file-protocol';
 import { FallbackError } from '@das/path-rules';
 
 /** These errors mean that a path has changed since it was inspected. */

@@ -1,5 +1,5 @@
 import process from 'node:process';
-import { fileExtentBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts/file-protocol';
 import { ServedHome } from '../testing/served-home.js';
 
 let home: ServedHome;

@@ -1,5 +1,6 @@
 import process from 'node:process';
-import type { RemoteSettings, FileReply, FileRequest, JobAttempt } from '@das/contracts';
+import type { JobAttempt } from '@das/contracts';
+import type { RemoteSettings, FileReply, FileRequest } from '@das/contracts/file-protocol';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import {

@@ -1,6 +1,6 @@
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type FileReply, type FileRequest, folderNamesMax } from '@das/contracts';
+import { type FileReply, type FileRequest, folderNamesMax } from '@das/contracts/file-protocol';
 import { type PathRules, hasOwnZone, roles, stagedPrefix } from '@das/path-rules';
 import { getName, getParent } from '@das/kernel';
 import type { Inspector } from './inspector.js';

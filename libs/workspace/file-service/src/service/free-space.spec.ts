@@ -1,5 +1,5 @@
 import fs from 'node:fs';
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import { ServedHome } from '../testing/served-home.js';
 
 const blockBytes = 4_096;

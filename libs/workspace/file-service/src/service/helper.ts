@@ -1,7 +1,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import type { FileAttribute, FileChange } from '@das/contracts';
+import type { FileAttribute, FileChange } from '@das/contracts/file-protocol';
 import { tryOr } from '@das/kernel';
 import { type Range, type ReplayPlan, createHelperCommand } from '@das/local-workspaces';
 import { toFallbackReason } from './fallback.js';

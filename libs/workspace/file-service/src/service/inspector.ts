@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
-import type { FileEntry, PathFacts, Zone } from '@das/contracts';
+import type { FileEntry, PathFacts, Zone } from '@das/contracts/file-protocol';
 import { secretBackupMark } from '@das/kernel';
 import { searchedBytesMax } from '@das/private-files';
 import { decideAccess, listJournalPaths, pageBytesMin, toDatabaseOfScratchFile } from '@das/path-rules';

@@ -1,6 +1,6 @@
 import { constants, readFileSync, readSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import { type FileReply, type PathFacts, hintLimits } from '@das/contracts';
+import { type FileReply, type PathFacts, hintLimits } from '@das/contracts/file-protocol';
 import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { type ElfNeeds, readElfNeeds } from '../core/elf.js';

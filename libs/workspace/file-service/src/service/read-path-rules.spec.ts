@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { ValueRules } from '@das/contracts';
+import type { ValueRules } from '@das/contracts/parallel';
 import { ServedHome } from '../testing/served-home.js';
 import type { WorkspaceManifest } from '@das/local-workspaces';
 import { ItemPaths } from '@das/path-rules';

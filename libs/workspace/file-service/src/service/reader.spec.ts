@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { fileExtentBytes } from '@das/contracts';
+import { fileExtentBytes } from '@das/contracts/file-protocol';
 import { secretBackupMark } from '@das/kernel';
 import { isCredentialFile } from '@das/private-files';
 import { ServedHome } from '../testing/served-home.js';

@@ -9,7 +9,7 @@ import {
   fileExtentBytes,
   fileMessageBytes,
   fileMessagePaths,
-} from '@das/contracts';
+} from '@das/contracts/file-protocol';
 import { tryOr, listAncestors } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import type { FolderRead } from '@das/local-workspaces';

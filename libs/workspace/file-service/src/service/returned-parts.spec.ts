@@ -1,6 +1,6 @@
 // @tier ci
 import { readdirSync, rmSync } from 'node:fs';
-import { fileMessageBytes } from '@das/contracts';
+import { fileMessageBytes } from '@das/contracts/file-protocol';
 import { PartRecord, toWorkspaceId } from '@das/local-workspaces';
 import { ServedHome, ofItem } from '../testing/served-home.js';
 import { ReturnedParts, endManifest } from './returned-parts.js';

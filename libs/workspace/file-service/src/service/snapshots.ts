@@ -1,5 +1,5 @@
 import type { BigIntStats } from 'node:fs';
-import { type FileEntry, transferInputsMax } from '@das/contracts';
+import { type FileEntry, transferInputsMax } from '@das/contracts/file-protocol';
 import { LRUCache } from 'lru-cache';
 import { toInodeKey } from '@das/private-files';
 

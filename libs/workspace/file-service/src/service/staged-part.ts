@@ -1,6 +1,6 @@
 import type { Hash } from 'node:crypto';
 import { constants, unlinkSync } from 'node:fs';
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import { tryOr, getParent } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
 import { type UsedNames, listUsedNames } from '../core/groups.js';

@@ -1,6 +1,6 @@
 // @tier ci
 import fs from 'node:fs';
-import type { FileChange, FileReply } from '@das/contracts';
+import type { FileChange, FileReply } from '@das/contracts/file-protocol';
 import { flushPromises } from '@das/testing';
 import { PartRecord } from '@das/local-workspaces';
 import { removeStagedLeftovers } from './staging-journal.js';

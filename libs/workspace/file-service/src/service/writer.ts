@@ -1,4 +1,5 @@
-import { type FileReply, type FileRequest, type JobAttempt, limits } from '@das/contracts';
+import { type JobAttempt, limits } from '@das/contracts';
+import type { FileReply, FileRequest } from '@das/contracts/file-protocol';
 import type { Cancel, Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { type ManifestFolder, RecordDraft } from '@das/local-workspaces';

@@ -2,7 +2,7 @@
  * A frame has two lengths (32 bits, little endian), a head of JSON, and a body of raw bytes. In the head, each `content` of a message is
  * replaced by its length. A frame without a head is a heartbeat.
  */
-import { fileMessageBytes } from '@das/contracts';
+import { fileMessageBytes } from '@das/contracts/file-protocol';
 import { tryOr } from '@das/kernel';
 import { freeMemory } from '@das/platform/basics';
 

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
-import { type FileReply, type FileRequest, type JobAttempt, fileRequestSchema, jobAttemptSchema } from '@das/contracts';
+import { type JobAttempt, jobAttemptSchema } from '@das/contracts';
+import { type FileReply, type FileRequest, fileRequestSchema } from '@das/contracts/file-protocol';
 import type { Clock } from '@das/kernel';
 import { freeMemory } from '@das/platform/basics';
 import { z } from 'zod';

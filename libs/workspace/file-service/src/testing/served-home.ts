@@ -1,13 +1,7 @@
 import { mkdirSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import {
-  type FileReply,
-  type FileRequest,
-  type JobAttempt,
-  type PathFacts,
-  fileReplySchema,
-  partIdSchema,
-} from '@das/contracts';
+import { type JobAttempt, partIdSchema } from '@das/contracts';
+import { type FileReply, type FileRequest, type PathFacts, fileReplySchema } from '@das/contracts/file-protocol';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { type WorkspaceManifest, ManifestFolder, toWorkspaceId } from '@das/local-workspaces';

@@ -1,4 +1,4 @@
-import type { RemoteSettings } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 
 type Accounts = RemoteSettings['accounts'];
 

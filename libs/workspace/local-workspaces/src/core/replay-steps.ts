@@ -1,5 +1,5 @@
 /* The plan of a replay (ADR 106). python/das_replay makes its steps. */
-import type { FileChange } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import { getParent } from '@das/kernel';
 
 /** The mode and the times that an entry has after a step. */

@@ -6,7 +6,7 @@ import {
   findValue,
   meansAllValues,
   runsItems,
-} from '@das/contracts';
+} from '@das/contracts/parallel';
 import { listPathTexts, splitShellWords } from '../core/command-words.js';
 import type { WorkspaceManifest } from '../core/manifest.js';
 

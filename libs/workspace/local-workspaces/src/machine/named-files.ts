@@ -2,7 +2,8 @@
 import { type BigIntStats, lstatSync, opendirSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { decodeExactly, encodeExactly } from '@das/bundles';
-import { type FileItem, runsItems } from '@das/contracts';
+import type { FileItem } from '@das/contracts';
+import { runsItems } from '@das/contracts/parallel';
 import { tryOr } from '@das/kernel';
 import { listPathTexts, removeOutputRedirections, splitShellWords } from '../core/command-words.js';
 import type { InputFile } from '../core/intents.js';

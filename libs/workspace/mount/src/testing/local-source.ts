@@ -12,14 +12,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import type { FallbackReason } from '@das/contracts';
 import {
-  type FallbackReason,
   type FileAttribute,
   type FileEntry,
   type PathFacts,
   type Zone,
   fileExtentBytes,
-} from '@das/contracts';
+} from '@das/contracts/file-protocol';
 import { Helper } from '@das/file-service';
 import type { Extent, Listing, MountSource } from '../ports.js';
 

@@ -2,7 +2,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, realpathSync, writeFileSy
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import type { RemoteSettings, Zone } from '@das/contracts';
+import type { RemoteSettings, Zone } from '@das/contracts/file-protocol';
 import { type Command, type LaunchContext, isInsideFolder } from '@das/sandbox';
 import { testNodeLimits } from '@das/sandbox/testing';
 import { createTestFolder } from '@das/testing/folder';

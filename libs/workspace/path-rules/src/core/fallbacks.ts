@@ -1,4 +1,5 @@
-import type { FallbackReason, RemoteSettings, FallbackTopic } from '@das/contracts';
+import type { FallbackReason, FallbackTopic } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { formatShellWords, toOneLine, contains, listAncestors, listNamesBelow, shortenPath } from '@das/kernel';
 import { sharedInHome, temporaryFolders } from '@das/private-files/core';
 import { isNeverWritable } from './zones.js';

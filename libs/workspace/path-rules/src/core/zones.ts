@@ -1,5 +1,5 @@
 /* Decides what a remote node may do with each path of the submitter (ADR 122). All paths are absolute, and their folders are no links. */
-import type { FileEntry, PathFacts, Zone } from '@das/contracts';
+import type { FileEntry, PathFacts, Zone } from '@das/contracts/file-protocol';
 import { contains, getParent, listAncestors } from '@das/kernel';
 import {
   type FileUse,

@@ -1,4 +1,4 @@
-import type { FileEntry } from '@das/contracts';
+import type { FileEntry } from '@das/contracts/file-protocol';
 import { type FallbackError, explainFallback } from '@das/path-rules';
 import { type HostEntry, type PlacedInput, listTransferChanges } from './changes.js';
 

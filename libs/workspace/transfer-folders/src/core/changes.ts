@@ -1,5 +1,5 @@
 /* Compares a transfer folder before and after a part, and writes the log that the file service replays (ADR 138). */
-import type { FileChange, FileEntry, TransferInput } from '@das/contracts';
+import type { FileChange, FileEntry, TransferInput } from '@das/contracts/file-protocol';
 import { pageBytesMin, toDatabaseOfScratchFile, FallbackError } from '@das/path-rules/core';
 
 /** An entry of a transfer folder, as the host sees it. */

@@ -1,4 +1,4 @@
-import type { FileChange, FileEntry } from '@das/contracts';
+import type { FileChange, FileEntry } from '@das/contracts/file-protocol';
 import type { FolderStates, HostEntry } from './changes.js';
 import { discardInputChanges, listChangedInputs, listChangedPaths, restoreInputs } from './copies.js';
 

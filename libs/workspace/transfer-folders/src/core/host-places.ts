@@ -1,5 +1,5 @@
 /* Decides which words keep their meaning on a host that uses its own programs (ADR 138). */
-import type { Zone } from '@das/contracts';
+import type { Zone } from '@das/contracts/file-protocol';
 import { listAncestors } from '@das/kernel';
 import { findSystemFolder } from '@das/private-files/core';
 

@@ -1,4 +1,5 @@
-import type { RemoteSettings, Variables } from '@das/contracts';
+import type { Variables } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import type { OwnDisk } from './host-places.js';
 import {
   type VariableUses,

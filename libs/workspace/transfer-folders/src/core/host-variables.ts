@@ -2,7 +2,8 @@
  * Decides which variables a host with its own programs gets (ADR 138). A variable for data is never unset there, because a line that
  * empties the folder `$OUT/` would then aim at the root folder of the host. Only `--host-programs` confines such a line (ADR 155).
  */
-import type { RemoteSettings, Variables } from '@das/contracts';
+import type { Variables } from '@das/contracts';
+import type { RemoteSettings } from '@das/contracts/file-protocol';
 import { shellVariables, toFunctionName } from '@das/local-workspaces/core';
 import { contains } from '@das/kernel';
 import { searchPathVariables, findSystemFolder, temporaryFolders } from '@das/private-files/core';

@@ -1,4 +1,5 @@
-import type { FileEntry, FallbackReason } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { FileEntry } from '@das/contracts/file-protocol';
 import { suggestReturn } from '@das/path-rules';
 import type { FolderStates, HostEntry, PlacedInput } from './changes.js';
 import { concernsUnnamedFile, listKeptChanges } from './kept-files.js';

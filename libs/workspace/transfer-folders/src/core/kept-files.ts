@@ -1,5 +1,6 @@
 /* Saves the files of a part whose changes can neither return nor fall back (ADR 150). */
-import type { FileChange, FallbackReason } from '@das/contracts';
+import type { FallbackReason } from '@das/contracts';
+import type { FileChange } from '@das/contracts/file-protocol';
 import { contains, getParent, listAncestors } from '@das/kernel';
 import { type FolderStates, listChangedEntries } from './changes.js';
 

@@ -1,4 +1,4 @@
-import { type FileEntry, fileExtentBytes } from '@das/contracts';
+import { type FileEntry, fileExtentBytes } from '@das/contracts/file-protocol';
 import { type KnownFile, type WantedExtent, listNextExtents, selectNeighbours } from './batches.js';
 
 const toFile = (path: string, bytes: number, kind: FileEntry['kind'] = 'file'): KnownFile => ({

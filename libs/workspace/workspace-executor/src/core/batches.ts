@@ -1,4 +1,4 @@
-import { type FileEntry, fileExtentBytes, fileMessagePaths } from '@das/contracts';
+import { type FileEntry, fileExtentBytes, fileMessagePaths } from '@das/contracts/file-protocol';
 
 /* A request costs a round trip, so a node asks for the extents that an item will probably read next together with the one that it reads. */
 

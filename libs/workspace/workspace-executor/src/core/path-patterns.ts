@@ -1,4 +1,4 @@
-import { filePathCharsMax } from '@das/contracts';
+import { filePathCharsMax } from '@das/contracts/file-protocol';
 import { getName } from '@das/kernel';
 
 /** Stands for the stem of an item. No path contains it. */

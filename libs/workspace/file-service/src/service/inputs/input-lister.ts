@@ -1,15 +1,15 @@
 /* Import this module only when it is needed, because it loads a parser of shell text. */
 import { hash } from 'node:crypto';
 import { resolve } from 'node:path';
+import type { Variables } from '@das/contracts';
 import {
   type FileReply,
   type FileRequest,
   type RemoteSettings,
   type TransferInput,
-  type Variables,
   filePathCharsMax,
   transferPageInputs,
-} from '@das/contracts';
+} from '@das/contracts/file-protocol';
 import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { type WorkspaceManifest, explainWithheld } from '@das/local-workspaces';

@@ -1,5 +1,5 @@
 import { join, parse, relative } from 'node:path';
-import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts';
+import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
 import { groupBy, getParent } from '@das/kernel';
 import { isOfHost } from '@das/transfer-folders';
 import { type Inspector, isScratchFile } from '../inspector.js';

@@ -1,6 +1,6 @@
 import { type BigIntStats, constants, opendirSync, readFileSync, statSync } from 'node:fs';
 import { decodeExactly, encodeExactly, ignoreFile, parseIgnoreFile } from '@das/bundles';
-import { filePathCharsMax } from '@das/contracts';
+import { filePathCharsMax } from '@das/contracts/file-protocol';
 import { contains, getName, listAncestors } from '@das/kernel';
 import { namesCredentialPlace, isEnvironmentName } from '@das/private-files';
 import { isNeverWritable, stagedPrefix } from '@das/path-rules';

@@ -1,5 +1,5 @@
 import type { BigIntStats } from 'node:fs';
-import { type FileEntry, type FileReply, type FileRequest, transferPageInputs } from '@das/contracts';
+import { type FileEntry, type FileReply, type FileRequest, transferPageInputs } from '@das/contracts/file-protocol';
 import { createId } from '@das/platform/basics';
 import { contains, getParent } from '@das/kernel';
 import { toDatabasePath } from '@das/path-rules';

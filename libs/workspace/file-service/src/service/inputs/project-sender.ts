@@ -1,4 +1,4 @@
-import type { FileReply, FileRequest } from '@das/contracts';
+import type { FileReply, FileRequest } from '@das/contracts/file-protocol';
 import { type WorkspaceManifest, type ManifestFolder, markAnnounced } from '@das/local-workspaces';
 import { contains } from '@das/kernel';
 import {

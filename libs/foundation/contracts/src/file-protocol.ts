@@ -1,10 +1,12 @@
 import { z } from 'zod';
-import { digestSchema, partIdSchema, storageKeySchema } from '../values/ids.js';
-import { limits } from '../values/limits.js';
+import { jobAttemptSchema } from './store/attempt.js';
+import { digestSchema, storageKeySchema } from './values/ids.js';
+import { limits } from './values/limits.js';
+import { fallbackReasonSchema } from './values/remote/fallback-reason.js';
 
 /*
- * The requests of a node that runs a job remotely to the file service of the submitter (ADR 108). Neither side trusts the other, so both parse
- * every message with these schemas.
+ * The entry point `@das/contracts/file-protocol`: the requests of a node that runs a job remotely to the file service of the submitter
+ * (ADR 108). Neither side trusts the other, so both parse every message with these schemas.
  */
 
 /** A file travels, and is cached, in extents of this size (bytes). */
@@ -24,15 +26,6 @@ export const includeFile = '.config/das/include';
 
 const bytes = z.int().min(0);
 const resultBytes = bytes.max(recordedBytesMax);
-/** An attempt of the job that a file service serves. */
-export const jobAttemptSchema = z.object({
-  generation: z.int().min(1),
-  part: partIdSchema.refine(({ length }) => length <= 64),
-  attempt: z.int().min(1),
-});
-export type JobAttempt = z.infer<typeof jobAttemptSchema>;
-/** The file service asks the cluster about at most this number of attempts at once. */
-export const checkedAttemptsMax = 64;
 /** The exact state of the files after a replay that could not be completed. */
 const replayFailure = z.string().max(limits.messageChars).optional();
 /** The frame of a message limits the size. */
@@ -92,46 +85,6 @@ export const pathFactsSchema = z.object({
   secret: z.object({ path, detail: z.enum(['credential', 'hidden']) }).optional(),
 });
 export type PathFacts = z.infer<typeof pathFactsSchema>;
-
-/** The reason why a node cannot continue a job remotely. */
-export const fallbackReasonSchema = z.object({
-  kind: z.enum([
-    /** An item reads, lists or examines a path that stays on the machine of the submitter. */
-    'read',
-    /** An item writes outside the work folders. */
-    'write',
-    /** The file is no longer what the node has seen. `detail` is `written` if the part has changed it too, or `unsent` if it has never got it. */
-    'changed',
-    /**
-     * An item locks a file that it does not name. `detail` is `open` if it rewrites a file that another process has open, or `journal` if
-     * it would separate a database from its journal.
-     */
-    'shared',
-    /** A temporary file outlives its part. */
-    'leftover',
-    /** A change that cannot be returned exactly. `detail` completes "an item …", for example "creates a link". */
-    'unsupported',
-    /** The submitter does not trust the cluster, so every request gets this refusal. */
-    'untrusted',
-    /** The disk of the submitter is full, or has failed. `detail` is the name of the error. */
-    'submitterDisk',
-    'nodeDisk',
-    /** The others concern a transfer folder (ADR 138). The word in `path` would mean something else on the host. */
-    'elsewhere',
-    /** The inputs do not fit. `detail` is their size. */
-    'oversized',
-    /** An item changes a file that neither a placeholder nor `--return` names. */
-    'unnamed',
-    'removed',
-    /** An item has printed the line in `detail` about a missing file. */
-    'missing',
-    /** The private entry in `path` would be missing from the project, and the submitter has not said that items can do without it. */
-    'undecided',
-  ]),
-  path: z.string().max(4_096).optional(),
-  detail: z.string().max(200).optional(),
-});
-export type FallbackReason = z.infer<typeof fallbackReasonSchema>;
 
 const mode = z.int().min(0).max(0o777);
 

@@ -1,28 +1,17 @@
 import { z } from 'zod';
-import { jobIdSchema, nodeIdSchema } from './ids.js';
-import { limits } from './limits.js';
-
-const pathSchema = z.string().min(1).max(4_096);
+import { gnuOptionsSchema } from './parallel/output-options.js';
+import { jobIdSchema, localPathSchema, nodeIdSchema } from './values/ids.js';
+import { limits } from './values/limits.js';
 
 /** The folder and the local files of a job. `das retry` uses the files on the same machine. The cluster reads only `folder` and `parent`. */
 export const originSchema = z
   .strictObject({
     client: z.string().max(400).describe('user and machine that have these files'),
-    folder: pathSchema.optional().describe('absolute path of the folder to which the job belongs'),
-    output: pathSchema.optional().describe('absolute path of --output'),
-    outputDir: pathSchema.optional().describe('absolute path of --output-dir'),
+    folder: localPathSchema.optional().describe('absolute path of the folder to which the job belongs'),
+    output: localPathSchema.optional().describe('absolute path of --output'),
+    outputDir: localPathSchema.optional().describe('absolute path of --output-dir'),
     withItems: z.boolean().optional().describe('whether --with-items was given'),
-    gnuOptions: z
-      .strictObject({
-        tagString: z.string().max(4_096).optional(),
-        verbose: z.boolean().optional(),
-        traces: z.boolean().optional(),
-        lineBuffer: z.boolean().optional(),
-        keepsOrder: z.boolean().optional(),
-        joblog: pathSchema.optional(),
-        resultsDir: pathSchema.optional(),
-        groupedLists: z.int().min(1).optional(),
-      })
+    gnuOptions: gnuOptionsSchema
       .optional()
       .describe('the options of GNU parallel that shape the output, with absolute paths'),
     parent: z
@@ -33,7 +22,7 @@ export const originSchema = z
       .array(
         z.strictObject({
           role: z.enum(['script', 'include', 'input']),
-          folder: pathSchema.describe('folder to which the path is relative'),
+          folder: localPathSchema.describe('folder to which the path is relative'),
           path: z.string().max(4_096).describe('path or pattern, as the user gave it'),
           readAt: z.number().describe('clock of the client (ms since 1970)'),
         }),
