@@ -14,6 +14,7 @@ import { formatPaths } from './reference/paths.mjs';
 import { formatPythonHeads } from './reference/python-heads.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
 import { formatPython } from './reference/python.mjs';
+import { formatSchema } from './reference/schema.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
 import { formatVariables } from './reference/variables.mjs';
 
@@ -31,6 +32,7 @@ for (const [path, generate] of [
   ['docs/reference/messages.md', () => addNotice(formatMessages())],
   ['docs/reference/paths.md', () => addNotice(formatPaths())],
   ['docs/reference/variables.md', () => addNotice(formatVariables())],
+  ['docs/internals/schema.md', () => addNotice(formatSchema())],
   ['docs/adr/index.md', () => addNotice(formatDecisions())],
   ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   [parallelPage, () => updateGnuOptions(readFileSync(join(root, parallelPage), 'utf8'))],

@@ -23,6 +23,8 @@ const newestNode = join(chooseFolder('nodejs'), newestNodeVersion);
 /** Older than the Postgres of Debian 12 and Ubuntu 24.04, so a home can be converted between the two. */
 const otherPostgresVersion = '14';
 const otherPostgres = join(chooseFolder('postgres'), otherPostgresVersion);
+/** The oldest version of DAS Node whose homes and backups this one reads. */
+const oldestRelease = { version: '0.3.0', commit: '39006a486326ee209e76ab137e780021bd4e8a04' };
 
 const pins =
   JSON.parse(readFileSync(join(root, 'libs/launcher/binary-installer/lock.json'), 'utf8'))[process.arch] ?? {};
@@ -56,6 +58,7 @@ export const programEnv = {
   DAS_TEST_SYSTEMS: chooseFolder('systems'),
   DAS_TEST_STAND_INS: chooseFolder('stand-ins'),
   DAS_TEST_NEST_PROJECT: chooseFolder('nest-project'),
+  DAS_TEST_OLDEST_RELEASE: chooseFolder(`release-${oldestRelease.version}`),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
   DAS_TEST_CONDA: chooseFolder('conda'),
   DAS_TEST_CONDA_ENVIRONMENT: join(chooseFolder('conda-envs'), 'ml'),
@@ -255,6 +258,10 @@ export const table = {
   'nest-project': {
     paths: [programEnv.DAS_TEST_NEST_PROJECT],
     command: ['sh', join(root, 'tools/test/nest-project.sh'), programEnv.DAS_TEST_NEST_PROJECT],
+  },
+  'oldest-release': {
+    paths: [programEnv.DAS_TEST_OLDEST_RELEASE],
+    command: ['sh', join(root, 'tools/test/old-release.sh'), programEnv.DAS_TEST_OLDEST_RELEASE, oldestRelease.commit],
   },
   mirror: { isMet: isMirrorFilled },
   'bare-debian': {

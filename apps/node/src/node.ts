@@ -101,9 +101,7 @@ async function startNode(env: Env, database: Promise<void> | undefined): Promise
   const onRefused = (error: CredentialError): void => void fail(error);
   const services = sortByStartOrder(DAS_NODE_SERVICES);
   if (DAS_NODE_PROCESSES === 'single') {
-    // A parent of version 0.2.0 passes no name after the flag, but only one service in DAS_NODE_SERVICES.
-    const named = services.filter((name) => name === process.argv.at(-1));
-    const own = isChild && named.length > 0 ? named : services;
+    const own = isChild ? services.filter((name) => name === process.argv.at(-1)) : services;
     const node = await startInProcess(own, env, { services, database, onRefused });
     await notifySupervisor({ kind: 'services', pids: Object.fromEntries(own.map((name) => [name, process.pid])) });
     return node;

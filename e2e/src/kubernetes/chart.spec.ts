@@ -64,7 +64,6 @@ describe('the API server', () => {
 
   it.each([
     ['a misspelt field', '--set worker.resources.limitz.memory=1Gi', /unknown field.*limitz/],
-    ['a value of 0.2.0', '--set worker.copies.device=example.com/fuse', /is now worker\.remoteExecution/],
     ['a misspelt value', '--set worker.replica=3', /additional propert.*replica/i],
     [
       'a violation of Pod Security',

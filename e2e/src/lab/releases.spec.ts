@@ -55,7 +55,13 @@ describe.each(records.map((record) => [basename(record), record]))('the record o
   const home = createHomeRunner(createTestFolder());
   afterAll(() => home.attempt(['down']));
 
-  it('has the first migrations of this version', () => expectFrozen(record, migrations));
+  it('has the first migrations of this version', () => {
+    const listNames = (list: readonly Migration[]) => list.map(({ name }) => name);
+    const released = listNames(readJson<Migration[]>(record, 'migrations.json'));
+    expect(listNames(migrations).slice(0, released.length)).toEqual(released);
+    // The statements of 0.3.0 also converted older databases, so they have changed. oldest-release.spec.ts compares their result.
+    if (basename(record) !== '0.3.0') expectFrozen(record, migrations);
+  });
 
   it('has a backup from which this version reads the same results', async () => {
     await home.run(['cluster', 'restore', join(record, 'backup.tar.gz')]);

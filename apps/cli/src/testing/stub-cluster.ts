@@ -50,7 +50,7 @@ export class StubCluster {
   /** Responses of the node by method and path. Tests replace some of them. */
   readonly routes: Record<string, Route> = {
     'GET /health/live': (_, response) => response.end('{}'),
-    'GET /v1/nodes': (_, response) => response.end(JSON.stringify({ nodes: [], summary: {} })),
+    'GET /v1/nodes': (_, response) => response.end(JSON.stringify({ nodes: [], summary: { services: [] } })),
     'GET /v1/job-defaults': (_, response) =>
       response.end(JSON.stringify({ sandbox: true, user: 'admin', cluster: 'stub' })),
     'POST /v1/jobs': (request, response) =>

@@ -5,6 +5,7 @@ import { NodeIncompatibleError } from '@das/workers';
 import {
   type WorkspaceManifest,
   type ManifestFolder,
+  OlderManifestError,
   compareMachineFingerprints,
   readNodeFingerprint,
 } from '@das/local-workspaces';
@@ -67,7 +68,9 @@ export class ManifestChecker {
   }
 
   async #check(workspace: string): Promise<CheckedManifest> {
-    const manifest = await this.manifests.readManifest(workspace);
+    const manifest = await this.manifests.readManifest(workspace).catch((error: unknown) => {
+      throw error instanceof OlderManifestError ? createRefusal(error.message, error.hint) : error;
+    });
     if (manifest === undefined)
       throw new NotSharedError(`it does not share your account and home (it runs as user ${process.getuid?.()})`);
     const { clusterId } = this.secrets;

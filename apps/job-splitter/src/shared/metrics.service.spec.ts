@@ -9,7 +9,7 @@ describe('MetricsService', () => {
     expect(await metrics.format()).toContain('\ndas_results_bytes_total 5001\n');
   });
 
-  it('keeps the names and the buckets of 0.1.0, and adds no label', async () => {
+  it('keeps the names and the buckets of 0.3.0, and adds no label', async () => {
     const metrics = new MetricsService();
     metrics.recordDuration(0.5);
     metrics.recordDuration(61);

@@ -66,6 +66,17 @@ describe('a database with the tables of another version', () => {
   });
 });
 
+describe('a database of a version before 0.3.0', () => {
+  it('is refused without a migration, and the error names the way through 0.3.0', async () => {
+    await postgres.sql('delete from das_migrations where id > 2');
+    await expect(connectTo(postgres.url)).rejects.toMatchObject({
+      message: expect.stringContaining('a version before 0.3.0'),
+      hint: expect.stringContaining('install DAS Node 0.3.0'),
+    });
+    expect(await postgres.sql('select from das_migrations')).toHaveLength(2);
+  });
+});
+
 describe('a database whose restore has not finished', () => {
   it('is refused', async () => {
     const { dataSource, pool } = await connectTo(postgres.url);

@@ -16,7 +16,7 @@ import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunne
 import type { StoreConfig } from '../config.js';
 import { entities } from '../entities.js';
 import { getErrorCode } from './database.service.js';
-import { checkMigrations, checkNoRestore, checkOlderNodesAreStopped } from './migration-checks.js';
+import { checkMigrations, checkNoRestore } from './migration-checks.js';
 import { PrimaryPool } from './primary-pool.js';
 
 /** Maximum duration of one statement in milliseconds, including the time that it waits for locks. */
@@ -155,18 +155,15 @@ export function createDataSource(pool: Pool, log: Pick<Logger, 'warn'>): DataSou
   });
 }
 
-const toMigrationClass = ({ name, statements, convertRows }: Migration) =>
+const toMigrationClass = ({ name, statements }: Migration) =>
   class implements MigrationInterface {
     readonly name = name;
     async up(runner: QueryRunner): Promise<void> {
       for (const statement of statements) await runner.query(statement);
-      await convertRows?.((text, values) => runner.query(text, values));
       await runner.query('insert into migration_versions values ($1, $2)', [name, softwareVersion]);
     }
     async down(runner: QueryRunner): Promise<void> {
-      const tables = statements.flatMap(
-        (statement) => /^create table (?:if not exists )?(\w+)/.exec(statement)?.[1] ?? [],
-      );
+      const tables = statements.flatMap((statement) => /^create table (\w+)/.exec(statement)?.[1] ?? []);
       // The views of later migrations go with their tables.
       if (tables.length > 0) await runner.query(`drop table ${tables.join()} cascade`);
     }
@@ -185,7 +182,6 @@ async function migrate(dataSource: DataSource): Promise<void> {
       await checkNoRestore(runner);
       const executed = await new MigrationExecutor(dataSource, runner).getExecutedMigrations();
       await checkMigrations(executed, runner);
-      await checkOlderNodesAreStopped(executed, runner);
       await dataSource.runMigrations({ transaction: 'all' });
     } finally {
       await runner.query('select pg_advisory_unlock($1)', [migrationLock]);

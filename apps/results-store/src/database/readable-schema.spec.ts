@@ -54,19 +54,18 @@ it('accepts each state of a job, and rejects other states and empty parts', asyn
 });
 
 describe('a job that was damaged before the migration', () => {
-  /** Removes the views and the checks, changes rows, and lets a new store repeat the migration. */
+  /** Removes the views and the checks, changes rows, and repeats the migration. 0.3.0 has left such jobs in the databases that it upgraded. */
   async function migrateAfter(damage: string): Promise<void> {
     await store.close();
-    const { name } = migrations.find((one) => one.name.startsWith('ReadableSchema'))!;
+    const { statements } = migrations.find((one) => one.name.startsWith('ReadableSchema'))!;
     const checks = await sql<{
       drop: string;
     }>(`select format('alter table %s drop constraint %I', conrelid::regclass, conname) as drop
       from pg_constraint where contype = 'c' and connamespace = 'public'::regnamespace`);
     for (const { drop } of checks) await sql(drop);
     await sql('drop view job_overview, part_overview, attempt_history');
-    for (const table of [migrationsTable, 'migration_versions'])
-      await sql(`delete from ${table} where name = '${name}'`);
     await sql(damage);
+    for (const statement of statements) await sql(statement);
     store = await testStore(postgres.url);
     s = new Scenario(store, store);
   }

@@ -1,6 +1,3 @@
-{{- if hasKey .Values.worker "copies" }}
-{{- fail "the value worker.copies is now worker.remoteExecution. Rename it in your values. If you use --reuse-values, pass your values with --reset-values instead" }}
-{{- end }}
 {{- $name := .Release.Name }}
 {{- $labels := include "das.labels" (list . "worker") }}
 {{- $resources := deepCopy .Values.worker.resources }}

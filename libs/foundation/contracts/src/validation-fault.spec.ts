@@ -16,12 +16,7 @@ describe('an unknown field', () => {
   });
 });
 
-it.each([
-  [{ secondAttempts: false }, 'there is no field secondAttempts; its name is now speculativeAttempts'],
-  [
-    { series: { jobs: [{ job: 'a', hasBegunOnCopy: true }] } },
-    'there is no field series.jobs.0.hasBegunOnCopy; its name is now hasBegunRemotely',
-  ],
-])('refuses a field of 0.2.0 with its new name: %j', (fields, message) => {
-  expect(() => parseValid(submissionSchema, { code: { text: 'x' }, ...fields }, 'op')).toThrow(message);
+it('refuses an unknown field of an earlier job in a series, because ignoring it could run an item twice', () => {
+  const submission = { code: { text: 'x' }, series: { jobs: [{ job: 'a', hasBegun: true }] } };
+  expect(() => parseValid(submissionSchema, submission, 'op')).toThrow('there is no field series.jobs.0.hasBegun');
 });

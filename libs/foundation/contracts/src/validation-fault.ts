@@ -54,24 +54,13 @@ function createUnknownFieldFault(
 ): Fault {
   const [name = ''] = issue.keys;
   const similar = known.find((other) => isSimilar(name, other) || name === other.replace(/(Ms|Bytes)$/, ''));
-  const suggestion = describeRenaming(name, known) ?? (similar === undefined ? '' : `; did you mean ${similar}?`);
+  const suggestion = similar === undefined ? '' : `; did you mean ${similar}?`;
   const field = [...issue.path, issue.keys[0]].map(String).join('.').slice(0, fieldCharsMax);
   return new Fault('REQUEST_INVALID', `${what}: there is no field ${field}${suggestion}`, {
     field,
     expected: 'only fields of the schema',
     hint: 'GET /openapi.json lists the fields',
   });
-}
-
-/** The fields of requests that had another name up to 0.2.0 (ADR 152). Ignoring one could run an item twice, so it is refused. */
-const renamedFields = new Map([
-  ['secondAttempts', 'speculativeAttempts'],
-  ['hasBegunOnCopy', 'hasBegunRemotely'],
-]);
-
-function describeRenaming(name: string, known: readonly string[]): string | undefined {
-  const newName = renamedFields.get(name);
-  return newName !== undefined && known.includes(newName) ? `; its name is now ${newName}` : undefined;
 }
 
 /** Returns the names of the fields of the object at `path`. Returns none inside a union, because its branches have different fields. */

@@ -62,5 +62,6 @@ export {
   readSalt,
   toWorkspaceId,
 } from './manifests/manifest-folder.js';
+export { OlderManifestError, ignoreOlderManifest } from './manifests/older-manifest.js';
 export { PartRecord, PartRecords, RecordDraft } from './manifests/part-record.js';
 export { type ManifestRequest, type ProgramFacts, manifestRequestSchema } from './manifests/schema.js';

@@ -10,7 +10,8 @@ describe('das status', () => {
   const reply = (route: string, body: object): void => {
     stub.routes[`GET ${route}`] = (_, response) => response.end(JSON.stringify(body));
   };
-  const replyWithNode = (node: object, summary = {}): void => reply('/v1/nodes', { nodes: [node], summary });
+  const replyWithNode = (node: object, summary = {}): void =>
+    reply('/v1/nodes', { nodes: [node], summary: { services: [], ...summary } });
   const waitingRow = (id: string) => ({ id, state: 'waiting', waiting: { code: 'placement', text: 'It waits.' } });
   beforeEach(() => {
     reply('/v1/session', { user: 'ada', scopes: ['admin'] });

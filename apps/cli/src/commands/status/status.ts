@@ -99,7 +99,9 @@ function formatCluster({ nodes, summary, caller, leader, survival, jobs }: Clust
     ...(nodes.length > limits.listedNodesMax
       ? [...formatSummary(summary), `        \`das nodes${summary.problems > 0 ? ' --problems' : ''}\` lists the nodes`]
       : [formatNodes(nodes), ...listWarnings(nodes), ...suggestForDead(nodes)]),
-    ...(summary.services ? ['', formatServices(summary.services), ''] : []),
+    '',
+    formatServices(summary.services),
+    '',
     ...label('user', [formatCaller(caller)]),
     ...label('leader', [`${leader.leader ?? 'none'}, term ${leader.term}`, ...listLeaderProblems(leader)]),
     ...label('jobs', jobs ? describeJobs(jobs, nodes) : ['unknown']),

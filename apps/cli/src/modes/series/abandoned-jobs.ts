@@ -39,12 +39,6 @@ export const findJob = ({ client, signal }: Omit<OwnJobs, 'manifests'>, job: str
     throw thrown;
   });
 
-/** Returns the manifests of all jobs that may still run. @throws file system errors. */
-export async function readOpenManifests(manifests: ManifestFolder): Promise<WorkspaceManifest[]> {
-  const found = await Promise.all((await manifests.list('open')).map(({ id }) => manifests.readManifest(id)));
-  return found.filter((manifest) => manifest !== undefined);
-}
-
 /** Returns whether a job can continue without a resubmission. Only a new job can run the items whose files a power cut has lost. */
 async function mayWait(manifests: ManifestFolder, { isDetached, key }: WorkspaceManifest): Promise<boolean> {
   return isDetached === true && (await readUnflushed(manifests, toWorkspaceId(key))).length === 0;
@@ -53,7 +47,7 @@ async function mayWait(manifests: ManifestFolder, { isDetached, key }: Workspace
 /** Stops each job whose client has exited. Sends no request unless there is one. @throws file system errors, and the errors of requests. */
 export async function stopAbandonedJobs(own: OwnJobs): Promise<void> {
   const watch = new ClientWatch(own.manifests, own.client.clock);
-  const all = await readOpenManifests(own.manifests);
+  const all = await own.manifests.readOpenManifests();
   await Promise.all(
     all.map(async (manifest) => (await watch.observe(manifest)) === 'gone' && stopAbandonedJob(own, manifest)),
   );

@@ -1,5 +1,5 @@
 // @tier ci
-import { readFileSync, readdirSync, lstatSync } from 'node:fs';
+import { readFileSync, readdirSync, lstatSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { toWorkspaceId } from '@das/local-workspaces';
@@ -37,6 +37,16 @@ const resume = [...run, '--resume'];
 const logged = [...resume, '--joblog', 'log'];
 const toBeRefused = (words: string) => ({ err: expect.stringContaining(words), sent: undefined });
 const toStart = (words = '') => ({ err: expect.stringContaining(words), sent: expect.any(String) });
+
+it.each([[['retry', 'j-1']], [resume]])('%j refuses a job whose local record is older than 0.3.0', async (next) => {
+  await das({ EXT: '.up' }, ...run);
+  const ended = join(stub.cwd, '.local/state/das/workspaces/ended');
+  for (const name of readdirSync(ended).filter((one) => !one.includes('.')))
+    writeFileSync(join(ended, name), readFileSync(join(ended, name), 'utf8').replace('"plainData"', '"unknown"'));
+
+  expect(await das({ EXT: '.up' }, ...next, '--yes')).toEqual(toRefusal('hint: finish the job with DAS Node 0.3.0'));
+  expect(await das({ EXT: '.up' }, ...run)).toEqual(toStart());
+});
 
 describe('a lost variable', () => {
   it.each([

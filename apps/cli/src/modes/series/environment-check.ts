@@ -83,7 +83,7 @@ export class EnvironmentCheck {
     return marked;
   }
 
-  /** Returns undefined for a job of version 0.1.0. */
+  /** Returns undefined if the local record of the job was deleted meanwhile. @throws OlderManifestError. */
   async #compare(workspace: string, known?: Continuation['environment']): Promise<Difference[] | undefined> {
     const before = known ?? (await this.context.manifests.readEnvironment(workspace));
     return before && compareEnvironments(before, this.#continuation);

@@ -11,7 +11,7 @@ import {
 } from '@das/local-workspaces';
 import { endManifest } from '@das/file-service';
 import pMap from 'p-map';
-import { type OwnJobs, findJob, readOpenManifests, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
+import { type OwnJobs, findJob, stopAbandonedJob, toEnding } from './abandoned-jobs.js';
 
 /** Interval at which a command looks whether an earlier one has submitted its job (ms). */
 const pollMs = 20;
@@ -65,7 +65,7 @@ export class SeriesMembers {
       manifest.job !== undefined &&
       manifest.job !== newest.job &&
       listPlaces(manifest).some(({ key, number = 0 }) => key === this.key && number <= this.numbers[0]!);
-    const open = (await readOpenManifests(this.context.manifests)).filter(isEarlier);
+    const open = (await this.context.manifests.readOpenManifests()).filter(isEarlier);
     const others = await pMap(open, ({ key }) => this.read(toWorkspaceId(key)), { concurrency: readsAtOnce });
     return [newest, ...others.filter((member) => member !== undefined)];
   }

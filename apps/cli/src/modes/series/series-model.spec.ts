@@ -81,7 +81,7 @@ function createMatch(items: readonly string[], earlier?: Job, match = new Series
 
 /** The command names `EXT`, and reads `LR`. */
 function differs(job: Job | undefined, variables: Variables): boolean {
-  const environment = { digests: variables, umask: 0, folderInode: '' };
+  const environment = { digests: variables, plainData: [], umask: 0, folderInode: '' };
   const continuation = { environment, named: new Set(['EXT']), granted: [], given: [] };
   const found = job && compareEnvironments({ ...environment, digests: job.variables }, continuation);
   return found?.some(({ severity }) => severity !== 'note') === true;

@@ -3,7 +3,7 @@ import { succeeds } from '@das/kernel';
 import { ClientWatch, ManifestFolder } from '@das/local-workspaces';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
-import { findJob, readOpenManifests, stopAbandonedJobs } from './abandoned-jobs.js';
+import { findJob, stopAbandonedJobs } from './abandoned-jobs.js';
 
 /** Time limit for the list of the waiting jobs (ms). */
 const listMs = 3_000;
@@ -30,7 +30,7 @@ export function withoutAbandonedJobs(context: Context): Context {
 export async function listWaitingJobs(context: Context, isStopping: boolean): Promise<string[]> {
   try {
     const manifests = new ManifestFolder(context.io.env);
-    const detached = (await readOpenManifests(manifests)).filter(({ isDetached }) => isDetached);
+    const detached = (await manifests.readOpenManifests()).filter(({ isDetached }) => isDetached);
     const client = detached.length === 0 ? undefined : await context.createClient();
     if (!(client instanceof CliClient) || client.endpoint.home === undefined) return [];
     const watch = new ClientWatch(manifests, context.clock);

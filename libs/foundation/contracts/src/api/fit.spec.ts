@@ -19,6 +19,6 @@ it('accepts a machine with the next release, but not one that is two releases ap
     expect(check(version)).toThrow(`"${version}", and the cluster ${softwareVersion}`);
 });
 
-it('refuses a machine with 0.2.0, whose messages have the old names', () => {
+it('refuses a machine with a version before 0.3.0', () => {
   expect(() => checkFit({ clock: now, version: '0.2.0' }, now)).toThrow(`"0.2.0", and the cluster ${softwareVersion}`);
 });

@@ -49,8 +49,3 @@ describe('listPermissions', () => {
     expect(listPermissions('control').subscribe.filter((subject) => subject.includes('.authority.'))).toEqual([]);
   });
 });
-
-// ADR 152: such a node would misread its assignments.
-it.each(['telemetry.heartbeat', 'store.claim-term'])('gives a node of 0.2.0 no work and no term: %s', (name) => {
-  expect(listPermissions('authority').subscribe).not.toContain(`das.v1.${name}.*`);
-});

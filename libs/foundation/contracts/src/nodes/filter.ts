@@ -65,7 +65,7 @@ export const nodeSummarySchema = z
     roles: groups('role'),
     versions: groups('version'),
     labels: groups('label (K=V)'),
-    services: z.array(serviceSummarySchema).optional().describe('instances of each service; omitted by version 0.2.0'),
+    services: z.array(serviceSummarySchema).describe('instances of each service'),
   })
   .describe('totals of all nodes that match the filter, on all pages');
 export type NodeSummary = z.infer<typeof nodeSummarySchema>;

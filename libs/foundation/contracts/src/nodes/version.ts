@@ -2,20 +2,19 @@ const release = '0.3.0';
 // oxlint-disable-next-line no-restricted-globals -- The loader of the bundles sets the commit, so a new commit changes no compiled file.
 const { dasCommit } = globalThis as { dasCommit?: string };
 
-/** Version of the software, such as `0.1.0+1a2b3c4d`. It has no commit if the build had no git repository. */
+/** Version of the software, such as `0.3.0+1a2b3c4d`. It has no commit if the build had no git repository. */
 export const softwareVersion = dasCommit ? `${release}+${dasCommit}` : release;
 
 /**
  * Returns whether nodes of two versions can work together: each release works with the previous one. A release is a major and a minor
  * number. The first release of a major number follows every release of the major number before it. An invalid version fits no other.
- *
- * The step from 0.2 to 0.3 is the exception, because 0.3.0 has renamed fields of the messages and of the database (ADR 152).
+ * Neither does one before 0.3.0, whose messages have other fields (ADR 161).
  */
 export function areVersionsCompatible(one: string, other: string): boolean {
-  const hasOldNames = (version: string): boolean => /^0\.[012]\./.test(version);
-  if (hasOldNames(one) !== hasOldNames(other)) return false;
   const parse = (version: string) => /^(\d+)\.(\d+)\./.exec(version)?.slice(1).map(Number) ?? [];
-  const follows = ([major = NaN, minor = NaN]: number[], [oldMajor = NaN, oldMinor = NaN]: number[]): boolean =>
-    major === oldMajor ? [0, 1].includes(minor - oldMinor) : major === oldMajor + 1 && minor === 0;
+  const follows = ([major = NaN, minor = NaN]: number[], [oldMajor = NaN, oldMinor = NaN]: number[]): boolean => {
+    if (oldMajor === 0 && oldMinor < 3) return false;
+    return major === oldMajor ? [0, 1].includes(minor - oldMinor) : major === oldMajor + 1 && minor === 0;
+  };
   return follows(parse(one), parse(other)) || follows(parse(other), parse(one));
 }

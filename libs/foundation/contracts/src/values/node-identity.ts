@@ -20,7 +20,7 @@ export const nodeIdentity = {
     .array(z.string().max(60))
     .max(100)
     .optional()
-    .describe('options of jobs that the node knows in addition to those of version 0.1.0'),
+    .describe('options of jobs that the node knows in addition to those that every node knows'),
   requestsNodes: z
     .boolean()
     .optional()

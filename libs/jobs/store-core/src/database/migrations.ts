@@ -4,17 +4,27 @@ import { endedJobs } from './migrations/ended-jobs.js';
 import { initial } from './migrations/initial.js';
 import { logOnlyJobs } from './migrations/log-only-jobs.js';
 import { readableSchema } from './migrations/readable-schema.js';
-import { standardNames } from './migrations/standard-names.js';
 
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
 export const migrations: readonly Migration[] = [
   initial,
   databaseIdentity,
   endedJobs,
-  standardNames,
+  // This one has nothing left to do. Databases and backups of 0.3.0 have recorded its name, so it must stay.
+  { name: 'StandardNames_1799020800000', statements: [] },
   readableSchema,
   logOnlyJobs,
 ];
+
+/** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */
+export const isBeforeOldestRelease = (executed: readonly string[]): boolean =>
+  executed.length > 0 && !executed.includes(readableSchema.name);
+
+/** The error for such a database, or for its backup. Only 0.3.0 can convert them (ADR 161). */
+export const describeOldTables = (holder: string) => ({
+  message: `${holder} has the tables of a version before 0.3.0, which this version cannot convert`,
+  hint: 'nothing was changed; install DAS Node 0.3.0, and start the cluster once with this data. Then install this version again. For a backup, restore it with 0.3.0 first, and make a new one',
+});
 
 /** The table in which TypeORM records the migrations that have run. */
 export const migrationsTable = 'das_migrations';

@@ -8,7 +8,7 @@ import { createGunzip } from 'node:zlib';
 import { softwareVersion } from '@das/contracts';
 import { getErrorMessage, secretBackupMark, tryOr } from '@das/kernel';
 import { Parser, type ReadEntry, create } from 'tar';
-import { migrations } from '../database/migrations.js';
+import { describeOldTables, isBeforeOldestRelease, migrations } from '../database/migrations.js';
 import { type Manifest, manifestName, manifestSchema, originSchema } from './manifest.js';
 import { MaintenanceError } from './session.js';
 
@@ -131,6 +131,10 @@ function parseManifest(file: string, text: string): Manifest {
     throw new MaintenanceError(`${file} has tables that DAS Node ${softwareVersion} does not know`, {
       hint: `nothing was restored; install version ${origin.version}, which wrote it, or a newer one`,
     });
+  if (isBeforeOldestRelease(origin?.migrations ?? [])) {
+    const { message, hint } = describeOldTables(file);
+    throw new MaintenanceError(message, { hint });
+  }
   const manifest = manifestSchema.safeParse(json).data;
   if (manifest === undefined) throw new Error('its manifest is not valid');
   return manifest;

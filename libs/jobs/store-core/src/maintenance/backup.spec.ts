@@ -128,22 +128,24 @@ it('renews the identity, and ends only the open workspace jobs', async () => {
   expect(identities[0]).not.toEqual(identities[1]);
 });
 
-it('ends an open workspace job in a backup that has no streams of ended jobs', async () => {
+it('gives an identity to a restored database that had none', async () => {
   const from = await copySource();
   const { url } = await postgres.freshDatabase();
-  await queryOnce(from, `drop table ended_jobs; update jobs set spec = '{"workspace":{}}'`);
+  await queryOnce(from, 'delete from database_identity');
   await restore(url, await backUp(from));
-  expect(await queryOnce(url, `select state from jobs where id = 'a'`)).toEqual([{ state: 'failed' }]);
-});
-
-it('gives a database with jobs of 0.1.0 an identity only if it is restored', async () => {
-  const from = await copySource();
-  const { url } = await postgres.freshDatabase();
-  await queryOnce(from, 'drop table database_identity');
-  await restore(url, await backUp(from));
-  for (const one of [from, url]) await queryOnce(one, migrations[1]!.statements.join(';'));
   expect(await readIdentity(from)).toEqual([]);
   expect(await readIdentity(url)).toEqual([{ id: expect.any(String) }]);
+});
+
+it('neither writes nor restores a backup with the tables of a version before 0.3.0', async () => {
+  const from = await copySource();
+  const backup = await backUp();
+  await queryOnce(from, 'delete from das_migrations where id > 2');
+  await rewrite(backup.file, () => ({ migrations: migrations.slice(0, 2).map(({ name }) => name) }));
+
+  await expect(backUp(from)).rejects.toThrow('the database has the tables of a version before 0.3.0');
+  await expect(checkBackup(backup.file)).rejects.toMatchObject({ hint: expect.stringContaining('with 0.3.0 first') });
+  await expectRefusal(backup, 'a version before 0.3.0');
 });
 
 it('writes a private file, leaves nothing next to it, and overwrites no file that appears meanwhile', async () => {

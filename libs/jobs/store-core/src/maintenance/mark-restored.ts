@@ -1,9 +1,8 @@
-/* A restored database lacks all that has happened after its backup. Each statement here must work on the tables of all releases (ADR 130). */
+/* A restored database lacks all that has happened after its backup. Each statement here must work on the tables of 0.3.0 and of all later releases (ADR 130). */
 import { type JobSpec, createOutdatedFailure } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import type pg from 'pg';
 import { now } from '../database/current-time.js';
-import { identityTableSql } from '../database/migrations/database-identity.js';
 import { endedJobsInsertSql } from '../database/migrations/ended-jobs.js';
 
 /** More than the number of fences that a cluster gives between two backups. */
@@ -14,9 +13,7 @@ const cancelledPart = 2;
 /** Raises the fences, renews the identity, and ends the open workspace jobs. Can be repeated. No node may use the database meanwhile. */
 export async function markRestored(db: pg.Client): Promise<void> {
   await raiseFences(db);
-  await db.query(`${identityTableSql};
-    delete from database_identity;
-    insert into database_identity values (gen_random_uuid())`);
+  await db.query('delete from database_identity; insert into database_identity values (gen_random_uuid())');
   const { rows } = await db.query<{ id: string; spec: string }>('select id, spec from jobs where finished_at is null');
   for (const { id } of rows.filter(({ spec }) => hasWorkspace(spec))) await endOutdatedJob(db, id);
 }
@@ -34,10 +31,9 @@ async function raiseFences(db: pg.Client): Promise<void> {
 
 /** A node deletes its journal after each commit. So nothing shows which items have changed their files after the backup. */
 async function endOutdatedJob(db: pg.Client, job: string): Promise<void> {
-  const streams = await db.query(`select where to_regclass('ended_jobs') is not null`);
   await db.query(
     `with ended as (update jobs set state = 'failed', failure = $2::text, finished_at = ${now} where id = $1 returning *),
-       ${streams.rows.length > 0 ? `listed as (${endedJobsInsertSql}),` : ''}
+       listed as (${endedJobsInsertSql}),
        gone as (delete from open_parts where job_no = (select no from ended) returning *),
        dropped as (delete from staged_outputs where job_no = (select no from ended)),
        cancelled as (

@@ -36,7 +36,7 @@ export interface RestoreOptions extends ToolOptions {
 
 /**
  * Restores a backup, and returns the number of objects that are neither in it nor in the storage. The next start runs newer migrations,
- * so every statement here must work on the tables of all releases.
+ * so every statement here must work on the tables of 0.3.0 and of all later releases.
  * @throws MaintenanceError. After any error, the database has no new tables, and the new files are removed. After a kill, nodes
  * refuse the database.
  */

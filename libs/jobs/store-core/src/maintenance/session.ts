@@ -2,7 +2,12 @@ import { DasError, getErrorMessage } from '@das/kernel';
 import type pg from 'pg';
 import { DatabaseClient } from '../database/database-client.js';
 import { parseHosts } from '../database/database-hosts.js';
-import { migrationsTable, unfinishedRestore } from '../database/migrations.js';
+import {
+  describeOldTables,
+  isBeforeOldestRelease,
+  migrationsTable,
+  unfinishedRestore,
+} from '../database/migrations.js';
 
 const connectMs = 10_000;
 
@@ -58,13 +63,18 @@ export async function listTables(db: pg.Client): Promise<string[]> {
   return rows.map(({ name }) => name);
 }
 
-/** @throws MaintenanceError unless the database belongs to a cluster, and is complete. */
+/** @throws MaintenanceError unless the database belongs to a cluster of a supported version, and is complete. */
 export async function checkHasCluster(db: pg.Client): Promise<void> {
   const tables = await listTables(db);
   if (tables.includes(unfinishedRestore.table))
     throw new MaintenanceError(unfinishedRestore.message, { hint: unfinishedRestore.hint });
   if (!tables.includes(migrationsTable))
     throw new MaintenanceError('the database has no tables of DAS Node', { hint: 'check --home and DAS_DATABASE_URL' });
+  const { rows } = await db.query<{ name: string }>(`select name from ${migrationsTable}`);
+  if (isBeforeOldestRelease(rows.map(({ name }) => name))) {
+    const { message, hint } = describeOldTables('the database');
+    throw new MaintenanceError(message, { hint });
+  }
 }
 
 /** Returns the copies of objects whose bytes are outside of the database. */

@@ -27,7 +27,7 @@ export interface BackupOptions extends ToolOptions {
 
 /**
  * Writes one snapshot of the tables and their objects to a new file (0600), which gets its name only when it is complete. Returns the
- * numbers of objects. The tables may come from any earlier release, so every statement here must work on all of them.
+ * numbers of objects. The tables may come from any release since 0.3.0, so every statement here must work on all of them.
  * @throws MaintenanceError; errors of the database and of the file system.
  */
 export async function writeBackup(db: pg.Client, url: string, options: BackupOptions) {

@@ -94,7 +94,7 @@ it('"no" opens nothing, and hints replace all further questions', async () => {
   expect(hints).toEqual(['~/.toolrc', '~/diary']);
 });
 
-it('a node of version 0.1.0, which cannot pause, causes a hint', async () => {
+it('a part that could not begin cannot pause, so it causes a hint', async () => {
   expect(await report('diary', { revision: undefined })).toBe(false);
   expect(hints).toEqual(['~/diary']);
 });

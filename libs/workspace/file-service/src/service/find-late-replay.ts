@@ -25,9 +25,6 @@ async function completeAbandonedReplays(manifests: ManifestFolder, clock: Clock)
   const names = await readdir(manifests.replays).catch(() => []);
   if (names.every((name) => join(manifests.replays, name) === getReplayLock(manifests))) return;
   const watch = new ClientWatch(manifests, clock);
-  for (const { id } of await manifests.list('open')) {
-    const manifest = await manifests.readManifest(id);
-    if (manifest !== undefined && (await watch.observe(manifest)) === 'gone')
-      await new ReturnedParts(manifest, manifests).completeAll();
-  }
+  for (const manifest of await manifests.readOpenManifests())
+    if ((await watch.observe(manifest)) === 'gone') await new ReturnedParts(manifest, manifests).completeAll();
 }

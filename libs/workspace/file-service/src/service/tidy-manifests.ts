@@ -4,6 +4,7 @@ import {
   type ManifestFolder,
   type ManifestState,
   canAskFor,
+  ignoreOlderManifest,
   isAbandoned,
 } from '@das/local-workspaces';
 import { removeStagedLeftovers } from './staging-journal.js';
@@ -47,7 +48,7 @@ export async function tidyManifests(
         if (state === 'deleted') await manifests.remove(id);
         else
           await (state !== 'open' && manifestState === 'open'
-            ? endManifest(manifests, id, state)
+            ? endManifest(manifests, id, state).catch(ignoreOlderManifest)
             : manifests.touch(manifestState, id, now));
       } else if (isAbandoned(localRecord, now - touchedAt)) await manifests.remove(id);
     }

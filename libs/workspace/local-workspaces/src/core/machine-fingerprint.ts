@@ -10,14 +10,14 @@ export interface MachineFingerprint {
   readonly boot: string;
   /** The host name and the text of /etc/machine-id, separated by a space. */
   readonly host: string;
-  /** The processor, as `process.arch` names it. Version 0.1.0 does not record it. */
-  readonly arch?: string | undefined;
+  /** The processor, as `process.arch` names it. */
+  readonly arch: string;
   readonly root: Inode;
   readonly usr: Inode;
   /** The working directory of the job. */
   readonly folder: Inode;
-  /** The mount namespace, and a digest of {@link listMountsOfJob}. Version 0.1.0 does not record them. */
-  readonly mounts?: { readonly namespace: string; readonly digest: string } | undefined;
+  /** The mount namespace, and a digest of {@link listMountsOfJob}. */
+  readonly mounts: { readonly namespace: string; readonly digest: string };
 }
 
 /** The place of a node. */
@@ -53,7 +53,7 @@ export function listMountsOfJob(folder: string, table: string): string[] {
 
 /** Within one namespace, a difference only means that the person has mounted something since the submission. */
 const hasOtherMounts = ({ mounts: one }: MachineFingerprint, { mounts: other }: MachineFingerprint): boolean =>
-  one !== undefined && other !== undefined && one.namespace !== other.namespace && one.digest !== other.digest;
+  one.namespace !== other.namespace && one.digest !== other.digest;
 
 /** Returns whether two processes have run on one machine with one root folder, also in different boots. */
 export const isSameMachine = (one: MachineFingerprint, other: MachineFingerprint): boolean =>

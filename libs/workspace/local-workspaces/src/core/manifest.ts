@@ -39,8 +39,8 @@ export interface SeriesPosition {
 export interface Environment {
   /** A salted digest for each variable, or the empty text for an empty variable. */
   readonly digests: Readonly<Record<string, string>>;
-  /** The variables such as `TEMP` that hold data, although a session can set them too. Version 0.2.0 does not record them. */
-  readonly plainData?: readonly string[] | undefined;
+  /** The variables such as `TEMP` that hold data, although a session can set them too. */
+  readonly plainData: readonly string[];
   readonly umask: number;
   readonly interpreter?: string | undefined;
   readonly folderInode: string;
@@ -122,7 +122,7 @@ export interface WorkspaceManifest extends LocalJobRecord {
   readonly variables: Variables;
   readonly umask: number;
   readonly limits: ProcessLimits;
-  /** Version 0.1.0 does not record them. */
+  /** Omitted on a machine without /proc. */
   readonly attributes?: ProcessAttributes | undefined;
 }
 

@@ -22,7 +22,7 @@ export interface ProcessAttributes extends CallerAttributes {
   readonly fixed: Readonly<Record<string, string>>;
 }
 
-/** A submitter or a node. The manifests of version 0.1.0 have no attributes. */
+/** A submitter or a node. Without /proc, it has no attributes. */
 export interface Inheritance {
   readonly limits: ProcessLimits;
   readonly attributes?: ProcessAttributes | undefined;

@@ -20,6 +20,38 @@ async function store(changes: Partial<WorkspaceManifest> = {}) {
   return { manifest, id, file: join(manifests.path, id) };
 }
 
+describe('a job of a version before 0.3.0', () => {
+  const refusal = (file: string) => ({
+    message: expect.stringContaining(file),
+    hint: expect.stringContaining('DAS Node 0.3.0'),
+  });
+
+  it('has a manifest that is refused, and that hides no other one', async () => {
+    const current = await store();
+    const { manifest, id, file } = await store();
+    const { arch: _arch, mounts: _mounts, ...place } = manifest.place;
+    writeFileSync(file, JSON.stringify({ ...manifest, place }));
+
+    await expect(manifests.readManifest(id)).rejects.toMatchObject(refusal(file));
+    expect(await manifests.readOpenManifests()).toEqual([current.manifest]);
+  });
+
+  it.each([
+    ['no environment', undefined],
+    ['an incomplete environment', { digests: {}, umask: 0o22, folderInode: '77' }],
+  ])('cannot be compared if its local record has %s, but can still be deleted', async (_, environment) => {
+    const { id } = await store();
+    const file = join(manifests.path, 'ended', id);
+    await manifests.end(id);
+    writeFileSync(file, JSON.stringify({ ...(await manifests.readLocalRecord(id)), environment }));
+
+    await expect(manifests.readEnvironment(id)).rejects.toMatchObject(refusal(file));
+    expect(await manifests.readLocalRecord(id)).toMatchObject({ job: 'j-1' });
+    await manifests.remove(id);
+    expect(await manifests.readEnvironment(id)).toBeUndefined();
+  });
+});
+
 describe('a workspace manifest', () => {
   it('is private, and is read as it was written', async () => {
     const { manifest, id, file } = await store();

@@ -6,7 +6,6 @@ import process from 'node:process';
 import { createFile, createFileSync, replaceContendedFile, replaceFile } from '@das/atomic-fs';
 import { type Cancel, type Clock, tryOr } from '@das/kernel';
 import { type Env, createId, createRandomKey, getUserFolder } from '@das/platform/basics';
-import type { z } from 'zod';
 import { describeEnvironment } from '../core/environment/environment.js';
 import type { Ending, Environment, LocalJobRecord, WorkspaceManifest } from '../core/manifest.js';
 import { listPlaces } from '../core/series.js';
@@ -14,8 +13,9 @@ import { ClientLivenessFiles } from './client-liveness-files.js';
 import { GrantFolder } from './grant-folder.js';
 import { IntentFolder } from './intent-folder.js';
 import { JournalFolder, recordsFolder } from './journal-folder.js';
+import { OlderManifestError, ignoreOlderManifest } from './older-manifest.js';
 import { PartRecords } from './part-record.js';
-import { localJobRecordSchema, manifestSchema } from './schema.js';
+import { localJobRecordSchema, manifestSchema, olderManifestSchema } from './schema.js';
 import { SeriesFolder } from './series-folder.js';
 
 /** Draws the secret of a new workspace. */
@@ -75,15 +75,23 @@ export class ManifestFolder {
     await replaceFile(this.#getFile('open', toWorkspaceId(manifest.key)), JSON.stringify(manifest));
   }
 
-  /** Returns undefined unless the manifest exists, is complete, and no other user can have written or read it. */
+  /** Returns undefined unless the manifest exists, is complete, and no other user can have written or read it. @throws OlderManifestError. */
   async readManifest(id: string): Promise<WorkspaceManifest | undefined> {
-    const manifest = await this.#read('open', id, manifestSchema);
+    const json = await this.#readJson('open', id);
+    const manifest = manifestSchema.safeParse(json).data;
+    if (olderManifestSchema.safeParse(json).success) throw new OlderManifestError(this.#getFile('open', id));
     return manifest !== undefined && toWorkspaceId(manifest.key) === id ? manifest : undefined;
+  }
+
+  /** Returns the manifests of all jobs that may still run. */
+  async readOpenManifests(): Promise<WorkspaceManifest[]> {
+    const reads = (await this.list('open')).map(({ id }) => this.readManifest(id).catch(ignoreOlderManifest));
+    return (await Promise.all(reads)).filter((manifest) => manifest !== undefined);
   }
 
   /** Returns the local record of a job, whether it has ended or not. Returns undefined if this user has not submitted the job. */
   async readLocalRecord(id: string): Promise<LocalJobRecord | undefined> {
-    return (await this.#read('open', id, localJobRecordSchema)) ?? this.#read('ended', id, localJobRecordSchema);
+    return (await this.#readRecord('open', id)) ?? this.#readRecord('ended', id);
   }
 
   /** Describes the environment of a job with the salt of this user. */
@@ -95,17 +103,19 @@ export class ManifestFolder {
     );
   }
 
-  /** Returns undefined if the job is unknown, or if version 0.1.0 has written its local record. */
+  /** Returns undefined if the job is unknown. @throws OlderManifestError. */
   async readEnvironment(id: string): Promise<Environment | undefined> {
     const manifest = await this.readManifest(id);
-    return manifest === undefined ? (await this.readLocalRecord(id))?.environment : this.describeEnvironment(manifest);
+    if (manifest !== undefined) return this.describeEnvironment(manifest);
+    const localRecord = await this.#readRecord('ended', id);
+    if (localRecord !== undefined && localRecord.environment === undefined)
+      throw new OlderManifestError(this.#getFile('ended', id));
+    return localRecord?.environment;
   }
 
-  /** Erases the key and the variables of a job that has ended, and keeps its local record. Several processes may do this at once. */
+  /** Erases the key and the variables of a job that has ended, and keeps its local record. Several processes may do this at once. @throws OlderManifestError. */
   async end(id: string, ending?: Ending): Promise<void> {
-    const localRecord = await (ending?.log === undefined
-      ? this.#read('open', id, localJobRecordSchema)
-      : this.readLocalRecord(id));
+    const localRecord = await (ending?.log === undefined ? this.#readRecord('open', id) : this.readLocalRecord(id));
     const environment = localRecord && (await this.readEnvironment(id));
     if (localRecord !== undefined)
       await replaceContendedFile(
@@ -186,7 +196,11 @@ export class ManifestFolder {
     await Promise.all([file, `${file}.new`].map((path) => rm(path, { force: true })));
   }
 
-  async #read<T>(manifestState: ManifestState, id: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  async #readRecord(manifestState: ManifestState, id: string): Promise<LocalJobRecord | undefined> {
+    return localJobRecordSchema.safeParse(await this.#readJson(manifestState, id)).data;
+  }
+
+  async #readJson(manifestState: ManifestState, id: string): Promise<unknown> {
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
     const file = await open(this.#getFile(manifestState, id), flags).catch((error: NodeJS.ErrnoException) => {
       if (!['ENOENT', 'EACCES', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error;
@@ -197,7 +211,7 @@ export class ManifestFolder {
       if (!stats.isFile() || !isOwn(stats, 0o077) || !isOwn(folder, 0o022)) return undefined;
       const text = await file.readFile('utf8');
       // The message of a syntax error would quote the text, which contains secrets.
-      return tryOr(() => schema.parse(JSON.parse(text)), undefined);
+      return tryOr((): unknown => JSON.parse(text), undefined);
     } finally {
       await file.close();
     }

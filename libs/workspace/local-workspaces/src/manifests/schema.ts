@@ -57,12 +57,14 @@ export const localJobRecordSchema = z.object({
   environment: z
     .object({
       digests: z.record(z.string(), z.string()),
-      plainData: z.array(z.string()).readonly().optional(),
+      plainData: z.array(z.string()).readonly(),
       umask: z.int(),
       interpreter: path.optional(),
       folderInode: z.string(),
     })
-    .optional(),
+    .optional()
+    // An incomplete one counts as missing, and `readEnvironment` then refuses the record.
+    .catch(undefined),
 }) satisfies z.ZodType<LocalJobRecord>;
 
 export const manifestSchema = localJobRecordSchema.extend({
@@ -70,11 +72,11 @@ export const manifestSchema = localJobRecordSchema.extend({
   place: z.object({
     boot: z.string(),
     host: z.string(),
-    arch: z.string().optional(),
+    arch: z.string(),
     root: inode,
     usr: inode,
     folder: inode,
-    mounts: z.object({ namespace: z.string(), digest: z.string() }).optional(),
+    mounts: z.object({ namespace: z.string(), digest: z.string() }),
   }),
   interpreter: path.optional(),
   interpreterFlags: z.array(z.string()).optional(),
@@ -96,6 +98,9 @@ export const manifestSchema = localJobRecordSchema.extend({
     })
     .optional(),
 }) satisfies z.ZodType<WorkspaceManifest>;
+
+/** Recognizes a manifest from before 0.3.0 that lacks facts about its machine. */
+export const olderManifestSchema = z.object({ key: z.string(), place: z.object({ mounts: z.undefined().optional() }) });
 
 /** The facts that decide whether the job of a program may leave this machine (ADR 157). */
 const programFactsSchema = z.object({

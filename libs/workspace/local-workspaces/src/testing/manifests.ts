@@ -4,9 +4,11 @@ import type { WorkspaceManifest } from '../core/manifest.js';
 export const place: MachineFingerprint = {
   boot: 'boot-1',
   host: 'laptop 1234',
+  arch: 'x64',
   root: { device: '1', inode: '2' },
   usr: { device: '1', inode: '30' },
   folder: { device: '5', inode: '77' },
+  mounts: { namespace: 'mnt:[1]', digest: 'mounts' },
 };
 
 /** Returns the manifest of the script `a.py`. */

@@ -74,7 +74,7 @@ export interface Include {
   readonly access: string;
   /** The path, quoted for a shell. It is valid in every folder. */
   readonly place: string;
-  /** The place as an absolute path. Version 0.1.0 has not recorded it. */
+  /** The place as an absolute path. It is missing in the oldest stored hints, which 0.3.0 has not converted. */
   readonly path?: string;
   readonly isWritten: boolean;
   /** `hidden`: the place belongs to a program, which can keep secrets there. */

@@ -19,7 +19,7 @@ it('an answer leaves the hints for writes, credentials and later refusals', () =
   expect(selectUnresolved(kept.toSpliced(2, 0, need('/db', { isAllowed: true })))).toEqual(kept);
 });
 
-it('keeps the lines of version 0.1.0', () => {
+it('keeps the lines that have no path', () => {
   const { path: _, ...old } = need('/db/a');
   expect(selectUnresolved([old, need('/db'), old])).toHaveLength(3);
 });

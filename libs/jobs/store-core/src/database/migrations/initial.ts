@@ -7,7 +7,7 @@ import { operationTables } from './initial/operation.js';
 import { outputTables } from './initial/outputs.js';
 import { partTables } from './initial/parts.js';
 
-/** The tables of version 0.1.0. Later migrations have renamed some columns. */
+/** The first tables. docs/internals/schema.md shows them together with all later changes. */
 export const initial: Migration = {
   // Databases and backups record this name, so it must stay, although its digits were once a digest of the statements.
   name: 'Initial_d58da05c_1763769600000',

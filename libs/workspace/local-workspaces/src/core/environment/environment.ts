@@ -42,7 +42,7 @@ export function compareEnvironments(before: Environment, continuation: Continuat
   const changed = [...new Set([...old.keys(), ...now.keys()])].filter((name) => old.get(name) !== now.get(name));
   const variables = changed.sort().flatMap((variable) => {
     const isLost = Boolean(old.get(variable)) && !now.get(variable);
-    const isData = [before, continuation.environment].some(({ plainData }) => plainData?.includes(variable));
+    const isData = [before, continuation.environment].some(({ plainData }) => plainData.includes(variable));
     const severity = rateVariable(variable, { isLost, isData }, continuation);
     const text = `${nameVariable(variable)} ${describeChange(old.get(variable), now.get(variable))}`;
     return severity === undefined ? [] : { variable, text, severity };

@@ -32,11 +32,11 @@ export const partTables = [
     tries smallint not null,
     staged boolean not null default false,
     needs_memory boolean not null default false,
-    had_second boolean not null default false,
+    had_speculative_attempt boolean not null default false,
     avoid text not null default '',
     attempts text not null,
     pin text not null default '',
-    last_copy text not null default '',
+    last_remote_use text not null default '',
     primary key (job_no, generation, kind, from_item, to_item, tries)
   ) with (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 2000)`,
 
