@@ -465,5 +465,8 @@ export const folders = {
   'tools/simulator': { election: [], cluster: ['election'], runs: ['cluster'], mutants: ['cluster', 'runs'] },
 };
 
+/** Folders that extend their project behind an interface. For each of them: the only file of the product that may import its `index.ts`. */
+export const extensions = { 'libs/jobs/scheduler/src/core/workspace': 'libs/jobs/scheduler/src/core/scheduler.ts' };
+
 /** The composition root of a node. No other file may load apps. */
 export const compositionRoot = 'apps/node/src/composition.ts';

@@ -106,7 +106,7 @@ export class Scheduler {
     this.#awaitReview();
   }
 
-  /** Adds a tick for a review that is due soon, such as the start of remote execution. The next regular tick would be too late. */
+  /** Adds a tick for a review that is due soon. The next regular tick would be too late. */
   #awaitReview(): void {
     const dueMs = this.#state.assigner.dirtyJobs.nextReviewAt - this.context.clock.monotonic();
     if (this.#awaitsReview || dueMs <= 0 || dueMs > soonMs) return;

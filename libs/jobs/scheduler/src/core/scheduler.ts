@@ -25,6 +25,7 @@ import {
   resetPauseMaxMs,
   resetPauseMs,
 } from './scheduler-types.js';
+import { createTrackedJob } from './workspace/index.js';
 
 /** Returns an empty scheduler. The event `poll` starts it. `trustedUntil` and `now` use the monotonic clock of this process (ms). */
 export function createScheduler(
@@ -34,7 +35,7 @@ export function createScheduler(
   trustedUntil: number,
   now: number,
 ): SchedulerState {
-  const assigner = new AssignerState(config, now);
+  const assigner = new AssignerState(config, createTrackedJob, now);
   const counters = { writeSeq: 0, epoch: 0, resets: 0 };
   const idle = {
     queue: [],
@@ -291,7 +292,7 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.isPollPaused = false;
   scheduler.loading.clear();
   scheduler.isInterrupted = false;
-  scheduler.assigner = new AssignerState(before.config, now);
+  scheduler.assigner = new AssignerState(before.config, createTrackedJob, now);
   const { detector } = scheduler.assigner;
   detector.setConnected(before.detector.connected, now);
   for (const [node, { reason, at, isReserved }] of before.detector.lost)

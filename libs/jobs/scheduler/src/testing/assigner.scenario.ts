@@ -16,6 +16,7 @@ import { apply } from '../core/assigner/events.js';
 import { plan, type Plan } from '../core/assigner/plan.js';
 import { defaultAssignerConfig, type AssignerConfig } from '../core/assigner/config.js';
 import { AssignerState } from '../core/assigner/state.js';
+import { createTrackedJob } from '../core/workspace/index.js';
 
 type Attempt = Plan['attempts'][number];
 /** @internal */
@@ -77,7 +78,7 @@ export class Scenario {
   plans: Plan[] = [];
 
   constructor(config: Partial<AssignerConfig> = {}) {
-    this.state = new AssignerState({ ...defaultAssignerConfig, ...config }, this.now);
+    this.state = new AssignerState({ ...defaultAssignerConfig, ...config }, createTrackedJob, this.now);
   }
 
   /** Returns an assigner that has received a heartbeat of `node-1`. */

@@ -1,10 +1,10 @@
 import { Scenario, createJobRecord } from './assigner.scenario.js';
 import type { AssignerState } from '../core/assigner/state.js';
-import type { TrackedJob } from '../core/assigner/tracker/tracked-job.js';
+import type { WorkspaceJob } from '../core/workspace/workspace-job.js';
 import type { TrackedNode } from '../core/assigner/tracker/tracked-node.js';
 import { listInconsistencies } from './self-check.js';
 
-type Damage = (of: { state: AssignerState; job: TrackedJob; node: TrackedNode }) => unknown;
+type Damage = (of: { state: AssignerState; job: WorkspaceJob; node: TrackedNode }) => unknown;
 
 it.each<[string, Damage]>([
   ['liveAttempts is 3 instead of 2', ({ state }) => (state.nodes.liveAttempts += 1)],
@@ -26,8 +26,8 @@ it.each<[string, Damage]>([
   ],
 ])('finds that %s', (text, damage) => {
   const scenario = Scenario.withNode(2);
-  scenario.load(createJobRecord('a', 100));
+  scenario.load(createJobRecord('a', 100, { spec: { workspace: { id: 'a'.repeat(64) } } }));
   const { state } = scenario;
-  damage({ state, job: [...state.jobs.values()][0]!, node: [...state.nodes.values()][0]! });
+  damage({ state, job: [...state.jobs.values()][0] as WorkspaceJob, node: [...state.nodes.values()][0]! });
   expect(listInconsistencies(state)).toContain(text);
 });

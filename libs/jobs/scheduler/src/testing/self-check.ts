@@ -4,6 +4,8 @@ import { countOpen, type LiveAttempt } from '../core/assigner/tracker/tracked-no
 import type { AssignerState } from '../core/assigner/state.js';
 import type { TrackedJob } from '../core/assigner/tracker/tracked-job.js';
 import type { TrackedPart } from '../core/assigner/tracker/job-parts.js';
+import { toStoredFit } from '../core/assigner/tracker/fit-transitions.js';
+import { WorkspaceJob } from '../core/workspace/workspace-job.js';
 
 /** The name of a derived value, the value that the state keeps, and the value that follows from the parts and nodes. */
 type Comparison = readonly [name: string, kept: number, computed: number];
@@ -44,6 +46,7 @@ function compareJob(state: AssignerState, job: TrackedJob): Comparison[] {
   const id = job.record.spec.job;
   const parts = [...job.parts.values()];
   const live = listAttempts(job);
+  const running = parts.filter((part) => part.live.has(part.lastAttempt));
   return [
     [`liveAttempts of ${id}`, job.attempts.count, live.length],
     [`liveSlots of ${id}`, job.attempts.slots, live.reduce((sum, { slots }) => sum + slots, 0)],
@@ -55,30 +58,32 @@ function compareJob(state: AssignerState, job: TrackedJob): Comparison[] {
     ],
     [`repairs of ${id}`, job.reads.repairs.size, parts.filter(({ part }) => job.reads.repairs.has(part)).length],
     [`places of ${id}`, ...countTwice(state, () => countUsableSlots(state, job))],
-    ...compareFits(job, parts),
+    ...compareFits(job, running),
+    ...(job instanceof WorkspaceJob ? comparePins(job, parts, running) : []),
   ];
 }
 
-function compareFits({ record, fits, parts: { suspicions } }: TrackedJob, parts: readonly TrackedPart[]): Comparison[] {
+function compareFits({ record, fits }: TrackedJob, running: readonly TrackedPart[]): Comparison[] {
   const id = record.spec.job;
-  const marked = parts.filter(({ pin, lostOn }) => (pin ?? lostOn) !== undefined);
-  const suspected = marked.flatMap(({ pin }) => pin?.suspicion?.node ?? []);
   const nodes = [...fits.localNodes, ...fits.limited.keys()];
-  const running = marked.filter(({ live, lastAttempt }) => live.has(lastAttempt));
+  const remote = [...fits.limited.values()].filter((fit) => !['untried', 'local'].includes(toStoredFit(fit).kind));
   return [
-    ...[...new Set([...suspected, ...suspicions.keys()])].map((node): Comparison => [
+    [`states of ${id}`, nodes.length, new Set(nodes).size],
+    [`forbidden remote runs of ${id}`, record.spec.workspace?.mayRunRemotely ? 0 : remote.length, 0],
+    [`lost parts with an attempt of ${id}`, running.filter(({ lostOn }) => lostOn).length, 0],
+  ];
+}
+
+function comparePins({ record, parts }: WorkspaceJob, open: TrackedPart[], running: TrackedPart[]): Comparison[] {
+  const suspected = open.flatMap((part) => parts.getPlace(part).pin?.suspicion?.node ?? []);
+  const trials = running.map((part) => parts.getPlace(part)).filter(({ remoteUse }) => remoteUse === 'trial');
+  return [
+    ...[...new Set([...suspected, ...parts.suspicions.keys()])].map((node): Comparison => [
       `suspicions of ${node}`,
-      suspicions.get(node) ?? 0,
+      parts.suspicions.get(node) ?? 0,
       suspected.filter((one) => one === node).length,
     ]),
-    [`states of ${id}`, nodes.length, new Set(nodes).size],
-    [
-      `forbidden remote runs of ${id}`,
-      record.spec.workspace?.mayRunRemotely ? 0 : nodes.filter((node) => fits.isRemote(node)).length,
-      0,
-    ],
-    [`pinned trials of ${id}`, running.filter(({ pin, remoteUse }) => pin && remoteUse === 'trial').length, 0],
-    [`lost parts with an attempt of ${id}`, running.filter(({ lostOn }) => lostOn).length, 0],
+    [`pinned trials of ${record.spec.job}`, trials.filter(({ pin }) => pin).length, 0],
   ];
 }
 

@@ -61,7 +61,7 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     ...(live.slots !== 1 && { slots: live.slots }),
     ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
     ...(live.gpus > 0 && { gpus: live.gpus }),
-    ...(live.remoteUse !== undefined && { remoteUse: live.remoteUse, ...job.fits.describeTrial(live.node) }),
+    ...job.extension?.describeAttempt(live).sent,
     ...(isLast(job, part) && { mayEndJob: true }),
   };
   if (kind !== 'map') return { ...common, kind };

@@ -13,7 +13,7 @@ import {
 } from '@das/contracts';
 import { type JobId, type NodeId, type PartId, assertNever } from '@das/kernel';
 import type { AssignerState } from './state.js';
-import { TrackedJob } from './tracker/tracked-job.js';
+import type { TrackedJob } from './tracker/tracked-job.js';
 import type { LiveAttempt } from './tracker/tracked-node.js';
 import type { StopRequest } from './tracker/outbox.js';
 import { addSender, awaitSuccess } from './failed-items.js';
@@ -29,18 +29,9 @@ import {
 import type { LossReport } from './tracker/failure-detector.js';
 import type { AddedItems } from './tracker/job-input.js';
 import { setDeadline } from './conditions/deadlines.js';
-import { calculatePace, finishTakeBack } from './remote/take-backs.js';
 import { finishDeferred } from './deferred.js';
 import { outdateReads, startRepair } from './conditions/repairs.js';
-import { recordCause, toNodeCause } from './fit/causes.js';
-import {
-  applyFit,
-  hasOtherNode,
-  ignoresRemoteUse,
-  verifyRemoteFailure,
-  recordRefusal,
-  recordRun,
-} from './fit/reports.js';
+import { applyFit, hasOtherNode, recordRefusal, recordRun } from './fit/reports.js';
 import { stopLosers } from './speculative-attempts.js';
 import {
   type JobLoaded,
@@ -177,7 +168,7 @@ function onJobCreated(
 ): void {
   const id = record.spec.job;
   if (state.jobs.has(id)) return;
-  const job = new TrackedJob(record, { committed: 0, failed: 0, open: 0 });
+  const job = state.createJob(state, record, { committed: 0, failed: 0, open: 0 });
   job.input.add({ from: 0, to: record.items, lines }, record.cut);
   setDeadline(job, now);
   state.jobs.add(job);
@@ -213,28 +204,23 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   if (!isCommitted(finished) || (owner === undefined && finished.ended === true))
     return startReload(state, finished.attempt.job, 'unprovenReport');
   if (owner === undefined && part !== undefined) return startRepair(state, job, part.part, 'unprovenReport');
+  job.extension?.observe({ kind: 'commitReported', commit: finished }, now);
   recordRun(state, job, finished, now);
   job.storeErrors.clear();
   state.dirtyJobs.add(finished.attempt.job);
   if (finished.ended === true) return removeJob(state, finished.attempt.job, now, false);
-  if (part === undefined) return;
+  if (part === undefined || live === undefined) return;
   stopLosers(state, part, finished.attempt.attempt);
   // If the attempt ran twice, its first run may have created other parts than this one reports.
   if (finished.outcome === 'alreadyCommitted') return startRepair(state, job, part.part, 'alreadyCommitted');
-  verifyRemoteFailure(state, job, finished, now);
+  job.extension?.observe({ kind: 'partCommitted', commit: finished, live }, now);
   removePart(state, job, part);
   for (const child of finished.children) addStartedPart(state, job, child, now, live);
-  const pace = finished.remoteProgress && calculatePace(finished.remoteProgress);
-  const isCold = live?.isFetching === true;
-  if (pace !== undefined && !isCold) job.fits.scores.addPace(finished.node, pace);
-  updateCounts(job, addSender(finished), !isCold && (live?.remoteUse !== 'trial' || (pace ?? 1) >= typicalPaceMin));
+  updateCounts(job, addSender(finished), !job.extension?.describeAttempt(live).isUntypical);
 }
 
 const isCommitted = (finished: AttemptFinished): finished is CommittedAttempt =>
   finished.outcome === 'committed' || finished.outcome === 'alreadyCommitted';
-
-/** A part on trial with a lower pace does not change the time per item, because it mostly measures its link. */
-const typicalPaceMin = 0.8;
 
 /** The store also rejects a failure while another attempt of the part runs. The rejected attempt is then still live in the store. */
 function onAttemptStale(state: AssignerState, job: TrackedJob, attempt: AttemptRef, now: number): void {
@@ -250,14 +236,11 @@ function onAttemptAbandoned(state: AssignerState, job: TrackedJob, finished: Aba
   const live = job.parts.get(finished.attempt.part)?.live.get(finished.attempt.attempt);
   if (live === undefined) return;
   const { incompatible, reason = 'returned by its node', unstarted } = finished;
-  if (job.stop.isWaiting) endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
-  else if (finished.isTakenBack === true && live.remoteUse === 'trial') finishTakeBack(state, job, live, now);
-  else if (incompatible !== undefined) {
-    if (ignoresRemoteUse(live, incompatible)) return returnPart(state, job, live, reason, now, unstarted);
-    const pin = recordRefusal(state, job, live, { ...incompatible, exitCode: finished.quietExit?.exitCode }, now);
-    if (incompatible.code === 'REMOTE_REFUSED')
-      recordCause(state, job, live.node, toNodeCause(incompatible, finished.refusal));
-    endAttempt(state, live, reason, now, { unstarted, cause: 'returned', pin });
+  if (job.stop.isWaiting) return endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
+  if (job.extension?.handleReturn(live, { ...finished, reason }, now)) return;
+  if (incompatible !== undefined) {
+    recordRefusal(state, job, live, incompatible, now);
+    endAttempt(state, live, reason, now, { unstarted, cause: 'returned' });
   } else if (live.isSpeculative) endAttempt(state, live, reason, now, { cause: 'returned' });
   else returnPart(state, job, live, reason, now, unstarted);
 }
@@ -275,7 +258,7 @@ function onSendRejected(state: AssignerState, event: RefusedAttempts, now: numbe
  * Ends an attempt that its node returned, so that the part becomes pending again. Another node is preferred for the next attempt. If nodes
  * returned the part too often, the job fails.
  */
-function returnPart(
+export function returnPart(
   state: AssignerState,
   job: TrackedJob,
   live: LiveAttempt,

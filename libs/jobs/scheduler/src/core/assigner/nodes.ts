@@ -1,6 +1,5 @@
 import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toAttemptKey, type HostReport } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { recordRemoteProgress } from './remote/take-backs.js';
 import type { AssignerState } from './state.js';
 import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
 import { adoptAttempt, endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
@@ -105,9 +104,11 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   if (job === undefined) return;
   if (live.jobSlot === undefined && needsJobSlots(job)) state.dirtyJobs.add(reported.job);
   job.attempts.number(live, reported.jobSlot ?? 1);
-  if (showsRun(job, live, reported)) recordRun(state, job, { node: live.node, attempt: live.ref }, now);
-  recordRemoteProgress(state, job, live, reported);
-  if (live.isFetching) return;
+  const terms = job.extension?.describeAttempt(live);
+  if (!terms?.isInconclusive && showsRun(job, live, reported))
+    recordRun(state, job, { node: live.node, attempt: live.ref }, now);
+  job.extension?.observe({ kind: 'attemptReported', live, reported }, now);
+  if (terms?.isUntypical) return;
   job.progress.recordItemTime(live, reported.itemMs ?? 0);
   // The rate keeps more slots busy if the items are slow.
   if (job.record.spec.options.rate !== undefined && job.progress.slowAttempts.has(live))
@@ -194,7 +195,8 @@ function removeNode(state: AssignerState, name: NodeId, reason: string, now: num
   const jobs = new Set(ended.map((live) => live.ref.job));
   for (const live of ended) endAttempt(state, live, reason, now, { cause: 'nodeLost' });
   for (const job of state.jobs.values())
-    if (jobs.has(job.record.spec.job) || job.fits.isRemote(name)) recordCause(state, job, name, lostNode);
+    if (jobs.has(job.record.spec.job)) recordCause(state, job, name, lostNode);
+    else job.extension?.observe({ kind: 'nodeLost', node: name }, now);
   for (const job of jobs)
     state.outbox.notify(job, `${name} is lost (${reason}). Its unfinished items run on another node`);
   if (node.slots > 0)

@@ -1,14 +1,13 @@
-import { type CommittedAttempt, type OpenPart, type Pin, mayOverlap, toAttemptKey } from '@das/contracts';
+import { type CommittedAttempt, type OpenPart, mayOverlap, toAttemptKey } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import type { LiveAttempt } from './tracker/tracked-node.js';
 import type { TrackedPart, PartFacts } from './tracker/job-parts.js';
 import type { EndCause } from './metric-events.js';
-import { beginRemoteAttempt } from './conditions/remote-benefit.js';
+import type { Source } from './extension.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
-import { mayHaveRunLocally } from './fit/reports.js';
 import { countAttemptSlots } from './slots.js';
 
 /** Adds an open part. If the part is already known, returns the known one unchanged. */
@@ -17,7 +16,7 @@ export function addPart(state: AssignerState, job: TrackedJob, open: PartFacts, 
   if (known !== undefined) return known;
   const part = job.parts.add(open, now);
   state.dirtyJobs.add(job.record.spec.job);
-  for (const { attempt, node } of open.live ?? []) addAttempt(state, job, part, attempt, node, now);
+  for (const stored of open.live ?? []) addAttempt(state, job, part, stored, now);
   if (part.live.size === 0) job.pending.push(part, now);
   endAttemptsOnLostNodes(state, part, now);
   adoptAttempt(state, job, part, now);
@@ -36,7 +35,7 @@ export function adoptAttempt(state: AssignerState, job: TrackedJob, part: Tracke
   if (reported === undefined || reported.usesLocks === true || state.detector.lost.has(lostOn) || part.live.size > 0)
     return;
   job.pending.delete(part);
-  addAttempt(state, job, part, attempt, lostOn, now);
+  addAttempt(state, job, part, { attempt, node: lostOn }, now);
   state.dirtyJobs.add(ref.job);
 }
 
@@ -71,30 +70,21 @@ export function addAttempt(
   state: AssignerState,
   job: TrackedJob,
   part: TrackedPart,
-  attempt: number,
-  node: NodeId,
+  { attempt, node, source = 'other' }: { attempt: number; node: NodeId; source?: Source },
   now: number,
 ): LiveAttempt {
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
   const tracked = state.nodes.track(node, now);
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
-  const remoteFields = beginRemoteAttempt(job, part, node, now);
   const unreported = { absent: 0, isCompared: false, committing: false, slot: undefined, itemMs: 0 };
-  const live: LiveAttempt = {
-    ref,
-    node,
-    isSpeculative: part.live.size > 0,
-    sentAt: now,
-    ...remoteFields,
-    ...size,
-    ...unreported,
-  };
+  const live: LiveAttempt = { ref, node, isSpeculative: part.live.size > 0, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
   part.hadSpeculativeAttempt ||= live.isSpeculative;
   part.lostOn = undefined;
   part.live.set(attempt, live);
   state.nodes.addAttempt(tracked, live);
   job.attempts.add(live);
+  job.extension?.observe({ kind: 'attemptAdded', live, part, source }, now);
   return live;
 }
 
@@ -166,8 +156,7 @@ export function endAttempt(
     unstarted = false,
     cause = 'other',
     isReturn = false,
-    pin,
-  }: { unstarted?: boolean | undefined; cause?: EndCause; isReturn?: boolean; pin?: Pin | undefined } = {},
+  }: { unstarted?: boolean | undefined; cause?: EndCause; isReturn?: boolean } = {},
 ): void {
   state.incidents.push({ kind: 'attemptEnded', cause });
   const job = state.jobs.get(live.ref.job);
@@ -179,9 +168,8 @@ export function endAttempt(
     ...(cause === 'nodeLost' && { end: 'nodeLost' as const }),
   };
   const part = job?.parts.get(ref.part);
-  const pinned =
-    job && part && job.parts.pin(part, pin ?? (!unstarted && mayHaveRunLocally(job, live) ? {} : undefined));
-  state.outbox.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more, ...pinned });
+  const extra = part && job?.extension?.closeAttempt(live, part, unstarted);
+  state.outbox.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more, ...extra });
   if (cause === 'nodeLost' && part?.lastAttempt === ref.attempt && mayOverlap(part.kind)) part.lostOn = live.node;
   removeAttempt(state, live, now);
 }

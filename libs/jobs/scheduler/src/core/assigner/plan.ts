@@ -13,22 +13,20 @@ import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
 import { countNextItems } from './capacity/next-items.js';
 import { needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
-import { planNextParts } from './remote/next-parts.js';
-import { explainIdleRemoteNodes } from './remote/idle-nodes.js';
-import { planTakeBacks } from './remote/take-backs.js';
+import type { AttemptTerms, Source } from './extension.js';
 import { createPart, decideNextStep } from './next-step.js';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
-import { type LiveAttempt, type TrackedNode, countFree } from './tracker/tracked-node.js';
+import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
 import type { Note, StopRequest, PlanOutbox } from './tracker/outbox.js';
 import type { RangeRead } from './tracker/job-reads.js';
 import type { TrackedPart } from './tracker/job-parts.js';
 import { addAttempt, addPart, resizeAttempt } from './parts.js';
 import { toAssignment } from './assignments.js';
 import { applyFit } from './fit/reports.js';
-import { hasLocalNode, reviewFits } from './fit/verdict.js';
+import { reviewFits } from './fit/verdict.js';
 import { finishDeferred } from './deferred.js';
-import { forgetReady, findNextPending, findPendingFor, updateReady } from './conditions/ready-jobs.js';
+import { forgetReady, findNextPending, updateReady } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
@@ -43,11 +41,7 @@ export interface Plan {
   readonly parts: NewPart[];
   readonly cuts: Array<{ readonly job: JobId; readonly generation: number; readonly cut: number }>;
   readonly attempts: Array<
-    AttemptRef & {
-      readonly node: NodeId;
-      readonly isSpeculative?: boolean;
-      readonly remoteUse?: Assignment['remoteUse'];
-    }
+    AttemptRef & { readonly node: NodeId; readonly isSpeculative?: boolean } & AttemptTerms['saved']
   >;
   readonly ended: EndedAttempt[];
   readonly fits: PlanOutbox['unsavedFits'];
@@ -98,14 +92,10 @@ export function plan(state: AssignerState, now: number): Plan {
   };
   state.outbox.loads.clear();
   resend(state, planned);
-  const remoteJobs = reviewJobs(state, planned, now);
+  const extended = reviewJobs(state, planned, now);
   const nodes = new NodeChooser(state, now);
-  assignParts(state, planned, nodes, remoteJobs, now);
+  assignParts(state, planned, nodes, extended, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
-  for (const job of remoteJobs) {
-    planTakeBacks(state, job, now);
-    explainIdleRemoteNodes(state, job);
-  }
   planned.drops.push(...state.outbox.takeStops());
   planSpeculativeAttempts(state, nodes, now, assign, () => isFull(state, planned));
   planned.notes.push(...state.outbox.notes.splice(0));
@@ -124,9 +114,9 @@ const sendsMax = 500;
 const isFull = ({ config }: AssignerState, { parts, attempts, sends }: Plan): boolean =>
   Math.max(parts.length, attempts.length) >= config.batchMax || sends.length >= sendsMax;
 
-/** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. Returns the jobs with remote nodes. */
+/** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. Returns those with an extension. */
 function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJob[] {
-  const remoteJobs: TrackedJob[] = [];
+  const extended: TrackedJob[] = [];
   for (const id of state.dirtyJobs.listDue(now)) {
     if (planned.parts.length >= state.config.batchMax) break;
     const job = state.jobs.get(id);
@@ -134,12 +124,12 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJo
       forgetReady(state, id, now);
       continue;
     }
-    if (job.fits.limited.size > 0) job.fits.hasLocalNode = hasLocalNode(state, job, now);
+    job.extension?.observe({ kind: 'reviewStarted' }, now);
     advanceJob(state, job, planned, now);
     updateReady(state, job, now);
-    if (job.fits.limited.size > 0) remoteJobs.push(job);
+    if (job.extension !== undefined) extended.push(job);
   }
-  return remoteJobs;
+  return extended;
 }
 
 /**
@@ -150,21 +140,20 @@ function assignParts(
   state: AssignerState,
   planned: Plan,
   nodes: NodeChooser,
-  remoteJobs: TrackedJob[],
+  extended: TrackedJob[],
   now: number,
 ): void {
   const cutJobs = new Set<TrackedJob>();
   const passed = new Map<TrackedPart, TrackedJob>();
-  const assignNext = (job: TrackedJob, node: TrackedNode, isLoan = false): void => {
-    const pending = findPendingFor(job, node.node);
+  const assignNext = (job: TrackedJob, node: TrackedNode, source: Source = 'slot'): void => {
+    const pending = job.extension ? job.extension.findPending(node.node) : findNextPending(job);
     if (pending === undefined) cutJobs.add(job);
     const part = pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now);
-    const live = startAttempt(state, job, part, node, now);
-    if (isLoan) resizeAttempt(state, live, 0);
-    else live.isQueued = live.remoteUse !== undefined && countFree(node) < 0;
+    const live = startAttempt(state, job, part, { node, source }, now);
+    if (source === 'loan') resizeAttempt(state, live, 0);
     addToPlan(state, planned, job, part, live, now);
   };
-  planLoans(state, now, (job, node) => isFull(state, planned) || assignNext(job, node, true));
+  planLoans(state, now, (job, node) => isFull(state, planned) || assignNext(job, node, 'loan'));
   while (!state.ready.isEmpty && nodes.hasRoom && !isFull(state, planned)) {
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
@@ -185,11 +174,7 @@ function assignParts(
     updateReady(state, job, now);
   }
   state.ready.endSkips(now);
-  for (const job of remoteJobs)
-    planNextParts(state, job, now, {
-      countItems: (node) => countNextItems(state, job, node),
-      queue: (node) => isFull(state, planned) || assignNext(job, node),
-    });
+  for (const job of extended) job.extension?.finishPlan((node) => isFull(state, planned) || assignNext(job, node), now);
   for (const { record } of cutJobs)
     planned.cuts.push({ job: record.spec.job, generation: record.generation, cut: record.cut });
 }
@@ -247,14 +232,13 @@ function startAttempt(
   state: AssignerState,
   job: TrackedJob,
   part: TrackedPart,
-  node: TrackedNode,
+  { node, source }: { node: TrackedNode; source: Source },
   now: number,
 ): LiveAttempt {
   const { spec } = job.record;
   job.pending.delete(part);
   node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
-  part.remoteUse = job.fits.getRemoteUse(node.node);
-  const live = addAttempt(state, job, part, part.lastAttempt + 1, node.node, now);
+  const live = addAttempt(state, job, part, { attempt: part.lastAttempt + 1, node: node.node, source }, now);
   applyFit(state, job, node.node, { kind: 'assigned', attempt: toAttemptKey(live.ref) }, now);
   return live;
 }
@@ -272,7 +256,7 @@ function addToPlan(
     ...live.ref,
     node: live.node,
     ...(live.isSpeculative && { isSpeculative: true }),
-    ...(live.remoteUse && { remoteUse: live.remoteUse }),
+    ...job.extension?.describeAttempt(live).saved,
   });
   addSend(state, planned, job, part, live);
   updateReady(state, job, now);

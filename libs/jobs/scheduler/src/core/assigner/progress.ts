@@ -1,10 +1,7 @@
 import { type JobEvent, calculateStartGapMs, hasNodeStatistics, summarizeShares } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
-import { countJobSlots } from './slots.js';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
-import { countQueued } from './remote/next-parts.js';
-import { countLostSlots, listLocalNodes } from './conditions/remote-benefit.js';
 import { countUsableSlots } from './conditions/usable-slots.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 
@@ -17,7 +14,9 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
   for (const job of state.jobs.values()) {
     if (!job.progress.isDue) continue;
     context ??= createWaitingContext(state, now, at);
-    const etaMs = job.progress.report(estimateLeftMs(job, countEffectiveSlots(state, job)));
+    const load = { running: job.attempts.count, slots: countUsableSlots(state, job) };
+    const { running, slots } = job.extension?.correctLoad(load) ?? load;
+    const etaMs = job.progress.report(estimateLeftMs(job, slots));
     const { record, results } = job;
     events.push({
       event: 'progress',
@@ -27,7 +26,7 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
       failed: results.failed,
       items: record.items,
       sealed: record.sealed,
-      running: job.attempts.count - countQueued(state, job),
+      running,
       waiting: explainWaiting(state, job, context),
       ...(etaMs !== undefined && { etaMs }),
       ...listShares(job),
@@ -44,14 +43,6 @@ function listShares({ record: { spec }, results }: TrackedJob): Pick<ProgressEve
   const ofNodes = [...results.shares].map(([name, items]) => ({ name, items }));
   const shares = summarizeShares(spec, ofNodes, sharesMax);
   return shares.machines.every(({ isSubmitter }) => isSubmitter) ? {} : { shares };
-}
-
-/** The time per item is measured locally, so a slot of a remote node counts only with its pace. */
-function countEffectiveSlots(state: AssignerState, job: TrackedJob): number {
-  const slots = countUsableSlots(state, job);
-  if (job.fits.limited.size === 0 || !job.fits.hasLocalNode) return slots;
-  const localSlots = listLocalNodes(state, job).reduce((sum, node) => sum + countJobSlots(job, node), 0);
-  return Math.max(Math.min(slots, localSlots), slots - countLostSlots(state, job));
 }
 
 function estimateLeftMs({ record, results, times: { msPerItem } }: TrackedJob, slots: number): number | undefined {

@@ -83,9 +83,8 @@ function isStraggler(state: AssignerState, { job, part, node }: Located, itemMs:
 }
 
 /** Returns whether the user permits speculative attempts, or the sandbox of the node proves that the job has no effects outside of it. */
-function mayRunTwice({ record, fits }: TrackedJob, { node, isConfined }: TrackedNode): boolean {
-  // A remote node returns its files before its commit, so the attempt that loses could overwrite the files of the winner.
-  if (fits.isRemote(node)) return false;
+function mayRunTwice({ record, extension }: TrackedJob, { node, isConfined }: TrackedNode): boolean {
+  if (extension?.describeNode(node).forbidsSpeculation) return false;
   const { speculativeAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
   const isSandboxed = isConfined && getMode(record.spec) === 'sandbox';
   return speculativeAttempts ?? (isSandboxed && !network && write.length === 0 && gpus === 0 && rate === undefined);
@@ -101,7 +100,12 @@ function startSpeculative(
   const { job, part } = first;
   const age = `${nameItem(part.from + items)} has run for ${Math.floor(itemMs / 1_000)} s on ${first.node.node}`;
   state.outbox.notify(job.record.spec.job, `${age}, so it also starts on ${node.node}; the first result counts`);
-  return { job, part, node, live: addAttempt(state, job, part, part.lastAttempt + 1, node.node, now) };
+  return {
+    job,
+    part,
+    node,
+    live: addAttempt(state, job, part, { attempt: part.lastAttempt + 1, node: node.node }, now),
+  };
 }
 
 /** Returns a node with many free slots that no other work needs. The node of the first attempt comes last, because it may be slow. */

@@ -1,3 +1,4 @@
+import type { JobCounts, JobRecord } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { AssignerConfig } from './config.js';
 import type { MetricEvent } from './metric-events.js';
@@ -7,8 +8,16 @@ import { FailureDetector } from './tracker/failure-detector.js';
 import { NodeRequests, NodeTable } from './tracker/node-table.js';
 import { PlanOutbox } from './tracker/outbox.js';
 import { StopConfirmations } from './tracker/stops.js';
-import { JobTable } from './tracker/tracked-job.js';
+import { JobTable, type TrackedJob } from './tracker/tracked-job.js';
 import type { ItemProgress, LiveAttempt } from './tracker/tracked-node.js';
+
+/** Creates a job with its extension, if it needs one. `before` is the version of the job that the new one replaces. */
+export type JobFactory = (
+  state: AssignerState,
+  record: JobRecord,
+  counts: JobCounts,
+  before?: TrackedJob,
+) => TrackedJob;
 
 /** What the leader knows. Each concern has its state and its transitions in ./tracker, as in the package `tracker` of etcd's raft. */
 export class AssignerState {
@@ -29,6 +38,7 @@ export class AssignerState {
 
   constructor(
     readonly config: AssignerConfig,
+    readonly createJob: JobFactory,
     now: number,
   ) {
     this.detector = new FailureDetector(config.lostMs, now);

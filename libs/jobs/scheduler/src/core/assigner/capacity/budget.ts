@@ -50,7 +50,7 @@ export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
   };
 }
 
-/** Long parts would delay the output of a command or an open job, the files of a remote part, another job, and a stop after a failure. */
+/** Long parts would delay the output of a command or an open job, another job, and a stop after a failure. A limited node can be slow. */
 function mayGrowParts({ jobs }: AssignerState, { record: { spec }, fits }: TrackedJob): boolean {
   const isClosedFunction = spec.command === undefined && getOpenInput(spec) === undefined;
   return isClosedFunction && fits.limited.size === 0 && jobs.size === 1 && spec.options.halt === undefined;

@@ -1,7 +1,7 @@
 import { getOpenInput } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { countFreeGpus, getCapacityStatus } from '../conditions/room.js';
-import { canAssign, listOwnNodes } from '../fit/admission.js';
+import { canAssign } from '../fit/admission.js';
 import { isHeld } from '../tracker/fit-transitions.js';
 import { countFree, hasRoom, type TrackedNode } from '../tracker/tracked-node.js';
 import { countAttemptSlots } from '../slots.js';
@@ -77,11 +77,7 @@ export class NodeChooser {
   }
 }
 
-/**
- * Returns the nodes of the submitter if another node has refused or can run the job only remotely. In a cluster with many such nodes, a returned part would otherwise
- * try one after the other.
- */
-const listPreferred = (job: TrackedJob): readonly NodeId[] => (job.fits.limited.size > 0 ? listOwnNodes(job) : []);
+const listPreferred = ({ extension }: TrackedJob): readonly NodeId[] => extension?.listPreferred() ?? [];
 
 const findLeast = (nodes: readonly TrackedNode[], count: (node: TrackedNode) => number): TrackedNode | undefined =>
   nodes.toSorted((one, other) => count(one) - count(other) || one.order - other.order)[0];
@@ -105,8 +101,8 @@ function findBestNode(
     if (getCapacityStatus(node, job, part) !== 'fits') continue;
     let score = countFree(node) / node.slots;
     if (listPreferred(job).includes(node.node)) score += 1;
-    // A node that rejected the job or can run it only remotely receives a part only if no other node has a free slot.
-    if (isHeld(job.fits.get(node.node)) || job.fits.getRemoteUse(node.node) === 'trial') score -= 1;
+    // A node that rejected the job receives a part only if no other node has a free slot.
+    if (isHeld(job.fits.get(node.node)) || job.extension?.describeNode(node.node).isLastChoice) score -= 1;
     else if (isStep(part) && node.node === job.record.spec.contact) score += 1_000;
     // If nodes are equal, an open job uses its contact node. That node can then start single items without the leader.
     else if (getOpenInput(job.record.spec) && node.node === job.record.spec.contact) score += 0.001;

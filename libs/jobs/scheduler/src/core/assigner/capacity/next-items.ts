@@ -11,17 +11,17 @@ import { getBudgetMs, getGrownCutConfig } from './budget.js';
 export function countNextItems(state: AssignerState, job: TrackedJob, { node }: TrackedNode): number {
   const { record } = job;
   const { itemsPerPart, itemsPerSlot } = record.spec.options;
+  const { pace = 1, startsSlowly = false } = job.extension?.describeNode(node) ?? {};
   const input = {
     remaining: record.items - record.cut,
-    // A slow remote node gets a smaller share of the last items, so that it ends with the other nodes.
-    slots: countUsableSlots(state, job) / (job.fits.hasLocalNode ? (job.fits.scores.getPace(node) ?? 1) : 1),
+    // A slow node gets a smaller share of the last items, so that it ends with the other nodes.
+    slots: countUsableSlots(state, job) / pace,
     openParts: job.parts.size,
     msPerItem: job.times.msPerItem,
     measuredItems: job.times.measuredItems,
     bytesPerItem: job.input.bytesPerItem,
     canStop: canStopBetweenItems(record.spec),
-    // The first items of a remote node wait for its files, and no recall frees the items behind them.
-    fixed: itemsPerPart ?? (job.fits.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),
+    fixed: itemsPerPart ?? (startsSlowly ? (itemsPerSlot ?? 1) : undefined),
     itemsPerSlot,
     open: describeOpenJob(state, job),
   };

@@ -1,7 +1,6 @@
-import type { JobId, NodeId } from '@das/kernel';
+import type { JobId } from '@das/kernel';
 import { getAttemptsMax, needsJobSlots, updateWorkersPerSlot } from './usable-slots.js';
-import { estimateRemoteBenefit } from './remote-benefit.js';
-import { isSerial, canAssign, toPlacementKey } from '../fit/admission.js';
+import { canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState } from '../state.js';
@@ -15,8 +14,7 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   updateWorkersPerSlot(state, job);
   const isWaiting = hasWork(job, now);
   job.fits.waitingSince = isWaiting ? (job.fits.waitingSince ?? now) : undefined;
-  job.fits.hasOnlyPinnedWork = isWaiting && findNextPortable(job) === undefined && !canCut(job);
-  if (job.fits.limited.size > 0) job.fits.remoteBenefit = estimateRemoteBenefit(state, job, now);
+  job.extension?.observe({ kind: 'readyUpdated' }, now);
   state.dirtyJobs.settle(spec.job, findNextReview(state, job, now));
   const { priority } = spec.options;
   const demand = { priority, running: job.attempts.slots, isWaiting, order: job.order };
@@ -38,7 +36,7 @@ function findNextReview(state: AssignerState, job: TrackedJob, now: number): num
     (least, at) => (at !== undefined && at > now && at < least ? at : least),
     Number.POSITIVE_INFINITY,
   );
-  return Math.min(next, findNextFitReview(state, job, now));
+  return Math.min(next, findNextFitReview(state, job, now), job.extension?.findNextReview(now) ?? Infinity);
 }
 
 /**
@@ -53,16 +51,6 @@ function findLevel(state: AssignerState, job: TrackedJob, now: number): number {
 
 /** Returns the pending part of the job that starts next. */
 export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job.pending.peek(mustRetryFirst(job));
-
-const findNextPortable = (job: TrackedJob): TrackedPart | undefined =>
-  mustRetryFirst(job) ? undefined : job.pending.peekPortable();
-
-/** Returns the pending part that the node gets next. Returns undefined if it gets a new part. */
-export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | undefined {
-  if (job.fits.getRemoteUse(node) !== 'trial' || isSerial(job)) return findNextPending(job);
-  // A new part for such a node is small, so few items wait while the node fetches.
-  return job.fits.isFetching(node) && canCut(job) ? undefined : findNextPortable(job);
-}
 
 /** Returns whether the state of the job, its `concurrency` and its rate permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {

@@ -1,6 +1,7 @@
 import type { JobCounts, OpenPart } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, openPart } from '../../../testing/assigner.scenario.js';
+import type { WorkspaceJob } from '../../workspace/workspace-job.js';
 import type { Plan } from '../plan.js';
 
 const node = parseNodeId('node-1');
@@ -107,8 +108,11 @@ describe('the repair of a range', () => {
   });
 
   it('keeps the children of a part local', () => {
+    cluster = Scenario.withNode(2);
+    cluster.load({ ...record, spec: { ...record.spec, workspace: { id: 'a'.repeat(64) } } });
     answer(refuse(), [openPart('map', 6, 10, { pin: {} })]);
-    expect(cluster.state.jobs.get(job)!.parts.get(openPart('map', 6, 10).part)?.pin).toEqual({});
+    const { parts } = cluster.state.jobs.get(job) as WorkspaceJob;
+    expect(parts.getPlace(parts.get(openPart('map', 6, 10).part)!).pin).toEqual({});
   });
 });
 

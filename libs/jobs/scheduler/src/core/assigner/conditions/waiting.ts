@@ -6,42 +6,19 @@ import {
   type Waiting,
   awaitsHostsText,
 } from '@das/contracts';
-import { formatBytes, formatDuration, type JobId } from '@das/kernel';
+import { formatDuration, type JobId } from '@das/kernel';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedNode } from '../tracker/tracked-node.js';
 import { canAssign, canRun, isSuitable, listWithheld, takesWork } from '../fit/admission.js';
-import {
-  describeMissingClient,
-  describeMissingFiles,
-  describeReturn,
-  explainNoneSuitable,
-  lacksClient,
-  lacksFiles,
-} from '../fit/sentences.js';
+import { explainNoneSuitable } from '../fit/sentences.js';
 import { isHeld } from '../tracker/fit-transitions.js';
-import { awaitsNewNodes, findUnavailableLocalNode } from '../fit/verdict.js';
-import { listAttemptsOn, listRemoteNodes } from './remote-benefit.js';
+import { awaitsNewNodes } from '../fit/verdict.js';
 import { type CapacityStatus, countHostRoom, getCapacityStatus, hasAllWorkers } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { getAttemptsMax } from './usable-slots.js';
 import { countAttemptSlots, countJobSlots, countOfferedSlots } from '../slots.js';
 import { isHalted } from '../failed-items.js';
-
-/** Names the nodes whose attempts mostly wait for files that they fetch. Returns undefined if no node waits. */
-function explainFetching(state: AssignerState, job: TrackedJob): Waiting | undefined {
-  const attempts = listRemoteNodes(state, job).flatMap((node) => listAttemptsOn(node, job));
-  const fetching = attempts.filter(
-    ({ waitsForFiles, remoteProgress, node }) =>
-      waitsForFiles && ((remoteProgress?.bytes ?? 0) > 0 || job.fits.isFetching(node)),
-  );
-  if (fetching.length === 0) return undefined;
-  const names = [...new Set(fetching.map(({ node }) => node))];
-  const bytes = fetching.reduce((sum, { remoteProgress }) => sum + (remoteProgress?.bytes ?? 0), 0);
-  const amount = bytes === 0 ? '' : ` (${formatBytes(bytes)})`;
-  const text = `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} fetching your files${amount}.`;
-  return { code: 'fetch', text: text.slice(0, 300), used: Math.ceil(job.attempts.slots) };
-}
 
 /** A job that could use more slots, and the reason why it does not get them. */
 export interface WaitingJob {
@@ -81,7 +58,8 @@ export function listWaiting(state: AssignerState, now: number, epochMs: number):
 /** Returns why a job does not use more slots. Returns undefined if its next part starts soon, or if nothing is left to start. */
 export function explainWaiting(state: AssignerState, job: TrackedJob, context: WaitingContext): Waiting | undefined {
   const reason = findReason(state, job, context);
-  return reason === undefined || reason.code === 'slots' ? (explainFetching(state, job) ?? reason) : reason;
+  if (reason !== undefined && reason.code !== 'slots') return reason;
+  return job.extension?.explainWaiting('attempts', context.now) ?? reason;
 }
 
 function findReason(state: AssignerState, job: TrackedJob, context: WaitingContext): Waiting | undefined {
@@ -91,9 +69,8 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   if (job.reads.isReloading || job.advancing || isHalted(job)) return undefined;
   const { record, attempts } = job;
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job);
-  if (job.fits.localNodes.size === 0 && [...job.fits.limited.values()].some(lacksClient))
-    return { code: 'client', text: describeMissingClient(job) };
-  if (awaitsFiles(state, job)) return { code: 'files', text: describeMissingFiles(job) };
+  const special = job.extension?.explainWaiting('job', now);
+  if (special !== undefined) return special;
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
   if (attempts.count >= getAttemptsMax(job)) return explainLimit(job);
   if (!hasNode(state, job, now)) return explainDrained(state, job) ?? explainPlacement(state, job, now, epochMs);
@@ -131,14 +108,6 @@ function isAtRate({ record, attempts, times: { msPerItem = Infinity } }: Tracked
   return rate !== undefined && attempts.count * calculateStartGapMs(rate) >= rateShare * msPerItem;
 }
 
-/** Returns whether the job has only remote nodes, and all that have not left wait for the file service. */
-function awaitsFiles({ nodes }: AssignerState, { fits }: TrackedJob): boolean {
-  const remoteNodes = fits.hasLocalNode
-    ? []
-    : [...fits.limited].flatMap(([node, fit]) => (nodes.has(node) ? [fit] : []));
-  return remoteNodes.some(lacksFiles) && remoteNodes.every((fit) => 'reason' in fit);
-}
-
 function hasNode({ nodes }: AssignerState, job: TrackedJob, now: number): boolean {
   for (const node of nodes.values()) if (canRun(job, node, now)) return true;
   return false;
@@ -154,14 +123,11 @@ function explainDrained({ nodes }: AssignerState, job: TrackedJob): Waiting | un
 
 /** Explains that all slots that may take a part are busy. The share is omitted if other nodes exist, because it refers to all nodes. */
 function explainSlots(state: AssignerState, job: TrackedJob, { priorities, now }: WaitingContext): Waiting {
+  const special = job.extension?.explainWaiting('slots', now);
+  if (special !== undefined) return special;
   const slots = countOfferedSlots(state, job);
-  const { record, attempts, fits } = job;
+  const { record, attempts } = job;
   const withheld = listWithheld(state, job, now).filter((node) => takesWork(job, node));
-  if (fits.hasOnlyPinnedWork && withheld.some(({ node }) => fits.getRemoteUse(node) === 'trial')) {
-    const own = findUnavailableLocalNode(state, job, now);
-    const text = 'Only your machine can run its next items, and all slots there are busy.';
-    return own === undefined ? { code: 'slots', text, used: Math.ceil(attempts.slots) } : describeReturn(job, [own]);
-  }
   const placed = state.nodes.countOnce(record.spec, (node) => (isSuitable(job, node) ? countJobSlots(job, node) : 0));
   const suitable = withheld.reduce((rest, node) => rest - countJobSlots(job, node), placed);
   if (suitable <= 0) return { code: 'slots', text: 'No node offers it a slot now.', used: 0 };
@@ -211,7 +177,7 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const { verdict, limited } = job.fits;
   const refusal = [...limited.values()].find((fit) => 'reason' in fit);
   const delay = state.nodeRequests.delay?.text ?? 'das alloc list or your autoscaler shows the requests';
-  if (verdict?.kind === 'awaitReturn') return describeReturn(job, verdict.away);
+  if (verdict?.waiting !== undefined) return verdict.waiting;
   if (verdict?.kind === 'awaitHosts') {
     const text = `${awaitsHostsText} ${formatList(verdict.away)}.`.slice(0, 300);
     return { code: 'placement', text, until: epochMs + verdict.until! - now };
@@ -220,11 +186,10 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
     return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
   if (verdict?.kind === 'awaitNewNodes' || (refusal === undefined && awaitsNewNodes(state, job, now)))
     return { code: 'placement', text: `A new node must start first; ${delay}.` };
-  if ([...limited.values()].some(lacksFiles)) return { code: 'files', text: describeMissingFiles(job) };
+  const special = job.extension?.explainWaiting('nodes', now);
+  if (special !== undefined) return special;
   if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'storage')
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
-  if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'question')
-    return { code: 'files', text: 'The other machines have paused for a question about a private path.' };
   const text = `No node fits: ${refusal?.reason.message ?? explainNoneSuitable(state, job)}.`.slice(0, 300);
   return { code: 'placement', text, ...(verdict?.since !== undefined && { until: epochMs + verdict.until! - now }) };
 }

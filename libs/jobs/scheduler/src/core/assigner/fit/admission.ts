@@ -9,16 +9,12 @@ import {
   listNewOptions,
   namesNodes,
 } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedNode } from '../tracker/tracked-node.js';
 import { type Fit, isExcluded, isHeld } from '../tracker/fit-transitions.js';
 
 /* Answers whether a node may receive a part of a job now. */
-
-/** Returns the nodes on the machine of the submitter. */
-export const listOwnNodes = ({ record }: TrackedJob): readonly NodeId[] => record.spec.workspace?.ownNodes ?? [];
 
 /** Returns whether the node is reserved for other jobs, or has 0 slots in the option `hosts`. */
 export const isOffLimits = ({ record: { spec } }: TrackedJob, { node: name, isReserved }: TrackedNode): boolean =>
@@ -56,26 +52,9 @@ function acceptsPart({ fits }: TrackedJob, node: TrackedNode, now: number): bool
   return isHeld(fit) ? now >= fit.until && !isProbing(fit, node) : !isExcluded(fit);
 }
 
-/** With `-j1`, an item can depend on the one before it, so no part may pass another. */
-export const isSerial = ({ record }: TrackedJob): boolean => record.spec.options.concurrency === 1;
+const givesWay = ({ extension }: TrackedJob, node: TrackedNode): boolean => extension?.givesWay(node) === true;
 
-/** Returns whether a remote node must leave the waiting parts to other nodes. */
-function givesWay(job: TrackedJob, { node, slots }: TrackedNode): boolean {
-  const { fits, parts, attempts, pending } = job;
-  const { msPerItem = 0 } = job.times;
-  const { remoteBenefit, scores } = fits;
-  if (fits.isFetching(node) && attempts.countOn(node) === 0 && !remoteBenefit.admitsColdNode) return true;
-  if (fits.getRemoteUse(node) !== 'trial') return false;
-  if (isSerial(job) && pending.peek(false) !== pending.peekPortable()) return true;
-  // Without the limit of suspicions, a node that fails every item would pin all parts of the job.
-  if (fits.hasOnlyPinnedWork || (parts.suspicions.get(node) ?? 0) >= slots) return true;
-  // The last items stay local if one of them would end later on the remote node than all of them would locally.
-  return fits.isFetching(node)
-    ? !remoteBenefit.wantsColdNode
-    : msPerItem / (scores.getPace(node) ?? 1) > remoteBenefit.leftMs;
-}
-
-/** Like {@link canAssign}, but also true for a remote node that gives way. */
+/** Like {@link canAssign}, but also true for a node that gives way to others. */
 export const canRun = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
   isPlacedOn(job, node) && acceptsPart(job, node, now);
 

@@ -65,10 +65,3 @@ export function toDelay(topic: Delay): Cause {
 }
 
 export const lostNode: Cause = { kind: 'lost', topic: '', message: 'the connection was lost', hint: seeNodes };
-
-export const slowRemote: Cause = {
-  kind: 'slow',
-  topic: '',
-  message:
-    'your machine became free while files were still being fetched; fetched software stays there for the next job',
-};

@@ -11,20 +11,9 @@ export class PendingParts<
   readonly #others = new RankedQueue<Part>();
   /** Parts in their cooldown, sorted by the end of the cooldown. */
   readonly #cooling = new RankedQueue<Part>();
-  /** The parts of `#others` that may run remotely. So a part that waits for a local node blocks no remote node. */
-  readonly #portable = new RankedQueue<Part>();
-
-  #portableItems = 0;
-
-  constructor(private readonly isPortable: (part: Part) => boolean) {}
 
   get size(): number {
     return this.#retries.size + this.#others.size + this.#cooling.size;
-  }
-
-  /** Number of items in the parts that may start remotely. */
-  get portableItems(): number {
-    return this.#portableItems;
   }
 
   /** The part whose cooldown ends first. */
@@ -34,12 +23,11 @@ export class PendingParts<
 
   push(part: Part, now: number): void {
     if (part.cooldownUntil > now) this.#cooling.set(part, part.cooldownUntil, 0);
-    else this.#enqueue(part);
+    else this.enqueue(part);
   }
 
   delete(part: Part): void {
-    if (this.#portable.has(part)) this.#portableItems -= part.to - part.from;
-    for (const queue of [this.#cooling, this.#retries, this.#others, this.#portable]) queue.delete(part);
+    for (const queue of [this.#cooling, this.#retries, this.#others]) queue.delete(part);
   }
 
   /** Makes parts available if their cooldown has ended. */
@@ -47,7 +35,7 @@ export class PendingParts<
     for (let part = this.#cooling.peek(); part !== undefined; part = this.#cooling.peek()) {
       if (part.cooldownUntil > now) return;
       this.#cooling.delete(part);
-      this.#enqueue(part);
+      this.enqueue(part);
     }
   }
 
@@ -56,15 +44,7 @@ export class PendingParts<
     return this.#retries.peek() ?? (retriesOnly ? undefined : this.#others.peek());
   }
 
-  /** Returns the next part that may start remotely. */
-  peekPortable(): Part | undefined {
-    return this.#portable.peek();
-  }
-
-  #enqueue(part: Part): void {
+  protected enqueue(part: Part): void {
     (part.tries > 0 ? this.#retries : this.#others).set(part, part.from, 0);
-    if (!this.isPortable(part) || this.#portable.has(part)) return;
-    this.#portable.set(part, part.from, 0);
-    this.#portableItems += part.to - part.from;
   }
 }

@@ -1,6 +1,9 @@
 import type { Failure, StoredFit } from '@das/contracts';
 
-/* May this node run this job? The leader learns the answer by trying. Diagram: docs/internals/node-fit.md. */
+/*
+ * May this node run this job? The leader learns the answer by trying. Diagram: docs/internals/node-fit.md.
+ * A sandboxed job has only the states `untried`, `paused` and `refusing`. The others, and the events that lead to them, are for ../../workspace.
+ */
 
 /** The node takes parts. */
 type Usable = Exclude<StoredFit, { kind: 'left' }>;

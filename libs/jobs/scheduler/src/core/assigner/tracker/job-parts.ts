@@ -1,4 +1,4 @@
-import type { NewPart, OpenPart, PartKind, Pin } from '@das/contracts';
+import type { NewPart, OpenPart, PartKind } from '@das/contracts';
 import type { NodeId, PartId } from '@das/kernel';
 import { Table } from './table.js';
 import type { LiveAttempt } from './tracked-node.js';
@@ -24,9 +24,6 @@ export interface TrackedPart {
   former?: LiveAttempt | undefined;
   /** Set while the last attempt has ended with the loss of this node, and no other one has started. */
   lostOn: NodeId | undefined;
-  /** The field `remoteUse` of the last assignment. */
-  remoteUse: OpenPart['remoteUse'];
-  pin: Pin | undefined;
 }
 
 /** A new part, or one that the store has returned. */
@@ -36,8 +33,6 @@ export type PartFacts = Omit<NewPart, 'job' | 'generation'> & Partial<OpenPart>;
 export class JobParts extends Table<PartId, TrackedPart> {
   /** Number of parts with an item that is retried. */
   retrying = 0;
-  /** For each node, the number of parts whose pin suspects it. */
-  readonly suspicions = new Map<NodeId, number>();
   /** Steps whose part was saved or loaded. If the job has no open part, these steps have ended. */
   readonly ensured = new Set<PartKind>();
 
@@ -57,8 +52,6 @@ export class JobParts extends Table<PartId, TrackedPart> {
       cooldownUntil: now + (open.cooldownMs ?? 0),
       live: new Map(),
       lostOn: open.lostOn,
-      remoteUse: open.remoteUse,
-      pin: open.pin,
     };
     this.rows.set(part.part, part);
     this.#count(part, 1);
@@ -72,18 +65,7 @@ export class JobParts extends Table<PartId, TrackedPart> {
     this.rows.delete(id);
   }
 
-  /** Returns the change that the store must save. A plain pin does not replace a suspicion. */
-  pin(part: TrackedPart, pin: Pin | undefined): { pin: Pin } | undefined {
-    if (pin === undefined || (part.pin !== undefined && pin.suspicion === undefined)) return undefined;
-    this.#count(part, -1);
-    part.pin = pin;
-    this.#count(part, 1);
-    return { pin };
-  }
-
-  #count({ kind, tries, pin }: TrackedPart, change: 1 | -1): void {
+  #count({ kind, tries }: TrackedPart, change: 1 | -1): void {
     if (kind === 'map' && tries > 0) this.retrying += change;
-    const node = pin?.suspicion?.node;
-    if (node !== undefined) this.suspicions.set(node, (this.suspicions.get(node) ?? 0) + change);
   }
 }

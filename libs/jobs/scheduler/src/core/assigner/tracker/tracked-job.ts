@@ -1,5 +1,6 @@
 import type { JobCounts, JobRecord } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import type { JobExtension } from '../extension.js';
 import { JobFits } from './job-fits.js';
 import { PendingParts } from '../queues/pending-parts.js';
 import { ItemTimes } from './item-times.js';
@@ -23,14 +24,13 @@ export class TrackedJob {
   crowding = 1;
   /** A request to change the state of the job is in progress. Until its reply, the job gets no attempt and no other such request. */
   advancing = false;
+  /** A sandboxed job has none. */
+  extension: JobExtension | undefined;
 
   readonly input = new JobInput();
   readonly parts = new JobParts();
-  /** Open parts without a live attempt. Steps, retried items and pinned parts run remotely only if no node is local. */
-  readonly pending: PendingParts<TrackedPart> = new PendingParts(
-    ({ kind, tries, pin }) =>
-      this.record.spec.workspace?.mayRunRemotely === true && kind === 'map' && tries === 0 && pin === undefined,
-  );
+  /** Open parts without a live attempt. */
+  readonly pending = new PendingParts<TrackedPart>();
   readonly attempts = new JobAttempts();
   readonly results: JobResults;
   readonly progress = new JobProgress();

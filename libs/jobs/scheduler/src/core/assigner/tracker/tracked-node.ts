@@ -1,10 +1,4 @@
-import {
-  type Assignment,
-  type AttemptRef,
-  type RemoteProgress,
-  type LabelledNode,
-  toLabelledNode,
-} from '@das/contracts';
+import { type AttemptRef, type LabelledNode, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { NodeReports } from './node-reports.js';
 
@@ -14,18 +8,6 @@ export interface LiveAttempt {
   readonly node: NodeId;
   /** The attempt started while another attempt of its part was live. */
   readonly isSpeculative: boolean;
-  /** The field `remoteUse` of the assignment. */
-  readonly remoteUse: Assignment['remoteUse'];
-  /** The attempt is one of the first on its remote node. It waits for files, so its duration is not typical of the items. */
-  readonly isFetching: boolean;
-  /** The measurements of the latest heartbeat. */
-  remoteProgress?: RemoteProgress | undefined;
-  /** The attempt has mostly waited for files since the heartbeat before. The first attempts of a remote node begin in this state. */
-  waitsForFiles: boolean;
-  /** The attempt is on a remote node, and had no slot at its assignment or at the latest heartbeat. */
-  isQueued: boolean;
-  /** Time of the last request for a take-back. */
-  askedBackAt?: number | undefined;
   /** Time when the assignment was last sent, or when a new leader loaded it. */
   sentAt: number;
   /** Number of consecutive heartbeats that did not list the attempt. */

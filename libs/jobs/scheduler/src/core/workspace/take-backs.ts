@@ -1,13 +1,13 @@
-import { benignEndReasons, type RemoteProgress, type NodeAttempt } from '@das/contracts';
-import { canCut, mayStartAttempt } from '../conditions/ready-jobs.js';
-import { countHostRoom } from '../conditions/room.js';
-import { canAssign } from '../fit/admission.js';
-import { recordCause, slowRemote } from '../fit/causes.js';
-import { endAttempt } from '../parts.js';
-import { countFree, type LiveAttempt, type TrackedNode } from '../tracker/tracked-node.js';
-import type { AssignerState } from '../state.js';
-import type { TrackedJob } from '../tracker/tracked-job.js';
-import { listAttemptsOn, listRemoteNodes, listLocalNodes } from '../conditions/remote-benefit.js';
+import { benignEndReasons, type Cause, type RemoteProgress, type NodeAttempt } from '@das/contracts';
+import { canCut, mayStartAttempt } from '../assigner/conditions/ready-jobs.js';
+import { countHostRoom } from '../assigner/conditions/room.js';
+import { canAssign } from '../assigner/fit/admission.js';
+import { recordCause } from '../assigner/fit/causes.js';
+import { endAttempt } from '../assigner/parts.js';
+import { countFree, type LiveAttempt, type TrackedNode } from '../assigner/tracker/tracked-node.js';
+import type { AssignerState } from '../assigner/state.js';
+import type { AttemptFacts } from './workspace-fits.js';
+import { type WorkspaceJob, listAttemptsOn, listLocalNodes, listRemoteNodes } from './workspace-job.js';
 
 /* Estimates from the measurements of a remote attempt. A wrong estimate only costs time (ADR 110). */
 
@@ -56,51 +56,61 @@ function hasMostlyWaited(before: RemoteProgress | undefined, after: RemoteProgre
 /** Interval at which a request is repeated (ms). It can be lost, or arrive before its assignment. */
 const repeatMs = 500;
 
+const slowRemote: Cause = {
+  kind: 'slow',
+  topic: '',
+  message:
+    'your machine became free while files were still being fetched; fetched software stays there for the next job',
+};
+
 /** Takes the measurements of an attempt from a heartbeat. */
 export function recordRemoteProgress(
   state: AssignerState,
-  job: TrackedJob,
+  job: WorkspaceJob,
   live: LiveAttempt,
   reported: NodeAttempt,
 ): void {
   const { phase, remoteProgress } = reported;
-  if (live.remoteUse === undefined) return;
-  live.isQueued = phase === 'queued';
+  const facts = job.fits.getAttempt(live);
+  if (facts.remoteUse === undefined) return;
+  facts.isQueued = phase === 'queued';
   // A heartbeat can omit an unchanged attempt, and its old report is then compared again.
-  if (live.isQueued || (remoteProgress !== undefined && remoteProgress === live.remoteProgress)) return;
+  if (facts.isQueued || (remoteProgress !== undefined && remoteProgress === facts.remoteProgress)) return;
   const waitsForFiles =
-    phase === 'running' && remoteProgress !== undefined && hasMostlyWaited(live.remoteProgress, remoteProgress);
-  if (waitsForFiles || live.waitsForFiles) {
+    phase === 'running' && remoteProgress !== undefined && hasMostlyWaited(facts.remoteProgress, remoteProgress);
+  if (waitsForFiles || facts.waitsForFiles) {
     job.progress.isDue = true;
     state.dirtyJobs.add(live.ref.job);
   }
-  Object.assign(live, { remoteProgress, waitsForFiles });
+  Object.assign(facts, { remoteProgress, waitsForFiles });
 }
 
 /** Returns whether an attempt still waits for a slot on its node. The last heartbeat can be older than the end of the part before it. */
-export const isStillQueued = (node: TrackedNode, live: LiveAttempt): boolean => live.isQueued && countFree(node) < 0;
+export const isStillQueued = (node: TrackedNode, { isQueued }: AttemptFacts): boolean =>
+  isQueued && countFree(node) < 0;
 
 /** Must be called after the plan has assigned all other work. */
-export function planTakeBacks(state: AssignerState, job: TrackedJob, now: number): void {
+export function planTakeBacks(state: AssignerState, job: WorkspaceJob, now: number): void {
   if (!job.fits.hasLocalNode || !mayStartAttempt(job, now)) return;
   for (const live of new Set([...listLateAttempts(state, job, now), ...listHopelessAttempts(state, job)])) {
-    if (now - (live.askedBackAt ?? -Infinity) < repeatMs) continue;
-    live.askedBackAt = now;
+    const facts = job.fits.getAttempt(live);
+    if (now - (facts.askedBackAt ?? -Infinity) < repeatMs) continue;
+    facts.askedBackAt = now;
     state.outbox.stops.push({ node: live.node, attempts: [live.ref], isTakeBack: true });
   }
 }
 
 /** Returns the measurements of an attempt that its node would probably return. */
-const findOffer = ({ remoteUse, remoteProgress }: LiveAttempt): RemoteProgress | undefined =>
+const findOffer = ({ remoteUse, remoteProgress }: AttemptFacts): RemoteProgress | undefined =>
   remoteUse === 'trial' && remoteProgress?.mustStay !== true ? remoteProgress : undefined;
 
-function estimateWorkMs({ parts, times: { msPerItem = 0 } }: TrackedJob, { ref }: LiveAttempt): number {
+function estimateWorkMs({ parts, times: { msPerItem = 0 } }: WorkspaceJob, { ref }: LiveAttempt): number {
   const part = parts.get(ref.part);
   return part === undefined ? 0 : (part.to - part.from) * msPerItem;
 }
 
 /** Returns one attempt for each idle local slot. Queued attempts come first, because they lose nothing. */
-function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): LiveAttempt[] {
+function listLateAttempts(state: AssignerState, job: WorkspaceJob, now: number): LiveAttempt[] {
   if (job.pending.size > 0 || canCut(job)) return [];
   const places = listLocalNodes(state, job).filter((node) => canAssign(job, node, now));
   const idle = places.reduce(
@@ -112,8 +122,9 @@ function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): L
   const slow: LiveAttempt[] = [];
   for (const node of listRemoteNodes(state, job))
     for (const live of listAttemptsOn(node, job)) {
-      const offer = findOffer(live);
-      if (live.remoteUse === 'trial' && isStillQueued(node, live)) queued.push(live);
+      const facts = job.fits.getAttempt(live);
+      const offer = findOffer(facts);
+      if (facts.remoteUse === 'trial' && isStillQueued(node, facts)) queued.push(live);
       else if (offer !== undefined && isSlowerThanNewRun(offer, estimateWorkMs(job, live))) slow.push(live);
     }
   const late = [...queued, ...slow];
@@ -124,7 +135,7 @@ function listLateAttempts(state: AssignerState, job: TrackedJob, now: number): L
  * Returns the first parts of remote nodes that will not end before the job does. They stay while they cost the submitter little. Near the end,
  * they return before a slot is idle, because a slow link also delays the take-back.
  */
-function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttempt[] {
+function listHopelessAttempts(state: AssignerState, job: WorkspaceJob): LiveAttempt[] {
   const { fits, record } = job;
   const { msPerItem } = job.times;
   if (msPerItem === undefined || !record.sealed) return [];
@@ -132,25 +143,30 @@ function listHopelessAttempts(state: AssignerState, job: TrackedJob): LiveAttemp
   const cold = listRemoteNodes(state, job).flatMap((node) =>
     fits.isFetching(node.node) ? listAttemptsOn(node, job) : [],
   );
-  const costMs = cold.reduce(
-    (sum, { remoteProgress }) => sum + (remoteProgress ? calculateServingMs(remoteProgress) : 0),
-    fits.wastedMs,
-  );
+  const costMs = cold
+    .map((live) => fits.getAttempt(live))
+    .reduce(
+      (sum, { remoteProgress }) => sum + (remoteProgress ? calculateServingMs(remoteProgress) : 0),
+      fits.wastedMs,
+    );
   if (cold.length === 0 || (costMs < wasteMsMax && wantsColdNode)) return [];
   // Otherwise, other jobs occupy the local slots.
   if (!listLocalNodes(state, job).some(({ node }) => job.attempts.countOn(node) > 0)) return [];
   return cold.filter((live) => {
-    const offer = live.waitsForFiles ? findOffer(live) : undefined;
+    const facts = fits.getAttempt(live);
+    const offer = facts.waitsForFiles ? findOffer(facts) : undefined;
     const workMs = estimateWorkMs(job, live);
     return offer !== undefined && !promisesItem(offer, workMs, leftMs + workMs);
   });
 }
 
 /** Ends an attempt whose node has agreed to a take-back. Its part runs locally, and the node gets no strike. */
-export function finishTakeBack(state: AssignerState, job: TrackedJob, live: LiveAttempt, now: number): void {
-  if (live.remoteProgress !== undefined) recordCause(state, job, live.node, slowRemote);
-  if (live.remoteProgress !== undefined && job.fits.isFetching(live.node))
-    job.fits.wastedMs += calculateServingMs(live.remoteProgress);
+export function finishTakeBack(state: AssignerState, job: WorkspaceJob, live: LiveAttempt, now: number): void {
+  const facts = job.fits.getAttempt(live);
+  if (facts.remoteProgress !== undefined) recordCause(state, job, live.node, slowRemote);
+  if (facts.remoteProgress !== undefined && job.fits.isFetching(live.node))
+    job.fits.wastedMs += calculateServingMs(facts.remoteProgress);
+  facts.pin = {};
   job.progress.isDue = true;
-  endAttempt(state, live, benignEndReasons.takenBack, now, { cause: 'gaveWay', pin: {} });
+  endAttempt(state, live, benignEndReasons.takenBack, now, { cause: 'gaveWay' });
 }

@@ -1,8 +1,8 @@
 import type { AttemptFinished, RemoteProgress, JobSpec, NodeAttempt } from '@das/contracts';
 import { type EpochMs, parseNodeId } from '@das/kernel';
-import { Scenario, createJobRecord } from '../../../testing/assigner.scenario.js';
-import { collectProgress } from '../progress.js';
-import type { Plan } from '../plan.js';
+import { Scenario, createJobRecord } from '../../testing/assigner.scenario.js';
+import { collectProgress } from '../assigner/progress.js';
+import type { Plan } from '../assigner/plan.js';
 
 const needed = { code: 'REMOTE_NEEDED', message: 'no manifest' };
 const toProgress = (elapsedMs: number, waitedMs: number, more: Partial<RemoteProgress> = {}): RemoteProgress => ({

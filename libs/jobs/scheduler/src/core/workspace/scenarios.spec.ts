@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { type Assignment, type AttemptFinished, type Failure, savePlan } from '@das/contracts';
 import { type Clock, type NodeId, parseNodeId } from '@das/kernel';
 import * as store from '@das/store-core/testing';
-import { checkState, createHeartbeat, createJobRecord } from '../../../testing/assigner.scenario.js';
-import type { SchedulerEffect, SchedulerEvent, SchedulerState } from '../../scheduler-types.js';
-import { createScheduler, stepScheduler } from '../../scheduler.js';
-import { listWaiting } from '../conditions/waiting.js';
-import { defaultAssignerConfig } from '../config.js';
+import { checkState, createHeartbeat, createJobRecord } from '../../testing/assigner.scenario.js';
+import type { SchedulerEffect, SchedulerEvent, SchedulerState } from '../scheduler-types.js';
+import { createScheduler, stepScheduler } from '../scheduler.js';
+import { listWaiting } from '../assigner/conditions/waiting.js';
+import { defaultAssignerConfig } from '../assigner/config.js';
 
 /*
  * Runs the files in testdata with the real scheduler and the store in memory. A file has commands, each followed by `----` and its output.
@@ -191,7 +191,7 @@ class Cluster {
   }
 }
 
-const folder = join(__dirname, '../../../../testdata');
+const folder = join(__dirname, '../../../testdata');
 
 it.each(readdirSync(folder))('%s', (name) => {
   const cluster = new Cluster();

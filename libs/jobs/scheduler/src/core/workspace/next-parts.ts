@@ -1,12 +1,13 @@
 import { fitsAnySlot } from '@das/contracts';
-import { hasWork } from '../conditions/ready-jobs.js';
-import { countHostRoom } from '../conditions/room.js';
-import { countUsableSlots } from '../conditions/usable-slots.js';
-import { canAssign } from '../fit/admission.js';
-import { countFree, type TrackedNode } from '../tracker/tracked-node.js';
-import type { AssignerState } from '../state.js';
-import type { TrackedJob } from '../tracker/tracked-job.js';
-import { countWaitingItems, listAttemptsOn, listRemoteNodes } from '../conditions/remote-benefit.js';
+import { countNextItems } from '../assigner/capacity/next-items.js';
+import { hasWork } from '../assigner/conditions/ready-jobs.js';
+import { countHostRoom } from '../assigner/conditions/room.js';
+import { countUsableSlots } from '../assigner/conditions/usable-slots.js';
+import { canAssign } from '../assigner/fit/admission.js';
+import { countFree, type TrackedNode } from '../assigner/tracker/tracked-node.js';
+import type { AssignerState } from '../assigner/state.js';
+import { type WorkspaceJob, listAttemptsOn, listRemoteNodes } from './workspace-job.js';
+import { countWaitingItems } from './remote-benefit.js';
 import { isStillQueued } from './take-backs.js';
 
 /* A busy remote node gets one more part, and fetches its inputs while it waits for a slot. A take-back withdraws it at no cost (ADR 110). */
@@ -17,31 +18,33 @@ const itemMsMax = 10_000;
 const roundsMin = 1.5;
 
 /** Returns whether the job may have an attempt without a slot. Its limits would count that attempt, and other jobs would wait for it. */
-function mayQueue({ jobs }: AssignerState, job: TrackedJob, now: number): boolean {
+function mayQueue({ jobs }: AssignerState, job: WorkspaceJob, now: number): boolean {
   const { options } = job.record.spec;
   if (options.concurrency !== undefined || options.rate !== undefined || !fitsAnySlot(options)) return false;
   if (!job.fits.hasLocalNode || (job.times.msPerItem ?? Infinity) > itemMsMax || !hasWork(job, now)) return false;
   return [...jobs.values()].every((other) => other === job || other.fits.waitingSince === undefined);
 }
 
-/** Calls `queue` for each remote node that gets its next part now. `countItems` returns the size of a new part for a node. */
+/** Calls `queue` for each remote node that gets its next part now. */
 export function planNextParts(
   state: AssignerState,
-  job: TrackedJob,
+  job: WorkspaceJob,
+  queue: (node: TrackedNode) => void,
   now: number,
-  { countItems, queue }: { countItems: (node: TrackedNode) => number; queue: (node: TrackedNode) => void },
 ): void {
   if (!mayQueue(state, job, now)) return;
   for (const node of listRemoteNodes(state, job)) {
     const pace = job.fits.get(node.node).kind === 'warmRemote' ? job.fits.scores.getPace(node.node) : undefined;
     if (pace === undefined || node.draining || countFree(node) !== 0 || !canAssign(job, node, now)) continue;
     if (countHostRoom(job, node) <= 0) continue;
-    const hasEnoughItems = countWaitingItems(job) * pace >= roundsMin * countUsableSlots(state, job) * countItems(node);
+    const hasEnoughItems =
+      countWaitingItems(job) * pace >= roundsMin * countUsableSlots(state, job) * countNextItems(state, job, node);
     if (hasEnoughItems && hasWork(job, now) && listAttemptsOn(node, job).length === node.live.size) queue(node);
   }
 }
 
 /** Returns the number of attempts of the job that wait for a slot on a remote node. */
-export const countQueued = (state: AssignerState, job: TrackedJob): number =>
-  listRemoteNodes(state, job).flatMap((node) => listAttemptsOn(node, job).filter((live) => isStillQueued(node, live)))
-    .length;
+export const countQueued = (state: AssignerState, job: WorkspaceJob): number =>
+  listRemoteNodes(state, job).flatMap((node) =>
+    listAttemptsOn(node, job).filter((live) => isStillQueued(node, job.fits.getAttempt(live))),
+  ).length;

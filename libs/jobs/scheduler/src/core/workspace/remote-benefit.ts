@@ -1,11 +1,9 @@
 import { backlogMsMin } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
-import type { RemoteBenefitEstimate } from '../tracker/job-fits.js';
-import { countJobSlots } from '../slots.js';
-import type { AssignerState } from '../state.js';
-import type { LiveAttempt, TrackedNode } from '../tracker/tracked-node.js';
-import type { TrackedJob } from '../tracker/tracked-job.js';
-import type { TrackedPart } from '../tracker/job-parts.js';
+import { countJobSlots } from '../assigner/slots.js';
+import type { AssignerState } from '../assigner/state.js';
+import type { LiveAttempt } from '../assigner/tracker/tracked-node.js';
+import type { RemoteBenefitEstimate } from './workspace-fits.js';
+import { type WorkspaceJob, listAttemptsOn, listLocalNodes, listRemoteNodes } from './workspace-job.js';
 
 /* Decides whether a remote node would make a job end sooner (ADR 110). */
 
@@ -17,35 +15,18 @@ const wasteShare = 0.03;
 const coldNodesMax = 2;
 /** After this time, a node that still fetches no longer delays other nodes (ms). Its own link is probably the limit. */
 const turnMs = 10_000;
-
-export const listRemoteNodes = ({ nodes }: AssignerState, { fits }: TrackedJob): TrackedNode[] =>
-  [...fits.limited.keys()].flatMap((name) => (fits.isRemote(name) ? (nodes.get(name) ?? []) : []));
-
-export const listAttemptsOn = ({ live }: TrackedNode, { record }: TrackedJob): LiveAttempt[] =>
-  [...live.values()].filter(({ ref }) => ref.job === record.spec.job);
-
-export function listLocalNodes({ nodes }: AssignerState, { record, fits }: TrackedJob): TrackedNode[] {
-  const names = new Set<NodeId>([...(record.spec.workspace?.ownNodes ?? []), ...fits.localNodes]);
-  return [...names].flatMap((name) => nodes.get(name) ?? []).filter(({ draining, drained }) => !draining && !drained);
-}
-
-/** Records the start of an attempt, and returns its fields that concern remote nodes. */
-export function beginRemoteAttempt(job: TrackedJob, { remoteUse }: TrackedPart, node: NodeId, now: number) {
-  const isFetching = job.fits.isFetching(node);
-  if (remoteUse === undefined) job.fits.placedAt = now;
-  job.progress.isDue ||= isFetching;
-  return { remoteUse, isFetching, waitsForFiles: isFetching, isQueued: false };
-}
+/** Pause between two checks of a job with remote nodes (ms). It is short while the age of the first items decides whether a remote node starts. */
+const remoteReviewMs = { first: 80, later: 400 };
 
 /** Returns the number of items that wait, and that a remote node may run. */
-export const countWaitingItems = ({ record, pending }: TrackedJob): number =>
+export const countWaitingItems = ({ record, pending }: WorkspaceJob): number =>
   record.items - record.cut + pending.portableItems;
 
 /**
  * Items that have waited for some time will probably wait as long again. This covers a wrong estimate, and local slots that other jobs
  * occupy.
  */
-export function estimateRemoteBenefit(state: AssignerState, job: TrackedJob, now: number): RemoteBenefitEstimate {
+export function estimateRemoteBenefit(state: AssignerState, job: WorkspaceJob, now: number): RemoteBenefitEstimate {
   const { record, fits } = job;
   const { msPerItem } = job.times;
   const stallMs = now - Math.max(fits.waitingSince ?? now, fits.placedAt);
@@ -64,9 +45,19 @@ export function estimateRemoteBenefit(state: AssignerState, job: TrackedJob, now
   };
 }
 
+/** The estimate changes with the time, so a job with remote nodes is checked regularly. */
+export function findNextReview({ record, fits, attempts, times }: WorkspaceJob, now: number): number {
+  const isWaiting = fits.waitingSince !== undefined;
+  const isActive = isWaiting || attempts.count > 0;
+  if (fits.limited.size === 0 || !isActive || record.spec.workspace?.mayRunRemotely !== true) return Infinity;
+  const isFirst = isWaiting && times.msPerItem === undefined && !fits.remoteBenefit.wantsColdNode;
+  return now + remoteReviewMs[isFirst ? 'first' : 'later'];
+}
+
 /** The limit grows with the nodes that are served, so that a large cluster does not start at two nodes per heartbeat. */
-function admitsColdNode(state: AssignerState, job: TrackedJob, now: number): boolean {
-  const isInTurn = ({ waitsForFiles, sentAt }: LiveAttempt): boolean => waitsForFiles && now - sentAt < turnMs;
+function admitsColdNode(state: AssignerState, job: WorkspaceJob, now: number): boolean {
+  const isInTurn = (live: LiveAttempt): boolean =>
+    job.fits.getAttempt(live).waitsForFiles && now - live.sentAt < turnMs;
   let fetching = 0;
   let served = 0;
   for (const node of listRemoteNodes(state, job)) {
@@ -78,7 +69,7 @@ function admitsColdNode(state: AssignerState, job: TrackedJob, now: number): boo
 }
 
 /** Returns how many slots the remote nodes lose by their waits. A cold remote node loses all, because nothing is known about its pace. */
-export function countLostSlots(state: AssignerState, job: TrackedJob): number {
+export function countLostSlots(state: AssignerState, job: WorkspaceJob): number {
   const { fits } = job;
   const usable = listRemoteNodes(state, job).filter(({ node }) =>
     ['needsRemote', 'coldRemote', 'warmRemote'].includes(fits.get(node).kind),
