@@ -93,9 +93,11 @@ function formatService({ title, note, uses }, internalNames) {
 
 /** Returns the page of the messages. */
 export function formatMessages() {
-  const findUses = (entry) => findMessageUses(listModules(join(root, entry)));
+  const findUses = (...entries) => findMessageUses(entries.flatMap((entry) => listModules(join(root, entry))));
+  const extensions = { executor: ['libs/workspace/workspace-executor/dist/index.js'] };
+  const listEntries = (service) => [`apps/${service}/dist/service.js`, ...(extensions[service] ?? [])];
   const services = [
-    ...contracts.serviceNames.map((title) => ({ title, uses: findUses(`apps/${title}/dist/service.js`) })),
+    ...contracts.serviceNames.map((title) => ({ title, uses: findUses(...listEntries(title)) })),
     { title: 'every service', note: commonNote, uses: findUses('libs/foundation/platform/dist/service/run-main.js') },
   ];
   const declared = listDeclaredMessages();

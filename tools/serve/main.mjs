@@ -67,10 +67,11 @@ async function runService(service, node) {
   // With `--env-file`, the variables of this terminal would win, and they may belong to another cluster.
   const settings = parseEnv(await readFile(node.settingsFile, 'utf8'));
   const env = { ...process.env, DAS_TOKEN: undefined, ...settings, DAS_HEALTH_PORT: String(healthPort) };
-  const main = `apps/${service}/dist/main.js`;
+  const projects = [`apps/${service}`, 'apps/node'];
+  const main = ['apps/node/dist/serve.js', service];
   await Promise.all([
-    runProgram('the compiler', [compiler, '--build', '--watch', '--preserveWatchOutput', `apps/${service}`]),
-    runProgram(service, [process.execPath, '--inspect=0', '--watch', '--watch-preserve-output', main], env),
+    runProgram('the compiler', [compiler, '--build', '--watch', '--preserveWatchOutput', ...projects]),
+    runProgram(service, [process.execPath, '--inspect=0', '--watch', '--watch-preserve-output', ...main], env),
     printInstructions(service, healthPort, node),
   ]);
 }

@@ -61,13 +61,6 @@ export const executorConfig = z.object({
     .describe(
       'When the sandbox starts. eager: with the node. lazy: with its first job, which saves memory. Nodes that `das run` starts are lazy.',
     ),
-  DAS_WRITE_CONFINEMENT: z
-    .enum(['auto', 'off', 'landlock-1', 'landlock-2', 'landlock-3'])
-    .default('auto')
-    .describe(
-      'Whether an SSH host confines the writes of items with --host-programs. Export it on that host, at the beginning of DAS_SSH_SETUP. auto: it does, and takes no part in such jobs without Landlock 2. off: items can change all files of the account. landlock-N: like auto on a kernel that has only this version.',
-    )
-    .meta({ topic: 'sandbox' }),
   DAS_ALLOW_READ: folders(
     'Directories below which jobs may request --read: absolute paths, separated by commas. The option --allow-read sets it. Default: none.',
   ).meta({ topic: 'sandbox' }),
@@ -132,7 +125,7 @@ export type ExecutorConfig = Readonly<z.output<typeof executorConfig>>;
 /** Injectable {@link executorConfig}. */
 export class ExecutorSettings extends createSettings(executorConfig) {}
 
-/** Sizes above which a node deletes the least recently used entries. `files` applies separately to input files and to the files of remote parts. */
+/** Sizes above which a node deletes the least recently used entries. */
 export const cacheBytesMax = { code: 1024 * mib, files: 8 * 1024 * mib } as const;
 
 /** Returns where pip finds wheels. */
@@ -144,10 +137,6 @@ export const getPipSources = ({ DAS_PIP_SOURCE: source }: ExecutorConfig) =>
 /** Returns the directory for bundles and packages. Parts of it are mounted in sandboxes. */
 export const getCodeCacheFolder = ({ DAS_CODE_CACHE, DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_CODE_CACHE ?? `${DAS_HOME}/code`, node);
-
-/** Returns the directory for the extents that remote parts have fetched. No sandbox shows it. */
-export const getRemoteCacheFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
-  resolve(DAS_HOME, 'remote-cache', node);
 
 /** Returns the directory for the private directories of workers. */
 export const getScratchFolder = ({ DAS_SCRATCH, DAS_HOME }: ExecutorConfig, node: string): string =>

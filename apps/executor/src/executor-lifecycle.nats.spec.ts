@@ -7,7 +7,6 @@ import { TypedServiceBus } from '@das/messaging';
 import { ObjectCache } from '@das/objects';
 import type { RunningService } from '@das/platform';
 import { Flusher } from '@das/local-workspaces';
-import { MountTemplate } from '@das/mount';
 import { natsServer, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
@@ -15,10 +14,8 @@ import { JobLogsService } from './output/job-logs.service.js';
 import { JobBundles } from './code/job-bundles.js';
 import { PackageLayers } from './code/package-layers.js';
 import { StartMarkers } from './commands/start-markers.js';
-import { MountEnvironments } from './environments/mount-environments.js';
-import { RemoteJobs } from './remote/remote-jobs.js';
+import { MountEnvironments, RemoteJobs, ExtentCache, WorkspaceModule } from '@das/workspace-executor';
 import { Outbox } from './output/outbox.js';
-import { ExtentCache } from './remote/extent-cache.js';
 import { FakeStore } from './testing/fake-store.js';
 import { createAssignment, node, quietLog } from './testing/fixtures.js';
 import { connectFake, startExecutor } from './testing/test-executor.js';
@@ -70,7 +67,7 @@ const listSteps = (pattern: RegExp): string[] => steps.filter((step) => pattern.
 
 async function start(settings: Record<string, string> = {}): Promise<void> {
   const log = { ...quietLog, error: (_: unknown, message: string) => void errors.push(message) };
-  running = await startExecutor(nats(), { DAS_HOME: home, DAS_SANDBOX: 'none', ...settings }, log);
+  running = await startExecutor(nats(), { DAS_HOME: home, DAS_SANDBOX: 'none', ...settings }, log, [WorkspaceModule]);
 }
 
 beforeEach(() => {
@@ -90,7 +87,7 @@ beforeEach(() => {
   record('close mounts', MountEnvironments.prototype, 'close');
   record('flush logs', JobLogsService.prototype, 'flush');
   record('close workers', ScriptWorkers.prototype, 'close');
-  record('close mount template', MountTemplate.prototype, 'stop');
+  record('close mount template', MountEnvironments.prototype, 'stopTemplate');
   record('close bundles', JobBundles.prototype, 'close');
   record('close flusher', Flusher.prototype, 'close');
   record('close bus', TypedServiceBus.prototype, 'close');
@@ -164,10 +161,7 @@ describe('the shutdown of the executor', () => {
       'close remote jobs',
       'close mounts',
       ...inTurn('flush logs'),
-      'close workers',
-      ...inTurn('close mount template'),
-      'close workers: done',
-      ...inTurn('close bundles', 'close flusher', 'close bus'),
+      ...inTurn('close workers', 'close bundles', 'close mount template', 'close flusher', 'close bus'),
     ]);
     await peer.close();
   });

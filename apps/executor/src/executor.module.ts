@@ -3,10 +3,10 @@ import { AttemptsModule } from './attempts/attempts.module.js';
 import { CodeModule } from './code/code.module.js';
 import { EnvironmentsModule } from './environments/environments.module.js';
 import { ExecutorService } from './executor.service.js';
+import { HostModule } from './host/host.module.js';
 import { InspectionModule } from './inspection/inspection.module.js';
 import { NodeModule } from './node/node.module.js';
 import { OutputModule } from './output/output.module.js';
-import { RemoteModule } from './remote/remote.module.js';
 import { StoreModule } from './store/store.module.js';
 import { WorkersModule } from './workers/workers.module.js';
 
@@ -17,10 +17,10 @@ import { WorkersModule } from './workers/workers.module.js';
     AttemptsModule,
     CodeModule,
     EnvironmentsModule,
+    HostModule,
     InspectionModule,
     NodeModule,
     OutputModule,
-    RemoteModule,
     WorkersModule,
   ],
   providers: [ExecutorService],

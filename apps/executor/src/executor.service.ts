@@ -1,18 +1,11 @@
-import { type Clock, withTimeout } from '@das/kernel';
-import { CLOCK } from '@das/platform';
-import { Flusher } from '@das/local-workspaces';
-import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
+import { WorkspaceJobs } from '@das/environments';
+import { Injectable, type OnModuleDestroy, Optional } from '@nestjs/common';
 import { BundleCaches } from './code/bundle-caches.js';
-import { MountEnvironments } from './environments/mount-environments.js';
 import { NodeService } from './node/node.service.js';
 import { JobLogsService } from './output/job-logs.service.js';
 import { Outbox } from './output/outbox.js';
-import { RemoteJobs } from './remote/remote-jobs.js';
 import { StopSignal } from './store/stop-signal.js';
 import { WorkersService } from './workers/workers.service.js';
-
-/** Time for which a stop waits for the last flush (ms). A slower flush continues without this process. */
-const lastFlushMs = 3_000;
 
 /**
  * Shuts the executor down. The modules cannot do that themselves, because Nest would stop them in the reverse order of their start. The
@@ -21,16 +14,13 @@ const lastFlushMs = 3_000;
 @Injectable()
 export class ExecutorService implements OnModuleDestroy {
   constructor(
-    @Inject(CLOCK) private readonly clock: Clock,
     private readonly node: NodeService,
     private readonly outbox: Outbox,
     private readonly stopSignal: StopSignal,
-    private readonly remoteJobs: RemoteJobs,
-    private readonly mounts: MountEnvironments,
     private readonly logs: JobLogsService,
     private readonly workers: WorkersService,
     private readonly bundles: BundleCaches,
-    private readonly flusher: Flusher,
+    @Optional() private readonly workspaces?: WorkspaceJobs,
   ) {}
 
   /**
@@ -41,10 +31,10 @@ export class ExecutorService implements OnModuleDestroy {
     await this.node.stop();
     await this.outbox.close();
     this.stopSignal.abort();
-    const closingRemote = Promise.all([this.remoteJobs.close(), this.mounts.close()]);
+    const disconnecting = this.workspaces?.disconnect();
     await this.logs.flush();
-    await Promise.all([this.workers.close(), closingRemote]);
+    await Promise.all([this.workers.close(), disconnecting]);
     await this.bundles.ofJobs.close();
-    await withTimeout(this.clock, lastFlushMs, this.flusher.close(), () => undefined);
+    await this.workspaces?.close();
   }
 }

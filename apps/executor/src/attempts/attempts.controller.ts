@@ -2,7 +2,7 @@ import { type ReplyOf, type RequestOf, abortNodeItems, assignParts, listNodeItem
 import { HandlesRequest } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { ExecutorShell } from './executor-shell.js';
-import { RecentAborts } from './recent-aborts.js';
+import { RecentAborts } from './stopping/recent-aborts.js';
 import { RunningItems } from './running-items.js';
 
 @Controller()

@@ -1,7 +1,6 @@
 import type { Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, LOGGER, type Logger, NODE_ID } from '@das/platform';
-import { Flusher } from '@das/local-workspaces';
 import { Module, type OnModuleInit } from '@nestjs/common';
 import { CodeModule } from '../code/code.module.js';
 import { CommandsModule } from '../commands/commands.module.js';
@@ -11,44 +10,45 @@ import { FilesModule } from '../files/files.module.js';
 import { Outbox } from '../output/outbox.js';
 import { OutputBudget } from '../output/output.js';
 import { OutputModule } from '../output/output.module.js';
-import { RemoteModule } from '../remote/remote.module.js';
 import { WorkersModule } from '../workers/workers.module.js';
 import { WorkersService } from '../workers/workers.service.js';
-import { AttemptFactory } from './attempt-factory.js';
+import { AttemptServices } from './attempt-services.js';
 import { AttemptsController } from './attempts.controller.js';
 import { ExecutorShell } from './executor-shell.js';
 import { JobRetentionService } from './job-retention.service.js';
-import { RecentAborts } from './recent-aborts.js';
+import { RecentAborts } from './stopping/recent-aborts.js';
+import { PartInputFactory } from './parts/part-input.js';
+import { PartResultsFactory } from './parts/part-results.factory.js';
+import { ScriptLoader } from './script-loader.js';
+import { WorkerLogs } from './worker-logs.js';
 import { RunningItems } from './running-items.js';
-import { StartTimes } from './start-times.js';
+import { StartTimes } from './parts/start-times.js';
 import { TermFile, TermGuard } from './term-guard.js';
 
 const createTermGuard = (settings: ExecutorSettings, node: NodeId, clock: Clock, bus: ServiceBus, log: Logger) =>
   new TermGuard({ clock, bus, log }, new TermFile(getScratchFolder(settings, node)));
-
-const createFlusher = (log: Logger) =>
-  new Flusher((error) =>
-    log.warn({ error }, 'files were not flushed; after a reboot, their items count as interrupted'),
-  );
 
 const createRunningItems = (node: NodeId, shell: ExecutorShell) =>
   new RunningItems(node, () => shell.attempts.listWorking());
 
 /** Accepts the assignments of the leader, and runs each attempt until its commit. */
 @Module({
-  imports: [CodeModule, CommandsModule, EnvironmentsModule, FilesModule, OutputModule, RemoteModule, WorkersModule],
+  imports: [CodeModule, CommandsModule, EnvironmentsModule, FilesModule, OutputModule, WorkersModule],
   controllers: [AttemptsController],
   providers: [
-    AttemptFactory,
+    AttemptServices,
     ExecutorShell,
     JobRetentionService,
+    PartInputFactory,
+    PartResultsFactory,
     RecentAborts,
+    ScriptLoader,
     StartTimes,
-    { provide: Flusher, useFactory: createFlusher, inject: [LOGGER] },
+    WorkerLogs,
     { provide: RunningItems, useFactory: createRunningItems, inject: [NODE_ID, ExecutorShell] },
     { provide: TermGuard, useFactory: createTermGuard, inject: [ExecutorSettings, NODE_ID, CLOCK, BUS, LOGGER] },
   ],
-  exports: [ExecutorShell, Flusher],
+  exports: [ExecutorShell],
 })
 export class AttemptsModule implements OnModuleInit {
   constructor(

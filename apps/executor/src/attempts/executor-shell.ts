@@ -23,7 +23,7 @@ import { type ServiceBus, listen } from '@das/messaging';
 import { BUS, LOGGER, type Logger, NODE_ID } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { Outbox } from '../output/outbox.js';
-import { AttemptFactory } from './attempt-factory.js';
+import { AttemptServices } from './attempt-services.js';
 import { JobRetentionService } from './job-retention.service.js';
 import { TermGuard } from './term-guard.js';
 import { OpenAttempts } from './open-attempts.js';
@@ -42,13 +42,13 @@ export class ExecutorShell {
     @Inject(NODE_ID) node: NodeId,
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(LOGGER) log: Logger,
-    factory: AttemptFactory,
+    services: AttemptServices,
     private readonly retention: JobRetentionService,
     private readonly terms: TermGuard,
     private readonly outbox: Outbox,
   ) {
     const machine = { getState: () => this.state, handle: (event: ExecutorEvent) => void this.#handle(event) };
-    this.attempts = new OpenAttempts({ node, bus, log }, factory, outbox, machine);
+    this.attempts = new OpenAttempts({ node, bus, log }, services, outbox, machine);
   }
 
   /** `kept`: the attempts whose output was already in the spool when the service started. */

@@ -1,6 +1,6 @@
 import { type Assignment, type JobSpec, type NodeAttempt, attemptFinished, benignEndReasons } from '@das/contracts';
 import {
-  type Attempt,
+  type AttemptEntry,
   type AttemptKey,
   type AttemptReport,
   AttemptReporter,
@@ -15,12 +15,12 @@ import {
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, createAttemptTraceparent, withSpan } from '@das/platform';
 import type { Outbox } from '../output/outbox.js';
-import { RefusedError } from '../output/output.js';
+import { RefusedError } from '@das/store-client';
 import type { WorkingAttempt } from './running-items.js';
 import { isJobEndedFault, toIncompatibility } from '../output/store-faults.js';
-import type { AttemptFactory } from './attempt-factory.js';
-import type { AttemptRun } from './attempt-run.js';
-import { NothingFinishedError } from './early-finish.js';
+import type { AttemptServices } from './attempt-services.js';
+import { Attempt } from './attempt.js';
+import { NothingFinishedError } from './stopping/early-finish.js';
 
 /** Maximum number of queued attempts that fetch their first page of items in advance (at most 1 MiB each). */
 const preparedMax = 16;
@@ -31,15 +31,15 @@ interface Machine {
   handle(event: ExecutorEvent): void;
 }
 
-/** Starts and stops the runs of the open attempts. Reports the end of each to the state machine and to the leader. */
+/** Starts and stops the attempts that the state machine has accepted. Reports the end of each to the state machine and to the leader. */
 export class OpenAttempts {
-  readonly #runs = new Map<AttemptKey, AttemptRun>();
-  readonly #busy = new Map<AttemptRun, Promise<void>>();
+  readonly #attempts = new Map<AttemptKey, Attempt>();
+  readonly #busy = new Map<Attempt, Promise<void>>();
   readonly #reporter: AttemptReporter;
 
   constructor(
     private readonly context: Pick<ServiceContext, 'node' | 'bus' | 'log'>,
-    private readonly factory: AttemptFactory,
+    private readonly services: AttemptServices,
     private readonly outbox: Outbox,
     private readonly machine: Machine,
   ) {
@@ -52,71 +52,70 @@ export class OpenAttempts {
 
   /** Returns the attempts of this node, for heartbeats. */
   list(): NodeAttempt[] {
-    return [...this.#state.attempts.values()].map((attempt) =>
-      toNodeAttempt(attempt, this.#runs.get(attempt.key)?.getProgress()),
+    return [...this.#state.attempts.values()].map((entry) =>
+      toNodeAttempt(entry, this.#attempts.get(entry.key)?.getProgress()),
     );
   }
 
   listWorking(): WorkingAttempt[] {
-    return [...this.#runs.values()].flatMap((run) => run.working ?? []);
+    return [...this.#attempts.values()].flatMap((attempt) => attempt.working ?? []);
   }
 
   /** Stops the given items of a job, if they run now. */
   async abortItems(job: Assignment['job'], items: ReadonlySet<number>): Promise<void> {
-    const runs = [...this.#runs.values()].filter(({ assignment }) => assignment.job === job);
-    await Promise.all(runs.map((run) => run.aborter.abort(items)));
+    const attempts = [...this.#attempts.values()].filter(({ assignment }) => assignment.job === job);
+    await Promise.all(attempts.map((attempt) => attempt.aborter.abort(items)));
   }
 
-  prepare({ key, assignment }: Attempt, spec: JobSpec | undefined): void {
+  prepare({ key, assignment }: AttemptEntry, spec: JobSpec | undefined): void {
     if (spec === undefined) return;
-    const run = this.factory.create(spec, assignment);
-    this.#runs.set(key, run);
-    if (countInState(this.#state, 'queued') <= preparedMax) run.prepare();
+    const attempt = new Attempt(this.services, spec, assignment);
+    this.#attempts.set(key, attempt);
+    if (countInState(this.#state, 'queued') <= preparedMax) attempt.prepare();
   }
 
-  start(attempt: Attempt): void {
-    const run = this.#runs.get(attempt.key);
-    if (run === undefined) return;
-    const traceparent = createAttemptTraceparent(run.spec.traceparent, attempt.assignment);
-    const attributes = { 'das.job': run.spec.job, 'das.part': attempt.assignment.part };
-    const running = withSpan('executor.attempt', { traceparent, attributes }, () => this.#runAttempt(attempt, run));
-    this.#busy.set(run, running);
-    void running.finally(() => this.#busy.delete(run));
+  start(entry: AttemptEntry): void {
+    const attempt = this.#attempts.get(entry.key);
+    if (attempt === undefined) return;
+    const traceparent = createAttemptTraceparent(attempt.spec.traceparent, entry.assignment);
+    const attributes = { 'das.job': attempt.spec.job, 'das.part': entry.assignment.part };
+    const running = withSpan('executor.attempt', { traceparent, attributes }, () => this.#runAttempt(entry, attempt));
+    this.#busy.set(attempt, running);
+    void running.finally(() => this.#busy.delete(attempt));
   }
 
   /** Runs an attempt and commits its output. Reports an error to the leader, unless the attempt was stopped. */
-  async #runAttempt({ slot }: Attempt, run: AttemptRun): Promise<void> {
+  async #runAttempt({ slot: index = 0 }: AttemptEntry, attempt: Attempt): Promise<void> {
     const free = (): void => {
-      const key = toAttemptKey(run.assignment);
+      const key = toAttemptKey(attempt.assignment);
       if (this.#state.attempts.get(key)?.state === 'running') this.machine.handle({ kind: 'finished', key });
     };
     // Without this limit, the outputs of a slow link would pile up.
     const mayFree = (): boolean => countInState(this.#state, 'committing') < this.#state.slots;
     try {
-      const ran = await run.run(slot, this.#onDivided, { mayFree, free });
+      const ran = await attempt.run({ index, mayFree, free }, this.#onDivided);
       // The worker has finished, so another attempt can use the slot while the commit is in progress.
       free();
-      await this.outbox.add(await run.finish(ran));
-      await run.close(false);
+      await this.outbox.add(await attempt.finish(ran));
+      await attempt.close(false);
     } catch (error) {
-      this.#onError(run, error);
+      this.#onError(attempt, error);
     }
   }
 
-  #onError(run: AttemptRun, error: unknown): void {
-    const { assignment } = run;
+  #onError(attempt: Attempt, error: unknown): void {
+    const { assignment } = attempt;
     const key = toAttemptKey(assignment);
-    // The code that removes a run also frees its slot. The kind of the error must not decide this, or the attempt could stay open forever.
-    if (this.#runs.get(key) !== run) return void run.stop();
+    // The code that removes an attempt also frees its slot. The kind of the error must not decide this, or the attempt could stay open forever.
+    if (this.#attempts.get(key) !== attempt) return void attempt.stop();
     if (error instanceof RefusedError) {
       return this.end(key, assignment, 'returned', { outcome: error.outcome });
     }
-    const { job, part, attempt } = assignment;
     // Every job with a workspace begins in this way on a node that supports remote execution. A question is no fault either.
     const isExpected = ['REMOTE_NEEDED', 'ACCESS_PENDING'].includes(toIncompatibility(error).incompatible?.code ?? '');
     const level = isExpected || error instanceof NothingFinishedError ? 'debug' : 'warn';
     this.context.log[level](
-      { job, part, attempt, err: error },
+      { job: assignment.job, part: assignment.part, attempt: assignment.attempt, err: error },
       `the attempt was returned to the leader: ${getErrorMessage(error)}`,
     );
     this.end(key, assignment, 'returned', {
@@ -132,16 +131,16 @@ export class OpenAttempts {
     this.machine.handle({ kind: 'divided', key, kept });
   };
 
-  continue(divided: AttemptKey, { key }: Attempt): void {
-    const run = this.#remove(divided);
-    if (run !== undefined) this.#runs.set(key, run);
+  continue(divided: AttemptKey, { key }: AttemptEntry): void {
+    const attempt = this.#remove(divided);
+    if (attempt !== undefined) this.#attempts.set(key, attempt);
   }
 
   /** Removes an attempt and reports its result. */
   end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
-    const run = this.#remove(key);
-    void (kind === 'returned' ? run?.stop() : run?.close(report.outcome === 'committed'));
-    const details = report.outcome === 'abandoned' ? run?.preventStart() : run?.describeRemoteProgress();
+    const attempt = this.#remove(key);
+    void (kind === 'returned' ? attempt?.stop() : attempt?.close(report.outcome === 'committed'));
+    const details = report.outcome === 'abandoned' ? attempt?.preventStart() : attempt?.environment.remote?.describe();
     this.#reporter.tell(key, assignment, { ...report, ...details });
     this.machine.handle({ kind, key });
   }
@@ -155,58 +154,64 @@ export class OpenAttempts {
     this.#reporter.repeat(key);
   }
 
-  stop({ key }: Attempt): void {
-    const run = this.#remove(key);
+  stop({ key }: AttemptEntry): void {
+    const attempt = this.#remove(key);
     this.outbox.drop(key);
-    run?.stop().catch(this.#logStopError);
+    attempt?.stop().catch(this.#logStopError);
   }
 
   /** Stops a queued attempt, and reports to the leader that this node will not start it. */
-  refuse(attempt: Attempt): void {
-    const run = this.#runs.get(attempt.key);
-    this.stop(attempt);
-    this.#reportRefusal(attempt.assignment, run);
+  refuse(entry: AttemptEntry): void {
+    const attempt = this.#attempts.get(entry.key);
+    this.stop(entry);
+    this.#reportRefusal(entry.assignment, attempt);
   }
 
   /** Like {@link refuse}, for an assignment that was never queued. */
   refuseNew(assignment: Assignment, spec: JobSpec): void {
-    this.#reportRefusal(assignment, this.factory.create(spec, assignment));
+    this.#reportRefusal(assignment, new Attempt(this.services, spec, assignment));
   }
 
-  #reportRefusal(assignment: Assignment, run: AttemptRun | undefined): void {
+  #reportRefusal(assignment: Assignment, attempt: Attempt | undefined): void {
     const reason = this.#state.draining ? 'the node stops' : 'the node was drained';
-    this.#reporter.tell(toAttemptKey(assignment), assignment, { outcome: 'abandoned', reason, ...run?.preventStart() });
+    this.#reporter.tell(toAttemptKey(assignment), assignment, {
+      outcome: 'abandoned',
+      reason,
+      ...attempt?.preventStart(),
+    });
   }
 
-  takeBack(attempt: Attempt): void {
-    this.#takeBack(attempt).catch(this.#logStopError);
+  takeBack(entry: AttemptEntry): void {
+    this.#takeBack(entry).catch(this.#logStopError);
   }
 
   /** Heartbeats list the attempt until its worker has exited. Otherwise the leader could start its part while the worker still runs. */
-  async #takeBack({ key, assignment }: Attempt): Promise<void> {
-    const stopping = this.#runs.get(key)?.takeBack();
-    if (stopping === undefined) return;
-    this.#runs.delete(key);
+  async #takeBack({ key, assignment }: AttemptEntry): Promise<void> {
+    const attempt = this.#attempts.get(key);
+    if (attempt?.environment.remote?.discard() !== true) return;
+    this.#attempts.delete(key);
     // The worker is killed at once, so an error concerns only the cleanup.
-    await stopping.catch(this.#logStopError);
+    await attempt.stop().catch(this.#logStopError);
     const report = { outcome: 'abandoned', reason: benignEndReasons.takenBack, isTakenBack: true } as const;
     this.end(key, assignment, 'returned', report);
   }
 
-  /** Makes all map parts commit their finished items, see {@link AttemptRun.finishEarly}. Resolves when they have, or were returned. */
+  /** Makes all map parts commit their finished items, see {@link Attempt.finishEarly}. Resolves when they have, or were returned. */
   async finishAllEarly(graceMs?: number): Promise<void> {
     const parts = [...this.#state.attempts.values()].filter(({ assignment }) => assignment.kind === 'map');
-    for (const attempt of parts) if (attempt.state === 'running') this.finishEarly(attempt, graceMs);
-    await Promise.allSettled([...this.#busy].flatMap(([run, ended]) => (run.assignment.kind === 'map' ? ended : [])));
+    for (const entry of parts) if (entry.state === 'running') this.finishEarly(entry, graceMs);
+    await Promise.allSettled(
+      [...this.#busy].flatMap(([attempt, ended]) => (attempt.assignment.kind === 'map' ? ended : [])),
+    );
   }
 
-  finishEarly(attempt: Attempt, graceMs: number | undefined): void {
-    if (this.#runs.get(attempt.key)?.finishEarly(graceMs) !== false) return;
-    this.#returnAttempt(attempt, this.#state.draining ? 'the node stops' : 'its job stops').catch(this.#logStopError);
+  finishEarly(entry: AttemptEntry, graceMs: number | undefined): void {
+    if (this.#attempts.get(entry.key)?.finishEarly(graceMs) !== false) return;
+    this.#returnAttempt(entry, this.#state.draining ? 'the node stops' : 'its job stops').catch(this.#logStopError);
   }
 
-  limitWait({ key }: Attempt): void {
-    this.#runs.get(key)?.limitWait();
+  limitWait({ key }: AttemptEntry): void {
+    this.#attempts.get(key)?.environment.remote?.limitWait();
   }
 
   /** Resolves when no attempt is running or committing. */
@@ -220,7 +225,7 @@ export class OpenAttempts {
    */
   async giveAllBack(reason: string, isMeant?: (assignment: Assignment) => boolean): Promise<void> {
     const open = [...this.#state.attempts.values()].filter(({ assignment }) => isMeant?.(assignment) ?? true);
-    await Promise.allSettled(open.map((attempt) => this.#returnAttempt(attempt, reason)));
+    await Promise.allSettled(open.map((entry) => this.#returnAttempt(entry, reason)));
     if (isMeant === undefined) await this.waitUntilIdle();
   }
 
@@ -228,21 +233,21 @@ export class OpenAttempts {
    * Saves the finished output of an attempt in the spool, so that the service can commit this output after a restart. If the output is not
    * finished or cannot be saved, returns the attempt to the leader.
    */
-  async #returnAttempt({ key, assignment }: Attempt, reason: string): Promise<void> {
-    const run = this.#runs.get(key);
+  async #returnAttempt({ key, assignment }: AttemptEntry, reason: string): Promise<void> {
+    const attempt = this.#attempts.get(key);
     if (this.outbox.has(key) && (await this.outbox.secure(key))) return;
     this.machine.handle({ kind: 'returned', key });
-    this.#runs.delete(key);
+    this.#attempts.delete(key);
     this.outbox.drop(key);
-    const prevented = run?.preventStart();
-    await run?.stop();
+    const prevented = attempt?.preventStart();
+    await attempt?.stop();
     this.#reporter.tell(key, assignment, { outcome: 'abandoned', reason, ...prevented });
   }
 
-  #remove(key: AttemptKey): AttemptRun | undefined {
-    const run = this.#runs.get(key);
-    this.#runs.delete(key);
-    return run;
+  #remove(key: AttemptKey): Attempt | undefined {
+    const attempt = this.#attempts.get(key);
+    this.#attempts.delete(key);
+    return attempt;
   }
 
   readonly #logStopError = (error: unknown): void =>

@@ -1,12 +1,11 @@
 import { type Assignment, type RequestOf, appendCommandOutput } from '@das/contracts';
 import { type Clock, type NodeId, tryOr } from '@das/kernel';
-import type { StoreClient } from '@das/store-client';
+import { type StoreClient, RefusedError } from '@das/store-client';
 import type { PooledWorker } from '@das/workers';
 import { z } from 'zod';
 import type { StartMarkers } from './start-markers.js';
 import { sleep } from '@das/platform';
-import { RefusedError } from '../output/output.js';
-import { type MaskedStream, noMask } from '../workers/script-variables.js';
+import { type MaskedStream, noMask } from '@das/environments';
 import { OutputFile, type OutputPage } from './output-file.js';
 
 /** Interval at which new output is sent to the store (ms). */

@@ -5,7 +5,7 @@ import { parseJobId } from '@das/kernel';
 import { FakeClock } from '@das/testing';
 import type { FileStorage } from '../files/file-writer.js';
 import { Upload } from '../files/upload.js';
-import { SecretMask } from '../workers/script-variables.js';
+import { SecretMask } from '@das/environments';
 import { ItemOutputs, type OutputsContext } from './item-outputs.js';
 import { LiveOutput } from './live-output.js';
 

@@ -2,7 +2,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { type ItemEnding, type ItemOutput, type OutputStream, nameItem } from '@das/contracts';
 import { cutLines } from '@das/workers';
 import type { Upload } from '../files/upload.js';
-import type { MaskedStream, SecretMask } from '../workers/script-variables.js';
+import type { MaskedStream, SecretMask } from '@das/environments';
 import type { LiveOutput } from './live-output.js';
 import { StreamCollector } from './stream-collector.js';
 

@@ -1,31 +1,35 @@
-import type { NodeId } from '@das/kernel';
-import { NODE_ID } from '@das/platform';
-import { Inject, Injectable } from '@nestjs/common';
-import { ExecutorSettings, isSshHost } from '../config.js';
-import { WorkersService } from '../workers/workers.service.js';
-import { chooseEnvironments } from './choose-environment.js';
-import type { Environments, JobEnvironment } from './environment.js';
-import { MountEnvironments } from './mount-environments.js';
+import { getMode } from '@das/contracts';
+import { type AttemptView, type Environment, type WorkspaceParser, WorkspaceJobs } from '@das/environments';
+import { NodeIncompatibleError } from '@das/workers';
+import { Injectable, Optional } from '@nestjs/common';
 import { Sandboxes } from './sandboxes.js';
-import { TransferEnvironments } from './transfer-environments.js';
-import { Workspaces } from './workspaces.js';
 
-/** Opens the environment of an attempt, in the one of the four ways that {@link chooseEnvironments} selects. */
+/** Runs a job in a sandbox if it asks for one. Any other job goes to the extension for workspace jobs, if this executor has it. */
 @Injectable()
-export class EnvironmentsService implements Environments {
+export class EnvironmentsService {
   constructor(
-    @Inject(NODE_ID) private readonly node: NodeId,
-    private readonly settings: ExecutorSettings,
-    private readonly workers: WorkersService,
     private readonly sandboxes: Sandboxes,
-    private readonly workspaces: Workspaces,
-    private readonly mounts: MountEnvironments,
-    private readonly transfers: TransferEnvironments,
+    @Optional() private readonly workspaces?: WorkspaceJobs,
   ) {}
 
-  open(...attempt: Parameters<Environments['open']>): Promise<JobEnvironment> {
-    const { node, sandboxes, workspaces, mounts, transfers } = this;
-    const traits = { isSshHost: isSshHost(this.settings), hasSandbox: this.workers.sandbox.refusal === undefined };
-    return chooseEnvironments({ node, traits, sandboxes, workspaces, mounts, transfers }).open(...attempt);
+  create(attempt: AttemptView): Environment {
+    if (getMode(attempt.spec) === 'sandbox') return { open: () => this.sandboxes.open(attempt.spec) };
+    return this.workspaces?.createEnvironment(attempt) ?? { open: refuseWorkspace };
   }
+
+  /** Returns what a worker needs to parse a script of a workspace. @throws NodeIncompatibleError. */
+  findParser(workspace: string): Promise<WorkspaceParser> {
+    return this.workspaces?.findParser(workspace) ?? refuseWorkspace();
+  }
+
+  /** Returns whether this node would run the jobs of a workspace without a sandbox, as their submitter. */
+  async isOwn(workspace: string): Promise<boolean> {
+    return (await this.workspaces?.isOwn(workspace)) === true;
+  }
+}
+
+function refuseWorkspace(): Promise<never> {
+  const reason =
+    'it runs only sandboxed jobs, because its executor was started without the extension for workspace jobs';
+  return Promise.reject(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', reason, 'To use this node, add --sandbox'));
 }

@@ -5,10 +5,9 @@ import { NODE_ID } from '@das/platform';
 import { createThreadEnvironment } from '@das/sandbox';
 import { Inject, Injectable } from '@nestjs/common';
 import { JobLogsService } from '../output/job-logs.service.js';
-import { nameMaskedVariables } from '../workers/script-variables.js';
+import { type WorkerSetup, nameMaskedVariables } from '@das/environments';
 import { VariablesService } from '../workers/variables.service.js';
 import { WorkersService } from '../workers/workers.service.js';
-import type { Environments, JobEnvironment } from './environment.js';
 
 // A process can read its umask only by setting another one.
 const nodeUmask = process.umask(0o077);
@@ -16,7 +15,7 @@ process.umask(nodeUmask);
 
 /** Gives a sandbox job what its options request, and nothing else. */
 @Injectable()
-export class Sandboxes implements Environments {
+export class Sandboxes {
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     private readonly variables: VariablesService,
@@ -24,7 +23,7 @@ export class Sandboxes implements Environments {
     private readonly logs: JobLogsService,
   ) {}
 
-  async open(spec: JobSpec): Promise<JobEnvironment> {
+  async open(spec: JobSpec): Promise<WorkerSetup> {
     const { network = false, venv, cpus, read, write } = spec.options;
     const { sandbox, sandboxWarning, folders } = this.workers;
     if (sandbox.refusal) throw sandbox.refusal;

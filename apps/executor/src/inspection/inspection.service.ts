@@ -2,7 +2,7 @@ import { type ReplyOf, type RequestOf, detectLanguage, type inspectScript } from
 import type { Inspection, ScriptText } from '@das/workers';
 import { Injectable } from '@nestjs/common';
 import { JobCode } from '../code/job-code.js';
-import { Workspaces } from '../environments/workspaces.js';
+import { EnvironmentsService } from '../environments/environments.service.js';
 import { WorkersService } from '../workers/workers.service.js';
 import { createInspectionFault, throwObjectFault } from '../files/inspection-error.js';
 
@@ -13,7 +13,7 @@ export class InspectionService {
   constructor(
     private readonly code: JobCode,
     private readonly workers: WorkersService,
-    private readonly workspaces: Workspaces,
+    private readonly environments: EnvironmentsService,
   ) {}
 
   /**
@@ -64,7 +64,7 @@ export class InspectionService {
     const { pools } = this.workers;
     // A sandbox protects nothing from a submitter whose job runs locally, so this node need not start one.
     const isOwn =
-      script.language !== 'javascript' && submittedFrom !== undefined && (await this.workspaces.isOwn(submittedFrom));
+      script.language !== 'javascript' && submittedFrom !== undefined && (await this.environments.isOwn(submittedFrom));
     const inspected = isOwn
       ? pools.workspacePool.inspect(script, folder)
       : pools.inspect(script, folder, usedVenv, version);
@@ -72,7 +72,7 @@ export class InspectionService {
   }
 
   async #parseInWorkspace(script: ScriptText, workspace: string, bundle: string | undefined): Promise<Inspection> {
-    const { interpreter, codeFolder = bundle } = await this.workspaces.findParser(workspace);
+    const { interpreter, codeFolder = bundle } = await this.environments.findParser(workspace);
     return this.workers.pools.workspacePool.inspectWith(interpreter, { ...script, codeFolder });
   }
 }

@@ -1,4 +1,4 @@
-import { type StoreClient, isTransient } from '@das/store-client';
+import { type StoreClient, isTransient, RefusedError } from '@das/store-client';
 import type { Assignment } from '@das/contracts';
 import {
   type AttemptKey,
@@ -22,7 +22,6 @@ import {
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, withSpan } from '@das/platform';
 import { type SpooledFiles, sendCommit, sendUntilReply } from './commit-sender.js';
-import { RefusedError } from './output.js';
 import { type FinishedAttempt, encodePendingCommit } from './pending-commit.js';
 import { isJobEndedFault } from './store-faults.js';
 import { StoredOutputs } from './stored-outputs.js';

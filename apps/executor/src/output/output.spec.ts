@@ -1,10 +1,10 @@
-import type { StoreClient } from '@das/store-client';
+import { type StoreClient, RefusedError } from '@das/store-client';
 import { Fault, stageOutput } from '@das/contracts';
 import { StepRows } from '@das/executor-core';
 import { type PartId, parseJobId } from '@das/kernel';
 import type { TypedReply } from '@das/messaging';
 import { flushPromises } from '@das/testing';
-import { Output, OutputBudget, RefusedError } from './output.js';
+import { Output, OutputBudget } from './output.js';
 
 describe('the output of an attempt', () => {
   const attempt = { job: parseJobId('j'), generation: 1, part: 'gather:0-1' as PartId, attempt: 1 };

@@ -1,17 +1,6 @@
-import type { StoreClient } from '@das/store-client';
+import { type StoreClient, RefusedError } from '@das/store-client';
 import { type AttemptRef, stageOutput } from '@das/contracts';
 import { type FilledRow, type Rows, countFittingRows, rowBytes, rowsPerMessageMax } from '@das/executor-core';
-import { DasError } from '@das/kernel';
-
-/** The store rejects the request, because the attempt or its job has ended. */
-export class RefusedError extends DasError {
-  readonly code = 'ATTEMPT_REFUSED';
-  readonly retryable = false;
-
-  constructor(readonly outcome: 'staleAttempt' | 'jobEnded') {
-    super(outcome);
-  }
-}
 
 /** Maximum size of the staged rows of one attempt that the store has not confirmed yet (bytes). Above this size, the worker must wait. */
 const stagingBytesMax = 8 * 1024 * 1024;

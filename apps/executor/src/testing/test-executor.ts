@@ -1,6 +1,6 @@
 import { parseNodeId } from '@das/kernel';
 import { TypedServiceBus, connectNats } from '@das/messaging';
-import { type RunningService, SystemClock, createId, startService } from '@das/platform';
+import { type RunningService, type ServiceDefinition, SystemClock, createId, startService } from '@das/platform';
 import { service } from '../service.js';
 import { node, quietLog } from './fixtures.js';
 
@@ -20,7 +20,12 @@ export function startExecutor(
   { url, token }: NatsAddress,
   settings: Readonly<Record<string, string | undefined>>,
   log = quietLog,
+  extensions: ServiceDefinition['extensions'] = [],
 ): Promise<RunningService> {
   const env = { DAS_NODE: node, DAS_NATS_URL: url, DAS_NATS_TOKEN: token, DAS_SLOTS: '2', DAS_SANDBOX_START: 'lazy' };
-  return startService(service, { ...env, PATH: '/usr/local/bin:/usr/bin:/bin', ...settings }, { log });
+  return startService(
+    { ...service, extensions },
+    { ...env, PATH: '/usr/local/bin:/usr/bin:/bin', ...settings },
+    { log },
+  );
 }

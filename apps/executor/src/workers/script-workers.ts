@@ -32,7 +32,6 @@ import {
 import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, isInPod } from '@das/platform';
-import { MountTemplate } from '@das/mount';
 import { type ExecutorConfig, getCodeCacheFolder } from '../config.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import { findPermittedVenv, withVenvFolders } from '../folders/venv-access.js';
@@ -44,8 +43,6 @@ type WorkersContext = Pick<ServiceContext, 'node' | 'clock' | 'env' | 'createId'
 
 /** Runs the scripts of this node: a pool of workers for each runtime, in the strongest sandbox that works here. */
 export class ScriptWorkers {
-  readonly mountTemplate: MountTemplate;
-
   private constructor(
     readonly pools: WorkerPools,
     readonly sandbox: NodeSandbox,
@@ -58,9 +55,7 @@ export class ScriptWorkers {
     readonly sandboxWarning: string | undefined,
     /** Forks the workers of local commands. */
     private readonly forkServer: ForkServerLauncher,
-  ) {
-    this.mountTemplate = new MountTemplate(python.path, tools.scratch.root);
-  }
+  ) {}
 
   /**
    * Finds the sandbox that works here. With `DAS_SANDBOX_START=lazy`, only the reaper runs afterwards. `folder` is the directory for the private folders of workers.
@@ -136,7 +131,7 @@ export class ScriptWorkers {
   /** Resolves when all workers and their child processes have exited. */
   async close(): Promise<void> {
     await this.pools.close();
-    await Promise.all([this.sandbox.close(), this.forkServer.close(), this.mountTemplate.stop()]);
+    await Promise.all([this.sandbox.close(), this.forkServer.close()]);
     await this.tools.reaper.close();
   }
 }

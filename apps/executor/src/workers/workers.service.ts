@@ -1,7 +1,6 @@
 import type { CgroupLimit } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import { CLOCK, ENVIRONMENT, type Env, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
-import type { MountTemplate } from '@das/mount';
 import type { FoundPython, NodeLimits, ToolSandbox } from '@das/sandbox';
 import type { WorkerPools } from '@das/workers';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
@@ -22,7 +21,7 @@ export class WorkersService implements OnModuleInit {
   #limits: NodeLimits | undefined;
 
   constructor(
-    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(NODE_ID) readonly node: NodeId,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(NEW_ID) private readonly createId: () => string,
     @Inject(LOGGER) private readonly log: Logger,
@@ -44,6 +43,10 @@ export class WorkersService implements OnModuleInit {
   /** Resolves when all workers and their child processes have exited. */
   async close(): Promise<void> {
     await this.#workers?.close();
+  }
+
+  get slots(): number {
+    return this.settings.DAS_SLOTS;
   }
 
   /** The limits of this node. No job can exceed them. */
@@ -69,10 +72,6 @@ export class WorkersService implements OnModuleInit {
 
   get tools(): ToolSandbox {
     return requireStarted(this.#workers).tools;
-  }
-
-  get mountTemplate(): MountTemplate {
-    return requireStarted(this.#workers).mountTemplate;
   }
 
   get sandboxWarning(): string | undefined {

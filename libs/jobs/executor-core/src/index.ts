@@ -1,4 +1,4 @@
-export { type Attempt, type AttemptKey, toAttemptKey } from './core/attempt.js';
+export { type AttemptEntry, type AttemptKey, toAttemptKey } from './core/attempt.js';
 export { attemptsMax, step } from './core/executor.js';
 export { countFreeSlots } from './core/slots.js';
 export {
@@ -40,6 +40,7 @@ export {
   toUnstartedOutcome,
   toPartOutcome,
   toRecallOutcome,
+  startedItemsMax,
   toSharedCrashOutcome,
   toStoppedOutcome,
 } from './core/outcome.js';

@@ -65,3 +65,8 @@ export async function retry<T>(
     }
   }
 }
+
+/** @throws StoppedError if the signal is aborted. */
+export function throwIfStopped(signal: AbortSignal): void {
+  if (signal.aborted) throw new StoppedError();
+}

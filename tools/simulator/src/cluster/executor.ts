@@ -11,7 +11,7 @@ import {
   stopGraceMs,
 } from '@das/contracts';
 import {
-  type Attempt,
+  type AttemptEntry,
   type AttemptKey,
   type ExecutorEffect,
   type ExecutorEvent,
@@ -118,14 +118,23 @@ export class Executor {
     this.#handle({ kind: 'finished', key });
   }
 
-  handleDivision(divided: Attempt['assignment'], report: AttemptReport, kept: Attempt['assignment'] | undefined): void {
+  handleDivision(
+    divided: AttemptEntry['assignment'],
+    report: AttemptReport,
+    kept: AttemptEntry['assignment'] | undefined,
+  ): void {
     const key = toAttemptKey(divided);
     this.#report(key, divided, report);
     this.#handle({ kind: 'divided', key, kept });
   }
 
   /** Reports the end of an attempt. */
-  end(key: AttemptKey, assignment: Attempt['assignment'], kind: 'committed' | 'returned', report: AttemptReport): void {
+  end(
+    key: AttemptKey,
+    assignment: AttemptEntry['assignment'],
+    kind: 'committed' | 'returned',
+    report: AttemptReport,
+  ): void {
     if (!this.runs.delete(key)) return;
     this.#report(key, assignment, report);
     this.#handle({ kind, key });
@@ -193,7 +202,7 @@ export class Executor {
     this.runs.delete(key);
   }
 
-  #report(key: AttemptKey, assignment: Attempt['assignment'], report: AttemptReport): void {
+  #report(key: AttemptKey, assignment: AttemptEntry['assignment'], report: AttemptReport): void {
     const { name } = this.process;
     const isAbandoned = report.outcome === 'abandoned';
     const hasReason = isAbandoned && (report.reason ?? drainReport.reason) !== drainReport.reason;

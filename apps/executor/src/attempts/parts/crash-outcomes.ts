@@ -1,13 +1,10 @@
 import type { Assignment, Failure, ItemFailure, JobSpec } from '@das/contracts';
-import { type PartOutcome, toCrashOutcome, toSharedCrashOutcome } from '@das/executor-core';
+import { type PartOutcome, startedItemsMax, toCrashOutcome, toSharedCrashOutcome } from '@das/executor-core';
 import type { Exit } from '@das/sandbox';
 import { type ExitCause, type LimitKind, createExitFailure } from '@das/workers';
-import { withWiderRetry } from '../job-limits.js';
+import { withWiderRetry } from '../stopping/job-limits.js';
 import type { CommitFactory } from './commit-factory.js';
 import type { PartContext, RunDetails } from './part-context.js';
-
-/** Maximum number of items that a worker may have started and not reported. A commit can name each of them. */
-export const startedItemsMax = 900;
 
 /** The limits that a worker has reached during the import. */
 export interface ImportLimit {

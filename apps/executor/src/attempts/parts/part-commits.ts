@@ -16,7 +16,6 @@ import {
   type Commit,
   toCrashOutcome,
   divideRest,
-  toInDoubtOutcome,
   toPartOutcome,
   toRecallOutcome,
   toStoppedOutcome,
@@ -24,17 +23,17 @@ import {
 import { assertNever } from '@das/kernel';
 import type { OutputFilesError } from '../../files/collect-files.js';
 import { createCommandFailure, createLostFailure } from '../../commands/command-failures.js';
-import { RefusedError } from '../../output/output.js';
+import { RefusedError } from '@das/store-client';
 import { OutputLimit } from '../../output/output-limit.js';
 import { createRefusalFailure } from '../../output/store-faults.js';
-import { NothingFinishedError } from '../early-finish.js';
+import { NothingFinishedError } from '../stopping/early-finish.js';
 import { CommitFactory } from './commit-factory.js';
 import { CrashOutcomes, type ImportLimit } from './crash-outcomes.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
 /** Creates the commit of one part from the output that has been received. */
 export abstract class PartCommits {
-  protected readonly failures: ItemFailure[] = [];
+  readonly failures: ItemFailure[] = [];
   /** The first item whose result has not been received. */
   protected next: number;
   /** True while the worker has reported an item whose result or failure is not recorded yet. */
@@ -110,9 +109,8 @@ export abstract class PartCommits {
     return this.commits.createFatal(createImportFailure(failure));
   }
 
-  /** Fails these ascending items without a run, and returns the others to the leader. */
-  toInDoubtCommit(items: readonly number[]): Commit {
-    const outcome = toInDoubtOutcome(this.part, items);
+  /** Returns the commit for items that fail without a report of a worker. */
+  toFailedCommit(outcome: PartOutcome): Commit {
     const failures = outcome.failures.map((one) =>
       this.commits.withOrigin({ ...one, itemText: this.context.findItemText?.(one.item) }),
     );

@@ -1,15 +1,27 @@
 import type { Failure, SandboxMode } from '@das/contracts';
+import type { WorkerSetup } from '@das/environments';
 import type { NodeId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
-import type { EffectiveLimits } from '@das/workers';
+import type { EffectiveLimits, PooledWorker } from '@das/workers';
 import type { CommandRun } from '../../commands/command-run.js';
 import type { ItemOutputs } from '../../commands/item-outputs.js';
 import type { ScriptObjects } from '../../files/script-objects.js';
 import type { OutputBudget } from '../../output/output.js';
-import type { StartPermits } from '../start-times.js';
-import type { AttemptLocks } from '../attempt-locks.js';
-import type { StopReason, WorkerStopper } from '../worker-stopper.js';
+import type { StartPermits } from './start-times.js';
+import type { AttemptLocks } from './attempt-locks.js';
+import type { EarlyFinish } from '../stopping/early-finish.js';
+import type { StopReason, WorkerStopper } from '../stopping/worker-stopper.js';
 import type { PartInput } from './part-input.js';
+
+/** What the helpers of an attempt see of its `WorkerRun`, which describes the members. */
+export interface RunState {
+  readonly bounds: EffectiveLimits;
+  readonly stopper: WorkerStopper;
+  readonly early: EarlyFinish;
+  readonly setup: WorkerSetup;
+  readonly worker: PooledWorker | undefined;
+  readonly log: { readonly outputs: ItemOutputs } | undefined;
+}
 
 /** The dependencies of the output and the commit of a part. */
 export interface PartContext {

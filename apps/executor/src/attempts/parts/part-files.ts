@@ -3,15 +3,21 @@ import { waitUnlessStopped } from '@das/store-client';
 import type { EffectiveLimits, PooledWorker } from '@das/workers';
 import type { Commit } from '@das/executor-core';
 import { type DiscardReason, OutputFilesError, formatDiscarded } from '../../files/collect-files.js';
+import type { FileSpool } from '../../files/file-spool.js';
+import type { JobLogsService } from '../../output/job-logs.service.js';
 import type { PartSink } from './part-sink.js';
-import type { AttemptContext } from '../attempt-context.js';
+
+export interface FileServices {
+  readonly fileSpool: FileSpool;
+  readonly logs: JobLogsService;
+}
 
 /** Stores the files that the script has written in one part, and reports files that are not returned. */
 export class PartFiles {
   readonly #notes: Promise<void>[] = [];
 
   constructor(
-    private readonly context: Pick<AttemptContext, 'fileSpool' | 'logs'>,
+    private readonly context: FileServices,
     private readonly spec: JobSpec,
     private readonly assignment: Assignment,
     private readonly part: PartSink,

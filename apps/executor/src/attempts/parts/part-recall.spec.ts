@@ -3,7 +3,7 @@ import { StoppedError } from '@das/store-client';
 import { FakeClock, flushPromises } from '@das/testing';
 import type { PooledWorker, RunResult, RuntimeWorker, Work, WorkSink } from '@das/workers';
 import { createAssignment, node } from '../../testing/fixtures.js';
-import type { PartAttempt } from './part-attempt.js';
+import type { PartResults } from './part-results.js';
 import { PartRecall, watchSlice } from './part-recall.js';
 
 const timeSlice = { runMs: 100, partMs: 100 };
@@ -16,7 +16,7 @@ function block({ usesLocks = false, remoteUse = undefined as Assignment['remoteU
   const createAttempt = (assignment: Assignment): unknown => ({
     assignment,
     locks: { isUsed: usesLocks },
-    part: {
+    sink: {
       toRecallCommit: () => ({ request: { node, kept: { from: 0, to: 1 } } }),
       lock: () => calls.push(`lock ${assignment.part}`),
     },
@@ -33,7 +33,7 @@ function block({ usesLocks = false, remoteUse = undefined as Assignment['remoteU
   const run = (_: Work, sink: WorkSink) => ((control.sink = sink), new Promise<RunResult>(() => undefined));
   const runtime = { run, readPosition: () => ({ item: 0, counter: counter++ }) };
   const worker = { runtime, kill: () => (control.isKilled = true) } as unknown as PooledWorker;
-  const first = createAttempt(createAssignment({ from: 0, to: 9, timeSlice, remoteUse })) as PartAttempt;
+  const first = createAttempt(createAssignment({ from: 0, to: 9, timeSlice, remoteUse })) as PartResults;
   void new PartRecall(first, clock, new AbortController().signal).run(worker, {} as Work, () => undefined);
   clock.advance(5_000);
   return { calls, control, lock: () => control.sink.lock({ op: 'release', name: 'a' }) };

@@ -3,7 +3,7 @@ import { type Commit, type CommitResult, blockedMs, findKeptAttempt } from '@das
 import type { Cancel, Clock } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
 import type { PooledWorker, RunResult, RuntimeWorker, Work, WorkSink } from '@das/workers';
-import type { PartAttempt } from './part-attempt.js';
+import type { PartResults } from './part-results.js';
 import type { PartSink } from './part-sink.js';
 
 /** Receives the reply to a commit that divides a running part. Without `kept`, no attempt continues, and the run must be stopped. */
@@ -15,8 +15,8 @@ export class PartRecall {
   #dividing: Promise<void> | undefined;
 
   constructor(
-    /** The attempt to which the output of the worker belongs now. */
-    public current: PartAttempt,
+    /** The results to which the output of the worker belongs now. */
+    public current: PartResults,
     private readonly clock: Clock,
     private readonly signal: AbortSignal,
   ) {}
@@ -27,7 +27,7 @@ export class PartRecall {
     const timeSlice = findTimeSlice(this.current.assignment);
     // The files of a remote part return only when the part ends, so no earlier commit may contain its items.
     if (timeSlice === undefined || to - from === 1 || remoteUse !== undefined)
-      return worker.runtime.run(work, this.current.part);
+      return worker.runtime.run(work, this.current.sink);
     const cancel = watchSlice(worker.runtime, this.clock, timeSlice.runMs, (blockage) =>
       this.#onBlocked(worker, blockage, onDivided),
     );
@@ -37,11 +37,11 @@ export class PartRecall {
   }
 
   #onBlocked(worker: PooledWorker, blockage: BlockedWorker, onDivided: DivisionListener): void {
-    const { part, locks, beganMs } = this.current;
+    const { sink, locks, beganMs } = this.current;
     // The locks of an attempt end with its commit, although the item that holds them would continue.
     if (this.#dividing !== undefined || locks.isUsed) return;
     const sinceMs = Math.max(beganMs, blockage.sinceMs);
-    const commit = part.toRecallCommit(blockage.begunUpTo, sinceMs - beganMs, this.clock.monotonic() - beganMs);
+    const commit = sink.toRecallCommit(blockage.begunUpTo, sinceMs - beganMs, this.clock.monotonic() - beganMs);
     if (commit === undefined) return;
     this.#dividing = this.#divide(commit, worker, sinceMs, onDivided);
     this.#dividing.catch(() => worker.kill());
@@ -63,19 +63,19 @@ export class PartRecall {
   /** Returns a sink that passes everything to the current attempt. During a division, the worker waits until the next attempt exists. */
   #createSink(): WorkSink {
     const pass = <T>(call: (part: PartSink) => T | Promise<T>): T | Promise<T> =>
-      this.#dividing === undefined ? call(this.current.part) : this.#dividing.then(() => call(this.current.part));
+      this.#dividing === undefined ? call(this.current.sink) : this.#dividing.then(() => call(this.current.sink));
     return {
       addResults: (items, lines) => pass((part) => part.addResults(items, lines)),
       addPairs: (items, buckets) => pass((part) => part.addPairs(items, buckets)),
-      addOutput: (item, stream, bytes) => this.current.part.addOutput(item, stream, bytes),
+      addOutput: (item, stream, bytes) => this.current.sink.addOutput(item, stream, bytes),
       addSuccess: (ending) => pass((part) => part.addSuccess(ending)),
       addFailure: (item, failure) => pass((part) => part.addFailure(item, failure)),
       lock: async (call) => pass((part) => part.lock(call)),
-      addLines: (lines) => this.current.part.addLines(lines),
-      addBlock: (head, lines) => this.current.part.addBlock(head, lines),
-      waitForStart: () => this.current.part.waitForStart(),
-      addBytes: (bytes) => this.current.part.addBytes(bytes),
-      requestObject: (call) => this.current.part.requestObject(call),
+      addLines: (lines) => this.current.sink.addLines(lines),
+      addBlock: (head, lines) => this.current.sink.addBlock(head, lines),
+      waitForStart: () => this.current.sink.waitForStart(),
+      addBytes: (bytes) => this.current.sink.addBytes(bytes),
+      requestObject: (call) => this.current.sink.requestObject(call),
     };
   }
 }

@@ -1,7 +1,5 @@
 import type { Assignment, JobSpec } from '@das/contracts';
-import type { RemoteSettings } from '@das/contracts/file-protocol';
 import type { RunResult } from '@das/workers';
-import { PartFallbackError } from '../../remote/attempt-file-session.js';
 import type { PartContext, RunDetails } from './part-context.js';
 import { PartSink } from './part-sink.js';
 
@@ -16,20 +14,6 @@ const context = {
   hideSecrets: (failure: unknown) => failure,
   getOutputs: () => new Set(),
 } as unknown as PartContext;
-const settings = { folder: '/p', home: '/h', workFolders: ['/p'] } as unknown as RemoteSettings;
-const emptied = new PartFallbackError({ kind: 'unsupported', path: '/p/out', detail: 'empties a file' }, settings);
-const readMessage = (sink: PartSink) => sink.toErrorCommit(emptied)?.request.failures.at(0)?.message;
-
-it('names the error of the command if its files are refused, and no local node can run it', async () => {
-  const sink = new PartSink(spec, part, context);
-  const message = 'the command ended with exit code 1: cat: in: No such file or directory';
-  const refusal = 'an item empties a file (out), and your machine takes no part in the job';
-  expect(readMessage(sink)).toBe(refusal);
-
-  await sink.addFailure(0, { code: 'COMMAND_FAILED', message });
-
-  expect(readMessage(sink)).toBe(`${refusal}. Before that, ${message}`);
-});
 
 const gone = { kind: 'gone', exit: { code: null, signal: 'SIGTERM' } } as RunResult;
 const ended = { kind: 'ended' } as RunResult;

@@ -7,8 +7,6 @@ import {
   type JobSpec,
   type OutputStream,
   appendBlock,
-  isCommandExit,
-  limits,
 } from '@das/contracts';
 import {
   type RunResult,
@@ -24,23 +22,12 @@ import {
   createScriptFailure,
   createTimeoutFailure,
 } from '@das/workers';
-import {
-  type Commit,
-  MapRows,
-  PairRows,
-  type RecordedPart,
-  StepRows,
-  toFailedOnlyOutcome,
-  toSharedCrashOutcome,
-  toUnstartedOutcome,
-} from '@das/executor-core';
+import { type Commit, MapRows, PairRows, type RecordedPart, StepRows, toUnstartedOutcome } from '@das/executor-core';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
-import { FilesKeptError } from '../../remote/files-kept-error.js';
-import { suggestOwnMachine } from '../../remote/own-machine-hint.js';
-import { PartFallbackError } from '../../remote/attempt-file-session.js';
+import { ItemsFailedError } from '@das/environments';
 import { isPermanent } from '../../output/store-faults.js';
-import { Output, RefusedError } from '../../output/output.js';
-import { startedItemsMax } from './crash-outcomes.js';
+import { Output } from '../../output/output.js';
+import { RefusedError } from '@das/store-client';
 import { PartCommits } from './part-commits.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
@@ -129,32 +116,7 @@ export class PartSink extends PartCommits implements WorkSink {
   /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */
   toErrorCommit(error: unknown): Commit | undefined {
     if (isPermanent(error)) return this.toRefusalCommit(error);
-    if (error instanceof FilesKeptError) return this.#toKeptCommit(error.failure);
-    if (!(error instanceof PartFallbackError) || this.part.remoteUse !== 'final') return undefined;
-    const { from, to, attempt } = this.part;
-    // The other writer can be a local node that has arrived since the assignment. A larger part is divided, and so runs again anyway.
-    const mayPass = error.fallback.kind === 'changed' && to - from === 1 && attempt < limits.conflictAttemptsMax;
-    return mayPass ? undefined : this.#toHomelessCommit(error);
-  }
-
-  #toKeptCommit(failure: ItemFailure): Commit {
-    const named = { ...this.commits.withOrigin(failure), itemText: this.context.findItemText?.(failure.item) };
-    return this.commits.create(toFailedOnlyOutcome(this.part, named), 0);
-  }
-
-  /** Returns the commit for a part that neither a remote node nor a local one can run. Each item gets its own part, so only the causes fail. */
-  #toHomelessCommit({ message, hint: remedy, settings }: PartFallbackError): Commit {
-    const { from, to } = this.part;
-    const alone = { from, to: Math.min(to, from + startedItemsMax) };
-    if (to - from > 1) return this.commits.create(toSharedCrashOutcome({ from, to }, from, alone, []), 0);
-    // The refusal can be a mere consequence: `cat missing >out` empties a file.
-    const exit = this.failures.find(({ code }) => isCommandExit(code));
-    const cause = exit === undefined ? '' : `. Before that, ${exit.message}`;
-    const text = `${message}, and your machine takes no part in the job${cause}`.slice(0, limits.messageChars);
-    const hint = suggestOwnMachine(this.spec, remedy, settings.transfer?.keepsInputs);
-    const failure = { code: 'REMOTE_REFUSED', message: text, hint, item: from };
-    const failures = [{ ...this.commits.withOrigin(failure), itemText: this.context.findItemText?.(from) }];
-    return this.commits.create({ done: [], failures, unfinished: [] }, 0);
+    return error instanceof ItemsFailedError ? this.toFailedCommit(error.outcome) : undefined;
   }
 
   #skip(item: number): void {

@@ -32,7 +32,10 @@ async function createRootModule(definition: ServiceDefinition, context: ServiceC
     ],
     exports: [...Object.values(contextTokens), CommonSettings],
   };
-  return { module: ServiceRoot, imports: [provided, await definition.getModule(context)] };
+  return {
+    module: ServiceRoot,
+    imports: [provided, ...(definition.extensions ?? []), await definition.getModule(context)],
+  };
 }
 
 /**

@@ -20,7 +20,7 @@ export type AttemptState = keyof typeof attemptTransitions;
 /** Identifies one attempt on this node. */
 export type AttemptKey = string;
 
-export interface Attempt {
+export interface AttemptEntry {
   readonly key: AttemptKey;
   readonly state: AttemptState;
   readonly assignment: Assignment;

@@ -1,6 +1,6 @@
 import type { Assignment, AttemptRef } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import type { Attempt, AttemptKey } from './attempt.js';
+import type { AttemptEntry, AttemptKey } from './attempt.js';
 
 /** The state of an executor. It is immutable. */
 export interface ExecutorState {
@@ -12,7 +12,7 @@ export interface ExecutorState {
   /** If true, the output buffer is full and no attempt starts. */
   readonly holdFull: boolean;
   /** The open attempts in the order of their arrival. */
-  readonly attempts: ReadonlyMap<AttemptKey, Attempt>;
+  readonly attempts: ReadonlyMap<AttemptKey, AttemptEntry>;
   /** The keys of recently ended attempts, oldest first. An attempt with one of these keys does not run again. */
   readonly ended: readonly AttemptKey[];
 }
@@ -67,20 +67,20 @@ export type ExecutorEvent =
 
 export type ExecutorEffect =
   /** Fetch the code and the items of the attempt before the attempt starts. */
-  | { readonly kind: 'prepare'; readonly attempt: Attempt }
-  | { readonly kind: 'start'; readonly attempt: Attempt }
+  | { readonly kind: 'prepare'; readonly attempt: AttemptEntry }
+  | { readonly kind: 'start'; readonly attempt: AttemptEntry }
   /** The worker of the attempt `divided` now belongs to `attempt`. */
-  | { readonly kind: 'continue'; readonly divided: AttemptKey; readonly attempt: Attempt }
+  | { readonly kind: 'continue'; readonly divided: AttemptKey; readonly attempt: AttemptEntry }
   /** Stop the worker and discard the output, without a report to the leader. */
-  | { readonly kind: 'stop'; readonly attempt: Attempt }
+  | { readonly kind: 'stop'; readonly attempt: AttemptEntry }
   /** Start no further item, interrupt the running ones after `graceMs`, and commit the finished ones. */
-  | { readonly kind: 'finishEarly'; readonly attempt: Attempt; readonly graceMs: number }
+  | { readonly kind: 'finishEarly'; readonly attempt: AttemptEntry; readonly graceMs: number }
   /** The end of the job waits for the attempt, so the attempt must not wait long for a submitter that has exited. */
-  | { readonly kind: 'limitWait'; readonly attempt: Attempt }
+  | { readonly kind: 'limitWait'; readonly attempt: AttemptEntry }
   /** If the attempt has had no effect, stop its worker, and then return it to the leader. */
-  | { readonly kind: 'takeBack'; readonly attempt: Attempt }
+  | { readonly kind: 'takeBack'; readonly attempt: AttemptEntry }
   /** Report to the leader that the attempt will not start, because the node stops or was drained. */
-  | { readonly kind: 'refuse'; readonly attempt: Attempt }
+  | { readonly kind: 'refuse'; readonly attempt: AttemptEntry }
   /**
    * Send the report about the end of the attempt again. The leader has assigned the attempt a second time, so it did not receive the first
    * report.
@@ -108,7 +108,7 @@ export const createExecutor = (slots: number, highestTerm: number, gpus = 0): Ex
 
 export const toStep = (state: ExecutorState): Step => ({ state, effects: [], verdict: 'accepted' });
 
-export function countInState(state: ExecutorState, wanted: Attempt['state']): number {
+export function countInState(state: ExecutorState, wanted: AttemptEntry['state']): number {
   let count = 0;
   for (const attempt of state.attempts.values()) if (attempt.state === wanted) count += 1;
   return count;

@@ -1,6 +1,6 @@
 import { type Assignment, endlessGraceMs } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
-import { type Attempt, toAttemptKey } from './attempt.js';
+import { type AttemptEntry, toAttemptKey } from './attempt.js';
 import { attemptsMax, endedMax, step } from './executor.js';
 import { countFreeSlots } from './slots.js';
 import { type ExecutorEvent, type ExecutorState, countInState, createExecutor } from './executor-state.js';
@@ -44,7 +44,7 @@ function run(
   return { state, did, verdict };
 }
 const phases = (state: ExecutorState): string[] =>
-  [...state.attempts.values()].map((attempt: Attempt) => `${attempt.assignment.from} ${attempt.state}`);
+  [...state.attempts.values()].map((attempt: AttemptEntry) => `${attempt.assignment.from} ${attempt.state}`);
 
 describe('the executor', () => {
   const fresh = createExecutor(2, 1);

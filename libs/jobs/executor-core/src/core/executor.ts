@@ -1,6 +1,6 @@
 import { type Assignment, endlessGraceMs } from '@das/contracts';
 import { assertNever, move } from '@das/kernel';
-import { type Attempt, type AttemptKey, type AttemptState, toAttemptKey, attemptTransitions } from './attempt.js';
+import { type AttemptEntry, type AttemptKey, type AttemptState, toAttemptKey, attemptTransitions } from './attempt.js';
 import {
   type ExecutorEffect,
   type ExecutorEvent,
@@ -75,13 +75,13 @@ function onAssigned(before: ExecutorState, term: number, assignments: readonly A
 /** Adds an attempt. Does nothing if the attempt is already open. If the attempt has already ended, sends its report again. */
 function addAttempt(
   state: ExecutorState,
-  attempts: Map<AttemptKey, Attempt>,
+  attempts: Map<AttemptKey, AttemptEntry>,
   assignment: Assignment,
 ): ExecutorEffect[] {
   const key = toAttemptKey(assignment);
   if (attempts.has(key)) return [];
   if (state.ended.includes(key)) return [{ kind: 'repeatReport', key }];
-  const attempt: Attempt = { key, state: 'queued', assignment };
+  const attempt: AttemptEntry = { key, state: 'queued', assignment };
   attempts.set(key, attempt);
   return [{ kind: 'prepare', attempt }];
 }
@@ -90,7 +90,7 @@ function onStopRequested(before: ExecutorState, { term, attempts, graceMs, isTak
   if (term < before.highestTerm) return { ...toStep(before), verdict: 'staleTerm' };
   const { state, effects } = raiseTerm(before, term);
   const keys = new Set(attempts.map(toAttemptKey));
-  const isNamed = ({ key }: Attempt): boolean => keys.has(key);
+  const isNamed = ({ key }: AttemptEntry): boolean => keys.has(key);
   if (isTakeBack === true) {
     const offers = [...state.attempts.values()]
       .filter(isNamed)
@@ -142,19 +142,19 @@ function onDivided(state: ExecutorState, divided: AttemptKey, kept: Assignment |
   return { ...toStep({ ...next, attempts }), effects: [{ kind: 'continue', divided, attempt }] };
 }
 
-function abandon(state: ExecutorState, kind: 'stop' | 'refuse', isMeant: (attempt: Attempt) => boolean): Step {
+function abandon(state: ExecutorState, kind: 'stop' | 'refuse', isMeant: (attempt: AttemptEntry) => boolean): Step {
   const attempts = [...state.attempts.values()].filter(isMeant);
   const next = attempts.reduce((before, { key }) => endAttempt(before, key, 'abandoned'), state);
   return { ...toStep(next), effects: attempts.map((attempt) => ({ kind, attempt })) };
 }
 
-function stopAll(before: ExecutorState, isMeant: (attempt: Attempt) => boolean): Step {
+function stopAll(before: ExecutorState, isMeant: (attempt: AttemptEntry) => boolean): Step {
   const { state, effects } = abandon(before, 'stop', isMeant);
   return prependEffects(effects, startNext(state));
 }
 
 /** Returns the queued attempts to the leader. The running attempts continue. */
-const returnQueued = (state: ExecutorState, isMeant = (_: Attempt) => true): Step =>
+const returnQueued = (state: ExecutorState, isMeant = (_: AttemptEntry) => true): Step =>
   abandon(state, 'refuse', (attempt) => attempt.state === 'queued' && isMeant(attempt));
 
 const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step => ({
@@ -166,14 +166,14 @@ const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step =>
 function finishRun(state: ExecutorState, key: AttemptKey): ExecutorState {
   const attempt = state.attempts.get(key);
   if (attempt === undefined) return state;
-  const next = move<AttemptState, Attempt>(attemptTransitions, attempt, 'committing', 'executor');
+  const next = move<AttemptState, AttemptEntry>(attemptTransitions, attempt, 'committing', 'executor');
   return { ...state, attempts: new Map(state.attempts).set(key, next) };
 }
 
 function endAttempt(state: ExecutorState, key: AttemptKey, to: 'finished' | 'abandoned'): ExecutorState {
   const attempt = state.attempts.get(key);
   if (attempt === undefined) return state;
-  move<AttemptState, Attempt>(attemptTransitions, attempt, to, 'executor');
+  move<AttemptState, AttemptEntry>(attemptTransitions, attempt, to, 'executor');
   const attempts = new Map(state.attempts);
   attempts.delete(key);
   return { ...state, attempts, ended: [...state.ended, key].slice(-endedMax) };

@@ -1,6 +1,6 @@
 import type { Assignment, AttemptFinished, BodyOf, JobSpec, NodeAttempt, jobEnded } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
-import type { Attempt, AttemptKey } from './attempt.js';
+import type { AttemptEntry, AttemptKey } from './attempt.js';
 import type { ExecutorEvent, Verdict } from './executor-state.js';
 import type { AttemptReport } from './commit.js';
 
@@ -26,7 +26,7 @@ export const mustRefuseByReport = (verdict: Verdict, spec: JobSpec): boolean =>
 
 /** Returns the entry of an attempt in a heartbeat. An attempt without a worker has no `progress`. */
 export function toNodeAttempt(
-  { state, assignment, slot }: Attempt,
+  { state, assignment, slot }: AttemptEntry,
   progress: Pick<NodeAttempt, 'items' | 'runningMs'> = { items: 0, runningMs: 0 },
 ): NodeAttempt {
   const { job, generation, part, attempt, slots, jobSlot } = assignment;

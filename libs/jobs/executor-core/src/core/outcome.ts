@@ -103,6 +103,9 @@ export const toFailedOnlyOutcome = (range: Range, failure: ItemFailure): PartOut
   unfinished: excludeItems(range, [failure.item]),
 });
 
+/** Maximum number of items that a worker may have started and not reported. A commit can name each of them. */
+export const startedItemsMax = 900;
+
 /** Maximum number of parts into which the remaining items of a part are divided. */
 const restPartsMax = 64;
 

@@ -1,5 +1,5 @@
 import { move } from '@das/kernel';
-import { type Attempt, type AttemptState, attemptTransitions } from './attempt.js';
+import { type AttemptEntry, type AttemptState, attemptTransitions } from './attempt.js';
 import { type ExecutorEffect, type ExecutorState, type Step, countInState, toStep } from './executor-state.js';
 
 /**
@@ -23,7 +23,7 @@ export function startNext(state: ExecutorState): Step {
     let slot = 0;
     while (busy.has(slot)) slot += 1;
     busy.add(slot);
-    const attempt = { ...move<AttemptState, Attempt>(attemptTransitions, queued, 'running', 'executor'), slot };
+    const attempt = { ...move<AttemptState, AttemptEntry>(attemptTransitions, queued, 'running', 'executor'), slot };
     attempts.set(attempt.key, attempt);
     effects.push({ kind: 'start', attempt });
   }
@@ -36,7 +36,7 @@ type Room = Pick<ExecutorState, 'slots' | 'gpus'>;
  * Returns the room that is left next to the attempts. An attempt that exceeds the node, which can happen after a restart with other
  * settings, counts as the whole node. So it starts and is rejected, instead of blocking the queue.
  */
-function subtract(node: Room, attempts: readonly Attempt[], { slots, gpus }: Room = node): Room {
+function subtract(node: Room, attempts: readonly AttemptEntry[], { slots, gpus }: Room = node): Room {
   for (const { assignment } of attempts) {
     slots -= Math.min(assignment.slots ?? 1, node.slots);
     gpus -= Math.min(assignment.gpus ?? 0, node.gpus);

@@ -1,0 +1,186 @@
+import { type Assignment, type JobSpec, listRangeItems } from '@das/contracts';
+import { type AttemptView, type Environment, type Slot } from '@das/environments';
+import { type Commit, toInDoubtOutcome } from '@das/executor-core';
+import { withSpan } from '@das/platform';
+import { throwIfStopped, waitUnlessStopped } from '@das/store-client';
+import type { CommandRun } from '../commands/command-run.js';
+import type { FinishedAttempt } from '../output/pending-commit.js';
+import type { AttemptServices } from './attempt-services.js';
+import type { PartInput } from './parts/part-input.js';
+import { type DivisionListener, PartRecall } from './parts/part-recall.js';
+import type { PartResults } from './parts/part-results.js';
+import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
+import type { WorkingAttempt } from './running-items.js';
+import { ItemAborter } from './stopping/item-aborter.js';
+import { checkJobLimits, isWidened } from './stopping/job-limits.js';
+import { WorkerRun } from './worker-run.js';
+
+/**
+ * One run of a part on this node. `OpenAttempts` calls its four steps: {@link prepare} while it waits for a slot, {@link run} in the slot,
+ * {@link finish} to hand the commit to the outbox, and {@link close} when the store has replied.
+ */
+export class Attempt {
+  readonly #stop = new AbortController();
+  readonly #progress = new ProgressMeter();
+  readonly #input: PartInput;
+  /** Set if the attempt is a command that runs once. */
+  readonly #command: CommandRun | undefined;
+  readonly #workerRun: WorkerRun;
+  readonly #recall: PartRecall;
+  readonly environment: Environment;
+  readonly aborter: ItemAborter;
+
+  constructor(
+    private readonly services: AttemptServices,
+    readonly spec: JobSpec,
+    assignment: Assignment,
+  ) {
+    const { signal } = this.#stop;
+    const input = (this.#input = services.inputs.create(spec, assignment, signal));
+    const command = (this.#command = services.commands.create(spec, assignment));
+    const run = (this.#workerRun = new WorkerRun(services, { spec, assignment, signal, input, command }));
+    this.environment = services.environments.create(this.#createView(assignment));
+    const results = services.results.create({ spec, assignment, signal, input, command, run }, this.environment);
+    this.#recall = new PartRecall(results, services.clock, signal);
+    this.aborter = new ItemAborter(services.clock, run.stopper, () => this.working);
+  }
+
+  /** If the part was divided, these are the results of the items that the worker has kept. */
+  get #results(): PartResults {
+    return this.#recall.current;
+  }
+
+  get assignment(): Assignment {
+    return this.#results.assignment;
+  }
+
+  /** Fetches the code and the first items in advance. */
+  prepare(): void {
+    this.services.scripts.fetch(this.spec).catch(() => undefined);
+    this.#input.prepare();
+    this.environment.prepare?.();
+  }
+
+  /**
+   * Runs the part and returns its commit. After an error that no other node could avoid, the commit reports the part as failed.
+   * @throws StoppedError; RefusedError; Fault if the job has ended; NodeIncompatibleError if this node cannot run the job; NotStartedError
+   * or WorkerExitedError if this machine cannot start workers.
+   */
+  async run(slot: Slot, onDivided?: DivisionListener): Promise<Commit> {
+    this.#results.slot = slot.index;
+    this.#results.enter('fetch');
+    try {
+      const commit = await this.#results.locks.guard(this.#runSteps(slot, onDivided));
+      return this.#results.addTiming(commit);
+    } catch (thrown) {
+      const error = (await this.environment.explain?.(thrown)) ?? thrown;
+      const commit = this.#stop.signal.aborted ? undefined : this.#results.sink.toErrorCommit(error);
+      if (commit === undefined) throw error;
+      return this.#results.addTiming(commit);
+    }
+  }
+
+  async #runSteps(slot: Slot, onDivided: DivisionListener | undefined): Promise<Commit> {
+    const { spec, assignment } = this;
+    const { workers, clock } = this.services;
+    checkJobLimits(spec, workers);
+    this.#workerRun.setup = await this.environment.open(slot);
+    if (isWidened(spec, assignment, workers)) workers.pools.stopIdle();
+    const settled = await this.#fetch();
+    if (settled !== undefined) return settled;
+    return this.#workerRun.run(this.#recall, {
+      onBegun: () => this.#progress.start(clock.monotonic()),
+      onDivided: (...division) => {
+        this.#progress.restart(this.#results.beganMs);
+        onDivided?.(...division);
+      },
+    });
+  }
+
+  /** Waits for the code and the first items. Returns a commit if the part needs no worker, or has items that must not run. */
+  async #fetch(): Promise<Commit | undefined> {
+    const { spec, assignment, services } = this;
+    const { signal } = this.#stop;
+    const { sink } = this.#results;
+    const [earlier] = await withSpan('items-read', {}, () =>
+      Promise.all([
+        this.environment.recover?.(),
+        waitUnlessStopped(signal, services.scripts.fetch(spec)),
+        this.#input.waitForFirstPage(),
+      ]),
+    );
+    throwIfStopped(signal);
+    if (earlier?.recorded !== undefined) return sink.toRecoveredCommit(earlier.recorded);
+    if (assignment.kind !== 'map') return undefined;
+    const doubts = [...(spec.inDoubt ?? []), ...(earlier?.inDoubt ?? [])];
+    const inDoubt = [...listRangeItems(doubts, assignment.to, assignment.from)];
+    if (inDoubt.length > 0) return sink.toFailedCommit(toInDoubtOutcome(assignment, inDoubt));
+    const aborted = services.aborts.list(assignment);
+    return aborted.length > 0 ? sink.toAbortedCommit(aborted) : undefined;
+  }
+
+  /** Returns the value for the outbox. First waits until the store has all output of a command, because the commit completes its job. */
+  async finish(commit: Commit): Promise<FinishedAttempt> {
+    await waitUnlessStopped(this.#stop.signal, this.#command?.waitUntilSent() ?? Promise.resolve());
+    throwIfStopped(this.#stop.signal);
+    return this.#results.finish(commit, this.#workerRun.log?.stored);
+  }
+
+  /** Must be called when the store has replied to the commit. */
+  close(isCommitted: boolean): Promise<void> | undefined {
+    return this.environment.close?.(isCommitted);
+  }
+
+  /** Cancels the worker and discards its output. Resolves when the worker has exited. */
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    this.#results.sink.output.drop();
+    await this.#workerRun.cancel();
+    await this.close(false);
+  }
+
+  /**
+   * Starts no further item, and commits the finished ones after at most `graceMs`. Without `graceMs`, commits those that have arrived.
+   * Returns false if the attempt has no such items, because it is a step or has not begun.
+   */
+  finishEarly(graceMs?: number): boolean {
+    return this.#workerRun.early.request(graceMs);
+  }
+
+  /**
+   * Ensures that a command that runs once does not start after this call. Must be called before the attempt is returned to the leader.
+   * Returns `unstarted: false` if the command may have started already. For all other parts, returns an empty object.
+   */
+  preventStart(): { readonly unstarted?: boolean } {
+    return this.#command === undefined ? {} : { unstarted: this.#command.preventStart() };
+  }
+
+  /** Returns the progress of the attempt, for heartbeats. */
+  getProgress(): AttemptProgress {
+    return {
+      ...this.#progress.read(this.assignment, this.#workerRun.worker, this.services.clock.monotonic()),
+      ...(this.#results.locks.isUsed && { usesLocks: true }),
+      ...this.environment.remote?.describe(),
+    };
+  }
+
+  /** Undefined while the attempt has no worker. */
+  get working(): WorkingAttempt | undefined {
+    const { spec, assignment } = this;
+    const { worker } = this.#workerRun;
+    const { itemMs = 0 } = this.getProgress();
+    return worker && { spec, assignment, worker, itemMs };
+  }
+
+  #createView(assignment: Assignment): AttemptView {
+    return {
+      spec: this.spec,
+      assignment,
+      signal: this.#stop.signal,
+      items: this.#input,
+      getResults: () => this.#results,
+      hasOtherEffects: () => this.#results.locks.isUsed || this.#workerRun.log?.outputs.hasLiveOutput === true,
+      preventStart: () => this.preventStart(),
+    };
+  }
+}

@@ -1,0 +1,115 @@
+import type { StoreClient } from '@das/store-client';
+import {
+  type Assignment,
+  type BlockHead,
+  type JobSpec,
+  calculateStartGapMs,
+  limits,
+  startLimits,
+  listBlocks,
+  findTimeSlice,
+} from '@das/contracts';
+import { startedItemsMax } from '@das/executor-core';
+import type { Overlap, Pages, Work, WorkerJournal } from '@das/workers';
+import { createOutputPages } from './store-pages.js';
+
+interface Inputs {
+  readonly store: StoreClient;
+  readonly signal: AbortSignal;
+  /** The stored items, if the part is a `map` part. */
+  readonly pages: Pages | undefined;
+  readonly traceparent: string | undefined;
+  /** The standard input of a command that runs once. */
+  readonly stdin?: Pages | undefined;
+  readonly journal?: WorkerJournal | undefined;
+}
+
+/** Converts an assignment to work for a worker, including the source of its input. */
+export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
+  const { store, signal } = inputs;
+  const base = {
+    part: part.part,
+    // A failed item is retried as a new part, and the attempts of the new part start at 1 again. `tries` counts the earlier parts.
+    attempt: part.tries + part.attempt,
+    range: { from: part.from, to: part.to },
+    traceparent: inputs.traceparent,
+  };
+  const { reduce, gather } = spec.functions;
+  switch (part.kind) {
+    case 'map':
+      return {
+        ...base,
+        kind: 'map',
+        buckets: reduce ? spec.options.buckets : 0,
+        items: toItems(spec, inputs.pages),
+        runMs: findTimeSlice(part)?.runMs,
+        overlap: toOverlap(spec.options),
+        journal: inputs.journal,
+        jobSlot: part.jobSlot && (part.jobSlot - 1) * (spec.options.itemsPerSlot ?? 1) + 1,
+        endsAtFailure: spec.options.halt !== undefined || undefined,
+        startsAhead: countStartsAhead(spec.options.rate),
+      };
+    case 'split':
+      return {
+        ...base,
+        kind: 'split',
+        readStored: createBlockReader(store, part, signal),
+        itemsMax: spec.options.sample,
+      };
+    case 'reduce':
+      return {
+        ...base,
+        kind: 'reduce',
+        pages: createOutputPages(store, part, { kind: 'shuffle', bucket: part.from }, signal),
+      };
+    case 'gather': {
+      const pages = createOutputPages(store, part, { kind: reduce ? 'reduce' : 'map', bucket: 0 }, signal);
+      return { ...base, kind: 'gather', pages, merge: reduce && !gather, keyed: reduce };
+    }
+    case 'main':
+      return { ...base, kind: 'main', pages: inputs.stdin };
+  }
+}
+
+/** A worker may wait for the start times of this duration (ms). It covers a request to the store, and leaves starts for other workers. */
+const startsAheadMs = 100;
+
+const countStartsAhead = (rate: string | undefined): number | undefined =>
+  rate === undefined ? undefined : Math.min(startLimits.countMax, Math.ceil(startsAheadMs / calculateStartGapMs(rate)));
+
+function toOverlap({ itemsPerSlot = 1, timeoutMs, limits: own }: JobSpec['options']): Overlap | undefined {
+  if (itemsPerSlot === 1) return undefined;
+  // Results wait in the worker until all earlier items have ended, so their number is limited.
+  const startedMax = Math.min(startedItemsMax, 8 * itemsPerSlot);
+  return {
+    runningMax: itemsPerSlot,
+    startedMax,
+    failuresMax: limits.failuresPerCommitMax,
+    timeoutMs,
+    wallMs: own?.wallMs,
+  };
+}
+
+function toItems(spec: JobSpec, pages: Pages | undefined): { base: number } | { pages: Pages } {
+  if (spec.input.kind === 'range') return { base: spec.input.from };
+  return { pages: pages ?? (async () => undefined) };
+}
+
+/**
+ * Returns a function that lists the blocks that earlier attempts of `split` stored, without their items. Each call returns the next page.
+ */
+function createBlockReader(
+  store: StoreClient,
+  { job, generation }: Assignment,
+  signal: AbortSignal,
+): () => Promise<readonly BlockHead[] | undefined> {
+  let after = -1;
+  let more = true;
+  return async () => {
+    if (!more) return undefined;
+    const { body } = await store.askUntilReply(listBlocks, { job, generation, after }, signal);
+    after = body.blocks.at(-1)?.no ?? after;
+    more = body.more && body.blocks.length > 0;
+    return body.blocks.map(({ no, from, to, digest }) => ({ no, from, to, digest }));
+  };
+}

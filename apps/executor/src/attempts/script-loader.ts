@@ -1,0 +1,116 @@
+import { chown, mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { JobSpec } from '@das/contracts';
+import type { Commit } from '@das/executor-core';
+import type { Clock, NodeId } from '@das/kernel';
+import { CLOCK, NODE_ID } from '@das/platform';
+import { throwIfStopped, waitUnlessStopped } from '@das/store-client';
+import {
+  type PooledWorker,
+  type ScriptJob,
+  WorkerExitedError,
+  createAbortFailure,
+  createImportTimeoutFailure,
+} from '@das/workers';
+import { Inject, Injectable } from '@nestjs/common';
+import { type LoadedCode, JobCode } from '../code/job-code.js';
+import { outputFolder } from '../files/collect-files.js';
+import { FolderWatch } from '../files/folder-watch.js';
+import { InputFiles } from '../files/input-files.js';
+import type { PartCommits } from './parts/part-commits.js';
+import type { RunState } from './parts/part-context.js';
+
+/** Prepares a worker for its first part: applies the limits of the job, and imports the script. */
+@Injectable()
+export class ScriptLoader {
+  constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly code: JobCode,
+    private readonly inputFiles: InputFiles,
+  ) {}
+
+  /** Brings the code of a job into the cache of this node. @throws the errors of {@link JobCode.ensure}. */
+  fetch(spec: JobSpec): Promise<void> {
+    return this.code.ensure(spec);
+  }
+
+  /** If the import fails, returns a commit that reports the failure. @throws StoppedError. */
+  async load(
+    worker: PooledWorker,
+    { spec, signal }: { readonly spec: JobSpec; readonly signal: AbortSignal },
+    run: RunState,
+    commits: PartCommits,
+  ): Promise<Commit | undefined> {
+    const { bounds, stopper } = run;
+    void worker.gone.then(new FolderWatch(worker, bounds, this.clock).start());
+    const taking = this.code.take(spec);
+    // Release the code when the worker has exited. This is also necessary if the attempt is stopped before the code has arrived.
+    taking.then(({ release }) => worker.gone.then(release)).catch(() => undefined);
+    const code = await waitUnlessStopped(signal, taking);
+    const cancel = stopper.watchImport();
+    try {
+      const failure = await this.#import(worker, spec, code, run);
+      worker.loaded = failure === undefined;
+      return failure && commits.toImportFailureCommit(failure);
+    } catch (error) {
+      throwIfStopped(signal);
+      if (!(error instanceof WorkerExitedError)) throw error;
+      const timeout = stopper.reason === 'importing' ? createImportTimeoutFailure(stopper.importMs) : undefined;
+      const abort = stopper.reason === 'aborted' ? createAbortFailure(stopper.item ?? 0) : undefined;
+      const { memory } = await stopper.readLimitHits();
+      return commits.toImportCrashCommit(error.exit, timeout ?? abort, { memory, ended: worker.exceeded?.limit });
+    } finally {
+      cancel();
+    }
+  }
+
+  async #import(worker: PooledWorker, spec: JobSpec, code: LoadedCode, { bounds, setup }: RunState) {
+    await worker.limit(bounds, setup.processLimits, setup.scheduling);
+    const files = spec.input.kind === 'blocks' && spec.input.files === true ? this.inputFiles : undefined;
+    const script = await bindScript(worker, spec, code, files);
+    const workspace = (await setup.hooks?.locateWorkspace?.(worker)) ?? setup.script.workspace;
+    return worker.runtime.load({ ...script, ...setup.script, workspace, node: this.node, limits: bounds });
+  }
+}
+
+/**
+ * Returns the script of a job, with the paths that its folders have inside the sandbox of the worker. `files` is undefined if the items of
+ * the job are not files.
+ * @throws NotStartedError.
+ */
+async function bindScript(
+  worker: PooledWorker,
+  spec: JobSpec,
+  code: LoadedCode,
+  files: InputFiles | undefined,
+): Promise<Omit<ScriptJob, 'node' | 'limits'>> {
+  const { job, language, filename, params, exactParams, command } = spec;
+  const folders = {
+    ...(code.folder !== undefined && { folder: await worker.process.bind(code.folder, 'code') }),
+    ...(code.packages !== undefined && { packages: await worker.process.bind(code.packages, 'packages') }),
+  };
+  worker.codeFolder = folders.folder;
+  return {
+    job,
+    language,
+    filename,
+    text: code.text,
+    params,
+    exactParams,
+    command,
+    fields: spec.fields,
+    strictJson: spec.options.strictJson,
+    ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
+    ...folders,
+    ...(files !== undefined && { files: await files.open(worker) }),
+  };
+}
+
+/** Creates the folder for the files that the script writes. Returns its path inside the sandbox. @throws NotStartedError. */
+async function bindOutput({ process, place: { folder, account } }: PooledWorker): Promise<string> {
+  const output = join(folder, outputFolder);
+  await mkdir(output, { mode: 0o700 });
+  if (account !== undefined) await chown(output, account.uid, account.gid);
+  return process.bind(output, 'output');
+}

@@ -1,0 +1,94 @@
+import { type Cancel, type Clock, withTimeout } from '@das/kernel';
+import type { PooledWorker, RuntimeWorker, WorkSink } from '@das/workers';
+
+/** Time in which a worker sends its finished results, although an item still runs (ms). Workers do this every 250 ms. */
+const reportMs = 400;
+/**
+ * The same time for items that overlap (ms). Their worker holds all results behind a running item until the report. It then completes the run
+ * itself, so only a blocked worker uses this time.
+ */
+const overlapReportMs = 2_000;
+
+type Permits = { readonly wait: WorkSink['waitForStart'] };
+type StoppableWorker = Pick<RuntimeWorker, 'requestStop' | 'cutRun'>;
+
+/** The attempt was stopped, and has nothing that it can commit. */
+export class NothingFinishedError extends Error {
+  constructor() {
+    super('it was stopped');
+  }
+}
+
+/** Ends the run of a map part before its last item, and keeps the items that have finished (ADR 99). */
+export class EarlyFinish {
+  #cutAtMs = Number.POSITIVE_INFINITY;
+  #worker: StoppableWorker | undefined;
+  #reportMs = reportMs;
+  #hasBegun = false;
+  #onRequest: (() => void) | undefined;
+  readonly #timers: Cancel[] = [];
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly haltsSoon = false,
+  ) {}
+
+  get isRequested(): boolean {
+    return this.#cutAtMs < Number.POSITIVE_INFINITY;
+  }
+
+  /** Must be called when the worker gets the items. With `overlaps`, it runs several at once. */
+  open(worker: StoppableWorker, overlaps: boolean): void {
+    this.#worker = worker;
+    this.#reportMs = overlaps ? overlapReportMs : reportMs;
+    this.#hasBegun = true;
+  }
+
+  /**
+   * Lets the running items end for `graceMs`. Without it, ends the run at once. A further call can only shorten the time. Returns false if
+   * no item has begun.
+   */
+  request(graceMs: number | undefined): boolean {
+    this.#onRequest?.();
+    const worker = this.#worker;
+    const [runMs, sendMs] = graceMs === undefined ? [0, 0] : [Math.max(0, graceMs - reportMs), this.#reportMs];
+    const cutAtMs = this.clock.monotonic() + runMs + sendMs;
+    if (worker === undefined || cutAtMs >= this.#cutAtMs) return this.#hasBegun;
+    this.#cutAtMs = cutAtMs;
+    worker.requestStop('finish');
+    const report = (): void => {
+      worker.requestStop('report');
+      // The time counts from here, because a busy node fires the first timer late.
+      this.#timers.push(this.clock.callAfter(sendMs, () => worker.cutRun()));
+    };
+    this.#timers.push(this.clock.callAfter(runMs, report));
+    return true;
+  }
+
+  /** Resolves with whether a request has arrived during the run, or arrives within `waitMs`. */
+  async waitForRequest(waitMs: number): Promise<boolean> {
+    if (this.isRequested) return true;
+    const requested = new Promise<boolean>((resolve) => {
+      this.#onRequest = () => resolve(true);
+    });
+    return withTimeout(this.clock, waitMs, requested, () => false);
+  }
+
+  /** Ends the worker after its commit was prepared. With `halt: soon`, what its items left running lives on. */
+  async end(worker: PooledWorker): Promise<void> {
+    if (this.haltsSoon && worker.loaded) worker.retire();
+    await worker.cancel();
+  }
+
+  /** Returns permits that no longer arrive after the request. */
+  withhold(permits: Permits): Permits {
+    const never = (): Promise<never> => new Promise(() => undefined);
+    return { wait: () => permits.wait().then((permit) => (this.isRequested ? never() : permit)) };
+  }
+
+  /** Must be called when the run has ended. */
+  close(): void {
+    this.#worker = undefined;
+    for (const cancel of this.#timers.splice(0)) cancel();
+  }
+}

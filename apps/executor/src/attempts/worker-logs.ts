@@ -1,0 +1,104 @@
+import { isAbsolute } from 'node:path';
+import type { Assignment, JobSpec, OutputPiece } from '@das/contracts';
+import type { Clock, NodeId } from '@das/kernel';
+import { FolderObjectStorage, OutputStorage, type WritePage } from '@das/objects';
+import { CLOCK, NEW_ID, NODE_ID } from '@das/platform';
+import { freeMemory } from '@das/platform/basics';
+import type { PooledWorker } from '@das/workers';
+import { Inject, Injectable } from '@nestjs/common';
+import { ItemOutputs } from '../commands/item-outputs.js';
+import { LiveOutput } from '../commands/live-output.js';
+import { ExecutorSettings } from '../config.js';
+import { Upload } from '../files/upload.js';
+import { JobLogsService } from '../output/job-logs.service.js';
+import { LogLines } from '../output/log-lines.js';
+import type { RunState } from './parts/part-context.js';
+
+/** What a worker and its commands print during one attempt. */
+export interface WorkerLog {
+  /** The output of the items of a command. */
+  readonly outputs: ItemOutputs;
+  /** Set by {@link close}. Resolves when the lines are stored. */
+  stored?: Promise<void>;
+  readonly close: () => void;
+}
+
+interface LogSubject {
+  readonly spec: JobSpec;
+  readonly assignment: Assignment;
+  readonly findItemText: (item: number) => string | undefined;
+}
+
+/** Adds all that a worker and its commands print to the log of the job. */
+@Injectable()
+export class WorkerLogs {
+  /** Set if the storage is a folder of this machine. */
+  readonly #writePage: WritePage | undefined;
+
+  constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(NEW_ID) private readonly createId: () => string,
+    private readonly logs: JobLogsService,
+    private readonly storage: OutputStorage,
+    { DAS_OBJECTS: where = '' }: ExecutorSettings,
+  ) {
+    const folder = isAbsolute(where) ? new FolderObjectStorage(where) : undefined;
+    this.#writePage = folder?.tryPut.bind(folder);
+  }
+
+  open(worker: PooledWorker, subject: LogSubject, run: RunState): WorkerLog {
+    const { node, clock, logs } = this;
+    const { spec, assignment } = subject;
+    const { mask, hooks } = run.setup;
+    // An exclusive job belongs to one program, which copies the log to its own streams. Older nodes would reject a new field for that.
+    const hasPartialLines = spec.input.kind === 'blocks' && spec.input.open?.exclusive === true;
+    const lines = new LogLines({ node, clock, logs, assignment, bounds: run.bounds, hasPartialLines }, mask);
+    worker.onPrint = (stream, text) => {
+      if (stream === 'stderr') hooks?.watchStderr?.(mask.hideInText(text));
+      lines.addLogText(stream, text);
+    };
+    const log: WorkerLog = {
+      outputs: this.#openOutputs(subject, run, lines),
+      close() {
+        log.outputs.close();
+        log.stored = lines.finish();
+      },
+    };
+    return log;
+  }
+
+  /** Connects the output of a command's items to the storage, the log and the events of its job. */
+  #openOutputs({ spec, assignment, findItemText }: LogSubject, state: RunState, lines: LogLines): ItemOutputs {
+    const { node, clock } = this;
+    const { command } = spec;
+    const { job, jobSlot: slot } = assignment;
+    const { mask, hooks } = state.setup;
+    const writePage = this.#writePage ?? hooks?.writePage;
+    const run = command?.live === true ? this.createId() : undefined;
+    const send = (pieces: OutputPiece[]): Promise<void> =>
+      this.logs.append({ event: 'output', job, at: clock.now(), node, run: run ?? '', slot, pieces });
+    return new ItemOutputs({
+      logBytesMax: state.bounds.logBytes,
+      mask,
+      findItemText,
+      onLost: (item) => state.stopper.stop('disk', item),
+      startUpload: () => new Upload((bytes) => this.storage.store(freeAfterUse(bytes), job, writePage)),
+      origin: { ...(command?.timed === true && { node }), ...(run !== undefined && { run }) },
+      live: run === undefined ? undefined : new LiveOutput(clock, send),
+      log: (text) => {
+        hooks?.watchStderr?.(mask.hideInText(text));
+        // A command that returns JSON has only a value as its result.
+        lines.addItemStderr(text, command?.results === 'text');
+      },
+    });
+  }
+}
+
+/** The storage copies each chunk into a page before it takes the next one. */
+async function* freeAfterUse(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  for await (const chunk of chunks) {
+    yield chunk;
+    freeMemory([chunk]);
+  }
+}

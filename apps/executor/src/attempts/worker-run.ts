@@ -1,0 +1,189 @@
+import { type Assignment, type JobSpec, getOpenInput, graceMsDefault } from '@das/contracts';
+import { type WorkerSetup, noMask } from '@das/environments';
+import type { Commit } from '@das/executor-core';
+import { withSpan } from '@das/platform';
+import { type Exit, drainEventLoop } from '@das/sandbox';
+import { throwIfStopped } from '@das/store-client';
+import { type EffectiveLimits, type PooledWorker, type RunResult, combineLimits } from '@das/workers';
+import type { CommandRun } from '../commands/command-run.js';
+import type { AttemptServices } from './attempt-services.js';
+import type { PartInput } from './parts/part-input.js';
+import type { DivisionListener, PartRecall } from './parts/part-recall.js';
+import type { PartResults } from './parts/part-results.js';
+import { EarlyFinish } from './stopping/early-finish.js';
+import { WorkerStopper, splitGraceMs } from './stopping/worker-stopper.js';
+import type { WorkerLog } from './worker-logs.js';
+
+/** Time by which the SIGTERM of a node can follow that of its worker (ms). */
+const shutdownLagMs = 1_000;
+
+interface RunSubject {
+  readonly spec: JobSpec;
+  readonly assignment: Assignment;
+  /** Aborted when the attempt is stopped. */
+  readonly signal: AbortSignal;
+  readonly input: PartInput;
+  readonly command: CommandRun | undefined;
+}
+
+interface RunListener {
+  /** Called when the worker begins with the import or the part. */
+  readonly onBegun: () => void;
+  readonly onDivided: DivisionListener;
+}
+
+/** The time in which an attempt has a worker: it acquires one, lets it import the script and run the items, and releases it. */
+export class WorkerRun {
+  /** The limits of the job, within those of the node. */
+  readonly bounds: EffectiveLimits;
+  readonly stopper: WorkerStopper;
+  readonly early: EarlyFinish;
+  /** Comes from the environment, when that is open. */
+  setup: WorkerSetup = { binding: {}, script: {}, mask: noMask };
+  /** Undefined before and after the run. */
+  worker: PooledWorker | undefined;
+  /** Undefined before the run. */
+  log: WorkerLog | undefined;
+
+  constructor(
+    private readonly services: Pick<AttemptServices, 'clock' | 'workers' | 'scripts' | 'logs'>,
+    private readonly subject: RunSubject,
+  ) {
+    const { limits = {}, timeoutMs, halt } = subject.spec.options;
+    const isWaiting = (): boolean => this.setup.binding.isWaiting?.() === true;
+    this.bounds = combineLimits(limits, services.workers.limits);
+    this.stopper = new WorkerStopper(services.clock, timeoutMs, this.bounds.wallMs, isWaiting);
+    this.early = new EarlyFinish(services.clock, halt?.startsWith('soon'));
+  }
+
+  /** Returns the commit of the part. @throws the errors of `WorkerPools.acquire`, and those of `PartCommits.toCommit`. */
+  async run(recall: PartRecall, listener: RunListener): Promise<Commit> {
+    const { spec, assignment, input } = this.subject;
+    recall.current.enter('start');
+    const worker = await this.#acquire();
+    // The log stays open until the worker is released, because a command can print until it has ended.
+    this.log = this.services.logs.open(worker, { spec, assignment, findItemText: input.findText }, this);
+    const commit = await this.#hold(worker, () => this.#use(worker, recall, listener)).finally(this.log.close);
+    await this.setup.hooks?.afterRelease?.();
+    return commit;
+  }
+
+  /** Resolves when the worker has exited. A `split` and a command get time to clean up. */
+  async cancel(): Promise<void> {
+    const { spec, assignment, command } = this.subject;
+    if (command === undefined) return this.worker?.cancel(assignment.kind === 'split' ? splitGraceMs : undefined);
+    await this.worker?.cancel(spec.command?.graceMs ?? graceMsDefault);
+    await command.end();
+    await command.abandon();
+  }
+
+  #acquire(): Promise<PooledWorker> {
+    const { spec, assignment } = this.subject;
+    return this.services.workers.pools.acquire({
+      ...this.setup.binding,
+      language: spec.language,
+      job: assignment.job,
+      generation: assignment.generation,
+      python: spec.options.python,
+      gpus: spec.options.gpus,
+      keepMs: getOpenInput(spec)?.idleMs,
+      share: Math.min(1, assignment.slots ?? 1),
+    });
+  }
+
+  /** Holds the worker while `use` runs. Afterwards, the worker returns to its pool, or stops if it cannot run another part. */
+  async #hold(worker: PooledWorker, use: () => Promise<Commit>): Promise<Commit> {
+    const { assignment, signal, input, command } = this.subject;
+    this.worker = worker;
+    this.stopper.setWorker(worker);
+    worker.items = assignment;
+    try {
+      throwIfStopped(signal);
+      const commit = await use();
+      await drainEventLoop();
+      if (this.early.isRequested) await this.early.end(worker);
+      else if (worker.loaded && command === undefined) this.services.workers.pools.release(worker);
+      else worker.kill();
+      await command?.end();
+      return commit;
+    } catch (error) {
+      if (this.early.isRequested) await worker.cancel();
+      else worker.kill();
+      // The commit that reports the error waits for the end of the command. Otherwise, `cancel` terminates it.
+      if (!signal.aborted) await command?.end();
+      throw error;
+    } finally {
+      this.worker = undefined;
+      input.close();
+    }
+  }
+
+  async #use(worker: PooledWorker, recall: PartRecall, listener: RunListener): Promise<Commit> {
+    const { hooks } = this.setup;
+    await hooks?.begin?.(worker);
+    const { commit, end } = await withSpan('worker-run', {}, () => this.#importAndRun(worker, recall, listener));
+    return (await hooks?.complete?.(commit, worker, end)) ?? commit;
+  }
+
+  async #importAndRun(
+    worker: PooledWorker,
+    recall: PartRecall,
+    { onBegun, onDivided }: RunListener,
+  ): Promise<{ commit: Commit; end?: RunResult }> {
+    const { scripts, clock } = this.services;
+    const { sink, assignment } = recall.current;
+    onBegun();
+    const failed = worker.loaded ? undefined : await scripts.load(worker, this.subject, this, sink);
+    if (failed !== undefined) return { commit: failed };
+    if (this.subject.command?.start(worker, this.setup.mask) === false) return { commit: sink.toLostCommit() };
+    recall.current.beganMs = clock.monotonic();
+    const attributes = { pid: worker.process.pid, 'das.part': assignment.part };
+    const runItems = () => this.#runItems(worker, recall, onDivided);
+    const end = await withSpan(`worker.${assignment.kind}`, { attributes }, runItems);
+    return { commit: await this.#toCommit(worker, recall.current, end), end };
+  }
+
+  /** Gives the items to the worker, and watches the time limits while it sends their results to the sink. */
+  async #runItems(worker: PooledWorker, recall: PartRecall, onDivided: DivisionListener): Promise<RunResult> {
+    const { input, signal } = this.subject;
+    const work = await input.openWork(worker, this.setup.hooks, (phase) => recall.current.enter(phase));
+    const cancel = this.stopper.watchRun(worker, work);
+    recall.current.enter('run');
+    try {
+      throwIfStopped(signal);
+      if (work.kind === 'map') this.early.open(worker.runtime, work.overlap !== undefined);
+      const running = recall.run(worker, work, onDivided);
+      const end = await (work.kind === 'split' ? this.stopper.guardSplit(worker, running) : running);
+      throwIfStopped(signal);
+      return end;
+    } finally {
+      this.early.close();
+      recall.current.enter();
+      cancel();
+      void input.files?.close();
+    }
+  }
+
+  async #toCommit(worker: PooledWorker, results: PartResults, end: RunResult): Promise<Commit> {
+    const { stopper, early } = this;
+    const busyMs = this.services.clock.monotonic() - results.beganMs;
+    // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
+    const { startedUpTo, ...position } = worker.runtime.readPosition();
+    const item = stopper.item ?? position.item;
+    if (end.kind === 'fatal' || ('isSpent' in end && end.isSpent === true)) worker.loaded = false;
+    const diedInShutdown = end.kind === 'gone' && (await this.#isShutdown(end.exit));
+    const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
+    const isCut = this.subject.input.files?.isCut === true;
+    const stop = { reason: stopper.reason, finishesEarly: early.isRequested, diedInShutdown, isCut };
+    const commit = await results.sink.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });
+    return results.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
+  }
+
+  /** Slurm and systemd signal all processes, one after the other. A worker that dies of this has not crashed. @throws StoppedError. */
+  async #isShutdown(exit: Exit): Promise<boolean> {
+    if (exit.signal !== 'SIGTERM' || this.stopper.reason !== undefined) return false;
+    const isRequested = await this.early.waitForRequest(shutdownLagMs);
+    throwIfStopped(this.subject.signal);
+    return isRequested;
+  }
+}

@@ -1,0 +1,4 @@
+export default {
+  displayName: 'environments',
+  preset: '../../../jest.preset.mjs',
+};

@@ -1,0 +1,13 @@
+export {
+  type AttemptView,
+  type EarlierWork,
+  type Environment,
+  type PartItems,
+  type RemoteControl,
+  type ReportedResults,
+  type Slot,
+  ItemsFailedError,
+} from './environment.js';
+export { type MaskedStream, SecretMask, nameMaskedVariables, noMask } from './secret-mask.js';
+export type { WorkerHooks, WorkerSetup } from './worker-setup.js';
+export { type WorkspaceParser, ExecutorHost, WorkspaceJobs } from './workspace-jobs.js';

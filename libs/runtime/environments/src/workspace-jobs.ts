@@ -1,0 +1,61 @@
+import type { FolderRequest } from '@das/contracts';
+import type { JobId } from '@das/kernel';
+import type { JobFolders, NodeLimits } from '@das/sandbox';
+import type { OwnInterpreter } from '@das/workers';
+import type { AttemptView, Environment } from './environment.js';
+
+/**
+ * The extension with which an executor runs workspace jobs. The class is the token that a global Nest module provides. An executor without
+ * such a module runs only sandboxed jobs.
+ */
+export abstract class WorkspaceJobs {
+  /** Called when an attempt of a workspace job arrives. Must open nothing. */
+  abstract createEnvironment(attempt: AttemptView): Environment;
+
+  /** Returns what a worker needs to parse a script of a workspace. @throws NodeIncompatibleError. */
+  abstract findParser(workspace: string): Promise<WorkspaceParser>;
+
+  /** Returns whether this node has the account and the files of a submitter. */
+  abstract isOwn(workspace: string): Promise<boolean>;
+
+  /** Called regularly for a job that has no attempt and no worker here. Returns whether the node still has data of it. */
+  abstract keepIdle(job: JobId): boolean;
+
+  /** Called when any job has ended that had an attempt here. */
+  abstract endJob(job: JobId): void;
+
+  /** The first step of a shutdown: closes the connections to submitters. The workers stop meanwhile. */
+  abstract disconnect(): Promise<void>;
+
+  /** The last step of a shutdown, when all workers have exited. Like the first one, it also runs after a failed start. */
+  abstract close(): Promise<void>;
+}
+
+export interface WorkspaceParser {
+  readonly interpreter: OwnInterpreter;
+  readonly codeFolder: string | undefined;
+}
+
+/** What the executor offers to its extension. The class is the token. Constructors must not read its members, because they need the start. */
+export abstract class ExecutorHost {
+  /** The limits of this node. No job can exceed them. */
+  abstract readonly limits: NodeLimits;
+  /** The path of the node's Python. */
+  abstract readonly python: string;
+  /** The folders with the unpacked code, and with the private folders of workers. */
+  abstract readonly folders: { readonly code: string; readonly scratch: string };
+  abstract readonly hasSandbox: boolean;
+  /** Whether a supervisor on another machine runs this node over SSH. */
+  abstract readonly isSshHost: boolean;
+  /** Identifies the cluster by its key. Undefined if the node has no secret of its cluster. */
+  abstract readonly clusterId: string | undefined;
+
+  /** Opens the folders of `--read` and `--write`. @throws NodeIncompatibleError if the node does not permit them. */
+  abstract grantFolders(job: JobId, request: FolderRequest): Promise<JobFolders>;
+
+  /** Adds a note to a job, once for each topic. A note with a `standingTopic` is true of every job here, so a person sees it once. */
+  abstract note(job: JobId, topic: string, message: string, standingTopic?: string): Promise<void> | undefined;
+
+  /** Adds a note that names items which run again. Resolves only when it is stored. @throws the fault of the event log. */
+  abstract noteRepeat(job: JobId, topic: string, message: string): Promise<void>;
+}

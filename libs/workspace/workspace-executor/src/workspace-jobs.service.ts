@@ -1,0 +1,66 @@
+import { type AttemptView, type Environment, type WorkspaceJobs, type WorkspaceParser } from '@das/environments';
+import { type Clock, type JobId, withTimeout } from '@das/kernel';
+import { Flusher } from '@das/local-workspaces';
+import { CLOCK, NEW_ID } from '@das/platform';
+import { StoreClient } from '@das/store-client';
+import { Inject, Injectable } from '@nestjs/common';
+import { WorkspaceEnvironment } from './attempts/workspace-environment.js';
+import { chooseEnvironments } from './environments/choose-environment.js';
+import { MachineService } from './environments/machine.service.js';
+import { MountEnvironments } from './environments/mount-environments.js';
+import { TransferEnvironments } from './environments/transfer-environments.js';
+import { Workspaces } from './environments/workspaces.js';
+import { RemoteJobs } from './remote/remote-jobs.js';
+
+/** Time for which a stop waits for the last flush (ms). A slower flush continues without this process. */
+const lastFlushMs = 3_000;
+
+/** The entry of the extension. {@link WorkspaceJobs} says when the executor calls each method. */
+@Injectable()
+export class WorkspaceJobsService implements WorkspaceJobs {
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(NEW_ID) private readonly createId: () => string,
+    private readonly store: StoreClient,
+    private readonly machine: MachineService,
+    private readonly workspaces: Workspaces,
+    private readonly mounts: MountEnvironments,
+    private readonly transfers: TransferEnvironments,
+    private readonly remoteJobs: RemoteJobs,
+    private readonly flusher: Flusher,
+  ) {}
+
+  createEnvironment(attempt: AttemptView): Environment {
+    const { clock, createId, store, workspaces, mounts, transfers, remoteJobs, flusher } = this;
+    const { node, executor } = this.machine;
+    const environments = chooseEnvironments({ node, traits: executor, workspaces, mounts, transfers });
+    const records = { node, createId, store, logs: executor, workspaces, flusher };
+    return new WorkspaceEnvironment({ ...records, clock, environments, remoteJobs }, attempt);
+  }
+
+  findParser(workspace: string): Promise<WorkspaceParser> {
+    return this.workspaces.findParser(workspace);
+  }
+
+  isOwn(workspace: string): Promise<boolean> {
+    return this.workspaces.isOwn(workspace);
+  }
+
+  keepIdle(job: JobId): boolean {
+    return this.remoteJobs.keepIdle(job);
+  }
+
+  endJob(job: JobId): void {
+    this.remoteJobs.forget(job);
+    this.flusher.flushSoon();
+  }
+
+  async disconnect(): Promise<void> {
+    await Promise.all([this.remoteJobs.close(), this.mounts.close()]);
+  }
+
+  async close(): Promise<void> {
+    await this.mounts.stopTemplate();
+    await withTimeout(this.clock, lastFlushMs, this.flusher.close(), () => undefined);
+  }
+}
