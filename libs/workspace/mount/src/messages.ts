@@ -76,7 +76,7 @@ export type Request =
 export type Question =
   | { readonly ask: 'stat' | 'list' | 'attributes'; readonly path: string }
   | { readonly ask: 'fetch'; readonly path: string; readonly entry: FileEntry; readonly extent: number }
-  | { readonly ask: 'fallBack'; readonly fallback: FallbackReason };
+  | { readonly ask: 'fallBack'; readonly reason: FallbackReason };
 
 /** The step at which a start has failed. `code` is the name of the system's error, or empty. */
 export interface StartFailure {

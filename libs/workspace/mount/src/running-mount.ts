@@ -188,7 +188,7 @@ export class RunningMount implements LaunchedProcess, Mount {
 
 async function answer(source: MountSource, question: Question): Promise<object> {
   if (question.ask === 'fallBack') {
-    source.fallBack(question.fallback);
+    source.fallBack(question.reason);
     return {};
   }
   if (question.ask === 'fetch') return source.fetch(question.path, question.entry, question.extent);

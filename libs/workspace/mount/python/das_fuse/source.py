@@ -86,7 +86,7 @@ class Source:
 
     def report(self, fallback: Fallback) -> None:
         """Returns when the executor knows the fallback."""
-        self._ask(('fallBack', *fallback.fields.values()), {'ask': 'fallBack', 'fallback': fallback.fields})
+        self._ask(('fallBack', *fallback.fields.values()), {'ask': 'fallBack', 'reason': fallback.fields})
 
     def accept(self, reply: JsonObject, resume: Callable[[Key], None]) -> None:
         """Stores an answer, and resumes the requests that wait for it. Only these see a failure."""
