@@ -40,6 +40,7 @@ const commonRules = {
 
 /** The rules that tests need not follow. Jest's matchers and mocks have the type `any`, and a whole test suite is one function. */
 const productRules = {
+  'languages/no-names': 'error',
   ...setRules('error', [
     'typescript/no-unsafe-argument',
     'typescript/no-unsafe-assignment',
@@ -85,7 +86,7 @@ const typeScriptRules = {
 
 export default {
   plugins: ['typescript', 'react', 'import', 'oxc'],
-  jsPlugins: ['eslint-plugin-regexp', './tools/lint/one-statement.mjs'],
+  jsPlugins: ['eslint-plugin-regexp', './tools/lint/one-statement.mjs', './tools/lint/language-traits.mjs'],
   categories: { correctness: 'off' },
   options: { typeAware: true, reportUnusedDisableDirectives: 'error' },
   env: { node: true },

@@ -64,6 +64,7 @@ const folderRule = 'folders';
 const nameRule = 'eslint(no-restricted-imports)';
 const globalRule = 'eslint(no-restricted-globals)';
 const propertyRule = 'eslint(no-restricted-properties)';
+const languageRule = 'languages(no-names)';
 const statementRule = 'das(one-statement)';
 const core = 'libs/jobs/store-core/src/core/example.ts';
 const kernel = 'libs/foundation/kernel/src/a.ts';
@@ -77,6 +78,9 @@ const forbidden = [
   ['a tuple assigns two fields', app, '[x.a, x.b] = [x.a + 1, x.ab];', statementRule],
   ['void hides an assignment', app, 'export const f = () => void (x.a = 1);', statementRule],
   ['an assertion compares unnamed values', app, 'expect([a, b]).toEqual([1, 2]);', statementRule],
+  ['an app tests for a language', app, "export const x = kind !== 'javascript';", languageRule],
+  ['an app tests for commands', app, "export const x = 'command' === spec.language;", languageRule],
+  ['an app switches over languages', app, "switch (language) { case 'python': break; }", languageRule],
   ['kernel imports contracts', kernel, exportFrom('@das/contracts'), importRule],
   ['kernel imports a package', kernel, exportFrom('zod'), importRule],
   ['kernel imports a built-in', kernel, exportFrom('node:path'), 'built-ins'],
@@ -159,6 +163,7 @@ const forbidden = [
 ];
 
 const allowed = [
+  ['an app tests for another kind of command', app, "export const x = output === 'command';"],
   ['a tuple swaps two fields', app, '[x.a, x.b] = [x.b, x.a];'],
   ['an assertion compares a list', app, 'expect([...a, ...b]).toEqual([1, 2]);'],
   ['kernel imports itself', kernel, "export type { Clock } from './time.js';"],

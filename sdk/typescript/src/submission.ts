@@ -1,5 +1,6 @@
 // This entry point works in Node.js too. The default one would bring a module of Node.js into the bundle for browsers.
 import { strToU8, zipSync } from 'fflate/browser';
+import { hasTrait } from '@das/contracts';
 import { toSubmittedCode } from './code.js';
 import type { Script } from './types.js';
 
@@ -43,7 +44,7 @@ function packCode(code: Script | ((...args: never) => unknown)): PackedCode {
   const files = typeof code === 'function' ? {} : (code.files ?? {});
   if (Object.keys(files).length === 0) return { fields };
   // The text of a command is no file, so it stays outside the archive.
-  if (fields.language === 'command') return { fields, archive: createArchive(files) };
+  if (hasTrait(fields.language, 'runsCommand')) return { fields, archive: createArchive(files) };
   const { language, filename, text } = fields;
   if (Object.hasOwn(files, filename))
     throw new TypeError(`the script itself gets the name ${filename}, so rename that entry of \`files\``);

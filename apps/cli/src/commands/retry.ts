@@ -1,7 +1,16 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
-import { type JobView, type Origin, type Submission, api, detectLanguage, getMode, isJobEnded } from '@das/contracts';
+import {
+  type JobView,
+  type Origin,
+  type Submission,
+  api,
+  detectLanguage,
+  getMode,
+  isJobEnded,
+  hasTrait,
+} from '@das/contracts';
 import { ManifestFolder } from '@das/local-workspaces';
 import { followImports, needsFiles } from '@das/sent-files';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -162,7 +171,7 @@ async function recallIncludes(
   const full = resolve(cwd, script);
   if (paths.length === 0 || isArchive(script) || (await isFolder(full))) return {};
   const hasImports = (): boolean =>
-    detectLanguage(script) === 'javascript' && existsSync(full) && needsFiles(followImports(full));
+    hasTrait(detectLanguage(script), 'hasTraceableImports') && existsSync(full) && needsFiles(followImports(full));
   return old.command === undefined || hasImports() ? { include: paths } : {};
 }
 

@@ -1,4 +1,4 @@
-import { type Language, detectLanguage, languageExtensions, languages, optionUnits } from '@das/contracts';
+import { type Language, detectLanguage, languages, optionUnits, findLanguage, listExtensions } from '@das/contracts';
 import { parseTypedValue } from '@das/input';
 import { UsageError } from '@das/kernel';
 
@@ -107,7 +107,7 @@ function parseLongDuration(text: string, field: string): number {
  */
 export function resolveLanguage(script: string, given: string | undefined): Language {
   if (given !== undefined) {
-    const known = languages.find((language) => language === given);
+    const known = findLanguage(given);
     if (known !== undefined) return known;
     throw new UsageError(`unknown language ${JSON.stringify(given)}`, {
       field: '--set language',
@@ -118,10 +118,7 @@ export function resolveLanguage(script: string, given: string | undefined): Lang
   if (detected !== undefined) return detected;
   throw new UsageError(`cannot detect the language of ${script}`, {
     field: 'SCRIPT',
-    expected: `a file with one of the extensions ${Object.values(languageExtensions)
-      .flat()
-      .map((extension) => `.${extension}`)
-      .join(', ')}`,
+    expected: `a file with one of the extensions ${listExtensions().join(', ')}`,
     hint: `or specify the language: --set language=${languages.join('|')}`,
   });
 }

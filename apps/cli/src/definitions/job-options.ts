@@ -1,4 +1,11 @@
-import { type OptionField, type OptionGroup, formatOptionUsage, optionFields, optionGroups } from '@das/contracts';
+import {
+  type OptionField,
+  type OptionGroup,
+  formatOptionUsage,
+  optionFields,
+  optionGroups,
+  scriptLanguages,
+} from '@das/contracts';
 import { inputFormats } from '@das/input';
 import { type Command, Option } from 'commander';
 import { parseOptionText, toOptionKey } from '../core/options.js';
@@ -97,7 +104,7 @@ export const scriptFlags: Flags = {
   },
   code: {
     '--entry <file>': 'script to run in a folder or archive (default: main, job, __main__, index, or the only one)',
-    '--set language=<name>': 'language of the script: python or javascript (default: by the file extension)',
+    '--set language=<name>': `language of the script: ${scriptLanguages.join(' or ')} (default: by the file extension)`,
   },
 };
 

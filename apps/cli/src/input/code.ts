@@ -13,7 +13,7 @@ import {
   readBundle,
 } from '@das/bundles';
 import { type ClusterClient, ProblemError } from '@das/api-client';
-import { type Language, api, bundleLanguages, detectLanguage, languageExtensions, limits } from '@das/contracts';
+import { type Language, api, detectLanguage, limits, hasTrait, listExtensions } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import {
   type CodeFiles,
@@ -99,12 +99,11 @@ function findScript(
   entry: string | undefined,
   language: Language | undefined,
 ): FoundFile | undefined {
-  const extensions = (language ? [language] : bundleLanguages).flatMap((each) => languageExtensions[each]);
   try {
     const chosen = chooseEntry(
       files.map(({ path }) => path),
       entry,
-      extensions.map((ending) => `.${ending}`),
+      listExtensions(language),
     );
     return files.find(({ path }) => path === chosen);
   } catch (thrown) {
@@ -119,7 +118,7 @@ function followScript(
   language?: Language,
   isWanted?: (path: string) => boolean,
 ): ImportGraph {
-  if (script !== undefined && (language ?? detectLanguage(script)) === 'javascript')
+  if (script !== undefined && hasTrait(language ?? detectLanguage(script), 'hasTraceableImports'))
     return followImports(script, isWanted && { isWanted });
   return { modules: script === undefined ? [] : [script], configuration: [], packages: [] };
 }

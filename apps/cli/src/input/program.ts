@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, extname, resolve } from 'node:path';
 import type { FoundFile } from '@das/bundles';
-import { detectLanguage, limits } from '@das/contracts';
+import { detectLanguage, limits, hasTrait } from '@das/contracts';
 import { checkSentFiles, followImports, needsFiles } from '@das/sent-files';
 import { UsageError, resolveLanguage } from '../core/parse.js';
 import type { ProgramPlan } from '../plan/program.js';
@@ -74,10 +74,8 @@ export async function resolveProgram(words: readonly string[], plan: ProgramPlan
 
 function hasImports({ spec }: Program, file: FoundFile): boolean {
   const { language } = spec['code'] as { readonly language: string };
-  return (
-    (language === 'command' ? detectLanguage(file.path) : language) === 'javascript' &&
-    needsFiles(followImports(file.full))
-  );
+  const ofFile = hasTrait(language, 'runsCommand') ? detectLanguage(file.path) : language;
+  return hasTrait(ofFile, 'hasTraceableImports') && needsFiles(followImports(file.full));
 }
 
 /** Returns whether the job runs a command or a program instead of a script with functions. */
@@ -102,8 +100,10 @@ export async function resolveFile(
   checkText(script, bytes);
   const language = resolveLanguage(script, plan.language);
   checkSize(script, bytes, limits.codeBytesMax);
-  if (language === 'command') checkInterpreter(script, bytes);
-  if (language === 'command') return { code, spec: toCommandSpec('file', more, plan) };
+  if (hasTrait(language, 'runsCommand')) {
+    checkInterpreter(script, bytes);
+    return { code, spec: toCommandSpec('file', more, plan) };
+  }
   if (plan.language !== undefined || !hasShebang(bytes)) {
     checkScriptArguments(script, more, plan);
     return { code, spec: { code: { language } } };

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { decodeExactly, decodeSource } from '@das/bundles';
-import { type CommandSpec, type Language, type Variables, withUnixLines } from '@das/contracts';
+import { type CommandSpec, type Language, type Variables, withUnixLines, hasTrait, runtimes } from '@das/contracts';
 import { toPlainJson } from '@das/input';
 import { findShellProgram, getUserFolder } from '@das/platform/basics';
 import {
@@ -41,8 +41,6 @@ export interface ManifestSource extends ClusterAccount {
   readonly earlier?: (LocalJobRecord & { readonly id: string }) | undefined;
 }
 
-const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };
-
 /** Describes a job and the environment of this process, under a new key. `included` comes from {@link expandIncludes}. @throws UsageError. */
 export async function createManifest(
   { spec, program, joblog }: Draft,
@@ -73,7 +71,9 @@ export async function createManifest(
     isDetached: source.isDetached,
     grants: { ...earlier?.grants, include: [...new Set(include)], variables: [...new Set(names)] },
     // The transfer options have no effect on a script with functions.
-    transfer: code.language === 'command' ? transfer : transfer && { ...transfer, keepsInputs: undefined },
+    transfer: hasTrait(code.language, 'acceptsHostPrograms')
+      ? transfer
+      : transfer && { ...transfer, keepsInputs: undefined },
     place: await readMachineFingerprint(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),
@@ -129,10 +129,11 @@ function describeProgram(
   const { language } = program.spec['code'] as { readonly language: Language };
   const { filename, bytes = Buffer.of() } = program.code;
   const text = decodeSource(Buffer.from(bytes), filename, language);
+  const isCommand = hasTrait(language, 'runsCommand');
   const digest = createHash('sha256')
-    .update(language === 'command' ? withUnixLines(text) : text)
+    .update(isCommand ? withUnixLines(text) : text)
     .digest('hex');
-  const command = language === 'command' ? describeCommand(program.spec['command'], earlier?.code.command) : undefined;
+  const command = isCommand ? describeCommand(program.spec['command'], earlier?.code.command) : undefined;
   const shellText = command?.run === 'shell' ? text : undefined;
   return { code: { language, filename, digest, command }, codeFolder: program.folder, shellText };
 }
@@ -183,7 +184,7 @@ function checkRecalledVariables(names: readonly string[], variables: Variables):
 }
 
 function findInterpreter(language: Language, folder: string, variables: Variables): string | undefined {
-  const name = interpreters[language];
+  const name = runtimes[language].interpreter;
   const path = name && findShellProgram(name, folder, variables['PATH']);
   if (name === undefined || path !== undefined) return path;
   throw new UsageError(`the script needs ${name}, which is not in your PATH`, {

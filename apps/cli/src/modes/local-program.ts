@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { access, open, readdir, realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { chooseEntry, isOutside } from '@das/bundles';
-import { bundleLanguages, languageExtensions } from '@das/contracts';
+import { languages, listExtensions } from '@das/contracts';
 import { checkSentFiles } from '@das/sent-files';
 import { UsageError } from '../core/parse.js';
 import { checkCodeOptions, isFolder, withUsageError } from '../input/code.js';
@@ -70,7 +70,6 @@ async function findEntry(shown: string, folder: string, { entry, language }: Pro
   if (entry !== undefined && isOutside(join(entry)))
     throw new UsageError(`${entry} is outside the folder ${shown}`, { field: '--entry' });
   if (entry !== undefined) return join(entry);
-  const languages = bundleLanguages.filter((one) => one === (language ?? one));
-  const extensions = languages.flatMap((one) => languageExtensions[one].map((ending) => `.${ending}`));
+  const extensions = languages.filter((one) => one === (language ?? one)).flatMap(listExtensions);
   return withUsageError(shown, async () => chooseEntry(await readdir(folder), undefined, extensions));
 }

@@ -1,4 +1,4 @@
-import type { JobRow, JobView, Report, Submission } from '@das/contracts';
+import { type JobRow, type JobView, type Report, type Submission, hasTrait } from '@das/contracts';
 import { formatDuration, formatShellWords } from '@das/kernel';
 import { endSentence, formatAge } from '../format.js';
 import { describeCause } from './describe-node-statistics.js';
@@ -32,7 +32,7 @@ export function describeJob(
 export function formatCommand({ code, command }: Pick<Submission, 'code' | 'command'>): string | undefined {
   if (command?.run === 'words') return formatShellWords(command.words);
   if (command?.run === 'file') return formatShellWords([`./${code?.filename ?? 'program'}`, ...command.words]);
-  return command !== undefined || code?.language === 'command' ? code?.text : undefined;
+  return command !== undefined || hasTrait(code?.language, 'runsCommand') ? code?.text : undefined;
 }
 
 function describeState(

@@ -6,6 +6,9 @@ import {
   buildOptions,
   formatOptions,
   parseOption,
+  defaultLanguage,
+  findLanguage,
+  hasTrait,
 } from '@das/contracts';
 import { type FormatDraft, detectedFormat } from './input-format.js';
 
@@ -182,9 +185,9 @@ export function createDraft(
 
 /** Returns the language of a script. The extension of the file name determines it, unless `language` contradicts it. */
 export function findKind(filename: string, language?: string): Kind {
-  if (language === 'command') return 'command';
+  if (hasTrait(language, 'runsCommand')) return 'command';
   if (/\.[cm]?ts$/.test(filename)) return 'typescript';
-  return language === 'javascript' || /\.[cm]?js$/.test(filename) ? 'javascript' : 'python';
+  return /\.[cm]?js$/.test(filename) ? 'javascript' : (findLanguage(language) ?? defaultLanguage);
 }
 
 export const isScript = (filename: string): boolean => /\.(?:py|[cm]?[jt]s|sh)$/.test(filename);

@@ -12,9 +12,11 @@ import {
   type JobSpec,
   type Language,
   type StoredObject,
-  bundleLanguages,
-  languageExtensions,
+  scriptLanguages,
   detectLanguage,
+  defaultLanguage,
+  hasTrait,
+  listExtensions,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
@@ -55,7 +57,6 @@ export interface EntryQuery {
 }
 
 /** Returns the file extensions of a language, the preferred one first. */
-const getExtensions = (language: Language): string[] => languageExtensions[language].map((ending) => `.${ending}`);
 
 /** The code of jobs: a single script or a bundle of files. */
 @Injectable()
@@ -85,7 +86,7 @@ export class JobCode {
     const cache = this.#isRemote(workspace) ? this.bundles.ofJobs : this.#chooseCache(bundle);
     const lease = await this.#reportIfDamaged(code, cache.lease(code));
     // A bundle of a command has no entry. It contains only the files that the command uses.
-    if (language === 'command') return { ...lease, text: commandText };
+    if (hasTrait(language, 'runsCommand')) return { ...lease, text: commandText };
     return withRelease(lease, async () => {
       const text = await readEntryText(lease, filename, language);
       const layer = await this.layers.lease(await readRequirements(lease, language, options.venv));
@@ -150,7 +151,9 @@ async function readRequirements(
   venv: string | undefined,
 ): Promise<string> {
   const hasRequirements =
-    language === 'python' && venv === undefined && files.some(({ path }) => path === requirementsFile);
+    hasTrait(language, 'usesPythonPackages') &&
+    venv === undefined &&
+    files.some(({ path }) => path === requirementsFile);
   return hasRequirements ? (await readBytes(requirementsFile)).toString('utf8') : '';
 }
 
@@ -177,12 +180,12 @@ function selectEntry(
 ): Pick<Entry, 'entry' | 'language'> {
   const paths = files.map(({ path }) => path);
   try {
-    const entry = chooseEntry(paths, wanted, (given === undefined ? bundleLanguages : [given]).flatMap(getExtensions));
-    const language = given ?? detectLanguage(entry) ?? 'python';
-    if (bundleLanguages.some((known) => known === language)) return { entry, language };
+    const entry = chooseEntry(paths, wanted, listExtensions(given));
+    const language = given ?? detectLanguage(entry) ?? defaultLanguage;
+    if (scriptLanguages.includes(language)) return { entry, language };
     throw new InvalidBundleError(
       `${entry} cannot be the script of a bundle`,
-      `a file of ${bundleLanguages.join(' or ')}`,
+      `a file of ${scriptLanguages.join(' or ')}`,
     );
   } catch (error) {
     throw error instanceof InvalidBundleError ? toInvalidCodeFault(error) : error;

@@ -1,4 +1,11 @@
-import { type ReplyOf, type RequestOf, detectLanguage, type inspectScript } from '@das/contracts';
+import {
+  type ReplyOf,
+  type RequestOf,
+  detectLanguage,
+  type inspectScript,
+  defaultLanguage,
+  hasTrait,
+} from '@das/contracts';
 import type { Inspection, ScriptText } from '@das/workers';
 import { Injectable } from '@nestjs/common';
 import { JobCode } from '../code/job-code.js';
@@ -31,7 +38,7 @@ export class InspectionService {
   }: RequestOf<typeof inspectScript>): Promise<ReplyOf<typeof inspectScript>> {
     if (bundle === undefined)
       return this.#parse(
-        { language: language ?? detectLanguage(filename) ?? 'python', filename, text: codeText },
+        { language: language ?? detectLanguage(filename) ?? defaultLanguage, filename, text: codeText },
         parser,
       );
     const code = await this.code
@@ -39,9 +46,8 @@ export class InspectionService {
       .catch(throwObjectFault);
     const script = { language: code.language, filename: code.entry, text: code.text };
     try {
-      // Only the Python parser reads the other files of a bundle. The workers of other languages get no folder, because a worker cannot be
-      // reused after it had access to the files.
-      const folder = script.language === 'python' ? code.folder : undefined;
+      // Other parsers get no folder, because a worker cannot be reused after it had access to the files.
+      const folder = hasTrait(script.language, 'parsesWholeBundle') ? code.folder : undefined;
       const found = await this.#parse(script, { ...parser, folder });
       return { ...found, entry: code.entry, language: code.language };
     } finally {
@@ -60,11 +66,13 @@ export class InspectionService {
       return this.#parseInWorkspace(script, workspace, folder).catch((error: unknown) =>
         createInspectionFault(error, undefined),
       );
-    const [usedVenv, version] = script.language === 'python' ? [venv, python] : [];
+    const [usedVenv, version] = hasTrait(script.language, 'usesPythonPackages') ? [venv, python] : [];
     const { pools } = this.workers;
     // A sandbox protects nothing from a submitter whose job runs locally, so this node need not start one.
     const isOwn =
-      script.language !== 'javascript' && submittedFrom !== undefined && (await this.environments.isOwn(submittedFrom));
+      hasTrait(script.language, 'parsesInCommandWorker') &&
+      submittedFrom !== undefined &&
+      (await this.environments.isOwn(submittedFrom));
     const inspected = isOwn
       ? pools.workspacePool.inspect(script, folder)
       : pools.inspect(script, folder, usedVenv, version);

@@ -8,6 +8,7 @@ import {
   type JobSpec,
   type OptionNeed,
   type Submission,
+  hasTrait,
 } from '@das/contracts';
 
 type JobKind = Pick<JobSpec, 'functions' | 'input'> & Partial<Pick<JobSpec, 'language'>>;
@@ -26,18 +27,17 @@ const resubmissionHint = '; if the old job has it, submit a new job, because a r
 
 /** @throws Fault REQUEST_INVALID if an option of the submission would have no effect on this kind of job. */
 export function checkOptions(submission: Submission, { language, functions, input }: JobKind): void {
-  const isCommand = language === 'command' && functions.map;
+  const isCommand = hasTrait(language, 'runsCommand') && functions.map;
   const has: Record<OptionNeed, boolean> = {
     items: functions.map,
     reduce: functions.reduce,
     steps: !functions.map || functions.reduce || functions.gather,
-    python: language === 'python',
+    python: hasTrait(language, 'usesPythonPackages'),
     command: isCommand,
     lines: isCommand && !(input.kind === 'blocks' && input.files === true),
-    // Node.js cannot lower the limits of its own process, and a worker starts before its job is known.
-    processLimits: language !== 'javascript',
+    processLimits: hasTrait(language, 'lowersOwnLimits'),
     repeatable: submission.command?.once !== true,
-    storedFiles: submission.outputFiles === true || language === 'python' || language === 'javascript',
+    storedFiles: submission.outputFiles === true || !hasTrait(language, 'runsCommand'),
   };
   const isResubmission = submission.input !== undefined && 'job' in submission.input;
   const given = formatOptions(optionFields, submission);

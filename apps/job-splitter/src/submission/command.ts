@@ -1,4 +1,12 @@
-import { type CommandSpec, Fault, type Functions, type Submission, commandSchema, withUnixLines } from '@das/contracts';
+import {
+  type CommandSpec,
+  Fault,
+  type Functions,
+  type Submission,
+  commandSchema,
+  withUnixLines,
+  hasTrait,
+} from '@das/contracts';
 import type { FieldUse } from '@das/contracts/parallel';
 import type { CheckedSubmission, CheckedCode } from './checked-submission.js';
 
@@ -13,7 +21,7 @@ const nameCharsMax = 60;
  */
 export function withCommand(submission: CheckedSubmission): CheckedSubmission {
   const { code, command } = submission;
-  if (code.language !== 'command') {
+  if (!hasTrait(code.language, 'runsCommand')) {
     if (command === undefined) return submission;
     throw createInvalidFault('command', 'the script is not a command', 'code.language "command" together with command');
   }
@@ -106,8 +114,9 @@ function findProgram(text: string): string | undefined {
 
 /** Returns the name of a job that was submitted without a name. */
 export function createJobName({ language, filename, text }: CheckedCode): string {
-  if (language === 'command' && filename === 'command') return toFilename(findProgram(text));
-  if (language !== 'command' || filename !== 'job.py') return filename;
+  if (!hasTrait(language, 'runsCommand')) return filename;
+  if (filename === 'command') return toFilename(findProgram(text));
+  if (filename !== 'job.py') return filename;
   const [first = ''] = text.trim().split('\n');
   return first.length <= nameCharsMax ? first : `${first.slice(0, nameCharsMax)}…`;
 }

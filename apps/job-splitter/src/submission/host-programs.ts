@@ -1,4 +1,4 @@
-import { Fault, type HostPrograms, type Language, hasScope } from '@das/contracts';
+import { Fault, type HostPrograms, type Language, hasScope, hasTrait } from '@das/contracts';
 import { requireScope } from '../shared/caller.js';
 
 /** The permission that a job gets, and the notes for its submitter. */
@@ -18,12 +18,12 @@ export function permitHostPrograms(
   caller: Parameters<typeof requireScope>[0],
 ): Decision {
   if (wanted === undefined) return { notes: [] };
-  const isCommand = language === 'command';
+  const isAccepted = hasTrait(language, 'acceptsHostPrograms');
   if (wanted.when === 'withoutMount') {
-    if (!isCommand) return ignoreOptions('they apply only to a command');
+    if (!isAccepted) return ignoreOptions('they apply only to a command');
     if (!hasScope(caller.scopes, 'admin')) return ignoreOptions('the programs of hosts need the scope admin');
   }
-  if (!isCommand)
+  if (!isAccepted)
     throw new Fault('REQUEST_INVALID', '--host-programs applies only to a command, not to a script with functions', {
       field: 'hostPrograms',
       hint: 'run the script with --sandbox instead, which uses the interpreter of each host',

@@ -1,5 +1,14 @@
 // A job with a workspace is a workspace job, and a job without one is a sandbox job (ADR 82). This file says what each mode accepts.
-import { Fault, type FileItem, type JobSpec, type Submission, getMode, workspaceKeyHeader } from '@das/contracts';
+import {
+  Fault,
+  type FileItem,
+  type JobSpec,
+  type Submission,
+  getMode,
+  workspaceKeyHeader,
+  defaultLanguage,
+  hasTrait,
+} from '@das/contracts';
 
 /** A submission, with the workspace whose key the client has presented. */
 export type ModalSubmission = Submission & Pick<JobSpec, 'workspace'>;
@@ -51,7 +60,8 @@ const refusedForWorkspace: readonly Refusal[] = [
   },
   {
     field: 'code.bundle',
-    applies: ({ code }) => code?.bundle !== undefined && (code.language ?? 'python') !== 'python',
+    applies: ({ code }) =>
+      code?.bundle !== undefined && !hasTrait(code.language ?? defaultLanguage, 'acceptsWorkspaceBundle'),
     message: 'a workspace job accepts a bundle only for a Python script',
     hint: 'send only the script or the command, which reads its other files from your folder; or use --sandbox',
   },

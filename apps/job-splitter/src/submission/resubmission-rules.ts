@@ -9,6 +9,7 @@ import {
   createOutdatedFailure,
   isJobEnded,
   isOutdated,
+  hasTrait,
 } from '@das/contracts';
 import type { JobWithCounts } from '@das/store-client';
 
@@ -51,7 +52,7 @@ function keepCommand({ command }: Submission): object | undefined {
 
 /** A new command keeps the options and the included files of the old one. A new program also keeps the arguments of the old program. */
 function replaceCode(old: Submission, { code, command }: Changes, hasArchive: boolean): object {
-  if (old.command === undefined || code?.language !== 'command') return { code, command };
+  if (old.command === undefined || !hasTrait(code?.language, 'runsCommand')) return { code, command };
   const run = command?.run ?? (old.command.run === 'file' ? 'file' : 'shell');
   const words = run === old.command.run ? old.command.words : [];
   return {

@@ -9,6 +9,7 @@ import {
   type JobRecord,
   type JobSpec,
   type Submission,
+  hasTrait,
 } from '@das/contracts';
 import { parseTypedValue } from '@das/input';
 import { StoreClient, readCode } from '@das/store-client';
@@ -45,7 +46,7 @@ export class StoredSubmissionsService {
 
   async #readCode({ name, language, filename, code, bundle, commandText }: JobSpec): Promise<Submission['code']> {
     if (bundle !== undefined)
-      return language === 'command'
+      return hasTrait(language, 'runsCommand')
         ? { language, filename, text: commandText, bundle: code }
         : { language, filename: name, entry: filename, bundle: code };
     const bytes = await readCode(code, (request) => this.store.ask(readBlob, request));

@@ -10,6 +10,9 @@ import {
   getMode,
   inspectScript,
   limits,
+  defaultLanguage,
+  hasTrait,
+  runtimes,
 } from '@das/contracts';
 import { type FieldUse, findWordFields } from '@das/contracts/parallel';
 import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
@@ -88,7 +91,7 @@ export class ScriptsService {
       submittedFrom: submission.workspace?.id,
     };
     const { reply, isPrivate } = await this.parseFor(workspace?.id, { ...source, venv, python }, { placement, hosts });
-    const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? 'python' };
+    const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? defaultLanguage };
     if (reply.fault !== undefined) throw createSyntaxFault(found, bundle !== undefined, reply.fault);
     if (reply.functions === undefined)
       throw new Fault('SERVICE_UNAVAILABLE', 'the executor could not parse the script');
@@ -225,21 +228,15 @@ export const sha256Hex = (content: string | Uint8Array): string => createHash('s
 
 type SyntaxFault = NonNullable<ReplyOf<typeof inspectScript>['fault']>;
 
-const parsers: Readonly<Record<Language, string>> = {
-  python: 'a script that Python 3 can parse',
-  javascript: 'a script that Node.js can parse after its types are removed',
-  command: 'shell text that bash can parse',
-};
-
 function createSyntaxFault(
   { language, entry }: Omit<Inspected, 'functions'>,
   bundled: boolean,
   fault: SyntaxFault,
 ): Fault {
-  const what = language === 'command' ? 'the command' : (fault.file ?? entry);
+  const what = hasTrait(language, 'runsCommand') ? 'the command' : (fault.file ?? entry);
   return new Fault('SCRIPT_SYNTAX', `${what}, line ${fault.line}: ${fault.message}`, {
     field: bundled ? 'code' : 'code.text',
-    expected: parsers[language],
+    expected: runtimes[language].syntax,
     ...(bundled && { hint: 'to exclude a file that is not a module, add a line to .dasignore' }),
     line: fault.line,
     text: fault.text.slice(0, 500),

@@ -7,7 +7,6 @@ import {
   type Language,
   type StoredOptions,
   type Submission,
-  bundleLanguages,
   jobDefaults,
   detectLanguage,
   getOpenInput,
@@ -16,6 +15,10 @@ import {
   limits,
   submissionSchema,
   createValidationFault,
+  defaultLanguage,
+  hasTrait,
+  runtimes,
+  scriptLanguages,
 } from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import { itemsMax } from './input/blocks.js';
@@ -77,15 +80,15 @@ type GivenCode = NonNullable<Submission['code']>;
 function checkCode({ text, bundle, ...code }: GivenCode, archive: boolean): CheckedCode {
   const bundled = archive || bundle !== undefined;
   const language = checkLanguage(code, bundled);
-  if (language === 'command' && bundled && code.entry === undefined)
+  if (hasTrait(language, 'runsCommand') && bundled && code.entry === undefined)
     return { language, filename: code.filename, text: text ?? '', bundle };
   checkForm({ ...code, text, bundle }, bundled);
   if (!bundled) return { language, filename: code.filename, text: text ?? '' };
-  if (language === undefined || bundleLanguages.some((known) => known === language))
+  if (language === undefined || scriptLanguages.includes(language))
     return { language, filename: code.filename, text: '', bundle, entry: code.entry };
   throw new Fault('REQUEST_INVALID', `the language ${language} does not support bundles`, {
     field: 'code.language',
-    expected: bundleLanguages.join(', '),
+    expected: scriptLanguages.join(', '),
     hint: 'use a script as the entry of the bundle, and start the program from it',
   });
 }
@@ -96,7 +99,7 @@ function checkLanguage(
   bundled: boolean,
 ): Language | undefined {
   if (bundled && language === undefined) return undefined;
-  const known = languageSchema.safeParse(language ?? detectLanguage(filename) ?? 'python');
+  const known = languageSchema.safeParse(language ?? detectLanguage(filename) ?? defaultLanguage);
   if (known.success) return known.data;
   throw new Fault('SCRIPT_LANGUAGE', `the language ${JSON.stringify((language ?? '').slice(0, 40))} is not supported`, {
     field: 'code.language',
@@ -179,7 +182,9 @@ export function planJob(
   const { code, command, input: _, params: __, envFrom: _job, hostPrograms: _programs, ...rest } = others;
   const { requiresMap, ...given } = rest;
   if (requiresMap === true) checkMap(defined, code);
-  const selected = code.language === 'command' ? listCommandFunctions(submission) : selectFunctions(defined, code);
+  const selected = hasTrait(code.language, 'runsCommand')
+    ? listCommandFunctions(submission)
+    : selectFunctions(defined, code);
   if (earlier !== undefined) checkFunctions(earlier.functions, selected, code.filename);
   const functions = earlier === undefined ? selected : { ...selected, split: false };
   const input = earlier === undefined ? toInputKind(submission, functions) : toStoredInput(earlier.input);
@@ -191,7 +196,7 @@ export function planJob(
     ...(getOpenInput({ input }) && { tolerate: '100%' }),
   };
   // A failed command has possibly changed the files of its submitter, and a shell would not repeat it either.
-  const isLikeShell = workspace !== undefined && code.language === 'command' && given.retries === undefined;
+  const isLikeShell = workspace !== undefined && hasTrait(code.language, 'runsCommand') && given.retries === undefined;
   return {
     functions,
     input,
@@ -211,12 +216,6 @@ const toStoredInput = (input: InputKind): InputKind =>
 
 const mainOnly: Functions = { split: false, map: false, combine: false, reduce: false, gather: false, main: true };
 
-const examples: Readonly<Record<Language, string>> = {
-  python: 'define def map(item): … at the top level of the script',
-  javascript: 'export function map(item) { … } directly; functions whose names are computed at run time are not found',
-  command: 'send items with the job, or use a command that runs once',
-};
-
 /** Ordinary programs often define `main`. So the client runs an executable file as a program after `SCRIPT_NO_FUNCTION`. */
 function checkMap({ map, split }: Functions, { filename }: CheckedCode): void {
   if (map) return;
@@ -234,7 +233,7 @@ function selectFunctions(defined: Functions, { language, filename }: CheckedCode
       field: 'code.text',
       expected:
         'map(item) or main(params); optionally split(params), reduce(key, values), combine(key, values), gather(results)',
-      hint: examples[language ?? 'python'],
+      hint: runtimes[language ?? defaultLanguage].mapHint,
     });
   }
   if (defined.combine && !defined.reduce) {

@@ -6,7 +6,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, resolve } from 'node:path';
-import { detectLanguage } from '@das/contracts';
+import { detectLanguage, hasTrait } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { Configuration } from './configuration.js';
 import { isInstalled } from './npm-packages.js';
@@ -46,7 +46,7 @@ export function followImports(entry: string, { text, isWanted = () => true }: Se
   const configuration = new Configuration();
   // The loop also visits the modules that it adds.
   for (const by of modules) {
-    if (by !== entry && detectLanguage(by) !== 'javascript') continue;
+    if (by !== entry && !hasTrait(detectLanguage(by), 'hasTraceableImports')) continue;
     configuration.addModule(by);
     for (const specifier of listSpecifiers((by === entry ? text : undefined) ?? readFileSync(by, 'utf8'))) {
       const module = findModule(listPaths(specifier, by, configuration));

@@ -16,7 +16,7 @@ import {
 } from './job.js';
 import { changeableOptionsSchema, jobOptionsSchema, venvSchema } from './job-options.js';
 import { listOptionFields } from './values/option.js';
-import { languages } from './values/language.js';
+import { languages } from './values/runtimes.js';
 import { nodeRoleSchema } from './values/node-credential.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { fileItemSchema } from './objects.js';

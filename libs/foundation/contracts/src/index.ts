@@ -11,6 +11,7 @@ export * from './command.js';
 export { type Assignment, type TimeSlice, assignmentSchema, findTimeSlice, isSpeculative } from './assignment.js';
 export * from './values/job-defaults.js';
 export * from './values/language.js';
+export * from './values/runtimes.js';
 export * from './values/resources.js';
 export * from './values/needs.js';
 export * from './values/node-credential.js';

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { Fault, detectLanguage } from '@das/contracts';
+import { Fault, detectLanguage, defaultLanguage, hasTrait } from '@das/contracts';
 import iconv from 'iconv-lite';
 
 /** Matches the comment in which a Python source declares its encoding (PEP 263). Python reads this comment only in the first two lines. */
@@ -16,7 +16,8 @@ const headBytes = 4_096;
  * @throws Fault SCRIPT_SYNTAX if the bytes of a Python source are not valid in its encoding.
  */
 export function decodeSource(bytes: Buffer, filename: string, language?: string): string {
-  if ((language ?? detectLanguage(filename) ?? 'python') !== 'python') return bytes.toString('utf8');
+  if (!hasTrait(language ?? detectLanguage(filename) ?? defaultLanguage, 'declaresEncoding'))
+    return bytes.toString('utf8');
   const encoding = findEncoding(bytes);
   if (encoding === undefined || /^utf-?8/i.test(encoding)) {
     if (isUtf8(bytes)) return bytes.toString('utf8');

@@ -1,5 +1,6 @@
 import { type Dirent, existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
+import { hasTrait } from '@das/contracts';
 import {
   parsePlaces,
   searchPathVariables,
@@ -55,7 +56,7 @@ export async function findEnvironments(manifest: WorkspaceManifest, { words, roo
   const { pythons, imported } = await askPythons(manifest, words);
   const libraries = select([...searchPathVariables.flatMap(split), ...imported, ...locateInHome(['texmf'], variables)]);
   // Python searches the folder of a script, which can be ~/Downloads.
-  const modules = select([...modulePath, manifest.code.language === 'python' ? codeFolder : '']);
+  const modules = select([...modulePath, hasTrait(manifest.code.language, 'searchesScriptFolder') ? codeFolder : '']);
   const searched = [...new Set([...libraries, ...modules])];
   const linked = select([interpreter, ...select(split('PATH')).filter(isOutside).flatMap(listLinks)]);
   const programs = [

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { sha256 } from '@das/bundles';
-import { withUnixLines } from '@das/contracts';
+import { withUnixLines, findLanguage, hasTrait, runtimes } from '@das/contracts';
 import { findShellProgram, selectWorkerFlags } from '@das/platform/basics';
 import type { WorkspaceManifest } from '@das/local-workspaces';
 import { functionFile, toSubmittedCode } from '../code.js';
@@ -34,7 +34,7 @@ export async function describeWorkspaceCode(
   const submitted = isGenerated(code)
     ? { language: 'javascript', filename: functionFile, text: code.createText(code.module?.file ?? '') }
     : toSubmittedCode(code);
-  return submitted.language === 'command'
+  return hasTrait(submitted.language, 'runsCommand')
     ? describeCommand(submitted)
     : describeScript(submitted, processContext.folder, processContext);
 }
@@ -44,11 +44,13 @@ function describeScript(
   codeFolder: string,
   { folder, variables }: ProcessContext,
 ): WorkspaceCode {
-  const language = submitted.language === 'python' ? 'python' : 'javascript';
-  const interpreter = language === 'python' ? findShellProgram('python3', folder, variables['PATH']) : process.execPath;
-  if (interpreter === undefined) throw new WorkspaceError('the script needs python3, which is not on the PATH');
+  const language = findLanguage(submitted.language) ?? 'javascript';
+  const isNode = hasTrait(language, 'runsInNode');
+  const name = runtimes[language].interpreter!;
+  const interpreter = isNode ? process.execPath : findShellProgram(name, folder, variables['PATH']);
+  if (interpreter === undefined) throw new WorkspaceError(`the script needs ${name}, which is not on the PATH`);
   const code = { language, filename: submitted.filename, digest: sha256(submitted.text) } as const;
-  const flags = language === 'javascript' && { interpreterFlags: selectWorkerFlags(process.execArgv) };
+  const flags = isNode && { interpreterFlags: selectWorkerFlags(process.execArgv) };
   return { submitted, manifest: { code, codeFolder, interpreter, ...flags } };
 }
 

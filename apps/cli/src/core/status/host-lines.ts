@@ -1,3 +1,5 @@
+import { hasTrait } from '@das/contracts';
+
 /* The sentences about hosts, which are the machines that the cluster reaches over SSH. */
 
 /** The fields of a host that these sentences need. */
@@ -34,10 +36,10 @@ export function listHostNotes(before: Host | undefined, host: Host): string[] {
 
 /** Returns the steps with which a host runs a job without a mount. A sandbox alone would break a program that reads or writes files. */
 function describeMountlessWay({ name, hasSandbox }: Host, language: string): string {
-  if (language === 'command') return `; add --host-programs to let ${name} use its own programs`;
+  if (hasTrait(language, 'acceptsHostPrograms')) return `; add --host-programs to let ${name} use its own programs`;
   if (hasSandbox !== true) return '';
   const files = `. To let ${name} use its own programs, add --sandbox and --include PATH for each file or folder that your code reads. Files that it writes then do not return, so return their contents`;
-  if (language !== 'python') return files;
+  if (!hasTrait(language, 'usesPythonPackages')) return files;
   return `${files}. Each machine then uses its own Python, which needs your minor version and your packages. If ${name} lacks them, install them in a FOLDER there, and export DAS_SSH_SETUP='PATH=FOLDER/bin:$PATH'`;
 }
 
@@ -58,11 +60,11 @@ export function explainMountObstacle(host: Host, language: string): string | und
  */
 export function explainLateHost(host: Host, readyShare: number, language?: string): string | undefined {
   const { state, obstacle, mayLackMount, mountObstacle } = host;
-  const isCommand = language === 'command';
+  const mayUseOwn = hasTrait(language, 'acceptsHostPrograms');
   if (language !== undefined && mountObstacle !== undefined)
-    return `it cannot use your programs; ${isCommand ? 'add --host-programs' : '`das job last` shows what to do'}`;
+    return `it cannot use your programs; ${mayUseOwn ? 'add --host-programs' : '`das job last` shows what to do'}`;
   const next =
-    isCommand && mayLackMount === true
+    mayUseOwn && mayLackMount === true
       ? 'it also seems unable to use your programs, so add --host-programs next time'
       : 'the next job need not wait for that';
   return {

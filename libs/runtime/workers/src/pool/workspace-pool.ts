@@ -68,6 +68,11 @@ export class WorkspacePool extends WorkerPool {
 
   #createRuntime(language: Language, interpreter: OwnInterpreter): Runtime {
     const { runtimes } = this;
-    return language === 'python' ? runtimes.createForPython(interpreter) : runtimes.createForJavaScript(interpreter);
+    const factories: Record<Language, () => Runtime> = {
+      python: () => runtimes.createForPython(interpreter),
+      javascript: () => runtimes.createForJavaScript(interpreter),
+      command: () => runtimes.createForCommands(),
+    };
+    return factories[language]();
   }
 }

@@ -1,3 +1,4 @@
+import { hasTrait } from '@das/contracts';
 import { type FieldUse, runsItems } from '@das/contracts/parallel';
 import { formatGroup } from '../command/groups.js';
 import { parseWords } from '../command/placeholders.js';
@@ -12,7 +13,7 @@ type Template = Omit<CommandHead, keyof ScriptJob> & Pick<ShellTemplate, 'text' 
 /** A worker for Python scripts and commands. It gets commands with parsed placeholders, so it needs no parser for shell text. */
 export class PythonWorker extends FramedWorker {
   override async inspect(code: ScriptText, folder?: string): Promise<Inspection> {
-    if (code.language !== 'command') return super.inspect(code, folder);
+    if (!hasTrait(code.language, 'runsCommand')) return super.inspect(code, folder);
     const uses = findShellFields(code.text);
     const inspection = await this.#inspectShell(code, uses, folder);
     const mayBeCause = ({ name, kind }: FieldUse): boolean => kind === 'possible' && hasShellSyntax(name);

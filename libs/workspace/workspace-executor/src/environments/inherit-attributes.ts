@@ -1,4 +1,4 @@
-import type { JobSpec, ProcessLimits } from '@das/contracts';
+import { type JobSpec, type ProcessLimits, hasTrait } from '@das/contracts';
 import { type Inheritance, fitScheduling, listUnmetAttributes } from '@das/local-workspaces';
 import type { WorkspaceSetup } from './workspace-setup.js';
 import { createRefusal } from './manifest-checker.js';
@@ -39,9 +39,9 @@ export async function inheritAttributes(
   };
 }
 
-/** Node.js raises its own soft limit in a shell too. A worker with many items at once needs the descriptors of all of them. */
+/** A worker with many items at once needs the descriptors of all of them. */
 function limitOpenFiles({ language, options }: JobSpec, limits: ProcessLimits, soft?: number): ProcessLimits {
-  if (soft === undefined || language === 'javascript' || (options.itemsPerSlot ?? 1) > 1) return limits;
+  if (soft === undefined || hasTrait(language, 'raisesOpenFileLimit') || (options.itemsPerSlot ?? 1) > 1) return limits;
   const hard = limits['NOFILE']?.[1] ?? soft;
   return { ...limits, NOFILE: [Math.min(soft, hard), hard] };
 }

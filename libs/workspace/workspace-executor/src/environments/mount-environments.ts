@@ -1,4 +1,4 @@
-import type { Assignment, JobSpec } from '@das/contracts';
+import { type Assignment, type JobSpec, hasTrait } from '@das/contracts';
 import type { RemoteSettings } from '@das/contracts/file-protocol';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
@@ -106,7 +106,7 @@ export class MountEnvironments implements Environments {
         settings,
         source,
         // The threads of a function can outlive its part, but a command waits for all its processes.
-        keepsNames: language === 'command',
+        keepsNames: hasTrait(language, 'endsWithItem'),
         joinSoftware: (plan) => this.#software.join({ job, owner, settings }, source, plan),
       }).launch(...start);
   }

@@ -1,4 +1,4 @@
-import type { JobSpec } from '@das/contracts';
+import { type JobSpec, hasTrait } from '@das/contracts';
 
 /** The properties of a node that decide what it can offer instead of a mount. */
 export interface NodeTraits {
@@ -11,7 +11,8 @@ export function suggestWithoutMount(
   { language }: Pick<JobSpec, 'language'>,
   { isSshHost, hasSandbox }: NodeTraits,
 ): string {
-  if (isSshHost && language === 'command') return 'Add --host-programs to let it use its own programs';
+  if (isSshHost && hasTrait(language, 'acceptsHostPrograms'))
+    return 'Add --host-programs to let it use its own programs';
   const repair = isSshHost ? 'Run das status to see how to repair it' : 'Run das doctor there';
   return hasSandbox ? `${repair}, or use --sandbox` : repair;
 }

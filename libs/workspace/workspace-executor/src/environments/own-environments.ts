@@ -1,4 +1,4 @@
-import type { JobSpec, ProcessLimits, Variables } from '@das/contracts';
+import { type JobSpec, type ProcessLimits, type Variables, hasTrait } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Env } from '@das/platform';
 import { selectWorkerOptions } from '@das/platform/basics';
@@ -55,7 +55,7 @@ export async function createOwnEnvironment(
     DAS_NODE: context.node,
     ...(spec.command === undefined && nameMaskedVariables(settings.secrets)),
   };
-  const options = spec.language === 'javascript' ? variables['NODE_OPTIONS'] : undefined;
+  const options = hasTrait(spec.language, 'runsInNode') ? variables['NODE_OPTIONS'] : undefined;
   if (options !== undefined) variables['NODE_OPTIONS'] = selectWorkerOptions(options);
   const interpreter = path === undefined ? undefined : { path, flags: settings.interpreterFlags, folder, variables };
   const lowerLimits = listLowerLimits(settings.limits, nodeSettings.limits);
