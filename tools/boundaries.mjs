@@ -1,6 +1,27 @@
 // Lists which packages and folders each project may import. tools/lint converts these tables to lint rules, and boundaries.spec.mjs
 // tests them.
 
+/**
+ * The groups of libraries that each group may import, besides itself. A group of libraries is a folder of `libs/`, and the six services form
+ * the group `services`. Each of these projects has its group as the Nx tag `group:NAME`. Other projects may import every group.
+ */
+export const groups = {
+  foundation: [],
+  cluster: ['foundation'],
+  jobs: ['foundation'],
+  runtime: ['foundation', 'jobs'],
+  services: ['foundation', 'cluster', 'jobs', 'runtime'],
+  clients: ['foundation', 'jobs'],
+  workspace: ['foundation', 'cluster', 'jobs', 'runtime', 'clients'],
+  launcher: ['foundation', 'cluster', 'jobs', 'runtime', 'clients', 'workspace'],
+};
+
+const serviceProject = /^apps\/(membership|election|job-splitter|executor|results-store|telemetry)$/;
+
+/** Returns the group of a project, or undefined if it has none. */
+export const findGroup = (project) =>
+  serviceProject.test(project) ? 'services' : /^libs\/([^/]+)\//.exec(project)?.[1];
+
 /** Packages that all projects except `kernel` and `contracts` may use. */
 const common = ['@nestjs/*', 'reflect-metadata', 'rxjs', 'zod', 'lru-cache', 'p-limit'];
 const bus = ['@nats-io/*'];

@@ -1,5 +1,5 @@
 // Converts the tables of boundaries.mjs to rules of dependency-cruiser.
-import { extensions, folders, inTests, page, projects } from '../boundaries.mjs';
+import { extensions, folders, inTests, page, projects, findGroup, groups, libraries } from '../boundaries.mjs';
 
 /** Matches the paths of tests, their fixtures and the contract suites. */
 export const testPath = String.raw`\.(?:spec|contract)\.ts$|/testing/`;
@@ -22,6 +22,18 @@ function limitImports(project, from, { das, npm, node, testing }) {
 function limitProject([project, allowed]) {
   const from = { path: `^${project}/src/`, pathNot: testPath };
   return limitImports(project, from, allowed);
+}
+
+/** This rule does not read the table of projects, so an entry there cannot turn the direction of the groups around. */
+function limitGroup([group, below]) {
+  const members = Object.keys(projects).filter((project) => findGroup(project) === group);
+  const closed = Object.keys(libraries).filter((name) => ![group, ...below].includes(findGroup(libraries[name])));
+  return forbid(
+    'groups',
+    `The group ${group} may import these groups: ${formatNames(below)}. See docs/internals/architecture.md.`,
+    { path: members.map((project) => `^${project}/src/`), pathNot: testPath },
+    { path: `^node_modules/@das/(?:${closed.join('|')})/` },
+  );
 }
 
 /** A core may take types from each library of its project, but values only from `kernel`, `contracts` and the entry `/core` of a library. */
@@ -68,6 +80,7 @@ const fileCycles = forbid('cycle', 'Files must not import each other, also not f
 export const productRules = [
   fileCycles,
   { ...fileCycles, name: 'folder-cycle', comment: 'Folders must not import each other.', scope: 'folder' },
+  ...Object.entries(groups).map(limitGroup),
   ...Object.entries(projects).flatMap(limitProject),
   ...limitProject([page.project, page]),
   ...Object.entries(projects)
