@@ -9,7 +9,7 @@ export type Language = (typeof languages)[number];
 /** The language of a script whose submission and file name state none. */
 export const defaultLanguage: Language = 'python';
 
-export interface Runtime {
+export interface RuntimeDescription {
   /** Extensions of file names. */
   readonly extensions: readonly string[];
   /** The program in the PATH of the submitter that runs a script of a workspace job. */
@@ -49,7 +49,7 @@ export type Trait =
   /** An SSH host can run a workspace job with its own programs, in a transfer folder. */
   | 'acceptsHostPrograms';
 
-export const runtimes: Readonly<Record<Language, Runtime>> = {
+export const runtimes: Readonly<Record<Language, RuntimeDescription>> = {
   python: {
     extensions: ['py'],
     interpreter: 'python3',
