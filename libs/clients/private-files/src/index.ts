@@ -11,6 +11,7 @@ export {
   softwarePlaces,
 } from './core/home-places.js';
 export { findSystemFolder, temporaryFolders } from './core/system-folders.js';
+export { hasSecretName, isOwnerOnly } from './core/unnamed-files.js';
 export { findCredentials, isCredentialFile, locateInHome } from './find-credentials.js';
 export {
   installationMarkers,

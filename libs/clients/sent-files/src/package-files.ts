@@ -3,7 +3,7 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { defaultRules, ignoreFile } from '@das/bundles';
 import { tryOr, listAncestors } from '@das/kernel';
-import { isCredentialFile, isEnvironmentName, namesCredentialPlace, toInodeKey } from '@das/private-files';
+import { hasSecretName, isCredentialFile, isOwnerOnly, toInodeKey } from '@das/private-files';
 import ignore from 'ignore';
 
 /** The paths are relative to the package. */
@@ -36,7 +36,8 @@ export function listPackageFiles(root: string): PackageFiles {
   const sent: string[] = [];
   const withheld: string[] = [];
   for (const { path } of entries.filter(({ isFile }) => isFile)) {
-    if (hasPrivateName(path)) withheld.push(path);
+    // Package managers also install a copy of a local folder, with all its files. So this rule applies to installed packages too.
+    if (hasSecretName(path)) withheld.push(path);
     else if (!hiddenNames.has(basename(path))) (isWithheld(path) ? withheld : sent).push(path);
   }
   // Published packages contain such files by accident, and the user can do nothing about them.
@@ -48,7 +49,7 @@ function createLinkedTest(root: string, entries: readonly Entry[]): (path: strin
   const isIgnored = readIgnoreRules(root);
   const identify = (path: string) => tryOr(() => toInodeKey(statSync(join(root, path), { bigint: true })), path);
   // An environment file can be a link, or have a hard link, with any name.
-  const secrets = new Set(entries.filter(({ path }) => hasPrivateName(path)).map(({ path }) => identify(path)));
+  const secrets = new Set(entries.filter(({ path }) => hasSecretName(path)).map(({ path }) => identify(path)));
   return (path) => isIgnored(path) || secrets.has(identify(path)) || isPrivate(root, path);
 }
 
@@ -60,13 +61,9 @@ function* listEntries(root: string, below: string): Generator<Entry> {
   }
 }
 
-/** Package managers also install a copy of a local folder, with all its files. So this rule applies to installed packages too. */
-const hasPrivateName = (path: string): boolean => isEnvironmentName(basename(path)) || namesCredentialPlace(path);
-
 /** The mode of `root` does not count, because the user's code imports that folder. */
 function isPrivate(root: string, path: string): boolean {
-  for (let part = path; part !== '.'; part = dirname(part))
-    if ((statSync(join(root, part)).mode & 0o044) === 0) return true;
+  for (let part = path; part !== '.'; part = dirname(part)) if (isOwnerOnly(statSync(join(root, part)))) return true;
   return isCredentialFile(join(root, path));
 }
 

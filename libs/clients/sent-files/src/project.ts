@@ -1,11 +1,8 @@
 import { existsSync } from 'node:fs';
-import { basename, dirname, join, relative } from 'node:path';
-import { isOutside } from '@das/bundles';
+import { basename, dirname, join, resolve } from 'node:path';
 import { type Env, getUserFolder } from '@das/platform/basics';
-import { listAncestors } from '@das/kernel';
+import { contains, listAncestors } from '@das/kernel';
 import { followLinks } from './private-files.js';
-
-const contains = (folder: string, path: string): boolean => !isOutside(relative(folder, path));
 
 /**
  * Returns a test for the files that the imports of a script may select. The script can come from a stranger, so they must belong to its
@@ -16,7 +13,7 @@ export function createProjectTest(
   script: string,
   { cwd, env }: { readonly cwd: string; readonly env: Env },
 ): (path: string) => boolean {
-  const home = followLinks(getUserFolder(env));
+  const home = resolve(followLinks(getUserFolder(env)));
   const own = followLinks(dirname(script));
   const isProject = (folder: string): boolean =>
     folder === own ||
@@ -24,7 +21,8 @@ export function createProjectTest(
     ['package.json', '.git'].some((name) => existsSync(join(folder, name)));
   const roots = [own, ...listAncestors(own)].filter((folder) => !contains(folder, home) && isProject(folder));
   return (path) => {
-    const real = followLinks(path);
+    // A missing path keeps its `..`, which `contains` would take for a name.
+    const real = resolve(followLinks(path));
     const isBeside = dirname(real) === own && !basename(real).startsWith('.');
     return isBeside || real.includes('/node_modules/') || roots.some((root) => contains(root, real));
   };

@@ -64,6 +64,7 @@ describe('a sandbox job that the person has not chosen', () => {
 
   it.each<[() => string, string]>([
     [() => (write('.pgpass'), '.pgpass'), 'can contain credentials'],
+    [() => (write('.pgpass.bak'), '.pgpass.bak'), 'can contain credentials'],
     [() => write('b.txt'), 'is not a relative path'],
     [() => (write('../b.txt'), '../b.txt'), 'is not a relative path'],
     [() => (write('in/b.txt'), 'in'), 'add --include in'],

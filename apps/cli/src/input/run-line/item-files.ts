@@ -4,7 +4,7 @@ import { isAbsolute, posix, resolve } from 'node:path';
 import { type FoundFile, encodeExactly, findPathProblem } from '@das/bundles';
 import { peek } from '@das/input';
 import { formatBytes, formatShellWords, tryOr, listAncestors } from '@das/kernel';
-import { credentialPlaces } from '@das/private-files';
+import { namesCredentialPlace } from '@das/private-files';
 import { createSendingTest } from '@das/sent-files';
 import { keptBytesMax } from '../../client/multipart.js';
 import { formatCount } from '../../core/format.js';
@@ -82,8 +82,9 @@ async function selectFiles(
     const stats = examine(value, io.cwd);
     if (stats === undefined || !(stats.isFile() || stats.isDirectory())) continue;
     if (isAbsolute(value) ? listAncestors(full).some((folder) => ofNodes.has(folder)) : present.has(full)) continue;
+    // A project can have its own `.netrc` or `.aws`. A wrong match only costs an `--include`.
     const obstacle =
-      findRefusal(full) === undefined && !hasCredentialName(full)
+      findRefusal(full) === undefined && !namesCredentialPlace(full)
         ? findObstacle(value, full, stats.isFile())
         : 'credential';
     if (obstacle === undefined) files.set(full, { path: posix.normalize(value), full });
@@ -96,10 +97,6 @@ async function selectFiles(
     );
   return [...files.values()];
 }
-
-/** A project can have its own `.netrc` or `.aws`. A wrong match only costs an `--include`. */
-const hasCredentialName = (path: string): boolean =>
-  credentialPlaces.some((place) => place.startsWith('.') && `${path}/`.includes(`/${place}/`));
 
 /** Looks up a value as a program would. Most values are no paths, and an exception for each would be slow. */
 function examine(value: string, cwd: string): Stats | undefined {

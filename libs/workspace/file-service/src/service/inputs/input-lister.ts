@@ -39,7 +39,7 @@ export class InputLister {
     private readonly manifest: WorkspaceManifest,
     settings: RemoteSettings,
     private readonly tokens: readonly string[],
-    private readonly project: Pick<ProjectSender, 'mayOmit' | 'readOwnRules'>,
+    private readonly project: Pick<ProjectSender, 'findUndecided' | 'readOwnRules'>,
   ) {
     this.#words = new ItemWords(manifest, settings.variables);
     this.#certain = selectCertainVariables(settings);
@@ -70,7 +70,7 @@ export class InputLister {
         this.#checkVariables(renderer.formatCommand(json, from + at + 1));
         for (const value of renderer.listValues(json).filter(isRelativePath)) set.addSiblings(value);
       }
-      const undecided = set.listOmittedSiblings().find((path) => !this.project.mayOmit(path));
+      const undecided = this.project.findUndecided(set.listOmittedSiblings());
       if (undecided !== undefined) throw new FallbackError({ kind: 'undecided', path: undecided });
       return set.list();
     });

@@ -1,6 +1,7 @@
 import { join, parse, relative } from 'node:path';
 import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
 import { groupBy, getParent } from '@das/kernel';
+import { hasSecretName, isOwnerOnly } from '@das/private-files';
 import { isOfHost } from '@das/transfer-folders';
 import { type Inspector, isScratchFile } from '../inspector.js';
 import { type ReadLog, listNames } from '../reader.js';
@@ -9,7 +10,6 @@ import { FallbackError } from '@das/path-rules';
 import type { Snapshots } from '../snapshots.js';
 import type { Walker } from '../walker.js';
 import type { InputWord } from './item-words.js';
-import { hasSecretName, isOwnerOnly } from './project-disk.js';
 import type { PathName } from './shell-words.js';
 
 /** MAXSYMLINKS of Linux. */
@@ -41,6 +41,8 @@ export class InputSet {
   /** The folders whose content is in the set, each with its `mayChange`. */
   readonly #opened = new Map<string, boolean>();
   readonly #facts = new Map<string, PathFacts>();
+  /** For each file whose content was read: whether a node may get it. */
+  readonly #openFiles = new Map<string, boolean>();
   readonly #names = new Map<string, readonly string[]>();
   /** For each folder: its names, by their text before the first dot. */
   readonly #stems = new Map<string, Map<string, string[]>>();
@@ -177,8 +179,11 @@ export class InputSet {
 
   /** Only the content shows that a file is a key. */
   #isOpenFile(path: string): boolean {
-    const { zone, stats } = actOn(path, () => this.context.inspector.look(this.walker, path, true));
-    return zone !== 'private' && stats?.isFile() === true;
+    if (!this.#openFiles.has(path)) {
+      const { zone, stats } = actOn(path, () => this.context.inspector.look(this.walker, path, true));
+      this.#openFiles.set(path, zone !== 'private' && stats?.isFile() === true);
+    }
+    return this.#openFiles.get(path)!;
   }
 
   #checkOpen(path: string): void {

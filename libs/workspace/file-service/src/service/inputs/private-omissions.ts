@@ -68,9 +68,10 @@ export class PrivateOmissions {
     return unlisted.filter((path) => !this.#settled.has(path)).sort();
   }
 
-  /** Returns whether the person has decided on a private path, or {@link check} demands that because it is among the `omissions`. */
-  isCovered(path: string, omissions: readonly Omission[]): boolean {
-    return omissions.some((one) => one.path === path && this.#isPrivate(one)) || this.readOwnRules()(path);
+  /** Returns a private path on which the person has not decided, unless {@link check} demands that because it is among the `omissions`. */
+  findUncovered(paths: readonly string[], omissions: readonly Omission[]): string | undefined {
+    const isListed = this.readOwnRules();
+    return paths.find((path) => !omissions.some((one) => one.path === path && this.#isPrivate(one)) && !isListed(path));
   }
 
   /** The default rules exclude environment files, and folders with such names, which are often virtual environments. */

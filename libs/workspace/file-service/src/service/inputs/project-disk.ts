@@ -1,8 +1,8 @@
 import { type BigIntStats, constants, opendirSync, readFileSync, statSync } from 'node:fs';
 import { decodeExactly, encodeExactly, ignoreFile, parseIgnoreFile } from '@das/bundles';
 import { filePathCharsMax } from '@das/contracts/file-protocol';
-import { contains, getName, listAncestors } from '@das/kernel';
-import { namesCredentialPlace, isEnvironmentName } from '@das/private-files';
+import { contains, listAncestors } from '@das/kernel';
+import { isOwnerOnly, namesCredentialPlace } from '@das/private-files';
 import { isNeverWritable, stagedPrefix } from '@das/path-rules';
 import type { ListedEntry, Omission, ProjectDisk } from '@das/transfer-folders';
 import { type Inspector, hasRight } from '../inspector.js';
@@ -11,12 +11,6 @@ import { type Walker, pathErrors } from '../walker.js';
 
 /** The default rules exclude `.env`. Its siblings and templates stay too, because the placeholders in a template look like passwords. */
 const environmentRules = '.env.*\n.env-*\n.env_*\n.env~*\n*.env\n.envrc\n';
-
-/** Returns whether a path says by its names that it holds environment variables or credentials. */
-export const hasSecretName = (path: string): boolean => isEnvironmentName(getName(path)) || namesCredentialPlace(path);
-
-/** Returns whether the mode of an entry lets only its owner read it. */
-export const isOwnerOnly = ({ mode }: BigIntStats): boolean => (Number(mode) & 0o044) === 0;
 
 /**
  * Returns the project as the choice sees it. `root` contains the working directory `folder`. The content of a file is not searched for

@@ -1,6 +1,7 @@
 import type { FileReply, FileRequest } from '@das/contracts/file-protocol';
 import { type WorkspaceManifest, type ManifestFolder, markAnnounced } from '@das/local-workspaces';
 import { contains } from '@das/kernel';
+import { hasSecretName, isOwnerOnly } from '@das/private-files';
 import {
   type Remainder,
   formatMissingAdvice,
@@ -14,7 +15,6 @@ import { FallbackError } from '@das/path-rules';
 import { withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
 import { type OmissionContext, PrivateOmissions } from './private-omissions.js';
-import { hasSecretName, isOwnerOnly } from './project-disk.js';
 import { ProjectFeed } from './project-feed.js';
 
 /** Each remembered omission needs a file. */
@@ -57,16 +57,16 @@ export class ProjectSender {
   }
 
   /**
-   * Returns whether an item may run without a private file that has its stem. The transfer options alone send only the files that they
-   * name, as in GNU parallel. @throws file system errors.
+   * Gets the private files that have the stem of an item, and returns one without which the item may not run. The transfer options alone
+   * send only the files that they name, as in GNU parallel. @throws file system errors.
    */
-  mayOmit(path: string): boolean {
+  findUndecided(paths: readonly string[]): string | undefined {
     const { manifest, rules } = this.context;
-    if (manifest.transfer?.when !== 'always') return true;
+    if (manifest.transfer?.when !== 'always' || paths.length === 0) return undefined;
     const root = findSentProject(manifest, rules);
-    if (root === undefined) return false;
+    if (root === undefined) return paths[0];
     const { feed, privateOmissions } = this.#open(root);
-    return privateOmissions.isCovered(path, feed.omissions);
+    return privateOmissions.findUncovered(paths, feed.omissions);
   }
 
   /** Returns a test for the paths of the project that the person's `.dasignore` excludes. @throws file system errors. */
