@@ -1,4 +1,4 @@
-import { type Hash, createHash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { constants, createReadStream, fstatSync, closeSync, rmSync } from 'node:fs';
 import { copyFile, mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,13 +13,27 @@ import { withWalker } from './walker.js';
 
 /** A file that a part replaces. */
 export interface Replacement {
-  /** The digest of the new content. */
+  /** The digest and the size of the new content. */
   readonly digest: string;
+  readonly bytes: number;
   /** The path of the copy of the old content, unless the job has written that content itself. */
   readonly copy: string | undefined;
 }
 
-export const createContentHash = (): Hash => createHash('sha256');
+/** Hashes and measures a content that arrives in pieces. */
+export class ContentDigest {
+  bytes = 0;
+  readonly #hash = createHash('sha256');
+
+  update(piece: Uint8Array): void {
+    this.#hash.update(piece);
+    this.bytes += piece.length;
+  }
+
+  finish(): string {
+    return this.#hash.digest('hex');
+  }
+}
 
 /**
  * Saves the files that a host replaces although the job does not name them (ADR 150). The copies lie among the private files of `das`, so no
@@ -28,8 +42,8 @@ export const createContentHash = (): Hash => createHash('sha256');
 export class OldVersions {
   readonly #root: string;
   readonly #folder: string;
-  /** The digest of the content that the job has last returned for each path. A new service lacks them, which only costs a copy. */
-  readonly #returned = new Map<string, string>();
+  /** The content that the job has last returned for each path. A new service lacks them, which only costs a copy. */
+  readonly #returned = new Map<string, Replacement>();
   #isAnnounced = false;
 
   constructor(
@@ -54,9 +68,10 @@ export class OldVersions {
     const source = actOn(path, () => withWalker((walker) => walker.openFile(path, constants.O_RDONLY)));
     try {
       const returned = this.#returned.get(path);
-      if (returned !== undefined && returned === (await readDigest(source))) return undefined;
-      if (fstatSync(source).size > readSpareBytes(this.#root))
-        throw new FallbackError({ kind: 'submitterDisk', detail: 'ENOSPC' });
+      const { size } = fstatSync(source);
+      // The size shows most changes, so only the copy reads such a file.
+      if (returned?.bytes === size && returned.digest === (await readDigest(source))) return undefined;
+      if (size > readSpareBytes(this.#root)) throw new FallbackError({ kind: 'submitterDisk', detail: 'ENOSPC' });
       await mkdir(encodeExactly(getParent(target)), { recursive: true, mode: 0o700 });
       const copy = await copyToFreeName(source, target);
       for (const one of listAncestors(copy)) if (contains(this.#root, one)) await flush(one);
@@ -71,7 +86,7 @@ export class OldVersions {
   /** Must be called with the files of a part when it ends. Their copies stay only if its changes are made. Never throws. */
   settle(replacements: ReadonlyMap<string, Replacement>, isRecorded: boolean): void {
     const copies = [...replacements.values()].flatMap(({ copy }) => copy ?? []);
-    if (isRecorded) for (const [path, { digest }] of replacements) this.#returned.set(path, digest);
+    if (isRecorded) for (const [path, replacement] of replacements) this.#returned.set(path, replacement);
     if (!isRecorded) for (const copy of copies) tryOr(() => rmSync(encodeExactly(copy)), undefined);
     if (!isRecorded || copies.length === 0 || this.#isAnnounced) return;
     this.#isAnnounced = true;
@@ -82,9 +97,9 @@ export class OldVersions {
 }
 
 async function readDigest(source: number): Promise<string> {
-  const hash = createContentHash();
+  const hash = new ContentDigest();
   for await (const chunk of createReadStream(toDescriptorPath(source))) hash.update(chunk as Buffer);
-  return hash.digest('hex');
+  return hash.finish();
 }
 
 /** A file can change between two parts that replace it. As with `cp --backup=numbered`, the later versions end with `.~1~`, `.~2~` and so on. */

@@ -1,4 +1,3 @@
-import type { Hash } from 'node:crypto';
 import { constants, unlinkSync } from 'node:fs';
 import type { FileChange } from '@das/contracts/file-protocol';
 import { tryOr, getParent } from '@das/kernel';
@@ -9,7 +8,7 @@ import type { Range, Step } from '@das/local-workspaces';
 import type { Stage, StagingJournal } from './staging-journal.js';
 import type { SealedChange } from './helper.js';
 import type { Inspector } from './inspector.js';
-import { type OldVersions, type Replacement, createContentHash } from './old-versions.js';
+import { type OldVersions, type Replacement, ContentDigest } from './old-versions.js';
 import { blockBytes, openDisk } from './real-disk.js';
 import { actOn } from './fallback.js';
 import { FallbackError } from '@das/path-rules';
@@ -68,7 +67,7 @@ export class StagedPart {
   #steps: Step[] | undefined;
   #claimed: readonly string[] = [];
   /** The received bytes of each file whose old version must be saved. */
-  readonly #hashes = new Map<string, Hash>();
+  readonly #contents = new Map<string, ContentDigest>();
   readonly #replacements = new Map<string, Replacement>();
 
   constructor(private readonly context: StagingContext) {
@@ -84,7 +83,8 @@ export class StagedPart {
     if (this.#steps !== undefined) throw fallBack('returns a change after its content', change.path);
     this.#count('listBytes', 256 + 2 * JSON.stringify(change).length);
     this.#log.push(change);
-    if (change.kind === 'expect' && change.keepsOld && change.seen) this.#hashes.set(change.path, createContentHash());
+    if (change.kind === 'expect' && change.keepsOld && change.seen)
+      this.#contents.set(change.path, new ContentDigest());
   }
 
   /** Adds the next piece to the content of a change. */
@@ -107,7 +107,7 @@ export class StagedPart {
       this.#count('listBytes', rangeBytes);
       file.ranges.push([offset, piece.length]);
     }
-    this.#hashes.get(change.path)?.update(piece);
+    this.#contents.get(change.path)?.update(piece);
     file.receivedBytes += piece.length;
     this.#count('awaitedBytes', -piece.length);
   }
@@ -156,10 +156,10 @@ export class StagedPart {
 
   /** The check under the lock compares the versions again, so each copy has the content that the replay replaces. */
   async #saveOldVersions(written: ReadonlySet<string>): Promise<void> {
-    for (const [path, hash] of this.#hashes) {
+    for (const [path, content] of this.#contents) {
       if (!written.has(path)) continue;
       const copy = await this.context.oldVersions.save(path);
-      this.#replacements.set(path, { copy, digest: hash.digest('hex') });
+      this.#replacements.set(path, { copy, digest: content.finish(), bytes: content.bytes });
     }
   }
 
