@@ -46,7 +46,7 @@ async function start() {
   });
 }
 
-/** Returns a value for PATH that has python3. A job uses the Python of its caller, so a machine without one gets that of the nodes. */
+/** Returns a value for PATH that has python3. A job uses the Python of its caller, so a machine without one gets the Python that the nodes use. */
 async function providePythonPath() {
   const { env } = process;
   if (findShellProgram('python3', root, env.PATH) !== undefined) return env.PATH;

@@ -26,6 +26,13 @@ export interface Entry<Item> {
   readonly line: string;
 }
 
+/** Runs each item as soon as it is read. Without a runner, the items wait in `unsent`. */
+export interface ItemRunner<Item, Result> {
+  readonly hasRoom: () => boolean;
+  /** Never rejects. */
+  readonly run: (index: number, item: Item) => Promise<Settled<Result>>;
+}
+
 /** The items between the input of `map` and its consumer. Reads the input only while there is room, and puts the results in order. */
 export class ReadAhead<Item, Result> {
   readonly changes: Condition;
@@ -40,6 +47,7 @@ export class ReadAhead<Item, Result> {
   constructor(
     private readonly options: ReadAheadOptions,
     signal: AbortSignal,
+    private readonly runner?: ItemRunner<Item, Result>,
   ) {
     this.changes = new Condition(signal);
   }
@@ -48,9 +56,11 @@ export class ReadAhead<Item, Result> {
   async read(items: Iterable<Item> | AsyncIterable<Item>): Promise<void> {
     try {
       for await (const item of items) {
-        this.add(this.#counts.read++, item);
+        const index = this.#counts.read++;
+        if (this.runner === undefined) this.#addUnsent(index, item);
+        else void this.runner.run(index, item).then((outcome) => this.settle({ index, item, line: '' }, outcome));
         this.changes.notify();
-        await this.changes.waitUntil(() => this.hasRoom());
+        await this.changes.waitUntil(() => this.#hasRoom());
       }
     } catch (thrown) {
       this.#inputFailure = { thrown };
@@ -83,13 +93,13 @@ export class ReadAhead<Item, Result> {
     return { ...outcome, item: entry.item };
   }
 
-  protected hasRoom(): boolean {
+  #hasRoom(): boolean {
     const { read, consumed, chars } = this.#counts;
-    return read - consumed < this.options.readAhead && chars < charsMax;
+    return read - consumed < this.options.readAhead && chars < charsMax && this.runner?.hasRoom() !== false;
   }
 
   /** An item that cannot be sent fails alone. */
-  protected add(index: number, item: Item): void {
+  #addUnsent(index: number, item: Item): void {
     try {
       const line = toLine(item, index);
       this.#counts.chars += line.length;

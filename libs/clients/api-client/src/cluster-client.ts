@@ -4,7 +4,8 @@ import { selectAddresses } from './addresses.js';
 import { type Reply, readErrorText } from './body.js';
 import { type HttpInit, Client, joinUrl } from './client.js';
 import { NoClusterError, ProblemError, describeError, explainCertificateError, parseProblem } from './errors.js';
-import { callAfterSilence, responseTimeoutMs, uploadTimeoutMs, watchNode } from './node-watch.js';
+import { callAfterSilence, responseTimeoutMs, watchNode } from './node-watch.js';
+import { selectLimits } from './request-limits.js';
 
 /** Maximum time for retries while no node responds (ms). It is long enough for a node to restart. */
 const failoverMs = 30_000;
@@ -22,8 +23,6 @@ interface ClusterAddress {
   /** The CA with which {@link ClusterClient.request} of a subclass verifies the nodes. */
   readonly ca?: string | undefined;
 }
-
-const hasUpload = ({ body }: HttpInit): boolean => typeof body === 'object';
 
 /** Sends requests to one node of a cluster. If that node is unavailable, sends them to the next node. */
 export class ClusterClient extends Client<Reply> {
@@ -78,8 +77,7 @@ export class ClusterClient extends Client<Reply> {
         init.signal?.throwIfAborted();
         if (thrown instanceof ProblemError && thrown.problem.status !== 503) throw thrown;
         if (thrown instanceof ProblemError) limitMs = unavailableMs;
-        // A healthy upload can take longer than the time for retries, so that time begins with its first failure.
-        if (tries === 1 && hasUpload(init)) began = this.clock.monotonic();
+        if (tries === 1 && selectLimits(init).retriesBegin === 'atFirstFailure') began = this.clock.monotonic();
         refused ??= explainCertificateError(url, thrown);
         if (allTried) this.#checkRetry(thrown, began, limitMs, refused);
         this.leaveNode(url);
@@ -190,19 +188,14 @@ export class ClusterClient extends Client<Reply> {
     this.#searching = false;
   }
 
-  /**
-   * Unless the node at `url` is the last hope, the request may leave it early for a node that responds. An upload can take minutes on a
-   * healthy node, so its time limit is long, and the client always watches the node instead.
-   */
+  /** Unless the node at `url` is the last hope, the request may leave it early for a node that responds. */
   async #sendOnce(url: string, target: string, init: HttpInit, isLastHope: boolean): Promise<Reply> {
+    const { timeoutMs, watchesLastNode, patienceMs } = selectLimits(init);
     const late = new AbortController();
     const giveUp = (afterMs: number): void => late.abort(new Error(`no response within ${afterMs / 1000} s`));
-    const isUpload = hasUpload(init);
-    const limitMs = isUpload ? uploadTimeoutMs : responseTimeoutMs;
-    const cancel = callAfterSilence(this.clock, limitMs, () => giveUp(limitMs));
+    const cancel = callAfterSilence(this.clock, timeoutMs, () => giveUp(timeoutMs));
     const onLost = (hasOther: boolean): void => (hasOther ? late.abort() : giveUp(responseTimeoutMs));
-    const patienceMs = isUpload ? responseTimeoutMs : 0;
-    const unwatch = isLastHope && !isUpload ? undefined : watchNode(this, url, onLost, patienceMs);
+    const unwatch = !isLastHope || watchesLastNode ? watchNode(this, url, onLost, patienceMs) : undefined;
     try {
       const headers = { ...this.headers, ...init.headers };
       const response = await this.request(joinUrl(url, target), {

@@ -36,7 +36,7 @@ interface Nodes {
  * connection. Calls `onLost` at most once: with true if another node responds and this one does not, and with false if no node responds.
  * The nodes are compared because a short timeout alone would also expire if this machine is busy, or this process was suspended.
  * @param patienceMs The time for which checks may be refused before `onLost(false)`. A proxy can refuse one while it still serves the caller.
- * @returns a function that ends the watch.
+ * @returns a function that stops watching the node.
  */
 export function watchNode(nodes: Nodes, url: string, onLost: (hasOther: boolean) => void, patienceMs = 0): Cancel {
   let cancel: Cancel;

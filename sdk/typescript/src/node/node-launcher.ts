@@ -8,7 +8,7 @@ import { watchJob } from './job-watcher.js';
 import { createSandboxSubmission } from './sandbox-submission.js';
 import { type ProcessContext, selectVariables } from './process-context.js';
 import { Warnings } from './warnings.js';
-import { type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
+import { type JobDefaults, type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
 
 /** The hosts are checked again after this time (ms), because a restart of the cluster ends their connections. It takes about 0.2 s. */
 const hostsValidMs = 30_000;
@@ -29,7 +29,7 @@ export class NodeLauncher {
     private readonly options: ConnectOptions,
   ) {
     this.#warnings = new Warnings(options.onWarning);
-    this.#workspaceJobs = new WorkspaceJobs(connection, cluster, this.#warnings.warn);
+    this.#workspaceJobs = new WorkspaceJobs(cluster, this.#warnings.warn);
   }
 
   /** Waits until each host is ready or has failed. Returns the option `hosts` of a job. @throws TypeError; the error of `das`. */
@@ -65,9 +65,11 @@ export class NodeLauncher {
     };
     this.#checkVariables(launch, processContext);
     const packing = { connection: this.connection, processContext, warn: this.#warnings.warn, signal };
-    const job = (await this.#needsSandbox(launch, signal))
+    let defaults: Promise<JobDefaults> | undefined;
+    const readDefaults = () => (defaults ??= this.connection.call(api.getJobDefaults, {}, { signal }));
+    const job = (await this.#needsSandbox(launch, readDefaults))
       ? toStartedJob(await submit(await createSandboxSubmission(launch, packing)), describeCode(launch.code, true))
-      : await this.#workspaceJobs.start(launch, processContext, submit, signal);
+      : await this.#workspaceJobs.start(launch, processContext, submit, readDefaults);
     if (launch.lifetime === 'detached') return job;
     // A text can come from a stranger, whose output does not belong into the log of this program.
     const showsOutput = launch.isQuiet !== true && !isText(launch.code);
@@ -85,10 +87,10 @@ export class NodeLauncher {
   }
 
   /** Only the call itself can take a text out of the sandbox. */
-  async #needsSandbox({ code, options }: Launch, signal: AbortSignal): Promise<boolean> {
+  async #needsSandbox({ code, options }: Launch, readDefaults: () => Promise<JobDefaults>): Promise<boolean> {
     if (isText(code)) return options.sandbox !== false;
     const asked = options.sandbox ?? this.options.sandbox;
-    const isSandbox = asked ?? (await this.connection.call(api.getJobDefaults, {}, { signal })).sandbox;
+    const isSandbox = asked ?? (await readDefaults()).sandbox;
     const isExpected =
       options.env !== undefined || options.include !== undefined || (asked && typeof code === 'function');
     if (isSandbox && !isExpected) this.#warnings.warn(sandboxWarning);

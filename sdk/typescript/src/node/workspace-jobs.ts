@@ -1,8 +1,7 @@
 import type { Credentials } from '@das/cluster-home';
-import { type JobView, api, workspaceKeyHeader } from '@das/contracts';
+import { type JobView, type ReplyOf, type api, workspaceKeyHeader } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 import type { ProgramFacts } from '@das/local-workspaces';
-import type { Connection } from '../connection.js';
 import { WorkspaceError, hasCode } from '../errors.js';
 import { type Grant, type Launch, type StartedJob, describeCode } from '../launcher.js';
 import { assembleSubmission } from '../submission.js';
@@ -21,12 +20,13 @@ const endings = { session: 'remove', attached: 'end', detached: 'detach' } as co
 /** Maximum number of names in `ownNodes`. */
 const ownNodesMax = 64;
 
+export type JobDefaults = ReplyOf<typeof api.getJobDefaults>;
+
 /** Starts workspace jobs. They run with the folder, the Node.js, the environment variables and the rights of this program. */
 export class WorkspaceJobs {
   #writer: ManifestWriter | undefined;
 
   constructor(
-    private readonly connection: Connection,
     private readonly cluster: KnownCluster,
     private readonly warn: (message: string) => void,
   ) {}
@@ -36,12 +36,12 @@ export class WorkspaceJobs {
     launch: Launch,
     processContext: ProcessContext,
     submit: Submit,
-    signal: AbortSignal,
+    readDefaults: () => Promise<JobDefaults>,
   ): Promise<StartedJob> {
     if (process.platform !== 'linux') throw new WorkspaceError('this machine does not run Linux');
     const writer = this.#findWriter();
     const { submitted, manifest } = await describeWorkspaceCode(launch.code, processContext);
-    const { cluster, database, user } = await this.connection.call(api.getJobDefaults, {}, { signal });
+    const { cluster, database, user } = await readDefaults();
     const fields = {
       ...manifest,
       ...describeInheritance(launch, processContext),

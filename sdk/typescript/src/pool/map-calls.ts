@@ -1,5 +1,5 @@
 import { ItemError } from '../errors.js';
-import { ReadAhead, toReadAheadOptions } from '../read-ahead.js';
+import { type ItemRunner, ReadAhead, toReadAheadOptions } from '../read-ahead.js';
 import type { PoolMapOptions } from '../types.js';
 import type { Caller } from './caller.js';
 
@@ -12,7 +12,8 @@ export async function* mapCalls<Result>(
 ): AsyncGenerator<Result, void> {
   signal?.throwIfAborted();
   const stop = new AbortController();
-  const window = new CallWindow<Result>(caller, name, options, stop.signal);
+  const runner = createCallRunner<Result>(caller, name, stop.signal);
+  const window = new ReadAhead(toReadAheadOptions(options), stop.signal, runner);
   const abort = (): void => stop.abort(signal?.reason);
   signal?.addEventListener('abort', abort);
   const unwatch = caller.watchWorkers(() => window.changes.notify());
@@ -30,39 +31,22 @@ export async function* mapCalls<Result>(
 }
 
 /** Starts only as many calls as keep the workers busy. So the calls of other callers do not wait behind a long input. */
-class CallWindow<Result> extends ReadAhead<unknown, Result> {
-  /** The running calls. With one signal for all of them, each listener would have to search a long list when it is removed. */
-  readonly #running = new Set<AbortController>();
-
-  constructor(
-    private readonly caller: Caller,
-    private readonly name: string,
-    options: PoolMapOptions,
-    signal: AbortSignal,
-  ) {
-    super(toReadAheadOptions(options), signal);
-    signal.addEventListener('abort', () => this.#running.forEach((call) => call.abort(signal.reason)));
-  }
-
-  protected override hasRoom(): boolean {
-    return super.hasRoom() && this.#running.size < this.caller.callsMax;
-  }
-
-  protected override add(index: number, item: unknown): void {
-    void this.#run(index, item);
-  }
-
-  async #run(index: number, item: unknown): Promise<void> {
-    const entry = { index, item: undefined, line: '' };
-    const stop = new AbortController();
-    this.#running.add(stop);
-    try {
-      const value = (await this.caller.call(this.name, [item], stop.signal)) as Result;
-      this.settle(entry, { status: 'fulfilled', index, value });
-    } catch (thrown) {
-      this.settle(entry, { status: 'rejected', index, reason: ItemError.fromThrown(index, thrown) });
-    } finally {
-      this.#running.delete(stop);
-    }
-  }
+function createCallRunner<Result>(caller: Caller, name: string, signal: AbortSignal): ItemRunner<unknown, Result> {
+  // With one signal for all running calls, each listener would have to search a long list when it is removed.
+  const running = new Set<AbortController>();
+  signal.addEventListener('abort', () => running.forEach((call) => call.abort(signal.reason)));
+  return {
+    hasRoom: () => running.size < caller.callsMax,
+    async run(index, item) {
+      const stop = new AbortController();
+      running.add(stop);
+      try {
+        return { status: 'fulfilled', index, value: (await caller.call(name, [item], stop.signal)) as Result };
+      } catch (thrown) {
+        return { status: 'rejected', index, reason: ItemError.fromThrown(index, thrown) };
+      } finally {
+        running.delete(stop);
+      }
+    },
+  };
 }

@@ -73,7 +73,7 @@ interface IdleWatch {
 
 /**
  * Calls `onIdle` when no job has run and no command has used the cluster for {@link idleStopMs}. A cluster that does not reply counts as
- * busy, because it may have open jobs. Returns the function that ends the watch.
+ * busy, because it may have open jobs. Returns a function that stops these checks.
  */
 export async function watchIdleCluster({ home, clock, count, onIdle }: IdleWatch): Promise<Cancel> {
   await writeFile(getMarker(home), String(process.pid), { mode: 0o600 });
