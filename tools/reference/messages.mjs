@@ -94,7 +94,7 @@ function formatService({ title, note, uses }, internalNames) {
 /** Returns the page of the messages. */
 export function formatMessages() {
   const findUses = (...entries) => findMessageUses(entries.flatMap((entry) => listModules(join(root, entry))));
-  const extensions = { executor: ['libs/workspace/workspace-executor/dist/index.js'] };
+  const extensions = { executor: ['libs/workspace/workspace-executor/dist/workspace.module.js'] };
   const listEntries = (service) => [`apps/${service}/dist/service.js`, ...(extensions[service] ?? [])];
   const services = [
     ...contracts.serviceNames.map((title) => ({ title, uses: findUses(...listEntries(title)) })),
