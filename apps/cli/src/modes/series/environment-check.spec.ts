@@ -44,7 +44,7 @@ it.each([[['retry', 'j-1']], [resume]])('%j refuses a job whose local record is 
   for (const name of readdirSync(ended).filter((one) => !one.includes('.')))
     writeFileSync(join(ended, name), readFileSync(join(ended, name), 'utf8').replace('"plainData"', '"unknown"'));
 
-  expect(await das({ EXT: '.up' }, ...next, '--yes')).toEqual(toRefusal('hint: finish the job with DAS Node 0.3.0'));
+  expect(await das({ EXT: '.up' }, ...next, '--yes')).toEqual(toBeRefused('hint: finish the job with DAS Node 0.3.0'));
   expect(await das({ EXT: '.up' }, ...run)).toEqual(toStart());
 });
 

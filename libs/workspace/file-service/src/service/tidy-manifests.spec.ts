@@ -45,6 +45,15 @@ describe('a later run', () => {
     expect(await manifests.readLocalRecord(id)).toMatchObject({ ending });
   });
 
+  it('continues behind a manifest from before 0.3.0', async () => {
+    const { mounts: _, ...place } = createManifest().place;
+    const older = await store({ job: 'j-ended', place: place as WorkspaceManifest['place'] });
+    await manifests.touch('open', older.id, 0);
+    const { id } = await store({ job: 'j-ended' });
+    await tidy(0);
+    expect(await readState(id)).toBe('note');
+  });
+
   it('leaves its own manifest to its caller', async () => {
     const { id } = await store({ job: 'j-ended' });
     await tidy(0, id);

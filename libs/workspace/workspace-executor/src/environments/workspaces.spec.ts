@@ -8,6 +8,7 @@ import {
   ManifestFolder,
   readNodeFingerprint,
   readProcessSettings,
+  OlderManifestError,
 } from '@das/local-workspaces';
 import { ManifestChecker, NotSharedError } from './manifest-checker.js';
 import type { OwnContext } from './own-environments.js';
@@ -147,6 +148,17 @@ it.each<[string, Partial<WorkspaceManifest>, object, object]>([
   await expect(workspaces.open({ ...spec, ...ofJob }, assignment)).rejects.toMatchObject({
     failure: 'WORKSPACE_UNAVAILABLE',
     message: expect.stringContaining(reason),
+  });
+});
+
+it('refuses a job whose manifest is older than 0.3.0, and names that version', async () => {
+  const { workspaces, stored } = await createNode();
+  jest.spyOn(stored, 'get').mockImplementation(() => {
+    throw new OlderManifestError('/manifest');
+  });
+  await expect(workspaces.open(spec, assignment)).rejects.toMatchObject({
+    failure: 'WORKSPACE_UNAVAILABLE',
+    hint: expect.stringContaining('DAS Node 0.3.0'),
   });
 });
 
