@@ -90,10 +90,16 @@ export function toExitCode(thrown: unknown): number {
 /** Returns the lines for standard error: `error: …`, then details and a hint. The lines never contain a stack trace. */
 export function formatErrorAsText(thrown: unknown, own?: readonly FieldFlag[]): string[] {
   if (isSilent(thrown)) return [];
+  const [detail, ...help] = listErrorLines(thrown, own);
+  return [`error: ${detail}`, ...help.map((line) => `  ${line}`)];
+}
+
+/** Returns the message of an error, then its details and its hint. */
+export function listErrorLines(thrown: unknown, own?: readonly FieldFlag[]): string[] {
   const { detail, field, expected, hint, line, text } = toCliError(toErrorText(thrown), own);
   const help = { field, expected, line, text, hint };
   const lines = Object.entries(help).filter(([, value]) => value !== undefined);
-  return [`error: ${detail}`, ...lines.map(([name, value]) => `  ${name}: ${String(value)}`)];
+  return [detail, ...lines.map(([name, value]) => `${name}: ${String(value)}`)];
 }
 
 export const formatErrorAsJson = (thrown: unknown): string[] =>

@@ -1,5 +1,5 @@
 /* Everything that a command prints passes one `Form`, except the unchanged output of a job. The options choose the form once. */
-import type { JobEvent, Shares } from '@das/contracts';
+import type { JobEvent, Shares, Annotation } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { FieldFlag } from './core/cli-errors.js';
 import { formatNote } from './core/format-note.js';
@@ -20,8 +20,8 @@ export interface Presenter {
   readonly printEither: (ways: Readonly<Record<'text' | 'json', () => Promise<void>>>) => Promise<void>;
   /** Prints a fact. Programs get `value`, or nothing if it is undefined. People get `lines`. */
   readonly report: (value: unknown, ...lines: string[]) => void;
-  /** Prints a note. A note is not an error. */
-  readonly note: (message: string) => void;
+  /** Prints a note. A note is not an error. Only programs get its annotations. */
+  readonly note: (message: string, annotations?: Annotation[]) => void;
   /** Prints what is true of every good run, such as its success. `--quiet` hides it, so that cron sends no mail. */
   readonly routine: Pick<Presenter, 'note' | 'report'>;
   /** Prints a warning, which is text in every form. */
@@ -91,7 +91,7 @@ function createJsonForm(io: Streams): PlainForm {
     print: (value) => io.out(`${JSON.stringify(value) ?? ''}\n`),
     printEither: ({ json }) => json(),
     report,
-    note: (message) => report({ event: 'note', message }),
+    note: (message, annotations) => report({ event: 'note', message, annotations }),
     warn,
     say,
     reportError: (thrown) => formatErrorAsJson(thrown).forEach(say),

@@ -40,7 +40,10 @@ describe('a command that waits', () => {
     stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(checks < 5 ? job() : ended));
     stub.routes['GET /health/ready'] = (_, response) => {
       const shown = held === undefined || checks >= 5 ? [] : reasons;
-      response.writeHead(shown.length === 0 ? 200 : 503).end(JSON.stringify({ reasons: shown }));
+      const annotations = shown
+        .map((one) => one.split(': '))
+        .map(([component, quote]) => ({ code: 'outage', component, quote }));
+      response.writeHead(shown.length === 0 ? 200 : 503).end(JSON.stringify({ reasons: shown, annotations }));
       if (held !== undefined && ++checks === 5) held.end(body);
     };
     const { code, err } = await stub.das(words.split(' '));

@@ -1,3 +1,5 @@
+import type { CredentialError } from '@das/platform';
+
 /** A node with running services. */
 export interface RunningNode {
   /** Base URL of the REST API. Undefined if the node does not run the job-splitter. */
@@ -20,7 +22,12 @@ export type Notice =
   /** The executor asks the supervisor to stop the node. */
   | { readonly kind: 'retired'; readonly message: string }
   /** `isFinal`: a restart cannot help. */
-  | { readonly kind: 'failed'; readonly message: string; readonly isFinal?: boolean };
+  | {
+      readonly kind: 'failed';
+      readonly message: string;
+      readonly isFinal?: boolean;
+      readonly refusal?: CredentialError['refusal'];
+    };
 
 /**
  * Notifies the supervisor. Resolves when the message is sent. If there is no supervisor, for example in a container, resolves immediately.

@@ -128,6 +128,6 @@ async function fail(thrown: unknown): Promise<never> {
   const hint = isFinal && thrown.hint !== undefined ? `; ${thrown.hint}` : '';
   const message = `${getErrorMessage(thrown)}${hint}`.replaceAll('\n', '; ');
   process.stderr.write(`error: ${message}\n`);
-  await notifySupervisor({ kind: 'failed', message, ...(isFinal && { isFinal }) });
+  await notifySupervisor({ kind: 'failed', message, ...(isFinal && { isFinal, refusal: thrown.refusal }) });
   process.exit(thrown instanceof ConfigError ? exitUsage : exitFailed);
 }

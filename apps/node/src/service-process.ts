@@ -58,7 +58,7 @@ export class ServiceProcess {
     await new Promise<void>((resolve, reject) => {
       child.on('message', (notice: Notice) => {
         if (notice.kind === 'failed' && notice.isFinal)
-          return this.options.onRefused?.(new CredentialError(notice.message));
+          return this.options.onRefused?.(new CredentialError(notice.message, { refusal: notice.refusal }));
         if (notice.kind === 'failed') return reject(new Error(notice.message));
         if (['retired', 'brokers', 'report', 'services'].includes(notice.kind)) return void notifySupervisor(notice);
         if (notice.kind !== 'started') return;

@@ -1,5 +1,5 @@
 /* Explains the errors that code has only because it does not run in the caller's process. A hint changes no outcome. */
-import { type Failure, nameItem } from '@das/contracts';
+import { type Failure, type Annotated, type Annotation, reword } from '@das/contracts';
 
 /** The facts about the code of a job on which the hints depend. */
 export interface CodeFacts {
@@ -24,28 +24,20 @@ const sandboxHints: ReadonlyArray<readonly [RegExp, string]> = [
   ],
 ];
 
-/** The flags of `das run` that notes recommend, with the options of this client for them. */
-const replacements: ReadonlyArray<readonly [RegExp, string]> = [
-  [/run it with --output-dir DIR/g, 'return their contents, or use sandbox: false'],
-  [
-    /let their program read a copy without it/g,
-    'do not read the file there (in Nest: ignoreEnvFile: true), and name its variables in the option env',
-  ],
-  [/ this before your command:\n +(?=--include )/g, ' '],
-  [/--(include|env|read|write) '?([^\s,;)']*[^\s,;)'.])'?/g, "$1: ['$2']"],
-  [/--set progress-timeout\b/g, 'the option timeoutMs'],
-  [/--no-sandbox\b/g, 'sandbox: false'],
-  [/--(sandbox|network)\b/g, '$1: true'],
-];
+/** Returns the words of this client for an advice that the cluster gives in the terms of `das run`. */
+function wordAdvice(annotation: Annotation): string | undefined {
+  if (annotation.code === 'keepFiles') return 'return their contents, or use sandbox: false';
+  if (annotation.code === 'avoidSecret')
+    return 'do not read the file there (in Nest: ignoreEnvFile: true), and name its variables in the option env';
+  if (annotation.code !== 'option') return undefined;
+  const { option, values } = annotation;
+  if (values !== undefined) return `${option}: [${values.map((value) => `'${value}'`).join(', ')}]`;
+  if (option === 'sandbox' || option === 'network') return `${option}: true`;
+  return option === 'include' || option === 'env' ? `the option ${option}` : undefined;
+}
 
-/** Replaces the flags in a note of the cluster by the options that have the same effect. Commands in backquotes remain. */
-export const nameOptions = (note: string): string =>
-  note
-    .split(/(`das [^`]*`)/)
-    .map((part, index) =>
-      index % 2 === 1 ? part : replacements.reduce((text, [flag, option]) => text.replace(flag, option), part),
-    )
-    .join('');
+/** Replaces the flags in a text of the cluster by the options that have the same effect. */
+export const nameOptions = (text: string, annotated: Annotated): string => reword(text, annotated, wordAdvice);
 
 /** Returns what to do about an error with this message, such as `ReferenceError: x is not defined`. */
 function findHint(message: string, { functionGets, isSandboxed }: CodeFacts): string | undefined {
@@ -70,16 +62,13 @@ function explainClosure(name: string, hasParams: boolean): string {
 export function explainFailure(failure: Failure, facts: CodeFacts): Failure {
   if (failure.limit !== undefined)
     return { ...failure, message: failure.limit.excess, hint: `raise the option ${failure.limit.option}` };
-  const hint = findHint(failure.message, facts) ?? (failure.hint && nameOptions(failure.hint));
-  // The message of an exception belongs to the user's code.
-  const message = failure.code.endsWith('_RAISED') ? failure.message : nameOptions(failure.message);
-  return { ...failure, message, hint };
+  const hint = findHint(failure.message, facts) ?? (failure.hint && nameOptions(failure.hint, failure));
+  return { ...failure, message: nameOptions(failure.message, failure), hint };
 }
 
 /** Like {@link explainFailure}, for a call of a pool. Its caller knows nothing of the item that stands for the call. */
-export function explainCallFailure(failure: Failure, item: number, facts: CodeFacts): Failure {
-  const subject = `${nameItem(item)}: `;
-  const message = failure.message.startsWith(subject) ? failure.message.slice(subject.length) : failure.message;
+export function explainCallFailure(failure: Failure, facts: CodeFacts): Failure {
+  const message = reword(failure.message, failure, ({ code }) => (code === 'item' ? '' : undefined));
   return explainFailure({ ...failure, message }, facts);
 }
 

@@ -10,7 +10,7 @@ import {
   NoClusterError,
   ProblemError,
 } from '@das/api-client';
-import type { HttpRequest } from '@das/contracts';
+import { type HttpRequest, hasAnnotation } from '@das/contracts';
 import { type Endpoint, resolveEndpoint } from '@das/cluster-home';
 import type { Clock } from '@das/kernel';
 import { type Trust, requestHttp, startHttpRequest } from '@das/platform/basics';
@@ -44,7 +44,7 @@ export class CliClient extends ClusterClient {
     if (error.problem.code !== 'UNAUTHORIZED' || tokenFrom === undefined) return error;
     const detail = `the cluster at ${this.current} rejected the token from ${tokenFrom}`;
     // The node knows such a token, so its reason and its hint are the better ones.
-    if (/expired|revoked/.test(error.message))
+    if (hasAnnotation(error.problem, 'tokenEnded'))
       return new ProblemError({ ...error.problem, detail: `${detail}: ${error.message}` });
     const hint = isLogin
       ? 'run `das login` with a new token, or `das logout`'

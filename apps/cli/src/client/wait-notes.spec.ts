@@ -16,7 +16,10 @@ it.each([
   ['http://127.0.0.1', 1, 'The database is unavailable'],
   ['http://far', 100, 'The database is unavailable'],
 ])('explains a late database at %s under a load of %d: %s', async (current, load, text) => {
-  const request = jest.fn().mockResolvedValue({ text: async () => '{"reasons":["store: no reply"]}' });
+  const annotations = [{ code: 'outage', component: 'store', quote: 'no reply' }];
+  const request = jest
+    .fn()
+    .mockResolvedValue({ text: async () => JSON.stringify({ reasons: ['store: no reply'], annotations }) });
   const client = { clock: new FakeClock(), current, headers: {}, note: jest.fn(), request, retryUntil: jest.fn() };
   void withWaitNotes({ client, readLoad: () => load }, new Promise(() => undefined));
   for (let round = 0; round < 2; round += 1) await client.clock.advanceAsync(explainAfterMs);

@@ -1,7 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { type ClusterClient, callAfterSilence } from '@das/api-client';
-import { type HttpRequest, type JobView, api, isJobEnded, toHttpRequest } from '@das/contracts';
+import {
+  type HttpRequest,
+  type JobView,
+  type Annotated,
+  type ReplyOf,
+  api,
+  isJobEnded,
+  toHttpRequest,
+  listOutages,
+} from '@das/contracts';
 import { parseTime, tryOr } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 import { isLoopbackUrl } from '../core/cli-errors.js';
@@ -11,7 +20,7 @@ export const explainAfterMs = 3_000;
 /** Time limit of a request for the reason (ms). A node needs up to 2 s to find out that the database does not reply. */
 const askMs = 6_000;
 
-/** Texts for the reasons of `/health/ready` that stop every command, by their first word. */
+/** Texts for the reasons of `/health/ready` that stop every command, by their component. */
 const outages: ReadonlyMap<string, string> = new Map([
   ['bus', 'The node has no connection to the message bus.'],
   ['store', 'The database is unavailable.'],
@@ -19,7 +28,7 @@ const outages: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** `code` stays the same while the text only changes its numbers. */
-interface Reason {
+export interface Reason extends Annotated {
   readonly code: string;
   readonly text: string;
 }
@@ -43,7 +52,7 @@ interface Wait {
   /** Aborts when the user has asked the command to end, which then must not outlast an outage. */
   readonly interrupted?: AbortSignal;
   /** Returns whether the user has just read this reason in another note. */
-  readonly isKnown?: (reason: string) => boolean;
+  readonly isKnown?: (reason: Reason) => boolean;
   /** Returns whether items have finished since the last call. The job then runs, and no request is necessary. */
   readonly hasAdvanced?: () => boolean;
   /** @default the function of the client */
@@ -91,7 +100,7 @@ class WaitNotes {
       const reason = isLoss && wasStarved() ? overload : found;
       // The text of `placement` names the cause, such as an allocator that has paused.
       const isNew = reason?.code !== last?.code || (reason?.code === 'placement' && reason.text !== last?.text);
-      if (reason !== undefined && isNew && !wait.isKnown?.(reason.text))
+      if (reason !== undefined && isNew && !wait.isKnown?.(reason))
         (wait.note ?? wait.client.note)(`waiting: ${reason.text}`);
       last = reason;
     }
@@ -106,9 +115,11 @@ class WaitNotes {
 
   async #findReason(): Promise<Reason | undefined> {
     if (this.wait.hasAdvanced?.() === true) return undefined;
-    const [outage] = ((await this.#ask(toHttpRequest(api.isReady.http, {}))) as { reasons: string[] }).reasons;
+    const readiness = (await this.#ask(toHttpRequest(api.isReady.http, {}))) as ReplyOf<typeof api.isReady>;
+    const [outage] = readiness.reasons;
     if (outage === undefined) return this.#explainJob();
-    const [code = ''] = outage.split(':');
+    const code = listOutages(readiness)[0]?.component;
+    if (code === undefined) return { code: 'unready', text: outage };
     const text = outages.get(code);
     // Any other problem concerns only this node, so the job may run on other nodes.
     return text === undefined ? this.#explainJob({ code, text: outage }) : { code, text };

@@ -24,7 +24,7 @@ const downWithinMs = 105_000;
 export async function stopCluster(context: Context): Promise<void> {
   const waiting = await listWaitingJobs(context, true);
   await stopHomes(context);
-  waiting.forEach(context.note);
+  waiting.forEach((message) => context.note(message));
 }
 
 async function stopHomes(context: Context): Promise<void> {

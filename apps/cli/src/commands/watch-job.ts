@@ -1,8 +1,8 @@
 import { type ClusterClient, followJob } from '@das/api-client';
-import { type JobEvent, type JobView, api, awaitsHostsText } from '@das/contracts';
+import { type JobEvent, type JobView, api, hasAnnotation } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import { CliClient } from '../client/cli-client.js';
-import { withWaitNotes } from '../client/wait-notes.js';
+import { type Reason, withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { listShares } from '../core/status/share-lines.js';
 import {
@@ -66,8 +66,7 @@ export async function watchJob(
     else view.showEvent(event);
   };
   // The scheduler announces some waits itself, and a host whose start takes long gets its own note.
-  const isKnown = (reason: string): boolean =>
-    reason.startsWith(awaitsHostsText) || (!lastNote.startsWith('waiting: ') && lastNote.endsWith(reason));
+  const isKnown = (reason: Reason): boolean => hasAnnotation(reason, 'awaitsHosts') || lastNote.endsWith(reason.text);
   const stalls = new StallWatch(clock, () => client.call(api.getJob, { job: job.id }, { signal }), show, ownNodes);
   const stderr = new StderrGroups(clock, show);
   const onEvent = (event: JobEvent): void => {
@@ -75,7 +74,11 @@ export async function watchJob(
     if (event.event !== 'log') show(event);
     else if (event.inResults !== true || results?.printsErrors !== true) stderr.add(event);
   };
-  const note = (message: string): void => show({ event: 'note', job: job.id, at: clock.now(), message });
+  const note = (message: string): void => {
+    show({ event: 'note', job: job.id, at: clock.now(), message });
+    // A wait that begins again gets a new note.
+    lastNote = '';
+  };
   const over = new AbortController();
   const polling = { everyMs: earlyNotesMs, signal: AbortSignal.any([signal, over.signal]) };
   void pollNodeStatistics(client, job, polling, createAdviser(context));

@@ -1,4 +1,4 @@
-import { type Problem, optionFields } from '@das/contracts';
+import { type Problem, optionFields, hasAnnotation, reword } from '@das/contracts';
 
 /** A field of the REST API, and the flag that sets it. */
 export interface FieldFlag {
@@ -31,8 +31,6 @@ const options: Readonly<Record<string, string>> = {
 const hints: Readonly<Record<string, string>> = {
   INPUT_MISSING: 'give --input FILE or --range A:B, or define def split(params) in the script',
 };
-/** Matches hints that apply only to REST clients. */
-const restHint = /\/openapi\.json|\/v1\/|multipart|\?follow/;
 
 /** The parts of an error that the command line prints: a complete problem document of the API, or some of its fields. */
 export type ErrorText = Partial<Problem> & Pick<Problem, 'detail'>;
@@ -42,34 +40,38 @@ export type ErrorText = Partial<Problem> & Pick<Problem, 'detail'>;
  * the current command has.
  */
 export function toCliError(error: ErrorText, own: readonly FieldFlag[] = []): ErrorText {
-  const { field, detail, hint, ...rest } = withRange(error);
+  const ranged = withRange(error);
+  const { field, detail, hint, annotations: _annotations, ...rest } = ranged;
   const option = field === undefined ? undefined : (own.find(({ path }) => path === field)?.flag ?? options[field]);
-  const help = findOwnHint(error) ?? (hint !== undefined && restHint.test(hint) ? undefined : hint);
+  const help = findOwnHint(error) ?? (hasAnnotation(error, 'restHint') ? undefined : hint);
   return {
     ...rest,
-    detail:
-      option === undefined || field === undefined ? detail : detail.replace(createFieldPattern(field), `${option}: `),
+    detail: reword(detail, ranged, ({ code }) =>
+      code === 'field' && option !== undefined ? `${option}: ` : undefined,
+    ),
     ...(field === undefined ? {} : { field: option ?? field }),
     ...(help === undefined ? {} : { hint: help }),
   };
 }
 
 /** In `das run Rscript -e 'f("{}")'`, the shell of the person has removed the quotes, and bash then reads the words again. */
-function findOwnHint({ code = '', detail }: ErrorText): string | undefined {
-  if (code !== 'SCRIPT_SYNTAX' || !detail.startsWith('the command')) return hints[code];
+function findOwnHint(error: ErrorText): string | undefined {
+  if (!hasAnnotation(error, 'commandSyntax')) return hints[error.code ?? ''];
   return `if a word is code of another language, add -q before the command, so that no shell reads it: das run -q Rscript -e 'f("{}")' ::: a b`;
 }
 
 /** The API states the bounds of a value in milliseconds and bytes. This function states them as the user would type them. */
 function withRange(error: ErrorText): ErrorText {
   const range = optionFields.find(({ path }) => path === error.field)?.range;
-  if (range === undefined || !/: Too (?:small|big): /.test(error.detail)) return error;
-  return { ...error, detail: `${error.field}: the value is out of range`, expected: range };
+  if (range === undefined || !hasAnnotation(error, 'outOfRange')) return error;
+  const quote = `${error.field}: `;
+  return {
+    ...error,
+    detail: `${quote}the value is out of range`,
+    expected: range,
+    annotations: [{ code: 'field', quote }],
+  };
 }
-
-/** Matches the beginning of an error message about a field, for example `the submission: retries: `. */
-const createFieldPattern = (field: string): RegExp =>
-  new RegExp(`^(?:the (?:submission|retry|query): )?${field.replaceAll('.', '\\.')}: `);
 
 /** The next step if a login has an address of this machine. Its other addresses are announced by the nodes, and may be out of reach. */
 export const restoreTunnel =

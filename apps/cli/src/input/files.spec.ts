@@ -9,7 +9,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { UsageError } from '../core/parse.js';
 import { toFileInput } from '../modes/mode.js';
 import { JobFiles } from './file-items.js';
-import { findFiles, formatSkipped } from './find-files.js';
+import { findFiles, formatSkipped, formatSkippedFile } from './find-files.js';
 import { type Upload, openFiles, openInput } from './input.js';
 import { listFiles } from './list-files.js';
 
@@ -121,7 +121,7 @@ describe('input from files', () => {
     symlinkSync('sub', join(cwd, 'data/latest'));
     const { files, skipped } = await findFiles(path, cwd, '--files');
     expect(files.map(({ name }) => name).filter((name) => name.includes('/'))).toEqual(['sub/c.bin']);
-    expect(skipped).toContainEqual(expect.stringMatching(/^latest.* \(same as sub.*\)$/));
+    expect(skipped.map(formatSkippedFile)).toContainEqual(expect.stringMatching(/^latest.* \(same as sub.*\)$/));
   });
 
   it('contains the content of the files in a folder if it has a format', async () =>
@@ -149,13 +149,16 @@ describe('input from files', () => {
     execFileSync('mkfifo', [join(cwd, 'data/pipe')]);
     mkdirSync(join(cwd, 'data/.git'));
     writeFileSync(join(cwd, 'data/.git/config'), '');
-    expect((await findFiles('data', cwd, '--files')).skipped).toEqual([
+    expect((await findFiles('data', cwd, '--files')).skipped.map(formatSkippedFile)).toEqual([
       '.git (hidden)',
       '.hidden (hidden)',
       'broken (broken link)',
       'pipe (not a regular file)',
     ]);
-    expect((await findFiles('data/*', cwd, '--files')).skipped).toEqual(['.git (hidden)', '.hidden (hidden)']);
+    expect((await findFiles('data/*', cwd, '--files')).skipped.map(formatSkippedFile)).toEqual([
+      '.git (hidden)',
+      '.hidden (hidden)',
+    ]);
   });
 
   it.each([

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
 import { isDynamicPattern } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
-import { type Matches, matchPattern, splitPattern, walkFolder } from './match-pattern.js';
+import { type Matches, type SkippedFile, matchPattern, splitPattern, walkFolder } from './match-pattern.js';
 import { findRawPaths, nameFile } from './read-files.js';
 
 /** A file of an input. */
@@ -28,8 +28,8 @@ export interface FoundFiles {
   readonly kind: 'file' | 'folder' | 'pattern';
   /** The folder to which the names are relative, as the user has written it. Empty for a pattern without a folder. */
   readonly base: string;
-  /** Files of a folder or pattern that do not become items: `name (reason)`. */
-  readonly skipped: readonly string[];
+  /** Files of a folder or pattern that do not become items. */
+  readonly skipped: readonly SkippedFile[];
 }
 
 /** Maximum number of skipped files that a message names. */
@@ -53,18 +53,31 @@ export async function findFiles(given: string, cwd: string, option: FileOption):
   return { kind: 'pattern', base: fixed, files, skipped };
 }
 
+const reasonTexts = {
+  hidden: 'hidden',
+  brokenLink: 'broken link',
+  irregular: 'not a regular file',
+  repeated: 'named twice',
+};
+
+export const formatSkippedFile = ({ name, reason, other }: SkippedFile): string =>
+  `${name} (${reason === 'copy' ? `same as ${other}` : reasonTexts[reason]})`;
+
 /** Returns the message about skipped files. */
-export function formatSkipped(skipped: readonly string[]): string {
+export function formatSkipped(skipped: readonly SkippedFile[]): string {
   const more = skipped.length > skippedShownMax ? `, and ${skipped.length - skippedShownMax} more` : '';
-  const hasHidden = skipped.some((note) => note.endsWith(' (hidden)'));
+  const hasHidden = skipped.some(({ reason }) => reason === 'hidden');
   const advice = hasHidden ? "; to use hidden files, name them, or add a pattern like 'FOLDER/**/.*'" : '';
-  return `skipped files: ${skipped.slice(0, skippedShownMax).join(', ')}${more}${advice}`;
+  return `skipped files: ${skipped.slice(0, skippedShownMax).map(formatSkippedFile).join(', ')}${more}${advice}`;
 }
 
 async function toFiles({ paths, skipped }: Matches, base: string): Promise<Pick<FoundFiles, 'files' | 'skipped'>> {
   // Names that are not UTF-8 can have the same text, and `toItems` returns all files with that text.
   const files = await Promise.all([...new Set(paths)].map((path) => toItems(path, relative(base, path))));
-  return { files: files.flat().sort((a, b) => (a.name < b.name ? -1 : 1)), skipped: skipped.toSorted() };
+  return {
+    files: files.flat().sort((a, b) => (a.name < b.name ? -1 : 1)),
+    skipped: skipped.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+  };
 }
 
 async function toItems(path: string, name: string): Promise<FileItem[]> {
@@ -78,7 +91,7 @@ const findReversedRange = (pattern: string): string | undefined =>
     .flatMap((set) => [...set.slice(1, -1).matchAll(/(.)-(.)/gs)])
     .find(([, from = '', to = '']) => from > to)?.[0];
 
-function createNotFoundError(given: string, option: FileOption, skipped: readonly string[] = []): UsageError {
+function createNotFoundError(given: string, option: FileOption, skipped: readonly SkippedFile[] = []): UsageError {
   const isPattern = isDynamicPattern(given);
   const range = findReversedRange(given);
   const hint =

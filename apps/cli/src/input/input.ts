@@ -11,6 +11,7 @@ import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import type { FileItem } from './find-files.js';
 import { type FileList, checkSentList, listFiles, removeListedFolders } from './list-files.js';
+import type { SkippedFile } from './match-pattern.js';
 
 /** The input of a job. */
 export interface Upload {
@@ -31,7 +32,7 @@ export interface Upload {
   /** Set if each file is one item. The mode of the job turns this list into `parts`. */
   readonly list?: FileList;
   /** Skipped files, with the reason. */
-  readonly skipped: readonly string[];
+  readonly skipped: readonly SkippedFile[];
 }
 
 /**

@@ -6,6 +6,7 @@ import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { type FileOption, type FoundFiles, type TypedFile, findFiles } from './find-files.js';
 import { nameFile, withExactBytes } from './read-files.js';
+import type { SkippedFile } from './match-pattern.js';
 
 /** Maximum number of files in an input, because their list is kept in memory. */
 const filesMax = 1_000_000;
@@ -32,7 +33,7 @@ export async function listFiles(
   isSingle = given.length === 1,
 ): Promise<FileList> {
   const files = new Map<string, TypedFile>();
-  const skipped: string[] = [];
+  const skipped: SkippedFile[] = [];
   const roots: string[] = [];
   const folders: string[] = [];
   for (const argument of given) {
@@ -42,21 +43,22 @@ export async function listFiles(
     // The arguments for files whose names are not UTF-8 can have the same text. Each of them then matches all these files.
     const isAmbiguous = found.kind === 'file' && found.files.length > 1;
     if (found.kind === 'folder') folders.push(resolve(cwd, found.base));
-    for (const note of found.skipped) skipped.push(isSingle ? note : `${posix.join(prefix, '/')}${note}`);
+    for (const one of found.skipped)
+      skipped.push(isSingle ? one : { ...one, name: `${posix.join(prefix, '/')}${one.name}` });
     for (const { path, name } of found.files) {
       const below = typeof path === 'string' ? name : relative(resolve(cwd, found.base), path.toString());
       const typed = withExactBytes(path, found.kind === 'file' ? argument : toTypedPath(found.base, below));
       const file = { path, typed, name: nameFile(path, toName(posix.join(prefix, name))) };
       const key = Buffer.from(path).toString('latin1');
       if (!files.has(key)) files.set(key, file);
-      else if (!isAmbiguous) skipped.push(`${file.name} (named twice)`);
+      else if (!isAmbiguous) skipped.push({ name: file.name, reason: 'repeated' });
     }
     if (files.size > filesMax) throw new UsageError(`the input has more than ${filesMax} files`, { field: option });
   }
   // One argument can name a hidden file that another one skips.
   const found = [...files.values()];
-  const named = new Set(found.map(({ name }) => `${name} (hidden)`));
-  const unnamed = skipped.filter((note) => !named.has(toName(note)));
+  const named = new Set(found.map(({ name }) => name));
+  const unnamed = skipped.filter(({ name, reason }) => reason !== 'hidden' || !named.has(toName(name)));
   return { option, files: withDistinctNames(found), named: roots, skipped: unnamed, folders };
 }
 

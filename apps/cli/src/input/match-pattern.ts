@@ -27,7 +27,7 @@ export async function matchPattern(given: string, base: string): Promise<Matches
   const hidden = (await glob(pattern, all))
     .map((path) => resolve(base, path))
     .filter((path) => isHidden(path) && !found.has(path))
-    .map((path) => `${relative(base, path)} (hidden)`);
+    .map((path) => ({ name: relative(base, path), reason: 'hidden' }) as const);
   const { paths, skipped } = await removeLinkedCopies([...found], base);
   return { paths, skipped: [...hidden, ...skipped] };
 }
@@ -43,11 +43,11 @@ async function removeLinkedCopies(paths: readonly string[], base: string): Promi
     return { path, name, real, rank: real === join(realFolders.get(base) ?? '', name) ? 0 : name.split('/').length };
   });
   const kept = new Map<string, string>();
-  const skipped: string[] = [];
+  const skipped: SkippedFile[] = [];
   for (const { path, name, real } of files.sort((a, b) => a.rank - b.rank || (a.name < b.name ? -1 : 1))) {
     const first = kept.get(real);
     if (first === undefined) kept.set(real, path);
-    else skipped.push(`${name} (same as ${relative(base, first)})`);
+    else skipped.push({ name, reason: 'copy', other: relative(base, first) });
   }
   return { paths: [...kept.values()], skipped };
 }
@@ -57,10 +57,18 @@ async function removeLinkedCopies(paths: readonly string[], base: string): Promi
  */
 const hasHiddenPart = (pattern: string): boolean => /(^|[/{,(|])\.[^./]/.test(pattern);
 
-/** The result of a search. `skipped` describes the entries that do not become items: `name (reason)`. */
+/** An entry that does not become an item. */
+export interface SkippedFile {
+  readonly name: string;
+  readonly reason: 'hidden' | 'brokenLink' | 'irregular' | 'repeated' | 'copy';
+  /** For `copy`: the first name of the same file or folder. */
+  readonly other?: string | undefined;
+}
+
+/** The result of a search. */
 export interface Matches {
   readonly paths: readonly string[];
-  readonly skipped: readonly string[];
+  readonly skipped: readonly SkippedFile[];
 }
 
 const isHidden = (path: string): boolean => basename(path).startsWith('.');
@@ -71,15 +79,16 @@ const isHidden = (path: string): boolean => basename(path).startsWith('.');
  */
 export async function walkFolder(root: string): Promise<Matches> {
   const paths: string[] = [];
-  const skipped: string[] = [];
-  const skip = (path: string, reason: string): void => void skipped.push(`${relative(root, path)} (${reason})`);
+  const skipped: SkippedFile[] = [];
+  const skip = (path: string, reason: SkippedFile['reason'], other?: string): void =>
+    void skipped.push({ name: relative(root, path), reason, other });
   const seen = new Map<string, string>();
   const folders: string[] = [root];
   const links: string[] = [];
   for (let folder = folders.pop(); folder !== undefined; folder = folders.pop() ?? links.shift()) {
     const real = await realpath(folder);
     if (seen.has(real)) {
-      skip(folder, `same as ${seen.get(real)}`);
+      skip(folder, 'copy', seen.get(real));
       continue;
     }
     seen.set(real, relative(root, folder) || '.');
@@ -87,10 +96,10 @@ export async function walkFolder(root: string): Promise<Matches> {
       const path = join(folder, entry.name);
       const kind = entry.isSymbolicLink() ? await stat(path).catch(() => undefined) : entry;
       if (isHidden(path)) skip(path, 'hidden');
-      else if (kind === undefined) skip(path, 'broken link');
+      else if (kind === undefined) skip(path, 'brokenLink');
       else if (kind.isDirectory()) (entry.isSymbolicLink() ? links : folders).push(path);
       else if (kind.isFile()) paths.push(path);
-      else skip(path, 'not a regular file');
+      else skip(path, 'irregular');
     }
   }
   return { paths, skipped };

@@ -57,7 +57,9 @@ export class SandboxMode implements JobMode {
     const { signal } = submission;
     // The standard error of `das exec` belongs to its command, and a resubmission has the variables of the old job.
     if (parts.retryOf === undefined && 'origin' in spec && program !== undefined && isCommand(program))
-      listVariableNotes(new TextDecoder().decode(program.code.bytes), spec['env'] ?? {}, io.env).forEach(note);
+      listVariableNotes(new TextDecoder().decode(program.code.bytes), spec['env'] ?? {}, io.env).forEach((message) =>
+        note(message),
+      );
     if (list !== undefined) await checkSentList(list, io);
     if ((program?.code.bundle ?? list) !== undefined) await checkCapacity(client, spec, signal);
     const sent = program && (await createCodeParts(client, program.code, signal));

@@ -3,7 +3,7 @@ import { ManifestFolder } from '@das/local-workspaces';
 import type { JobView } from '@das/contracts';
 import type { HostView } from '@das/ssh';
 import type { Context } from '../context.js';
-import { explainMountObstacle } from '../core/status/host-lines.js';
+import { explainMountObstacle, mountlessAnnotations } from '../core/status/host-lines.js';
 
 /** Takes the newest state of hosts, and prints one note for each host of a job that cannot mount. */
 export type MountNotes = (job: JobView, hosts: readonly HostView[]) => void;
@@ -32,7 +32,7 @@ export async function openMountNotes(
       const text = explainMountObstacle(host, language);
       if (text === undefined || explained.has(host.name)) continue;
       explained.add(host.name);
-      note(text);
+      note(text, mountlessAnnotations);
       tryOr(() => folder.getGrants(workspace).append('mounts', [[host.name, text]]), undefined);
     }
   };

@@ -44,7 +44,9 @@ it('only the closing note repeats a hint of the file service, and it names the i
   new ManifestFolder(env).getGrants(workspace).append('includes', [{ node: 'm1', place: '~/a', isReported: true }]);
   createAdviser(context)(createJob());
   printCauses(context, createJob());
-  expect(note.mock.calls).toEqual([[expect.stringContaining('list the path in ~/.config/das/include')]]);
+  expect(note.mock.calls).toEqual([
+    [expect.stringContaining('list the path in ~/.config/das/include'), expect.any(Array)],
+  ]);
 });
 
 it('the line for all jobs works if it is pasted, and omits credentials', () => {

@@ -20,6 +20,7 @@ export function readLocalCauses({ env }: Context['io'], { workspace }: JobView):
     workspace === undefined ? [] : tryOr(() => new ManifestFolder(env).getGrants(workspace).read<T>(file).values, []);
   return {
     includes: selectUnresolved(read('includes')),
+    home: new ManifestFolder(env).home,
     lateHosts: read<LateHosts[number]>('hosts'),
     mountNotes: new Map(read<[string, string]>('mounts')),
   };
@@ -39,8 +40,8 @@ export const listNodesHere = async ({ io, options }: Context, client: ClusterCli
 export const hasOwnSubmitter = (shares: Shares | undefined, ownNodes: readonly string[]): boolean =>
   shares?.machines.some(({ name, isSubmitter }) => isSubmitter === true && ownNodes.includes(name)) === true;
 
-const printNote = ({ warn, note, routine }: Context, { level, text }: CauseNote): void =>
-  ({ warning: warn, advice: note, idle: routine.note })[level](text);
+const printNote = ({ warn, note, routine }: Context, { level, text, annotations }: CauseNote): void =>
+  ({ warning: warn, advice: note, idle: routine.note })[level](text, annotations);
 
 /** Prints the closing notes of a job. Keeps the reasons for late hosts for `das job`. */
 export function printCauses(context: Context, job: JobView, lateHosts: LateHosts = []): void {

@@ -2,6 +2,7 @@ import {
   type OutputFile,
   type PartKind,
   type Range,
+  type Note,
   divideIntoFileRows,
   fileBuckets,
   limits,
@@ -151,9 +152,11 @@ async function reportDiscarded(source: FileSource): Promise<void> {
   }
 }
 
+const keepFiles = { code: 'keepFiles', quote: 'run it with --output-dir DIR' } as const;
+
 /** The reasons why a file that a script has written is not returned, each with the next step. */
 const reasons = {
-  unrequested: 'the job keeps no files. To get them, run it with --output-dir DIR',
+  unrequested: `the job keeps no files. To get them, ${keepFiles.quote}`,
   imported: 'it was written while the script was imported. Open it inside a function such as map or gather',
   step: 'split returns no files. Write it in map, reduce, gather or main',
   special: 'it is a link or a special file. Write a regular file, for example with cp instead of ln',
@@ -164,5 +167,7 @@ export type DiscardReason = keyof typeof reasons;
 const pathChars = 200;
 
 /** Returns the note for a file that is not returned. A job gets one note for each reason, so the note also stands for similar files. */
-export const formatDiscarded = (path: string, reason: DiscardReason): string =>
-  `${JSON.stringify(path.slice(0, pathChars))} is not returned, nor are files like it: ${reasons[reason]}`;
+export const describeDiscarded = (path: string, reason: DiscardReason): Note => ({
+  message: `${JSON.stringify(path.slice(0, pathChars))} is not returned, nor are files like it: ${reasons[reason]}`,
+  ...(reason === 'unrequested' && { annotations: [keepFiles] }),
+});

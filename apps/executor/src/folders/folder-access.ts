@@ -2,7 +2,7 @@ import { constants, existsSync } from 'node:fs';
 import { access, lstat, mkdir, open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
-import type { FolderRefusal, FolderRequest } from '@das/contracts';
+import { type FolderRefusal, type FolderRequest, annotateOption } from '@das/contracts';
 import { getErrorMessage, toDescriptorPath } from '@das/kernel';
 import {
   type JobFolders,
@@ -119,8 +119,8 @@ const resolveAll = (paths: readonly string[]): Promise<string[]> => Promise.all(
 const listParents = (path: string): string[] =>
   dirname(path) === '/' ? [] : [dirname(path), ...listParents(dirname(path))];
 
-const toError = ({ message, hint }: Omit<FolderRefusal, 'field'>): NodeIncompatibleError =>
-  new NodeIncompatibleError('NODE_NONE_FITS', message, hint);
+const toError = ({ message, hint, annotations }: Omit<FolderRefusal, 'field'>): NodeIncompatibleError =>
+  new NodeIncompatibleError('NODE_NONE_FITS', message, hint).annotate(annotations);
 
 /** Checks that the node's user can read a path, or can write or create it. */
 async function checkAccess({ field, as, path }: WantedFolder): Promise<FolderRefusal | undefined> {
@@ -133,7 +133,12 @@ async function checkAccess({ field, as, path }: WantedFolder): Promise<FolderRef
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     return code === 'ENOENT' || code === 'ENOTDIR'
-      ? { field, message: `${as} does not exist`, hint: 'correct the path, or send the files with --include' }
+      ? {
+          field,
+          message: `${as} does not exist`,
+          hint: 'correct the path, or send the files with --include',
+          annotations: [annotateOption('include')],
+        }
       : {
           field,
           message: `the user of the node cannot ${field} ${as} (${code})`,

@@ -1,4 +1,4 @@
-import type { FolderRefusal } from '@das/contracts';
+import { type FolderRefusal, annotateOption } from '@das/contracts';
 import { isInsideFolder, listOutermost, ownPaths, workerHome } from '@das/sandbox';
 
 /** The folders that a node permits. No path contains a link. */
@@ -110,6 +110,7 @@ export function findUnsafeMount(wanted: readonly WantedFolder[], rules: FolderRu
       field: 'write',
       message: `${path} cannot be writable within the read-only ${outer}, because other jobs could replace it by a link`,
       hint: `use --write ${open}, or name folders that do not contain each other`,
+      annotations: [annotateOption('write', `--write ${open}`, [open])],
     };
   }
   return undefined;

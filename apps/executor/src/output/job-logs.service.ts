@@ -1,4 +1,4 @@
-import type { JobEvent } from '@das/contracts';
+import type { JobEvent, Note } from '@das/contracts';
 import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
 import { getErrorMessage } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
@@ -44,6 +44,7 @@ export class JobLogsService {
     for (const line of lines) {
       const open = this.#open.get(name) ?? { key, lines: [], unfinished: [], chars: 0 };
       this.#open.set(name, open);
+      if (key.annotations !== undefined) open.key = key;
       if (isUnfinished) open.unfinished.push(open.lines.length);
       open.lines.push(line);
       open.chars += line.length;
@@ -65,15 +66,16 @@ export class JobLogsService {
    * Adds a note to the events of a job, once for each `topic`. Resolves when the note is stored or lost, or after {@link endMs}. Returns
    * undefined if the job has such a note already.
    */
-  note(job: JobId, topic: string, message: string, standingTopic?: string): Promise<void> | undefined {
+  note(job: JobId, topic: string, note: string | Note, standingTopic?: string): Promise<void> | undefined {
     const id = `${job}-${topic}`;
     if (this.#noted.has(id)) return undefined;
     if (this.#noted.size >= notesMax) this.#noted.clear();
     this.#noted.add(id);
     // With this ID, the event log also drops the same note of other nodes.
-    const event = { event: 'note', job, at: this.clock.now(), message } as const;
+    const texts = typeof note === 'string' ? { message: note } : note;
+    const event = { event: 'note', job, at: this.clock.now(), ...texts } as const;
     const appending = this.events.append({ ...event, ...(standingTopic && { standingTopic }) }, id);
-    const noted = appending.catch(() => this.log.info({ job }, message));
+    const noted = appending.catch(() => this.log.info({ job }, texts.message));
     return withTimeout(this.clock, endMs, noted, () => undefined);
   }
 

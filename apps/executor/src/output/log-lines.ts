@@ -9,6 +9,7 @@ import {
   cutLines,
   formatDroppedNotice,
   newLogBudget,
+  droppedNoticeAnnotations,
 } from '@das/workers';
 import type { JobLogsService } from './job-logs.service.js';
 
@@ -92,20 +93,21 @@ export class LogLines {
     }
     const notice = formatDroppedNotice(this.#budget, this.context.bounds);
     this.#budget = newLogBudget;
-    if (notice !== undefined) this.#log('stderr', [notice]);
+    if (notice !== undefined)
+      this.context.logs.add({ ...this.#open('stderr'), annotations: droppedNoticeAnnotations }, [notice]);
     return this.#printed ? this.context.logs.end(this.context.assignment) : Promise.resolve();
   }
 
   #add(stream: LogStream, lines: readonly string[], isUnfinished = false): void {
     const { budget, kept } = admitLines(this.#budget, lines, this.context.clock.monotonic(), this.context.bounds);
     this.#budget = budget;
-    if (kept.length > 0) this.#log(stream, kept, isUnfinished);
+    if (kept.length > 0) this.context.logs.add(this.#open(stream), kept, isUnfinished);
   }
 
-  #log(stream: LogStream, lines: readonly string[], isUnfinished = false): void {
+  /** Notes that the attempt has a log, and returns the key of one of its streams. */
+  #open(stream: LogStream) {
     const { job, part, attempt } = this.context.assignment;
     this.#printed = true;
-    const key = { job, part, attempt, node: this.context.node, stream, ...(this.#inResults && { inResults: true }) };
-    this.context.logs.add(key, lines, isUnfinished);
+    return { job, part, attempt, node: this.context.node, stream, ...(this.#inResults && { inResults: true }) };
   }
 }

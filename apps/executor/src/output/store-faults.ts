@@ -27,11 +27,11 @@ export const isJobEndedFault = (error: unknown): boolean => error instanceof Fau
  */
 export function toIncompatibility(error: unknown): Pick<AbandonedAttempt, 'incompatible' | 'refusal' | 'quietExit'> {
   if (!(error instanceof NodeIncompatibleError)) return {};
-  const { failure: code, hint, failed, topic } = error;
+  const { failure: code, hint, failed, topic, annotations } = error;
   const message = (failed ?? error).message.slice(0, limits.messageChars);
   const { item, exitCode } = failed ?? {};
   return {
-    incompatible: { code, message, hint, ...(item !== undefined && { item }) },
+    incompatible: { code, message, hint, ...(item !== undefined && { item }), ...(annotations && { annotations }) },
     ...(topic && { refusal: topic }),
     ...(item !== undefined && exitCode !== undefined && { quietExit: { item, exitCode } }),
   };

@@ -1,4 +1,4 @@
-import type { JobSpec, Variables } from '@das/contracts';
+import { type JobSpec, type Variables, annotateOption } from '@das/contracts';
 import { SecretMask, noMask } from '@das/environments';
 import { type Env, type SecretBox, StartError } from '@das/platform';
 import { NodeIncompatibleError } from '@das/workers';
@@ -37,7 +37,7 @@ export class ScriptVariables {
         'NODE_NONE_FITS',
         'the variables of the job were not encrypted with the token of this node',
         'give all nodes the same token, and submit the job again with --env',
-      );
+      ).annotate([annotateOption('env')]);
     const env = { ...this.#ofNode, ...(JSON.parse(text) as Variables) };
     const values = Object.values(env);
     return values.length === 0 ? { mask: noMask } : { env, mask: new SecretMask(values) };

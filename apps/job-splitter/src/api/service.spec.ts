@@ -120,7 +120,11 @@ describe('the API', () => {
       const response = await api.passTimeFor(request(api.url).get('/health/ready'));
       return !response.ok && response;
     });
-    expect({ status, body }).toEqual({ status: 503, body: { ready: false, reasons: ['leader: unknown'] } });
+    const annotations = [{ code: 'outage', component: 'leader', quote: 'unknown' }];
+    expect({ status, body }).toEqual({
+      status: 503,
+      body: { ready: false, reasons: ['leader: unknown'], annotations },
+    });
   });
 
   it('counts its requests by route, not by path', async () => {

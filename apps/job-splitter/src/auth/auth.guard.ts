@@ -116,7 +116,10 @@ export class AuthGuard implements CanActivate {
     if (session === undefined) throw createUnauthorizedFault();
     const tokenId = await this.sessions.findTokenId(session, access);
     if (tokenId !== undefined) return { ...session, tokenId };
-    throw new Fault('UNAUTHORIZED', 'the session has ended, or its token was revoked', { hint: 'run das open again' });
+    throw new Fault('UNAUTHORIZED', 'the session has ended, or its token was revoked', {
+      hint: 'run das open again',
+      annotations: [{ code: 'tokenEnded' }],
+    });
   }
 
   /** Closes a stream when its session or its token ends. */

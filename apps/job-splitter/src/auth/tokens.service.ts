@@ -69,6 +69,7 @@ export class TokensService implements OnModuleInit {
     const reason = state === 'revoked' ? 'was revoked' : 'has expired';
     throw new Fault('UNAUTHORIZED', `the token ${tokenId} of "${user}" ${reason}`, {
       hint: `ask an admin to run das token create ${user}, and run the das login command that it prints`,
+      annotations: [{ code: 'tokenEnded' }],
     });
   }
 

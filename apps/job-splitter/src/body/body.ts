@@ -5,8 +5,13 @@ import { type Clock, getErrorMessage, isNestedDeeper } from '@das/kernel';
 import type { Request } from 'express';
 import { apiLimits } from '../shared/config.js';
 
+type Advice = Pick<Fault['details'], 'hint' | 'annotations'>;
+
 /** The hint for a submission that is too large. */
-export const manyItemsHint = 'send the items as the part `input` of a multipart request, which can have any size';
+export const manyItemsAdvice: Advice = {
+  hint: 'send the items as the part `input` of a multipart request, which can have any size',
+  annotations: [{ code: 'restHint' }],
+};
 
 /**
  * Reads a small body completely.
@@ -17,7 +22,7 @@ export async function collect(chunks: AsyncIterable<Uint8Array>, bytesMax: numbe
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
-    if (bytes > bytesMax) throw createBodyTooLargeFault(what, bytesMax, manyItemsHint);
+    if (bytes > bytesMax) throw createBodyTooLargeFault(what, bytesMax, manyItemsAdvice);
     kept.push(chunk);
   }
   return Buffer.concat(kept);
@@ -35,7 +40,7 @@ export async function readJson(...body: Parameters<typeof readBytes>): Promise<u
  * @throws Fault PAYLOAD_TOO_LARGE if it exceeds `bytesMax`; REQUEST_INVALID if it is interrupted; BODY_TIMEOUT if it is not
  * complete after `apiLimits.bodyMs`.
  */
-export function readBytes(request: Request, clock: Clock, bytesMax: number, tooLargeHint?: string): Promise<Buffer> {
+export function readBytes(request: Request, clock: Clock, bytesMax: number, ifTooLarge?: Advice): Promise<Buffer> {
   const kept: Uint8Array[] = [];
   let bytes = 0;
   return new Promise<Buffer>((resolve, reject) => {
@@ -44,7 +49,7 @@ export function readBytes(request: Request, clock: Clock, bytesMax: number, tooL
     const take = (chunk: Uint8Array): void => {
       bytes += chunk.length;
       kept.push(chunk);
-      if (bytes > bytesMax) end(() => reject(createBodyTooLargeFault('the body', bytesMax, tooLargeHint)));
+      if (bytes > bytesMax) end(() => reject(createBodyTooLargeFault('the body', bytesMax, ifTooLarge)));
     };
     const onEnd = () => end(() => resolve(Buffer.concat(kept)));
     const end = (settle: () => void): void => {
@@ -63,6 +68,7 @@ function createBodyTooSlowFault(): Fault {
     field: 'the body',
     expected: 'a JSON body that is sent without pauses',
     hint: 'send the body without pauses; to send items slowly, use the part `input` of a multipart request',
+    annotations: [{ code: 'restHint' }],
   });
 }
 
@@ -70,11 +76,11 @@ const createBodyInterruptedFault = (): Fault =>
   new Fault('REQUEST_INVALID', 'the connection was closed before the body was complete');
 
 /** Returns the fault PAYLOAD_TOO_LARGE for a body or one of its parts. */
-export function createBodyTooLargeFault(what: string, bytesMax: number, hint?: string): Fault {
+export function createBodyTooLargeFault(what: string, bytesMax: number, advice?: Advice): Fault {
   return new Fault('PAYLOAD_TOO_LARGE', `${what} is larger than ${bytesMax} bytes`, {
     field: what,
     expected: `at most ${bytesMax} bytes`,
-    hint,
+    ...advice,
   });
 }
 

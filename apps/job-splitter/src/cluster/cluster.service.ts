@@ -1,13 +1,14 @@
 import { Inject, Injectable } from '@nestjs/common';
 import {
   type AlertsView,
-  Fault,
   type Member,
   type NodeStatus,
   type NodeView,
   type ReplyOf,
   type Survival,
   type api,
+  type Outage,
+  Fault,
   checkSurvival,
   clusterActivity,
   clusterStatus,
@@ -138,32 +139,38 @@ export class ClusterService {
 
   /** Returns the reasons why this node cannot run jobs. Returns an empty list if the node is ready. */
   async checkReadiness(): Promise<string[]> {
-    if (!this.bus.connected) return ['bus: not connected'];
+    return (await this.listOutages()).map(formatOutage);
+  }
+
+  /** Like {@link checkReadiness}, with the component of each reason. */
+  async listOutages(): Promise<Outage[]> {
+    if (!this.bus.connected) return [toOutage('bus', 'not connected')];
     const reasons = await Promise.all([this.checkStore(), this.checkLeader(), this.checkExecutor()]);
     return reasons.filter((reason) => reason !== undefined);
   }
 
   /** A node need not have an executor, so a missing reply is no reason. */
-  private async checkExecutor(): Promise<string | undefined> {
+  private async checkExecutor(): Promise<Outage | undefined> {
     const asked = this.bus.request(executorHealth, {}, { node: this.node, timeoutMs: askMs, once: true });
     return asked.then(
-      ({ body }) => (body.ready ? undefined : `executor: ${body.reasons.join('; ')}`),
+      ({ body }) => (body.ready ? undefined : toOutage('executor', body.reasons.join('; '))),
       () => undefined,
     );
   }
 
-  private async checkStore(): Promise<string | undefined> {
+  private async checkStore(): Promise<Outage | undefined> {
     const asked = this.bus.request(currentTerm, {}, { timeoutMs: askMs });
     return asked.then(
       () => undefined,
-      (error: unknown) => `store: ${getErrorMessage(error)}`,
+      (error: unknown) => toOutage('store', getErrorMessage(error)),
     );
   }
 
-  private async checkLeader(): Promise<string | undefined> {
+  private async checkLeader(): Promise<Outage | undefined> {
     return this.readLeader().then(
-      ({ leader, noLeaderReason }) => (leader === undefined ? `leader: ${noLeaderReason ?? 'unknown'}` : undefined),
-      (error: unknown) => `leader: ${getErrorMessage(error)}`,
+      ({ leader, noLeaderReason }) =>
+        leader === undefined ? toOutage('leader', noLeaderReason ?? 'unknown') : undefined,
+      (error: unknown) => toOutage('leader', getErrorMessage(error)),
     );
   }
 
@@ -204,3 +211,7 @@ export class ClusterService {
     );
   }
 }
+
+export const formatOutage = ({ component, quote }: Outage): string => `${component}: ${quote}`;
+
+const toOutage = (component: Outage['component'], quote: string): Outage => ({ code: 'outage', component, quote });

@@ -1,4 +1,4 @@
-import { Fault, api } from '@das/contracts';
+import { type Outage, Fault, api } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { CLOCK, CredentialFile } from '@das/platform';
 import { Controller, Header, Inject, Res } from '@nestjs/common';
@@ -6,7 +6,7 @@ import type { Response } from 'express';
 import { openApiDocument } from '../operations/openapi.js';
 import { Serves } from '../operations/serves.js';
 import { MetricsService } from '../shared/metrics.service.js';
-import { ClusterService } from './cluster.service.js';
+import { ClusterService, formatOutage } from './cluster.service.js';
 
 const keptMs = 1_000;
 
@@ -14,18 +14,18 @@ const keptMs = 1_000;
  * Computes the readiness at most once per second, because callers without a token must not cause load on the database. Until the node is
  * ready for the first time, only concurrent callers share a result, so that the start is not delayed.
  */
-export class ReadinessCache {
-  #reasons: Promise<string[]> = Promise.resolve([]);
+export class ReadinessCache<Reason> {
+  #reasons: Promise<Reason[]> = Promise.resolve([]);
   #validUntil = -Infinity;
   #wasReady = false;
 
   /** `check` returns the reasons why the node is not ready. */
   constructor(
     private readonly clock: Pick<Clock, 'monotonic'>,
-    private readonly check: () => Promise<string[]>,
+    private readonly check: () => Promise<Reason[]>,
   ) {}
 
-  read(): Promise<string[]> {
+  read(): Promise<Reason[]> {
     if (this.clock.monotonic() < this.#validUntil) return this.#reasons;
     this.#validUntil = Infinity;
     this.#reasons = this.check()
@@ -40,7 +40,7 @@ export class ReadinessCache {
 export class ProcessController {
   /** Created by the first request, because this takes 0.1 s of CPU time. */
   #openApi: string | undefined;
-  readonly #readiness: ReadinessCache;
+  readonly #readiness: ReadinessCache<Outage>;
 
   constructor(
     @Inject(CLOCK) clock: Clock,
@@ -48,7 +48,7 @@ export class ProcessController {
     private readonly metrics: MetricsService,
     private readonly credential: CredentialFile,
   ) {
-    this.#readiness = new ReadinessCache(clock, () => cluster.checkReadiness());
+    this.#readiness = new ReadinessCache(clock, () => cluster.listOutages());
   }
 
   @Serves(api.isLive)
@@ -58,8 +58,11 @@ export class ProcessController {
 
   @Serves(api.isReady)
   async checkReadiness(_: object, @Res() response: Response): Promise<void> {
-    const reasons = await this.#readiness.read();
-    response.status(reasons.length === 0 ? 200 : 503).json({ ready: reasons.length === 0, reasons });
+    const annotations = await this.#readiness.read();
+    const reasons = annotations.map(formatOutage);
+    response
+      .status(reasons.length === 0 ? 200 : 503)
+      .json({ ready: reasons.length === 0, reasons, ...(reasons.length > 0 && { annotations }) });
   }
 
   @Serves(api.getMetrics)

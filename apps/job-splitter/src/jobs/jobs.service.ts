@@ -1,4 +1,9 @@
 import {
+  type JobChanges,
+  type JobRecord,
+  type JobState,
+  type JobView,
+  type PartsPage,
   Fault,
   cancelJob,
   changeJob,
@@ -11,11 +16,7 @@ import {
   listParts,
   optionNeeds,
   stopGraceMs,
-  type JobChanges,
-  type JobRecord,
-  type JobState,
-  type JobView,
-  type PartsPage,
+  createFieldFault,
 } from '@das/contracts';
 import { formatDuration, type Clock, type JobId, type PartId } from '@das/kernel';
 import { Inject, Injectable } from '@nestjs/common';
@@ -30,8 +31,7 @@ import { toJobView } from './view.js';
 import { WaitingReasonsService } from './waiting-reasons.service.js';
 import type { Caller } from '../shared/caller.js';
 
-const createFault = (field: string, reason: string, hint?: string): Fault =>
-  new Fault('REQUEST_INVALID', `${field}: ${reason}`, { field, ...(hint !== undefined && { hint }) });
+const createFault = (field: string, reason: string, hint?: string): Fault => createFieldFault(field, reason, { hint });
 
 /** @throws Fault REQUEST_INVALID if there is no change, or if one cannot take effect in this job. `now` is the current Unix time (ms). */
 function checkChanges({ spec, createdAt }: JobRecord, changes: JobChanges, now: number): void {

@@ -17,5 +17,6 @@ export function parseWait(text: string): number {
     field: 'wait',
     expected: 'a duration like 30s or 500ms, at most 300s',
     hint: 'to wait longer, follow /v1/jobs/{id}/events',
+    annotations: [{ code: 'restHint' }],
   });
 }

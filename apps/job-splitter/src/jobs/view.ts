@@ -28,7 +28,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(record.kept && { keptItems: record.kept }),
     ...(spec.retry?.mixed && { mixedResults: spec.retry.mixed }),
     ...(spec.options.outputFiles === true ? { outputFiles: true } : {}),
-    ...(spec.notes && { notes: spec.notes }),
+    ...(spec.notes && { notes: spec.notes, annotations: spec.annotations }),
     state: record.state,
     generation: record.generation,
     contact: spec.contact,

@@ -267,8 +267,8 @@ export class Scheduler {
     this.handle({ kind: 'readFailed', read: ask, refusal: toPermanentFailure(error) });
   }
 
-  #note({ job, message }: Of<'note'>): void {
-    this.#publish({ event: 'note', job, at: this.context.clock.now(), message });
+  #note({ job, message, annotations }: Of<'note'>): void {
+    this.#publish({ event: 'note', job, at: this.context.clock.now(), message, annotations });
   }
 
   #publish(event: Parameters<ServiceContext['events']['append']>[0]): void {

@@ -8,6 +8,7 @@ import {
   problemSchema,
   resubmissionRequestSchema,
   submissionSchema,
+  annotationSchema,
 } from '@das/contracts';
 import { z } from 'zod';
 import { type RequestParts, splitRequest } from './request-parts.js';
@@ -37,6 +38,7 @@ const components = new Map<unknown, string>([
   [jobViewSchema, 'Job'],
   [jobEventSchema, 'Event'],
   [problem, 'Problem'],
+  [annotationSchema, 'Annotation'],
 ]);
 
 /** Returns the OpenAPI document of the REST API. */

@@ -8,6 +8,7 @@ class UnknownRouteController {
   reject(@Req() { method, path }: Request): never {
     throw new Fault('NOT_FOUND', `the route ${method} ${path.slice(0, 200)} does not exist`, {
       hint: 'GET /openapi.json lists all requests',
+      annotations: [{ code: 'restHint' }],
     });
   }
 }

@@ -1,14 +1,15 @@
 import {
+  type JobSpec,
+  type OptionNeed,
+  type Submission,
   Fault,
   formatOptions,
   getOpenInput,
   jobDefaults,
   optionFields,
   optionNeeds,
-  type JobSpec,
-  type OptionNeed,
-  type Submission,
   hasTrait,
+  createFieldFault,
 } from '@das/contracts';
 
 type JobKind = Pick<JobSpec, 'functions' | 'input'> & Partial<Pick<JobSpec, 'language'>>;
@@ -43,8 +44,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
   const given = formatOptions(optionFields, submission);
   for (const { path, needs } of optionFields) {
     if (needs === undefined || has[needs] || given[path] === undefined || given[path] === neutral[path]) continue;
-    throw new Fault('REQUEST_INVALID', `${path}: this option applies only to ${optionNeeds[needs]}`, {
-      field: path,
+    throw createFieldFault(path, `this option applies only to ${optionNeeds[needs]}`, {
       hint: `submit the job without this option${isResubmission ? resubmissionHint : ''}`,
     });
   }
@@ -63,15 +63,14 @@ const notForOpenJobs = {
 function checkOpenJob(submission: Submission): void {
   for (const [field, reason] of Object.entries(notForOpenJobs))
     if (submission[field as keyof typeof notForOpenJobs] !== undefined)
-      throw new Fault('REQUEST_INVALID', `${field}: ${reason}`, { field, hint: 'submit the job without this option' });
+      throw createFieldFault(field, reason, { hint: 'submit the job without this option' });
 }
 
 /** @throws Fault REQUEST_INVALID if the other options do not let a worker run several items at once. */
 function checkItemsPerSlot({ itemsPerSlot = 1, itemsPerPart }: Submission): void {
   if (itemsPerPart === undefined || itemsPerPart >= itemsPerSlot) return;
   const reason = `a slot runs one part at a time, so parts of ${itemsPerPart} cannot provide ${itemsPerSlot} items at once`;
-  throw new Fault('REQUEST_INVALID', `itemsPerSlot: ${reason}`, {
-    field: 'itemsPerSlot',
+  throw createFieldFault('itemsPerSlot', reason, {
     hint: `use --set items-per-part=${itemsPerSlot} or more`,
   });
 }

@@ -1,11 +1,12 @@
 import {
   type CommandSpec,
-  Fault,
   type Functions,
   type Submission,
+  Fault,
   commandSchema,
   withUnixLines,
   hasTrait,
+  createFieldFault,
 } from '@das/contracts';
 import type { FieldUse } from '@das/contracts/parallel';
 import type { CheckedSubmission, CheckedCode } from './checked-submission.js';
@@ -122,4 +123,4 @@ export function createJobName({ language, filename, text }: CheckedCode): string
 }
 
 const createInvalidFault = (field: string, reason: string, expected: string): Fault =>
-  new Fault('REQUEST_INVALID', `${field}: ${reason}`, { field, expected });
+  createFieldFault(field, reason, { expected });

@@ -1,8 +1,14 @@
-import { type JobOptions, fitsAnySlot, limits } from '@das/contracts';
+import { type JobOptions, fitsAnySlot, limits, annotateOption } from '@das/contracts';
 
 interface NodeSize {
   readonly slots: number;
 }
+
+/** The options that the notes of {@link explainJobs} name. */
+export const jobsAnnotations = [
+  annotateOption('concurrency', '--jobs'),
+  annotateOption('itemsPerSlot', '--items-per-slot'),
+];
 
 /** Returns a note if the job gets fewer workers than `--jobs` requests, or if the option leaves slots of several nodes unused. */
 export function explainJobs(options: JobOptions, mayExceedSlots: boolean, all: readonly NodeSize[]): string[] {

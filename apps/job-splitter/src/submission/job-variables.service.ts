@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Injectable } from '@nestjs/common';
-import { Fault, type JobSpec, type Submission, type Variables, variableLimits } from '@das/contracts';
+import { type JobSpec, type Submission, type Variables, Fault, variableLimits, createFieldFault } from '@das/contracts';
 import { containsToken } from '@das/kernel';
 import { CommonSettings, type SecretBox, loadSecretBox, loadTokens } from '@das/platform';
 import { StoreClient } from '@das/store-client';
@@ -38,14 +38,12 @@ export class JobVariablesService {
     const names = Object.keys(submission.env ?? {}).sort();
     if (names.length === 0) return {};
     if (this.#box === undefined)
-      throw new Fault('REQUEST_INVALID', 'env: the values cannot be encrypted, because the cluster has no token', {
-        field,
+      throw createFieldFault(field, 'the values cannot be encrypted, because the cluster has no token', {
         hint: 'set DAS_TOKEN_FILE to the same token for all services',
       });
     const text = JSON.stringify(await this.#completeValues(names, submission));
     if (Buffer.byteLength(text) > variableLimits.bytes)
-      throw new Fault('REQUEST_INVALID', `env: the variables have ${Buffer.byteLength(text)} bytes as JSON`, {
-        field,
+      throw createFieldFault(field, `the variables have ${Buffer.byteLength(text)} bytes as JSON`, {
         expected: `at most ${variableLimits.bytes} bytes`,
       });
     return {
@@ -68,11 +66,9 @@ export class JobVariablesService {
     const copied = envFrom !== undefined && Object.values(env).includes(null) ? await this.#readValues(envFrom) : {};
     const values = names.map((name) => {
       const value = env[name] ?? (Object.hasOwn(copied, name) ? copied[name] : undefined);
-      if (value === undefined)
-        throw new Fault('REQUEST_INVALID', `env: ${name} has no value`, { field, hint: valueHint });
+      if (value === undefined) throw createFieldFault(field, `${name} has no value`, { hint: valueHint });
       if (containsToken(value, this.#tokens))
-        throw new Fault('REQUEST_INVALID', `env: ${name} contains a token of the cluster, which no node may get`, {
-          field,
+        throw createFieldFault(field, `${name} contains a token of the cluster, which no node may get`, {
           hint: 'omit this variable, or run the job without a sandbox on your machine',
         });
       return [name, value] as const;

@@ -25,7 +25,7 @@ export class OpenJobsController {
   async add(query: RequestOf<typeof api.addItems>, @Req() request: Request) {
     return this.jobs.add(
       query,
-      await readBytes(request, this.clock, limits.pageBytesMax, divideHint),
+      await readBytes(request, this.clock, limits.pageBytesMax, { hint: divideHint }),
       getCaller(request),
       readWorkspaceId(request),
     );

@@ -1,15 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
-  Fault,
   type Functions,
   type JobSpec,
   type ResubmissionRequest,
   type Series,
   type Submission,
+  Fault,
   createOutdatedFailure,
   isJobEnded,
   isOutdated,
   hasTrait,
+  createFieldFault,
 } from '@das/contracts';
 import type { JobWithCounts } from '@das/store-client';
 
@@ -111,9 +112,9 @@ export function toResubmission(
   hasSameVariables: boolean,
 ): Resubmission {
   if (spec.options.sample !== undefined && spec.options.sample !== old.options.sample)
-    throw new Fault('REQUEST_INVALID', 'sample: such a job cannot use the stored items of another job', {
-      field: 'sample',
+    throw createFieldFault('sample', 'such a job cannot use the stored items of another job', {
       hint: `send some of the items of GET /v1/jobs/${old.job}/items`,
+      annotations: [{ code: 'restHint' }],
     });
   const kept = items === 'failed' ? (counts?.committed ?? 0) : 0;
   if (kept === 0) return { of: old.job, items };
@@ -138,7 +139,7 @@ const pick = {
 
 function checkKeptResults(old: JobSpec, now: JobSpec): void {
   const refuse = (field: string, reason: string): never => {
-    throw new Fault('REQUEST_INVALID', `${field}: ${reason}`, { field, hint: formatAllHint(old.job) });
+    throw createFieldFault(field, reason, { hint: formatAllHint(old.job) });
   };
   const [before, after] = [old, now].map(({ command }) => command?.results ?? 'json');
   if (before !== after)

@@ -8,7 +8,7 @@ import type { Caller } from '../shared/caller.js';
 import type { CheckedSubmission } from './checked-submission.js';
 import { CodeInspectorService, type InspectedCode } from './code-inspector.service.js';
 import { createJobName } from './command.js';
-import { explainJobs } from './explain-jobs.js';
+import { explainJobs, jobsAnnotations } from './explain-jobs.js';
 import { permitHostPrograms } from './host-programs.js';
 import { KeyedBody, parseKey } from './idempotency-key.js';
 import { resolveFields, selectFieldUses } from './input/fields.js';
@@ -74,8 +74,8 @@ export class SpecBuilderService {
   async completeDraft(draft: JobDraft, itemFields: string[] | undefined, options: SubmitOptions): Promise<NewJob> {
     const { submission, inspected, earlier, sealedEnv, keyed } = draft;
     const { fields, notes: fieldNotes } = resolveFields(draft.fieldUses, itemFields);
-    const notes = await this.listNotes(draft, fieldNotes, options.caller);
-    const own = { ...this.toSpec(draft, options), fields, sealedEnv, notes };
+    const described = await this.listNotes(draft, fieldNotes, options.caller);
+    const own = { ...this.toSpec(draft, options), fields, sealedEnv, ...described };
     const retry = earlier && toResubmission(earlier, own, this.variables.haveEqualValues(earlier.record.spec, own));
     return {
       spec: retry === undefined ? own : { ...own, retry },
@@ -114,17 +114,23 @@ export class SpecBuilderService {
     };
   }
 
-  private async listNotes(draft: JobDraft, fieldNotes: readonly string[], caller: Caller): Promise<string[]> {
+  private async listNotes(
+    draft: JobDraft,
+    fieldNotes: readonly string[],
+    caller: Caller,
+  ): Promise<Pick<JobSpec, 'notes' | 'annotations'>> {
     const { submission, inspected, permitted, placementNotes } = draft;
-    return [
+    const ofConcurrency = await this.explainConcurrency(submission, caller);
+    const notes = [
       ...inspected.notes,
       ...describeLateVariables(inspected.known),
       ...permitted.notes,
       ...fieldNotes,
       ...listTypeNotes(submission, inspected.schema),
       ...placementNotes,
-      ...(await this.explainConcurrency(submission, caller)),
+      ...ofConcurrency,
     ];
+    return { notes, ...(ofConcurrency.length > 0 && { annotations: jobsAnnotations }) };
   }
 
   private async explainConcurrency(submission: CheckedSubmission, caller: Caller): Promise<string[]> {

@@ -6,7 +6,7 @@ import type { Clock } from '@das/kernel';
 import type { Request, Response } from 'express';
 import { type CallContext, HandlesRequest } from '@das/messaging';
 import type { JobWithCounts } from '@das/store-client';
-import { parseJson, manyItemsHint, readJson } from '../body/body.js';
+import { parseJson, manyItemsAdvice, readJson } from '../body/body.js';
 import { readMultipart } from '../body/multipart.js';
 import { type JobEndSignal, JobSignalsService } from '../jobs/job-signals.service.js';
 import { JobsService } from '../jobs/jobs.service.js';
@@ -171,7 +171,7 @@ export class SubmitController {
         release();
       }
     }
-    const body = await readJson(request, this.clock, jsonBodyBytesMax, manyItemsHint);
+    const body = await readJson(request, this.clock, jsonBodyBytesMax, manyItemsAdvice);
     return submit(body, options);
   }
 

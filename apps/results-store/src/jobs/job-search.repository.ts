@@ -220,8 +220,8 @@ function toRow(row: Row): StoredRow {
 }
 
 function toShortFailure(text: string): NonNullable<StoredRow['failure']> {
-  const { code, message, item } = JSON.parse(text) as NonNullable<StoredRow['failure']>;
-  return { code, message: message.slice(0, rowLimits.summaryChars), item };
+  const { code, message, item, annotations } = JSON.parse(text) as NonNullable<StoredRow['failure']>;
+  return { code, message: message.slice(0, rowLimits.summaryChars), item, annotations };
 }
 
 interface Counts {

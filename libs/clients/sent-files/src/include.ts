@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { posix, relative, resolve, sep } from 'node:path';
+import { type Annotation, annotateOption } from '@das/contracts';
 import { type FoundFile, isOutside, listFolder } from '@das/bundles';
 import { UsageError, formatShellWords } from '@das/kernel';
 import { glob, isDynamicPattern } from 'tinyglobby';
@@ -12,7 +13,7 @@ import { glob, isDynamicPattern } from 'tinyglobby';
 export async function findIncludedFiles(
   root: string,
   wanted: readonly string[],
-  note?: (text: string) => void,
+  note?: (text: string, annotations: Annotation[]) => void,
 ): Promise<FoundFile[]> {
   const found: FoundFile[] = [];
   for (const given of wanted) {
@@ -30,7 +31,7 @@ export async function findIncludedFiles(
     if (files.length === 0) throw createNoFileError(given);
     for (const file of files) found.push(file);
     const skipped = ignored.filter((path) => matches(path) && !unimportant.test(path));
-    if (skipped.length > 0) note?.(describeSkipped(skipped));
+    if (skipped.length > 0) note?.(describeSkipped(skipped), [annotateOption('include')]);
   }
   return found;
 }

@@ -30,6 +30,7 @@ import { waitingSchema } from './values/waiting.js';
 import { hostProgramsSchema, isUntrustedSchema, ownNodesSchema } from './access/workspace.js';
 import { seriesSchema } from './access/series.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
+import { annotationsSchema } from './values/annotations.js';
 
 /* The bodies of requests and replies of the public API. The folder `api` declares the operations. */
 
@@ -146,6 +147,7 @@ export const jobViewSchema = z.object({
     .optional()
     .describe('kept results that come from other code, parameters or variables'),
   notes: notesSchema.optional(),
+  annotations: annotationsSchema,
   outputFiles: z.boolean().optional().describe('whether the files that the script writes are kept'),
   state: jobStateSchema,
   generation: z.int(),
@@ -255,6 +257,7 @@ export const problemSchema = z.object({
   hint: z.string().optional(),
   line: z.int().optional(),
   text: z.string().optional(),
+  annotations: annotationsSchema,
 });
 export type Problem = z.infer<typeof problemSchema>;
 

@@ -47,7 +47,7 @@ export const storedRowSchema = z.object({
   failed: count('failed items'),
   createdAt: z.number().describe('database clock, ms'),
   finishedAt: z.number().optional(),
-  failure: failureSchema.pick({ code: true, message: true, item: true }).optional(),
+  failure: failureSchema.pick({ code: true, message: true, item: true, annotations: true }).optional(),
   result: z
     .object({ bytes: count('size of the result (bytes)'), complete: z.boolean() })
     .optional()

@@ -1,4 +1,5 @@
 import { DasError } from '@das/kernel';
+import type { Annotated } from './values/annotations.js';
 
 /**
  * All error codes that clients can receive, with their HTTP status. `retryable`: the same request may succeed later. Listed in
@@ -83,7 +84,7 @@ export const errorCodes = {
 } as const;
 export type ErrorCode = keyof typeof errorCodes;
 
-export interface FaultDetails {
+export interface FaultDetails extends Annotated {
   readonly field?: string | undefined;
   readonly expected?: string | undefined;
   readonly line?: number | undefined;
@@ -105,5 +106,17 @@ export class Fault extends DasError {
     return errorCodes[this.code].status;
   }
 }
+
+/** Returns the fault for an invalid field of a request. A client can put its own name of the field at the beginning of the message. */
+export const createFieldFault = (
+  field: string,
+  reason: string,
+  details: Pick<Fault['details'], 'expected' | 'hint' | 'line' | 'text' | 'annotations'> = {},
+): Fault =>
+  new Fault('REQUEST_INVALID', `${field}: ${reason}`, {
+    field,
+    ...details,
+    annotations: [{ code: 'field', quote: `${field}: ` }, ...(details.annotations ?? [])],
+  });
 
 export const isErrorCode = (code: string): code is ErrorCode => Object.hasOwn(errorCodes, code);

@@ -7,6 +7,7 @@ import { defineAnnouncement, defineNodeOperation } from './operation.js';
 import { sharesSchema } from './values/node-statistics.js';
 import { outputStreams } from './values/output/frames.js';
 import { waitingSchema } from './values/waiting.js';
+import { annotationsSchema } from './values/annotations.js';
 
 const alertEventSchema = z
   .object({
@@ -55,6 +56,7 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     job: jobIdSchema,
     at: z.number(),
     message: z.string().max(4000),
+    annotations: annotationsSchema,
     namesRepeats: z.boolean().optional().describe('set if the note names items of a command that run a second time'),
     standingTopic: z
       .string()
@@ -71,6 +73,7 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     attempt: z.int(),
     stream: z.enum(['stdout', 'stderr']),
     lines: z.array(z.string().max(10_000)).max(1000),
+    annotations: annotationsSchema,
     unfinished: z.array(z.int()).max(1000).optional().describe('positions of the lines that no line break follows'),
     inResults: z.boolean().optional().describe('the results of the items contain these lines too, and completely'),
   }),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { defineNodeOperation } from './operation.js';
+import { annotationsSchema } from './values/annotations.js';
 
 /** Each folder is a mount in the sandbox of each worker. */
 const foldersMax = 32;
@@ -20,7 +21,12 @@ const folderRequestSchema = z.object({
 /** The options of a job that request folders. */
 export type FolderRequest = z.infer<typeof folderRequestSchema>;
 
-const folderRefusalSchema = z.object({ field: z.enum(['read', 'write']), message: z.string(), hint: z.string() });
+const folderRefusalSchema = z.object({
+  field: z.enum(['read', 'write']),
+  message: z.string(),
+  hint: z.string(),
+  annotations: annotationsSchema,
+});
 /** The reason why a node does not show a folder to a job. */
 export type FolderRefusal = z.infer<typeof folderRefusalSchema>;
 

@@ -5,6 +5,7 @@ export { type Permissions, listMessages, listPermissions } from './bus/permissio
 export * from './access/renewal.js';
 export * from './access/scopes.js';
 export * from './access/tokens.js';
+export * from './values/annotations.js';
 export * from './values/ids.js';
 export * from './values/limits.js';
 export * from './command.js';

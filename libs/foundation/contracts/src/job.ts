@@ -9,6 +9,7 @@ import { limits } from './values/limits.js';
 import { rangesSchema } from './values/ranges.js';
 import { weakSandboxesSchema } from './values/sandbox.js';
 import { workspaceSchema } from './access/workspace.js';
+import { annotationsSchema } from './values/annotations.js';
 
 /** States of a job. Diagram: docs/internals/architecture.md#jobs. */
 export const jobTransitions = {
@@ -181,6 +182,7 @@ export const jobSpecSchema = z.object({
     .optional()
     .describe('items that fail without a run, because an earlier job may have finished them'),
   notes: notesSchema.optional(),
+  annotations: annotationsSchema,
   traceparent: z.string().max(100).optional(),
 });
 export type JobSpec = z.infer<typeof jobSpecSchema>;
@@ -206,6 +208,7 @@ export const failureSchema = z.object({
     })
     .optional()
     .describe('set if a limit of the job was exceeded, so that a client can name the option in its own terms'),
+  annotations: annotationsSchema,
 });
 export type Failure = z.infer<typeof failureSchema>;
 

@@ -37,6 +37,10 @@ export function createValidationFault(error: z.core.$ZodError, what: string, hin
     field: field === '' ? undefined : field,
     expected: describeExpected(issue),
     hint,
+    annotations: [
+      { code: 'field', quote: `${named}: ` },
+      ...(issue.code === 'too_small' || issue.code === 'too_big' ? [{ code: 'outOfRange' } as const] : []),
+    ],
   });
 }
 
@@ -60,6 +64,7 @@ function createUnknownFieldFault(
     field,
     expected: 'only fields of the schema',
     hint: 'GET /openapi.json lists the fields',
+    annotations: [{ code: 'restHint' }],
   });
 }
 

@@ -20,7 +20,7 @@ export function toFault(thrown: unknown): Fault {
 
 /** Converts a fault to a problem document (RFC 9457) for REST and for other NATS clients. */
 export function toProblem(fault: Fault): Problem {
-  const { field, expected, line, text } = fault.details;
+  const { field, expected, line, text, annotations } = fault.details;
   return {
     type: `urn:das-node:error:${fault.code}`,
     title: errorCodes[fault.code].title,
@@ -32,6 +32,7 @@ export function toProblem(fault: Fault): Problem {
     hint: fault.hint,
     line,
     text,
+    annotations,
   };
 }
 
@@ -39,8 +40,8 @@ export function toProblem(fault: Fault): Problem {
 export function parseProblem(problem: unknown): Fault {
   const read = problemSchema.safeParse(problem);
   if (!read.success) return new Fault('INTERNAL', 'the error reply is not a problem document');
-  const { code, detail, field, expected, hint, line, text } = read.data;
-  return new Fault(isErrorCode(code) ? code : 'INTERNAL', detail, { field, expected, hint, line, text });
+  const { code, detail, field, expected, hint, line, text, annotations } = read.data;
+  return new Fault(isErrorCode(code) ? code : 'INTERNAL', detail, { field, expected, hint, line, text, annotations });
 }
 
 /** Creates the reply that a bus adapter sends if a handler rejects. */

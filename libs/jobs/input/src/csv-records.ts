@@ -19,9 +19,8 @@ interface RawRecord {
 }
 
 const tooLong = 'is too long for an item, or has a quoted field without an end';
-const otherLength = 'does not have as many fields as the first row';
 const reasons: Readonly<Record<string, string>> = {
-  CSV_RECORD_INCONSISTENT_FIELDS_LENGTH: otherLength,
+  CSV_RECORD_INCONSISTENT_FIELDS_LENGTH: 'does not have as many fields as the first row',
   CSV_QUOTE_NOT_CLOSED: 'has a quoted field without an end',
   CSV_MAX_RECORD_SIZE: tooLong,
 };
@@ -40,8 +39,8 @@ export async function* readRecords(
   let last = { lines: options.hasDeclaration ? 1 : 0, emptyLines: 0, openBytes: 0 };
   /** The parser counts a Windows line end inside a quoted field as two lines. */
   let surplusLines = 0;
-  const createError = (reason: string): InputError =>
-    createRowError(options, last.lines - surplusLines + 1 + parser.info.empty_lines - last.emptyLines, reason);
+  const createError = (reason: string, code?: string): InputError =>
+    createRowError(options, last.lines - surplusLines + 1 + parser.info.empty_lines - last.emptyLines, reason, code);
   const takeRow = (row: RawRecord): null => {
     if (options.hasQuotes && hasBrokenQuote(row)) throw createError('has text after the end of a quoted field');
     rows.push(markNulls(row, options.hasQuotes));
@@ -66,7 +65,7 @@ export async function* readRecords(
     yield rows;
   } catch (error) {
     const { code, message } = error as CsvError;
-    throw String(code).startsWith('CSV_') ? createError(reasons[code] ?? `is not CSV: ${message}`) : error;
+    throw String(code).startsWith('CSV_') ? createError(reasons[code] ?? `is not CSV: ${message}`, code) : error;
   } finally {
     parser.destroy();
   }
@@ -112,12 +111,13 @@ function hasBrokenQuote({ record, raw }: RawRecord): boolean {
   return false;
 }
 
-function createRowError({ name, hasQuotes }: RecordOptions, line: number, reason: string): InputError {
+function createRowError({ name, hasQuotes }: RecordOptions, line: number, reason: string, code?: string): InputError {
+  const hasOtherLength = code === 'CSV_RECORD_INCONSISTENT_FIELDS_LENGTH';
   const dialect = hasQuotes ? 'name the --colsep' : 'use --format csv --colsep tab if fields are quoted';
-  const title = line === 2 && reason === otherLength ? 'if line 1 is a title, remove it; otherwise ' : '';
+  const title = line === 2 && hasOtherLength ? 'if line 1 is a title, remove it; otherwise ' : '';
   return new InputError(`${name}, line ${line} ${reason}`, {
     line,
-    expected: reason === otherLength ? 'rows with the same number of fields as the first row' : 'a row of CSV',
+    expected: hasOtherLength ? 'rows with the same number of fields as the first row' : 'a row of CSV',
     hint: `${title}correct the row, ${dialect}, or use --format lines to get each line as text`,
   });
 }

@@ -17,6 +17,7 @@ const hostViewSchema = z.object({
   isSaved: z.boolean(),
   state: z.enum(hostStates).describe('lost: the supervisor connects again by itself; failed: only for a command'),
   step: z.string().optional().describe('a step of the preparation that can take long'),
+  isUpload: z.boolean().optional().describe('set if the step sends a program to the host'),
   isSlow: z.boolean().optional().describe('set once the step has taken long'),
   obstacle: z.object({ cause: z.string(), hint: z.string().optional() }).optional(),
   slots: z.int().optional(),

@@ -23,7 +23,12 @@ const noticeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('report'), report: localReportSchema }),
   z.object({ kind: z.literal('services'), pids: z.record(z.string(), z.int()) }),
   z.object({ kind: z.literal('retired'), message: z.string() }),
-  z.object({ kind: z.literal('failed'), message: z.string(), isFinal: z.boolean().optional() }),
+  z.object({
+    kind: z.literal('failed'),
+    message: z.string(),
+    isFinal: z.boolean().optional(),
+    refusal: z.object({ cause: z.string(), next: z.string() }).optional(),
+  }),
 ]);
 
 export type NodeState = 'starting' | 'ready' | 'down' | 'stopped';
@@ -176,7 +181,7 @@ export class NodeProcess implements NodeHandle {
     await this.options.joined?.prepare().catch((thrown: unknown) => {
       const message = [getErrorMessage(thrown), thrown instanceof DasError && thrown.hint].filter(Boolean).join('; ');
       this.#saveFault(message);
-      throw thrown instanceof CredentialError ? this.#giveUp(message) : new Error(message);
+      throw thrown instanceof CredentialError ? this.#giveUp(message, thrown.refusal) : new Error(message);
     });
     if (!this.#mustRun) throw new Error('it was stopped');
   }
@@ -262,7 +267,9 @@ export class NodeProcess implements NodeHandle {
         if (notice.data.kind === 'retired') return this.#onRetired(notice.data.message);
         if (notice.data.kind === 'failed') {
           const isFinal = notice.data.isFinal && !this.options.joined?.needsRenewal();
-          return reject(isFinal ? this.#giveUp(notice.data.message) : new Error(notice.data.message));
+          return reject(
+            isFinal ? this.#giveUp(notice.data.message, notice.data.refusal) : new Error(notice.data.message),
+          );
         }
         if (notice.data.kind === 'started') this.rest = notice.data.rest ?? this.rest;
         if (notice.data.kind === 'started' || this.options.lastStage === 'configured') resolve();
@@ -281,8 +288,8 @@ export class NodeProcess implements NodeHandle {
     if (this.#mustRun) this.options.onChange();
   }
 
-  #giveUp(message: string): CredentialError {
-    const error = new CredentialError(message);
+  #giveUp(message: string, refusal?: CredentialError['refusal']): CredentialError {
+    const error = new CredentialError(message, { refusal });
     void this.kill('SIGKILL').then(() => this.#onRefused(error));
     return error;
   }

@@ -4,6 +4,7 @@ export {
   explainFailure,
   createExitFailure,
   type ExitCause,
+  annotateItem,
   createAbortFailure,
   createImportTimeoutFailure,
   createImportFailure,
@@ -15,6 +16,7 @@ export {
   type LogBudget,
   admitLines,
   cutLines,
+  droppedNoticeAnnotations,
   formatDroppedNotice,
   newLogBudget,
 } from './core/log-lines.js';

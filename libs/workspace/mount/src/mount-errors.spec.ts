@@ -116,7 +116,7 @@ from das_fuse.operations import Operations
 try: Operations(Mock(), (1, 1), Mock(), Mock()).handle(99, 1, 1, b'')
 except Exception as outcome: print(type(outcome).__name__)`;
     const args = ['-ISBc', code, join(__dirname, '../python')];
-    expect(execFileSync(python, args, { encoding: 'utf8' })).toBe('Refusal\n');
+    expect(execFileSync(python, args, { encoding: 'utf8' })).toBe('Fallback\n');
   });
 
   it('if root gives a file away', async () => {

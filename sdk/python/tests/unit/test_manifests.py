@@ -69,7 +69,7 @@ class ManifestWriter(ClientTest):
 
     def test_the_death_of_das_is_a_warning(self):
         manifest, shown = self.create_manifest(), queue.Queue()
-        with mock.patch.object(manifests, 'show_notes', lambda _, notes: shown.put(*notes)):
+        with mock.patch.object(manifests, 'show_note', lambda _, note, annotations: shown.put(note)):
             manifest._writer._process.kill()
             self.assertRegex(shown.get(timeout=PATIENCE), 'jobs of this program are cancelled.*it exited with -9')
 

@@ -4,6 +4,7 @@ import type { JobEvent } from '@das/contracts';
 import { type Cancel, type Clock, succeeds } from '@das/kernel';
 import type { Connection } from '../connection.js';
 import type { StartedJob } from '../launcher.js';
+import type { Warn } from './warnings.js';
 
 /** Time for which the end of a job waits for its last events (ms). */
 const lastEventsMs = 2_000;
@@ -14,7 +15,7 @@ const usualWaits = new Set(['concurrency', 'rate', 'retry', 'input', 'steps', 's
 
 interface WatchOptions {
   readonly showsOutput: boolean;
-  readonly warn: (message: string) => void;
+  readonly warn: Warn;
 }
 
 /** Follows the events of a job until `finish` of the returned job is called. The reader of the results reports all errors. */
@@ -22,7 +23,7 @@ export function watchJob(connection: Connection, job: StartedJob, { showsOutput,
   const stop = new AbortController();
   const wait = new WaitWarning(connection.clock, warn);
   const show = (event: JobEvent): void => {
-    if (event.event === 'note') warn(event.message);
+    if (event.event === 'note') warn(event.message, event.annotations);
     if (event.event === 'log') printLines(event);
     if (event.event === 'progress') wait.update(event);
   };
@@ -46,12 +47,14 @@ class WaitWarning {
 
   constructor(
     private readonly clock: Clock,
-    private readonly warn: (message: string) => void,
+    private readonly warn: Warn,
   ) {}
 
   update({ running, waiting }: Extract<JobEvent, { event: 'progress' }>): void {
     if (running > 0 || waiting === undefined || usualWaits.has(waiting.code)) return this.clear();
-    this.#cancel ??= this.clock.callAfter(silentWaitMs, () => this.warn(`the job waits. ${waiting.text}`));
+    this.#cancel ??= this.clock.callAfter(silentWaitMs, () =>
+      this.warn(`the job waits. ${waiting.text}`, waiting.annotations),
+    );
   }
 
   clear(): void {

@@ -1,13 +1,15 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import type { Annotated } from '@das/contracts';
 import type { ManifestRequest } from '@das/local-workspaces';
 import { tryOr } from '@das/kernel';
 import { WorkspaceError } from '../errors.js';
 import type { Env } from './discovery.js';
+import type { Warn } from './warnings.js';
 
 /** The fields of the replies, and of the notes between them. */
-interface Message {
+interface Message extends Annotated {
   readonly number?: number;
   readonly key?: string;
   /** The only nodes that may run a new job, or null for all nodes. */
@@ -36,7 +38,7 @@ export class ManifestWriter {
   constructor(
     flags: readonly string[],
     env: Env,
-    private readonly warn: (message: string) => void,
+    private readonly warn: Warn,
   ) {
     // In its own session, the process survives Ctrl-C, and can clean up after this program.
     const child = (this.#child = spawn('das', ['--json', ...flags, 'keep-manifests'], { env, detached: true }));
@@ -76,7 +78,7 @@ export class ManifestWriter {
     if (message.number !== undefined) {
       this.#waiting.get(message.number)?.(message);
       this.#waiting.delete(message.number);
-    } else if (message.event === 'note') this.warn(message.message ?? line);
+    } else if (message.event === 'note') this.warn(message.message ?? line, message.annotations);
     else this.#lastLine = line;
   }
 

@@ -1,5 +1,5 @@
 import { askDas } from '@das/cluster-home';
-import { type Hosts, api } from '@das/contracts';
+import { type Hosts, type Annotation, api, hasAnnotation } from '@das/contracts';
 import type { Connection } from '../connection.js';
 import { type Launch, type StartedJob, describeCode, isGenerated, isText, toStartedJob } from '../launcher.js';
 import { readTraceHeaders } from '../pool/tracing.js';
@@ -43,9 +43,12 @@ export class NodeLauncher {
         'only the cluster of this machine can reach hosts over SSH; omit `hosts`, or `url` and DAS_URL',
       );
     if (this.#hosts === undefined || clock.monotonic() - this.#hosts.atMs >= hostsValidMs) {
-      const flags = [`--home=${home}`, ...hosts.map((host) => `--sshlogin=${host}`)];
-      const show = (note: string): void =>
-        /^\S+: uploading /.test(note) ? this.connection.note(note) : this.#warnings.warn(note);
+      // Only as JSON do the notes have their annotations.
+      const flags = ['--json', `--home=${home}`, ...hosts.map((host) => `--sshlogin=${host}`)];
+      const show = (note: string, annotations?: Annotation[]): void =>
+        hasAnnotation({ annotations }, 'uploading')
+          ? this.connection.note(note)
+          : this.#warnings.warn(note, annotations);
       const known = await askDas(flags, env, show);
       this.#hosts = { slots: known?.hosts, atMs: clock.monotonic() };
     }
@@ -60,7 +63,7 @@ export class NodeLauncher {
     const trace = isGenerated(launch.code) ? undefined : readTraceHeaders();
     const submit: Submit = async (body, headers) => {
       const job = await this.connection.submit(body, signal, { ...trace, ...headers });
-      job.notes?.forEach(this.#warnings.warn);
+      for (const note of job.notes ?? []) this.#warnings.warn(note, job.annotations);
       return job;
     };
     this.#checkVariables(launch, processContext);

@@ -19,12 +19,13 @@ import { type PackedCode, assembleSubmission, createSubmission } from '../submis
 import type { Script } from '../types.js';
 import { findModuleFile } from './module-file.js';
 import { type ProcessContext, resolveIncludes, selectVariables } from './process-context.js';
+import type { Warn } from './warnings.js';
 
 /** The context in which the code of one job is packed. */
 export interface Packing {
   readonly connection: Connection;
   readonly processContext: ProcessContext;
-  readonly warn: (message: string) => void;
+  readonly warn: Warn;
   readonly signal: AbortSignal;
 }
 

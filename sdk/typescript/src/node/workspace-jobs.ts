@@ -9,6 +9,7 @@ import type { Env } from './discovery.js';
 import { ManifestWriter } from './manifest-writer.js';
 import { type ProcessContext, readProgramSources, resolveIncludes, selectVariables } from './process-context.js';
 import { describeWorkspaceCode } from './workspace-code.js';
+import type { Warn } from './warnings.js';
 
 /** A cluster, and the environment variables with which `das` finds it. */
 export type KnownCluster = Credentials & { readonly env: Env };
@@ -28,7 +29,7 @@ export class WorkspaceJobs {
 
   constructor(
     private readonly cluster: KnownCluster,
-    private readonly warn: (message: string) => void,
+    private readonly warn: Warn,
   ) {}
 
   /** The environment variables go only into the manifest, and never into a request. @throws WorkspaceError; the errors of `submit`. */

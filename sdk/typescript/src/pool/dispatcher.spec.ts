@@ -214,7 +214,14 @@ describe('a pool', () => {
     const job = await cluster.waitForItems(0, 2);
     const limit = { option: 'limits.memoryBytes', excess: 'needed more than 1 GiB of memory' };
     job.send({ item: 0, error: { code: 'ITEM_LIMIT', message: 'item 1: raise --memory', hint: 'use less', limit } });
-    job.send({ item: 1, error: { code: 'ITEM_CRASHED', message: 'item 2: the worker was killed' } });
+    job.send({
+      item: 1,
+      error: {
+        code: 'ITEM_CRASHED',
+        message: 'item 2: the worker was killed',
+        annotations: [{ code: 'item', quote: 'item 2: ' }],
+      },
+    });
     expect(await Promise.all(calls)).toMatchObject([
       { message: `the call of negate failed: ${limit.excess}\nhint: raise the option limits.memoryBytes` },
       { message: 'the call of negate failed: the worker was killed' },

@@ -186,8 +186,7 @@ export class Session {
   /** A result that is invalid fails only its own call. */
   async #settle(call: Call, line: CompletedItem): Promise<void> {
     if (call.isSettled) return;
-    if ('error' in line)
-      return call.reject(new CallError(call.name, explainCallFailure(line.error, line.item, this.job.facts)));
+    if ('error' in line) return call.reject(new CallError(call.name, explainCallFailure(line.error, this.job.facts)));
     try {
       const outcome = line.value as Outcome;
       const encoded = await loadValue(outcome, (digest) => loadObject(this.connection, digest, this.#stop.signal));

@@ -1,7 +1,7 @@
 import type { Finding } from '@das/contracts';
 import { readHomeRecord, resolveOwnHome, resolveToken } from '@das/cluster-home';
 import type { Context } from '../../context.js';
-import { formatErrorAsText } from '../../errors.js';
+import { listErrorLines } from '../../errors.js';
 import { readCredential } from '../join/enrol.js';
 
 /** A broker without TCP_NODELAY holds each reply back for 40 ms. */
@@ -26,10 +26,7 @@ export async function checkMqtt({ io, options, clock }: Context, url: string): P
     return {
       level: 'fault',
       what: 'mqtt',
-      message: formatErrorAsText(thrown)
-        .map((line) => line.trim())
-        .join('; ')
-        .replace(/^error: /, ''),
+      message: listErrorLines(thrown).join('; '),
     };
   }
 }

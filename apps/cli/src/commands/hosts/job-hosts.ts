@@ -33,7 +33,7 @@ function followHosts({ clock, note }: Context, runsHere: boolean) {
   let hadHost = false;
   const onHosts = (hosts: readonly HostView[], before: readonly HostView[] = []): void => {
     for (const [at, host] of hosts.entries()) {
-      for (const text of listHostNotes(before[at], host)) note(text);
+      for (const { message, annotations } of listHostNotes(before[at], host)) note(message, annotations);
       hadHost ||= host.state === 'ready';
       if (host.state === 'ready' && before[at]?.state === 'starting')
         readyAfterMs.set(host.name, clock.monotonic() - began);

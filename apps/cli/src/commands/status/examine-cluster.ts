@@ -8,6 +8,7 @@ import {
   hasScope,
   rowLimits,
   toHttpRequest,
+  annotationsSchema,
 } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { z } from 'zod';
@@ -18,7 +19,7 @@ import { probe } from './probe.js';
 
 /** `das status` reads at most this number of pages of open jobs. */
 const pagesMax = 20;
-const readinessSchema = z.object({ reasons: z.array(z.string().max(2_000)).max(20) });
+const readinessSchema = z.object({ reasons: z.array(z.string().max(2_000)).max(20), annotations: annotationsSchema });
 
 /** The state of a cluster that replies. */
 export interface ClusterView extends Pick<ReplyOf<typeof api.listNodes>, 'nodes' | 'summary'> {

@@ -1,7 +1,8 @@
+import { type Outage, listOutages } from '@das/contracts';
 import { readHomeCa, readHomeRecord } from '@das/cluster-home';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
-import { diagnoseCluster, diagnoseMachine } from '../../core/status/diagnose.js';
+import { diagnoseCluster, diagnoseMachine, hasOnlyTexts } from '../../core/status/diagnose.js';
 import type { ClusterFacts, MachineFacts, Diagnosis } from '../../core/status/facts.js';
 import { createClusterUnknownError } from '../../errors.js';
 import { type ClusterView, checkReadiness, isOutage, readCluster } from './examine-cluster.js';
@@ -61,14 +62,15 @@ async function askCluster(
   facts: ClusterFacts,
   usual: AbortSignal,
 ): Promise<ClusterFacts & { cluster?: ClusterView }> {
-  const lacks = (part: string): boolean => facts.reasons?.some((reason) => reason.startsWith(part)) === true;
-  if (facts.unreachable || lacks('bus:')) return {};
-  const signal = lacks('store:') ? AbortSignal.timeout(askMs.duringOutage) : usual;
+  const lacks = (wanted: Outage['component']): boolean =>
+    listOutages(facts).some(({ component }) => component === wanted);
+  if (facts.unreachable || lacks('bus')) return {};
+  const signal = lacks('store') ? AbortSignal.timeout(askMs.duringOutage) : usual;
   try {
-    return { cluster: await readCluster(client, signal, lacks('store:')) };
+    return { cluster: await readCluster(client, signal, lacks('store')) };
   } catch (thrown) {
     if (!isOutage(thrown, signal)) throw thrown;
-    return lacks('store:') ? {} : { unreachable: [{ name: client.current, reach: 'open' }] };
+    return lacks('store') || hasOnlyTexts(facts) ? {} : { unreachable: [{ name: client.current, reach: 'open' }] };
   }
 }
 
@@ -77,5 +79,8 @@ async function askAdmittingNode({ clock }: Context, { home }: MachineFacts): Pro
   const { joined } = await readHomeRecord(home);
   if (joined === undefined) return [];
   const client = new CliClient({ urls: [joined.url], token: undefined, ca: await readHomeCa(home) }, clock);
-  return diagnoseCluster({ reasons: (await checkReadiness(client, AbortSignal.timeout(askMs.duringOutage))).reasons });
+  return diagnoseCluster({
+    ...(await checkReadiness(client, AbortSignal.timeout(askMs.duringOutage))),
+    unreachable: undefined,
+  });
 }

@@ -19,7 +19,7 @@ import type { StartOptions } from './up-options.js';
 export async function startDetached(context: Context<StartOptions>, home: string): Promise<void> {
   const args = ['up', '--home', home, ...createFlags(context.options)];
   await printDetachedCluster(context, home, await startSupervisor(context, home, args));
-  (await listWaitingJobs(context, false)).forEach(context.note);
+  (await listWaitingJobs(context, false)).forEach((message) => context.note(message));
 }
 
 /** Starts `das join` again as a background process, and prints the node when it has joined. */
@@ -28,7 +28,7 @@ export async function joinDetached(context: Context<StartOptions>, homes: Homes)
   const { nodes } = await startSupervisor(context, homes.join, args);
   const node = { home: homes.join, nodes };
   await printCluster(context, node, `joined; stop the node with ${formatDownCommand(context, homes.up)}`);
-  (await listWaitingJobs(context, false)).forEach(context.note);
+  (await listWaitingJobs(context, false)).forEach((message) => context.note(message));
 }
 
 const formatDownCommand = (context: Context, home: string): string => `\`${formatHomeCommand(context, home, 'down')}\``;

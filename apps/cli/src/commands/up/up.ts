@@ -143,7 +143,7 @@ export async function serve(
     else await saveStart(context, command, home);
     const running = { home, nodes, tokenFile: command === 'up' ? tokenFile : undefined };
     await printCluster(context, running, 'ready; press Ctrl-C to stop');
-    void listWaitingJobs(context, false).then((notes) => notes.forEach(context.note));
+    void listWaitingJobs(context, false).then((notes) => notes.forEach((message) => context.note(message)));
     for (const node of nodes) void node.retirement.then(retire);
     const serving =
       command === 'up' ? serveHome(context, cluster, abort.signal) : serveJoinedHome(context, abort.signal);

@@ -1,7 +1,7 @@
-import type { JobView } from '@das/contracts';
+import { type JobView, reword } from '@das/contracts';
 import { createNodeStatistics, createHosts } from '../../testing/node-statistics.js';
 import { view } from '../../testing/stub-cluster.js';
-import { type LocalCauses, listCauseNotes } from './cause-lines.js';
+import { type LocalCauses, listCauseNotes, describeAccess } from './cause-lines.js';
 
 const hosts = createHosts(16, (number) => (number === 1 ? 5 : 0));
 
@@ -34,6 +34,19 @@ it('a refusal has its cause, its remedy, and the mark of its senders', () =>
 
 it('a note does not repeat the failure of the job', () =>
   expect(listNotes([lock], {}, { failure: { message: 'm2: an item locks a' } })).toEqual([]));
+
+it('the note about a mount replaces the refusal of a host, unless that host shares the files', () => {
+  const local = { mountNotes: new Map([['m2', 'a long note']]) };
+  const refusal = { ...lock, machines: ['m2'] };
+  expect(listNotes([refusal], local)).toEqual([]);
+  expect(listNotes([{ ...refusal, annotations: [{ code: 'sharedStorage' }] }], local)).toHaveLength(1);
+});
+
+it('a program can replace the flags in the note about a private path', () => {
+  const note = describeAccess(read("~/'a b'", { path: '/home/ann/a b', isWritten: true }), '/home/ann');
+  const text = reword(note.message, note, (one) => (one.code === 'option' ? JSON.stringify(one.values) : undefined));
+  expect(text).toMatch(/, or add \["~\/a b:rw"\]$/);
+});
 
 it('a clash is a warning, and comes last', () =>
   expect(listNotes([{ ...lock, kind: 'clash' }, lock]).at(-1)).toBe(

@@ -1,10 +1,19 @@
 /* The notes about the items that machines have not run: one for each cause in the node statistics of a job. */
-import { type NodeStatistics, type JobView, appendHint } from '@das/contracts';
+import {
+  type NodeStatistics,
+  type JobView,
+  type Note,
+  type Annotated,
+  type Annotation,
+  appendHint,
+  annotateOption,
+  hasAnnotation,
+} from '@das/contracts';
 import { includeFile } from '@das/contracts/file-protocol';
-import { markSender } from '@das/kernel';
+import { markSender, shortenPath } from '@das/kernel';
 import type { NeededPath } from '@das/path-rules/core';
 import { formatCount } from '../format.js';
-import { adviseOnSecrets } from './secret-bypasses.js';
+import { adviseOnSecrets, avoidSecret } from './secret-bypasses.js';
 import { formatMachines, isNamed } from './share-lines.js';
 
 type Cause = NodeStatistics['causes'][number];
@@ -12,13 +21,15 @@ type Cause = NodeStatistics['causes'][number];
 /** Only the submitter's machine knows these facts. The cluster neither logs in to hosts, nor may it suggest a path. */
 export interface LocalCauses {
   readonly includes: readonly NeededPath[];
+  /** The home directory of the submitter. */
+  readonly home?: string;
   /** The name of each host that was not ready in time, with the reason. */
   readonly lateHosts: readonly (readonly [name: string, reason: string])[];
   /** By the name of a host that cannot mount, the note that was printed for it. */
   readonly mountNotes?: ReadonlyMap<string, string>;
 }
 
-export interface CauseNote {
+export interface CauseNote extends Annotated {
   /** `warning`: results can be wrong. `advice`: the person can change something. `idle`: nothing needs the person. */
   readonly level: 'warning' | 'advice' | 'idle';
   readonly text: string;
@@ -30,7 +41,7 @@ export interface CauseNote {
 
 /** Returns the notes, the most urgent one last. With `isBrief`, a harmless cause appears only for an idle or late host of `-S`. */
 export function listCauseNotes(job: JobView, local: LocalCauses, isBrief: boolean): CauseNote[] {
-  const { includes, lateHosts, mountNotes = new Map<string, string>() } = local;
+  const { includes, lateHosts, home = '/', mountNotes = new Map<string, string>() } = local;
   const causes = listUnexplainedCauses(job, mountNotes);
   const select = (...kinds: Cause['kind'][]): Cause[] => causes.filter(({ kind }) => kinds.includes(kind));
   const isShown = (name: string): boolean =>
@@ -51,10 +62,11 @@ export function listCauseNotes(job: JobView, local: LocalCauses, isBrief: boolea
     ...(isBrief ? [] : [...mountNotes].map(([key, text]): CauseNote => ({ level: 'advice', text, key }))),
     ...refused.map((one) => quoteCause('advice', one, `${describeLoss(job, one.machines)}, because`)),
     // Credentials get their own note, so that the person does not paste them together with harmless paths.
-    ...suggestIncludes(job, includes.filter(isCredential)),
+    ...suggestIncludes(job, includes.filter(isCredential), home),
     ...suggestIncludes(
       job,
       includes.filter((one) => !isCredential(one)),
+      home,
     ),
     ...select('clash').map((one) => quoteCause('warning', one, 'found that')),
   ];
@@ -66,7 +78,7 @@ function listUnexplainedCauses({ nodeStatistics, failure }: JobView, mountNotes:
   const needsNote = (machine: string): boolean =>
     !mountNotes.has(machine) || machines.some(({ name, items }) => name === machine && items > 0);
   // A host that shares the folder needs no mount, so its refusal has another reason.
-  const isOfSharedStorage = ({ message }: Cause): boolean => message.startsWith('it shares your files');
+  const isOfSharedStorage = (cause: Cause): boolean => hasAnnotation(cause, 'sharedStorage');
   return causes
     .map((cause) => (isOfSharedStorage(cause) ? cause : { ...cause, machines: cause.machines.filter(needsNote) }))
     .filter((cause) => cause.machines.length > 0 && failure?.message.includes(cause.message) !== true);
@@ -76,7 +88,8 @@ function listUnexplainedCauses({ nodeStatistics, failure }: JobView, mountNotes:
 function quoteCause(level: CauseNote['level'], cause: Cause, lead: string): CauseNote {
   const [author = '', ...rest] = cause.machines;
   const others = rest.length === 0 ? '' : `and ${rest.length === 1 ? rest.join() : `${rest.length} others`} `;
-  return { level, text: markSender(author, `${others}${lead} ${appendHint(cause)}`), key: cause.message };
+  const text = markSender(author, `${others}${lead} ${appendHint(cause)}`);
+  return { level, text, annotations: cause.annotations, key: cause.message };
 }
 
 const isIdle = ({ nodeStatistics, state }: JobView, machine: string): boolean =>
@@ -107,21 +120,32 @@ function explainDelays(job: JobView, delays: LocalCauses['lateHosts']): CauseNot
   return sentences.length > 0 ? [{ level: 'idle', text: sentences.join('. '), key: '' }] : [];
 }
 
-const addFlagsStep = 'add this before your command:\n ';
+const flagsPlace = 'this before your command:\n ';
+const addFlagsStep = `add ${flagsPlace}`;
 
-function suggestIncludes(job: JobView, includes: readonly NeededPath[]): CauseNote[] {
+function suggestIncludes(job: JobView, includes: readonly NeededPath[], home: string): CauseNote[] {
   if (includes.length === 0) return [];
   const names = [...new Set(includes.map(({ node }) => node))];
   const step = suggestsRetry(job, includes) ? `run:\n  das retry ${job.id}` : addFlagsStep;
   const text = formatIncludes(includes, `${formatMachines(names)} ${describeLoss(job, names)}`, step);
-  return [
-    { level: 'advice', text, key: listValues(includes).join(), isReported: includes.every((one) => one.isReported) },
-  ];
+  const isReported = includes.every((one) => one.isReported);
+  const annotations = annotateIncludes(includes, home);
+  return [{ level: 'advice', text, annotations, key: listValues(includes).join(), isReported }];
 }
 
 /** Returns the note for a private path that a running job has just needed. */
-export const formatAccessHint = (needed: NeededPath): string =>
-  formatIncludes([needed], `${needed.node} cannot run some items`, addFlagsStep);
+export const describeAccess = (needed: NeededPath, home: string): Note => ({
+  message: formatIncludes([needed], `${needed.node} cannot run some items`, addFlagsStep),
+  annotations: annotateIncludes([needed], home),
+});
+
+/** A program passes the paths in an option, so it needs them without the quotes of a shell. */
+function annotateIncludes(includes: readonly NeededPath[], home: string): Annotation[] {
+  const flags = listValues(includes).map((value) => `--include ${value}`);
+  const values = listValues(includes.map((one) => ({ ...one, place: shortenPath(one.path ?? one.place, home) })));
+  const quotes = [`${flagsPlace} ${flags.join(' ')}`, flags.join(' ')];
+  return [...quotes.map((quote) => annotateOption('include', quote, values)), avoidSecret];
+}
 
 function formatIncludes(includes: readonly NeededPath[], loss: string, step: string): string {
   const first = includes[0]!;

@@ -1,3 +1,4 @@
+import type { Outage } from '@das/contracts';
 import { diagnoseCluster, diagnoseMachine } from './diagnose.js';
 import type { ClusterFacts, LocalNode, MachineFacts, Reachability, Diagnosis } from './facts.js';
 
@@ -105,10 +106,14 @@ describe('the diagnosis of a machine', () => {
 });
 
 describe('the diagnosis of a cluster', () => {
+  const lack = (outages: Record<string, string>): ClusterFacts => ({
+    reasons: Object.entries(outages).map((outage) => outage.join(': ')),
+    annotations: Object.entries(outages).map(([component, quote]) => ({ code: 'outage', component, quote }) as Outage),
+  });
   const survival = { survives: false, commitsWait: true, reasons: [], standbys: [] };
 
   it.each<[string, ClusterFacts, RegExp]>([
-    ['nothing if only an executor has a problem', { reasons: ['executor: no Python'] }, /^$/],
+    ['nothing if only an executor has a problem', lack({ executor: 'no Python' }), /^$/],
     [
       'each address that does not reply',
       { unreachable: probes('refused', 'silent') },
@@ -120,19 +125,20 @@ describe('the diagnosis of a cluster', () => {
       /→ start the program .* kubectl port-forward(?!.*das up)/,
     ],
     ['a node that hangs', { unreachable: probes('open') }, /does not reply → run `das status` on that machine/],
-    ['the bus', { reasons: ['bus: not connected'] }, /^fault bus: .*on the first machine/],
+    ['the bus', lack({ bus: 'not connected' }), /^fault bus: .*on the first machine/],
     [
       'the database, and not the leader that needs it',
-      { reasons: ['store: timeout', 'leader: unknown'] },
+      lack({ store: 'timeout', leader: 'unknown' }),
       /^fault store: .*$/,
     ],
+    ['the reasons of a node of version 0.3.0', { reasons: ['store: timeout'] }, /^fault unready: .*store: timeout/],
     ['a missing primary', { survival }, /^fault store: /],
     [
       'a missing standby',
-      { reasons: ['store: timeout'], survival: { ...survival, primary: 'm1' } },
+      { ...lack({ store: 'timeout' }), survival: { ...survival, primary: 'm1' } },
       /^fault standby: .*5432 of m1$/,
     ],
-    ['why no node leads', { reasons: ['leader: 2 of 3 voters'] }, /^fault leader: .*2 of 3 voters/],
+    ['why no node leads', lack({ leader: '2 of 3 voters' }), /^fault leader: .*2 of 3 voters/],
   ])('names %s', (_, facts, expected) => {
     expect(format(diagnoseCluster(facts))).toMatch(expected);
   });
@@ -142,7 +148,7 @@ describe('the diagnosis of a cluster', () => {
     expect(diagnoseCluster({ survival }, machine)[0]?.next).toContain('port 5432 of m2');
   });
 
-  it.each([{ reasons: ['store: timeout'] }, { unreachable: probes('open') }])(
+  it.each([lack({ store: 'timeout' }), { unreachable: probes('open') }])(
     'does not send the user of the first machine to that machine (%#)',
     (facts) => {
       expect(diagnoseCluster(facts, healthy)[0]?.next).toContain('/h/log');

@@ -1,4 +1,4 @@
-import { formatList, limits } from '@das/contracts';
+import { type Outage, formatList, limits, listOutages } from '@das/contracts';
 import { isLoopbackUrl, restoreTunnel } from '../cli-errors.js';
 import { formatCount } from '../format.js';
 import type { ClusterFacts, LocalNode, MachineFacts, Probe, Diagnosis } from './facts.js';
@@ -147,11 +147,13 @@ function suggestPrimary(machine: MachineFacts | undefined): string | undefined {
   return `let this machine reach the port 5432 of ${primary}, which has the primary; if it does, run \`das status\` there`;
 }
 
+/** A node of version 0.3.0 says only in words why it is not ready. */
+export const hasOnlyTexts = ({ reasons = [], annotations }: ClusterFacts): boolean =>
+  reasons.length > 0 && annotations === undefined;
+
 /** Returns the troubles that the API reveals. `machine` is given if this machine serves the API. */
-export function diagnoseCluster(
-  { unreachable, reasons = [], survival }: ClusterFacts,
-  machine?: MachineFacts,
-): Diagnosis[] {
+export function diagnoseCluster(facts: ClusterFacts, machine?: MachineFacts): Diagnosis[] {
+  const { unreachable, reasons = [], survival } = facts;
   const hasServers = machine?.role === 'first' || machine?.role === 'server';
   const logsStep = `wait 30 s; if this lasts, remove the cause that the logs in ${machine?.home ?? ''}/log show`;
   if (unreachable)
@@ -165,8 +167,9 @@ export function diagnoseCluster(
       ),
     ];
   const next = hasServers ? logsStep : serversStep;
-  const find = (code: string): string | undefined =>
-    reasons.find((one) => one.startsWith(`${code}: `))?.slice(code.length + 2);
+  if (hasOnlyTexts(facts)) return [createFault('unready', `the node is not ready (${reasons.join('; ')})`, next)];
+  const find = (wanted: Outage['component']): string | undefined =>
+    listOutages(facts).find(({ component }) => component === wanted)?.quote;
   if (find('bus') !== undefined) return [createFault('bus', 'the node has no connection to the message bus', next)];
   if (survival?.commitsWait && survival.primary !== undefined) {
     const step = `run \`das up --detach\` on the other server machines; if DAS already runs there, let them reach the port 5432 of ${survival.primary}`;

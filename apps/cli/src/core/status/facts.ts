@@ -1,4 +1,4 @@
-import type { LocalReport, Survival } from '@das/contracts';
+import type { LocalReport, Survival, Annotated } from '@das/contracts';
 
 /** `refused`: the machine runs, but nothing listens. `silent`: the machine is off, or the network is cut. `unknown`: its name has no address. */
 export type Reachability = 'open' | 'refused' | 'silent' | 'unknown';
@@ -39,10 +39,10 @@ export interface MachineFacts {
 }
 
 /** The facts that the API of the cluster has revealed. */
-export interface ClusterFacts {
+export interface ClusterFacts extends Annotated {
   /** The addresses of the API, if none of them replies. */
   readonly unreachable?: readonly Probe[] | undefined;
-  /** The reasons of `/health/ready`, such as `store: …`. */
+  /** The reasons of `/health/ready`, such as `store: …`. The annotations name their components. */
   readonly reasons?: readonly string[] | undefined;
   readonly survival?: Survival | undefined;
 }
@@ -61,6 +61,7 @@ export interface Diagnosis {
     | 'standby'
     | 'node'
     | 'unreachable'
+    | 'unready'
     | 'bus'
     | 'store'
     | 'leader';

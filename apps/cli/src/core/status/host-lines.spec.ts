@@ -19,7 +19,9 @@ describe('a host', () => {
     const ready = create('ready', { warnings: ['no FUSE'] });
     const story = [create('connecting'), quick, begun, uploading, uploading, ready, ready, lost, lost, create('ready')];
 
-    const notes = [...story, create('failed', { obstacle })].flatMap((host, at) => listHostNotes(story[at - 1], host));
+    const notes = [...story, create('failed', { obstacle })]
+      .flatMap((host, at) => listHostNotes(story[at - 1], host))
+      .map(({ message }) => message);
 
     expect(notes).toEqual([
       'm2: uploading das',

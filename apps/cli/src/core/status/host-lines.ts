@@ -1,4 +1,4 @@
-import { hasTrait } from '@das/contracts';
+import { type Note, hasTrait, annotateOption } from '@das/contracts';
 
 /* The sentences about hosts, which are the machines that the cluster reaches over SSH. */
 
@@ -8,6 +8,7 @@ interface Host {
   readonly state: 'off' | 'connecting' | 'preparing' | 'starting' | 'ready' | 'lost' | 'failed';
   readonly isSaved: boolean;
   readonly step?: string | undefined;
+  readonly isUpload?: boolean | undefined;
   readonly isSlow?: boolean | undefined;
   readonly obstacle?: { readonly cause: string; readonly hint?: string | undefined } | undefined;
   readonly slots?: number | undefined;
@@ -22,17 +23,24 @@ interface Host {
 const explain = ({ obstacle }: Host): string => [obstacle?.cause, obstacle?.hint].filter(Boolean).join('; ');
 
 /** Returns the notes of a running job about a change of a host. An outage gets one note, and so does its end. A step gets one if it lasts. */
-export function listHostNotes(before: Host | undefined, host: Host): string[] {
-  const { name, state, step, isSlow, obstacle, warnings } = host;
+export function listHostNotes(before: Host | undefined, host: Host): Note[] {
+  const { name, state, step, isSlow, isUpload, obstacle, warnings } = host;
   const isNew = state !== before?.state;
-  return [
+  const changes = [
     ...(isNew && state === 'failed' ? [`${name} takes no part, because ${explain(host)}`] : []),
     ...(isNew && state === 'lost' ? [`${name}: ${obstacle?.cause}; das connects again`] : []),
     ...(state === 'ready' && before?.state === 'lost' ? [`${name} is connected again`] : []),
-    ...(isSlow === true && (step !== before?.step || before?.isSlow !== true) ? [`${name}: ${step}`] : []),
-    ...warnings.filter((warning) => !before?.warnings.includes(warning)).map((warning) => `${name}: ${warning}`),
+  ];
+  const slowStep: Note = { message: `${name}: ${step}`, ...(isUpload && { annotations: [{ code: 'uploading' }] }) };
+  return [
+    ...changes.map((message) => ({ message })),
+    ...(isSlow === true && (step !== before?.step || before?.isSlow !== true) ? [slowStep] : []),
+    ...warnings.filter((one) => !before?.warnings.includes(one)).map((one) => ({ message: `${name}: ${one}` })),
   ];
 }
+
+/** The options that {@link explainMountObstacle} recommends for a script. */
+export const mountlessAnnotations = [annotateOption('sandbox'), annotateOption('include', '--include PATH', ['PATH'])];
 
 /** Returns the steps with which a host runs a job without a mount. A sandbox alone would break a program that reads or writes files. */
 function describeMountlessWay({ name, hasSandbox }: Host, language: string): string {

@@ -15,12 +15,14 @@ const variablesByEnding: Readonly<Record<string, readonly string[]>> = {
 const listVariables = ({ place, isWritten }: NeededPath): readonly string[] =>
   Object.entries(variablesByEnding).flatMap(([ending, names]) => (!isWritten && place.endsWith(ending) ? names : []));
 
+export const avoidSecret = { code: 'avoidSecret', quote: 'let their program read a copy without it' } as const;
+
 /** Returns the ways to handle secrets that items have read, the safe one first. The flags that share the secrets complete the last sentence. */
 export function adviseOnSecrets(secrets: readonly NeededPath[]): string {
   const settings = [...new Set(secrets.flatMap(listVariables))].map((name) => `${name}=/dev/null`);
   const bypass =
     settings.length > 0
       ? `If the items need nothing from it, repeat your original command line, with this before it:\n  ${settings.join(' ')}\n  `
-      : 'If the items need no secret, let their program read a copy without it. ';
+      : `If the items need no secret, ${avoidSecret.quote}. `;
   return `${bypass}To give these credentials to other machines instead`;
 }

@@ -4,6 +4,7 @@ import { type ClusterClient, ProblemError } from '@das/api-client';
 import type { Cancel } from '@das/kernel';
 import type { WorkspaceManifest, ManifestFolder } from '@das/local-workspaces';
 import type { ProcessIo } from '../../process-io.js';
+import type { Presenter } from '../../presenter.js';
 
 /** Pause after a request has failed on all nodes (ms). */
 export const retryMs = 1_000;
@@ -34,7 +35,7 @@ export interface ServedJob {
   /** The hosts for the note about their access. Omitted if no person reads that note. */
   readonly announcedHosts?: readonly string[];
   readonly terminal?: QuestionTerminal | undefined;
-  readonly note: (message: string) => void;
+  readonly note: Presenter['note'];
 }
 
 /** Makes this process the only file service of a job. The name of the lock comes from the key, which other users do not know. */

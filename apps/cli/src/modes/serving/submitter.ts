@@ -10,7 +10,7 @@ import {
   formatAccessQuestion,
   parseAccessAnswer,
 } from '../../core/access-question.js';
-import { formatAccessHint } from '../../core/status/cause-lines.js';
+import { describeAccess } from '../../core/status/cause-lines.js';
 import { askOnTerminal, runPromptExclusively } from '../../input/ask-terminal.js';
 import { discardKeys, findForegroundSession, printLegibly } from '../../input/foreground-terminal.js';
 import type { ProcessIo } from '../../process-io.js';
@@ -24,7 +24,10 @@ export function createSubmitter(served: ServedJob): Submitter | undefined {
   const { manifest, terminal, note } = served;
   if (manifest.isDetached === true || manifest.code.command?.once === true) return undefined;
   return {
-    showHint: (needed) => note(formatAccessHint(needed)),
+    showHint: (needed) => {
+      const { message, annotations } = describeAccess(needed, served.manifests.home);
+      note(message, annotations);
+    },
     ask: terminal && ((question) => askAccess(served, terminal, question)),
   };
 }

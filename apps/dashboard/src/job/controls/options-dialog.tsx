@@ -85,8 +85,8 @@ function findProblem(field: OptionField, text: string): string {
   if (text.trim() === '') return '';
   const value = parseOption(field, text);
   if (value === undefined) return `Enter ${describeOptionText(field)}.`;
-  const [min = NaN, max = NaN] = field.range?.split(' to ').map((bound) => Number(parseOption(field, bound))) ?? [];
-  return Number(value) < min || Number(value) > max ? `Enter a value from ${field.range}.` : '';
+  const [min, max] = field.bounds ?? [];
+  return Number(value) < (min ?? NaN) || Number(value) > (max ?? NaN) ? `Enter a value from ${field.range}.` : '';
 }
 
 interface FieldProps {

@@ -9,7 +9,13 @@ import {
   restartSplit,
   findTimeSlice,
 } from '@das/contracts';
-import { type RunResult, type ScriptFailure, createImportFailure, createScriptFailure } from '@das/workers';
+import {
+  type RunResult,
+  type ScriptFailure,
+  createImportFailure,
+  createScriptFailure,
+  annotateItem,
+} from '@das/workers';
 import type { Exit } from '@das/sandbox';
 import {
   type PartOutcome,
@@ -136,7 +142,11 @@ export abstract class PartCommits {
    */
   toFilesCommit({ item, message }: OutputFilesError, busyMs: number): Commit {
     const { from, to, kind } = this.part;
-    const failure = this.commits.withOrigin({ code: 'ITEM_LIMIT' as const, message });
+    const failure = this.commits.withOrigin({
+      code: 'ITEM_LIMIT' as const,
+      message,
+      annotations: [annotateItem(item)],
+    });
     if (kind !== 'map') return this.commits.create(this.commits.toFailedOutcome(failure), busyMs);
     return this.commits.create(toCrashOutcome({ from, to }, from, item, failure), busyMs);
   }

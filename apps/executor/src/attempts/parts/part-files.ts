@@ -2,7 +2,7 @@ import { type Assignment, type JobSpec, nameItem } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
 import type { EffectiveLimits, PooledWorker } from '@das/workers';
 import type { Commit } from '@das/executor-core';
-import { type DiscardReason, OutputFilesError, formatDiscarded } from '../../files/collect-files.js';
+import { type DiscardReason, OutputFilesError, describeDiscarded } from '../../files/collect-files.js';
 import type { FileSpool } from '../../files/file-spool.js';
 import type { JobLogsService } from '../../output/job-logs.service.js';
 import type { PartSink } from './part-sink.js';
@@ -76,7 +76,7 @@ export class PartFiles {
   }
 
   #note(path: string, reason: DiscardReason): void {
-    const noting = this.context.logs.note(this.assignment.job, reason, formatDiscarded(path, reason));
+    const noting = this.context.logs.note(this.assignment.job, reason, describeDiscarded(path, reason));
     if (noting !== undefined) this.#notes.push(noting);
   }
 }

@@ -21,6 +21,7 @@ import {
   createAbortFailure,
   createScriptFailure,
   createTimeoutFailure,
+  annotateItem,
 } from '@das/workers';
 import { type Commit, MapRows, PairRows, type RecordedPart, StepRows, toUnstartedOutcome } from '@das/executor-core';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
@@ -143,8 +144,10 @@ export class PartSink extends PartCommits implements WorkSink {
     const { retry } = failure;
     const timeout =
       failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.spec.options.timeoutMs ?? 0);
+    // The worker begins the message of an exceeded limit with the item.
+    const subject = failure.code === 'ITEM_LIMIT' && { annotations: [annotateItem(item)] };
     return {
-      ...this.commits.withOrigin({ ...createScriptFailure(failure), ...timeout }),
+      ...this.commits.withOrigin({ ...createScriptFailure(failure), ...subject, ...timeout }),
       item,
       ...(retry !== undefined && { retry }),
     };

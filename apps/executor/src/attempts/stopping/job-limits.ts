@@ -20,7 +20,8 @@ interface NodeSize {
 /** @throws NodeIncompatibleError if the job requests more than this node permits. The leader then uses other nodes. */
 export function checkJobLimits({ options }: JobSpec, { node, limits, slots, pools }: NodeSize): void {
   const excess = findLimitExcess(options, [{ name: node, limits, slots, gpus: pools.gpus }]);
-  if (excess !== undefined) throw new NodeIncompatibleError('NODE_NONE_FITS', excess.message, excess.hint);
+  if (excess !== undefined)
+    throw new NodeIncompatibleError('NODE_NONE_FITS', excess.message, excess.hint).annotate(excess.annotations);
 }
 
 /**

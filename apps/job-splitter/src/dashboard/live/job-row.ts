@@ -1,4 +1,4 @@
-import { type JobRow, type StoredRow, type Waiting, rowLimits, nameItem } from '@das/contracts';
+import { type JobRow, type StoredRow, type Waiting, rowLimits, hasAnnotation } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { toJobGroup } from '@das/store-core';
 
@@ -81,9 +81,10 @@ function describeWaiting(
 
 function describeFailure({ failure, failed }: StoredRow): string {
   if (failure === undefined) return 'The job failed';
-  const item = failure.item === undefined ? '' : `, item ${formatCount(failure.item + 1)}`;
+  const item =
+    failure.item === undefined || hasAnnotation(failure, 'item') ? '' : `, item ${formatCount(failure.item + 1)}`;
   const others = failed > 1 ? ` and ${formatCount(failed - 1)} more` : '';
-  return `${capitalize(getFirstLine(failure.message))}${failure.message.includes(nameItem(failure.item ?? 0)) ? '' : item}${others}`;
+  return `${capitalize(getFirstLine(failure.message))}${item}${others}`;
 }
 
 function describeResult({ result, failed }: StoredRow): string {

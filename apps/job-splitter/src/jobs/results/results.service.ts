@@ -52,6 +52,7 @@ export function withResult(record: JobRecord): JobRecord {
   if (!isJobEnded(record.state)) {
     throw new Fault('JOB_UNFINISHED', `job ${job} is ${record.state}`, {
       hint: 'set waitMs to wait for the end of the job, or partial to read what is done; over REST, ?follow streams the results',
+      annotations: [{ code: 'restHint' }],
     });
   }
   if (record.state !== 'succeeded') throw new NoResultFault(job, toFailure(record), record.state);

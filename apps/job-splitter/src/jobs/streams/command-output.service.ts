@@ -53,6 +53,7 @@ export class CommandOutputService {
       field: 'id',
       expected: 'a job with command.once',
       hint: 'GET /v1/jobs/{id}/results returns the result of a job, /output over REST the bytes of a command with items, and /logs what a script printed',
+      annotations: [{ code: 'restHint' }],
     });
   }
 

@@ -53,7 +53,7 @@ export class OpenJobsService {
     if (objects !== undefined) await checkObjects(this.objects.open(caller), objects);
     const lines = Buffer.from(`${texts.join('\n')}\n`);
     if (lines.length > limits.pageBytesMax)
-      throw createBodyTooLargeFault('the text of the items', limits.pageBytesMax, divideHint);
+      throw createBodyTooLargeFault('the text of the items', limits.pageBytesMax, { hint: divideHint });
     const block = { no: from, from, to: from + texts.length, digest: sha256Hex(lines) };
     const store = async (startOn?: NodeId) => {
       const request = { job, generation: 1, block, objects, isOpen: true, workspace, startOn };
@@ -101,6 +101,7 @@ function parseItems(body: Uint8Array, from: number): string[] {
   throw new Fault('INPUT_MISSING', 'the request contains no item', {
     expected: 'one JSON value on each line',
     hint: 'to renew only the lease, use PUT /v1/jobs/{id}/lease',
+    annotations: [{ code: 'restHint' }],
   });
 }
 

@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
-  Fault,
   type JobRecord,
   type JobSpec,
   type Range,
   type StoredOptions,
+  type Fault,
   getMode,
   optionFields,
+  createFieldFault,
 } from '@das/contracts';
 
 /** Maximum number of items of a job that reuses results. The node keeps about 100 bytes in memory for each item. */
@@ -23,7 +24,7 @@ export function createReuseFault(
     : 'submit the job without this option to run all items',
 ): Fault {
   const field = retry === undefined ? (options.resume === true ? 'resume' : 'reuse') : 'items';
-  return new Fault('REQUEST_INVALID', `${field}: ${reason}`, { field, hint });
+  return createFieldFault(field, reason, { hint });
 }
 
 /** Options that do not change the result of an item. Every other option must be equal, also one that is added later. */

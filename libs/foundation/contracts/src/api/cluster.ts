@@ -10,6 +10,7 @@ import { nextField } from '../values/pages.js';
 import { alertsViewSchema, recentLogLinesMax, serviceLogLineSchema } from '../telemetry.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { anyQuery, noFields, text } from './fields.js';
+import { annotationsSchema } from '../values/annotations.js';
 
 const ofNode = z.strictObject({ node: text.min(1).max(64).describe('name or ID of a node') });
 
@@ -131,7 +132,7 @@ export const isReady = defineRoute({
   http: 'GET /health/ready',
   scope: 'open',
   request: anyQuery,
-  reply: z.object({ ready: z.boolean(), reasons: z.array(text) }),
+  reply: z.object({ ready: z.boolean(), reasons: z.array(text), annotations: annotationsSchema }),
   statuses: { 200: 'ready', 503: 'not ready, with the reasons' },
 });
 

@@ -19,6 +19,7 @@ describe('findLimitExcess', () => {
     expect(findLimitExcess({ limits: { memoryBytes: 8 * gib } }, nodes)).toEqual({
       field: 'limits.memoryBytes',
       message: 'the job needs --memory 8G, but memory permits at most --memory 7680M',
+      annotations: [{ code: 'option', option: 'limits.memoryBytes', quote: '--memory' }],
       hint: 'use --memory 7680M, or add a node that permits more',
     });
   });

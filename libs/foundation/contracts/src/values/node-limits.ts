@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Capacity, Needs } from './needs.js';
 import { formatFlag } from './option-text.js';
+import { type Annotated, type Annotation, annotateOption } from './annotations.js';
 
 const mib = 1024 * 1024;
 /** Replaces a divisor of 0. It is so small that a node with too few GPUs comes closer than a node without any. */
@@ -38,6 +39,11 @@ type Amount = NodeLimitName | 'cpus' | 'gpus';
 type Amounts = { readonly [name in Amount]?: number | undefined };
 const names: readonly Amount[] = ['cpus', 'gpus', ...nodeLimitsSchema.keyof().options];
 const isCapacity = (name: Amount) => name === 'cpus' || name === 'gpus';
+const toPath = (name: Amount): string => (isCapacity(name) ? name : `limits.${name}`);
+
+/** Returns the annotation for a text that names the flag of a size. */
+export const annotateAmount = (name: Amount): Annotation =>
+  annotateOption(toPath(name), isCapacity(name) ? undefined : formatFlag(nodeLimitNames[name], '').trimEnd());
 
 export interface LimitedNode extends Capacity {
   readonly name: string;
@@ -45,7 +51,7 @@ export interface LimitedNode extends Capacity {
 }
 
 /** Why no node permits the limits of a job. */
-export interface LimitExcess {
+export interface LimitExcess extends Annotated {
   /** Path of the first option that is too high. */
   readonly field: string;
   readonly message: string;
@@ -68,9 +74,10 @@ export function findLimitExcess(needs: Needs, nodes: readonly LimitedNode[]): Li
   if (exceeded[0] === undefined) return undefined;
   const format = (values: Amounts): string => exceeded.map((name) => formatOption(name, values[name] ?? 0)).join(' ');
   return {
-    field: isCapacity(exceeded[0]) ? exceeded[0] : `limits.${exceeded[0]}`,
+    field: toPath(exceeded[0]),
     message: `the job needs ${format(wanted)}, but ${best.name} permits at most ${format(best)}`,
     hint: `use ${format(best)}, or add a node that permits more`,
+    annotations: exceeded.map(annotateAmount),
   };
 }
 

@@ -3,6 +3,7 @@ import type { NodeId } from '@das/kernel';
 import { z } from 'zod';
 import { listWantedHosts } from './hosts.js';
 import { count, nodeIdSchema } from './ids.js';
+import { annotationsSchema } from './annotations.js';
 
 /** The limits of node statistics: the listed machines, the causes of one kind, and the characters of a text. */
 export const nodeStatisticsLimits = { machinesMax: 100, causesPerKindMax: 5, textChars: 600 } as const;
@@ -22,6 +23,7 @@ export const causeSchema = z.object({
   topic: z.string().max(nodeStatisticsLimits.textChars).describe('is equal for all causes with the same remedy'),
   message: z.string().max(nodeStatisticsLimits.textChars).describe('completes "The machine ran no item, because"'),
   hint: z.string().max(nodeStatisticsLimits.textChars).optional(),
+  annotations: annotationsSchema,
 });
 export type Cause = z.infer<typeof causeSchema>;
 

@@ -197,6 +197,7 @@ export interface OptionMeta {
 export interface OptionField extends OptionMeta {
   /** Position in a submission, such as `limits.memoryBytes`. */
   readonly path: string;
+  readonly bounds?: readonly [min: number | null, max: number | null] | undefined;
   /** Permitted numbers, such as `1 to 1000`. */
   readonly range?: string | undefined;
   readonly choices?: readonly string[] | undefined;

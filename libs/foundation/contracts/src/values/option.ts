@@ -8,9 +8,14 @@ const apiUnits: Partial<Record<OptionUnit, string>> = { duration: 'ms; ', size: 
 export function defineOption<Value extends z.ZodType>(value: Value, meta: OptionMeta): z.ZodOptional<Value> {
   const { help, unit, fallback } = meta;
   const schema = value.optional().describe(`${help} (${apiUnits[unit] ?? ''}default: ${fallback})`);
-  const bounds = value instanceof z.ZodNumber ? [value.minValue, value.maxValue] : undefined;
+  const bounds = value instanceof z.ZodNumber ? ([value.minValue, value.maxValue] as const) : undefined;
   const range = bounds?.map((bound) => optionUnits[unit].format(bound)).join(' to ');
-  declared.set(schema, { ...meta, range, choices: value instanceof z.ZodEnum ? value.options.map(String) : undefined });
+  declared.set(schema, {
+    ...meta,
+    bounds,
+    range,
+    choices: value instanceof z.ZodEnum ? value.options.map(String) : undefined,
+  });
   return schema;
 }
 

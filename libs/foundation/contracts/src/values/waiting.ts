@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { annotationsSchema } from './annotations.js';
 
 /** Why a job does not use more slots. The leader reports the reasons. While no node leads, the API reports `leader`. */
 const waitingCodes = [
@@ -23,6 +24,7 @@ export const waitingSchema = z
   .object({
     code: z.enum(waitingCodes),
     text: z.string().max(300).describe('one sentence, e.g. `All 32 slots are busy.`'),
+    annotations: annotationsSchema,
     used: z
       .int()
       .optional()
@@ -41,6 +43,3 @@ export const explainPause = (job: string): Waiting => ({
   code: 'paused',
   text: `It is paused; das job resume ${job} continues it.`,
 });
-
-/** The beginning of the text for a job whose hosts are not ready yet. */
-export const awaitsHostsText = 'das is connecting to';

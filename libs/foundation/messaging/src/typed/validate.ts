@@ -22,5 +22,6 @@ export function validateReply<Body>(schema: z.ZodType<Body>, body: unknown, name
   const read = compileIfHot(schema).safeParse(body);
   if (read.success) return read.data;
   const { message, details } = createValidationFault(read.error, `the reply to ${name} does not match its contract`);
-  throw new Fault('INTERNAL', message, { ...details, hint: 'check that all nodes have the same version' });
+  const { field, expected } = details;
+  throw new Fault('INTERNAL', message, { field, expected, hint: 'check that all nodes have the same version' });
 }

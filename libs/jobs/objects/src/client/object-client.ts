@@ -210,6 +210,7 @@ export class ObjectClient {
 export const createObjectNotFoundFault = (sha256: string, what = `the object ${sha256.slice(0, 12)}…`): Fault =>
   new Fault('OBJECT_NOT_FOUND', `${what} is not stored`, {
     hint: 'send it with PUT /v1/objects/{sha256}, then repeat the request',
+    annotations: [{ code: 'restHint' }],
   });
 
 /** Returns the fault for an upload that cannot be sealed. */

@@ -15,7 +15,7 @@ import type {
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerEvent } from './assigner/events.js';
 import type { Plan } from './assigner/plan.js';
-import type { Note } from './assigner/tracker/outbox.js';
+import type { JobNote } from './assigner/tracker/outbox.js';
 import type { RangeRead } from './assigner/tracker/job-reads.js';
 import type { AssignerState } from './assigner/state.js';
 
@@ -153,7 +153,7 @@ export type SchedulerEffect =
   /** Sends `loadParts`, and passes the result as the event `rangeRead`. */
   | { readonly kind: 'readRange'; readonly read: RangeRead }
   /** A message for the clients that follow the job. */
-  | ({ readonly kind: 'note' } & Note)
+  | ({ readonly kind: 'note' } & JobNote)
   | { readonly kind: 'wait'; readonly epoch: number; readonly ms: number }
   /** Asks the store to seal or cancel an open job whose idle time or lease has run out. */
   | { readonly kind: 'expire'; readonly job: JobId }

@@ -39,27 +39,31 @@ const toShare = ({ node: name, work }: JobNode): MachineShare => ({
 const listReturns = ({ saved }: JobNode): Cause[] =>
   (saved?.causes ?? []).filter(({ kind }) => kind !== 'unused' && kind !== 'lost');
 
-const unfitText = 'none was sent there; compare das nodes with the labels and sizes that the job needs';
-
 /** A delay matters only if the machine has done nothing until the end. Unless it was then lost, its first delay is the cause. */
 function listCauses(job: JobRecord, row: JobNode): readonly Cause[] {
   const returns = listReturns(row);
   const { work, saved } = row;
   if (returns.length > 0 || work !== undefined || job.state !== 'succeeded') return returns;
-  const message = explainIdleness(job, row);
-  const hint = message !== unfitText && { hint: onlyHostsHint };
+  const idleness = explainIdleness(job, row);
   const delay = saved?.causes?.at(saved.causes.at(-1)?.kind === 'lost' ? -1 : 0);
-  return [delay ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: message, message, ...hint }];
+  return [delay ?? { kind: saved === undefined ? 'unasked' : 'unused', topic: idleness.message, ...idleness }];
 }
 
 /** The leader records each other reason for which it leaves a remote node without a part. */
-function explainIdleness({ spec, createdAt, finishedAt = Infinity }: JobRecord, { saved }: JobNode): string {
+function explainIdleness(
+  { spec, createdAt, finishedAt = Infinity }: JobRecord,
+  { saved }: JobNode,
+): Pick<Cause, 'message' | 'hint'> {
+  const hint = onlyHostsHint;
   const rule = `another machine starts only if more than ${backlogMsMin / 1_000} s of work wait for a free slot`;
-  if (spec.workspace !== undefined && finishedAt - createdAt < backlogMsMin) return `the job was too short: ${rule}`;
-  if (saved?.fit.kind === 'needsRemote') return `too little work was left: ${rule}`;
-  if (saved !== undefined) return 'all items ended elsewhere first';
+  if (spec.workspace !== undefined && finishedAt - createdAt < backlogMsMin)
+    return { message: `the job was too short: ${rule}`, hint };
+  if (saved?.fit.kind === 'needsRemote') return { message: `too little work was left: ${rule}`, hint };
+  if (saved !== undefined) return { message: 'all items ended elsewhere first', hint };
   const fitsAll = spec.options.placement === undefined && fitsAnySlot(spec.options);
-  return fitsAll ? 'all items found a slot elsewhere first' : unfitText;
+  return fitsAll
+    ? { message: 'all items found a slot elsewhere first', hint }
+    : { message: 'none was sent there; compare das nodes with the labels and sizes that the job needs' };
 }
 
 /** Names each cause once, with the first text that a machine has given for it. One machine can neither replace the hint of another, nor displace its cause. */

@@ -1,6 +1,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { createInterface } from 'node:readline';
+import { tryOr } from '@das/kernel';
+import type { Annotation, Note, Problem } from '@das/contracts';
 
 /** The output of `das env --for-client`. Clients of other versions read it, so fields may only be added. */
 export interface Credentials {
@@ -18,6 +20,8 @@ export interface Credentials {
   readonly hosts?: Record<string, number | null> | undefined;
 }
 
+type ShowNote = (message: string, annotations?: Annotation[]) => void;
+
 /** The first start in a clone installs packages and builds the project. */
 const startMs = 900_000;
 
@@ -25,7 +29,7 @@ const startMs = 900_000;
 export async function askDas(
   flags: readonly string[],
   env: NodeJS.ProcessEnv,
-  note?: (message: string) => void,
+  note?: ShowNote,
 ): Promise<Credentials | undefined> {
   try {
     const run = promisify(execFile)('das', ['env', '--for-client', ...flags], { env, timeout: startMs });
@@ -35,16 +39,29 @@ export async function askDas(
   } catch (thrown) {
     const { code, stderr, message } = thrown as NodeJS.ErrnoException & { stderr?: string };
     if (code === 'ENOENT') return undefined;
-    throw new Error(stderr?.trim().replace(/^error: /, '') || message, { cause: thrown });
+    throw new Error(readError(stderr?.trim() ?? '') || message, { cause: thrown });
   }
 }
 
+/** With the flag `--json`, a line is a note or an error as JSON. The script that builds `das` in a clone prints only text. */
+const parseLine = (line: string): Partial<Note> & { readonly error?: Partial<Problem> } =>
+  tryOr(() => JSON.parse(line) as object | null, null) ?? {};
+
+function readError(stderr: string): string {
+  const { error } = parseLine(stderr.split('\n').at(-1)!);
+  if (error === undefined) return stderr.replace(/^error: /, '');
+  const { detail, field, expected, hint } = error;
+  const lines = Object.entries({ field, expected, hint }).filter(([, value]) => value !== undefined);
+  return [detail, ...lines.map(([name, value]) => `  ${name}: ${value}`)].join('\n');
+}
+
 /** Passes each note on at once, because a slow start would look like a hang. The lines of an error belong to the exception. */
-function forwardNotes(input: NodeJS.ReadableStream, note: (message: string) => void): void {
+function forwardNotes(input: NodeJS.ReadableStream, note: ShowNote): void {
   let hasFailed = false;
   createInterface({ input }).on('line', (line) => {
-    hasFailed ||= line.startsWith('error: ');
-    if (line !== '' && !hasFailed) note(line.replace(/^note: /, ''));
+    const { message = line.replace(/^note: /, ''), annotations, error } = parseLine(line);
+    hasFailed ||= error !== undefined || line.startsWith('error: ');
+    if (line !== '' && !hasFailed) note(message, annotations);
   });
 }
 

@@ -97,9 +97,5 @@ async function writeChanges(home: string, changes: Partial<HomeRecord>): Promise
 
 /** Keeps the reason of a refusal for `das status`, because the supervisor exits. `undefined` deletes it. Never rejects. */
 export function saveRefusal(home: string, error: CredentialError | undefined): Promise<void> {
-  // The message of a node ends with its hint.
-  const [, cause = error?.message ?? '', next = ''] =
-    (error?.hint ? null : /^(.*); (.*)$/.exec(error?.message ?? '')) ?? [];
-  const refusal = error && { cause, next: error.hint ?? next };
-  return updateHomeRecord(home, { refusal }).catch(() => undefined);
+  return updateHomeRecord(home, { refusal: error?.refusal }).catch(() => undefined);
 }

@@ -64,7 +64,7 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
       await server.start();
       return server;
     } catch (error) {
-      if (options.port !== undefined || tries >= portTriesMax || !/in use/.test(getErrorMessage(error))) throw error;
+      if (options.port !== undefined || tries >= portTriesMax || !(error instanceof PortInUseError)) throw error;
     }
   }
 }
@@ -146,7 +146,7 @@ class NatsProcess implements NatsServer {
     const isReady = async (): Promise<boolean> => {
       const info = await readNatsInfo(host, port, this.#clock);
       if (info?.server_name === name) return true;
-      if (info !== undefined) throw createPortInUseError(port);
+      if (info !== undefined) throw new PortInUseError(`port ${port} is in use by another NATS server`);
       if (this.#child !== child) throw toStartError(output(), port, dir);
       return false;
     };
@@ -157,12 +157,14 @@ class NatsProcess implements NatsServer {
   }
 }
 
-const createPortInUseError = (port: number): StartError =>
-  new StartError(`port ${port} is in use by another NATS server`, { hint: 'choose another port' });
+class PortInUseError extends StartError {
+  constructor(message: string) {
+    super(message, { hint: 'choose another port' });
+  }
+}
 
 function toStartError(output: string, port: number, dir: string): StartError {
-  if (/address already in use/.test(output))
-    return new StartError(`port ${port} is in use`, { hint: 'choose another port' });
+  if (/address already in use/.test(output)) return new PortInUseError(`port ${port} is in use`);
   const reason = output.trim().split('\n').at(-1) ?? '';
   return new StartError(`nats-server exited during its start: ${reason || 'it printed no error'}`, {
     hint: `see ${join(dir, 'nats.log')}`,

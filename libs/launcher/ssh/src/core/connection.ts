@@ -26,6 +26,7 @@ interface Offer {
 export interface LinkState extends Offer {
   readonly state: HostState;
   readonly step?: string | undefined;
+  readonly isUpload?: boolean | undefined;
   /** The step has lasted so long that the person gets a note. */
   readonly isSlow?: boolean | undefined;
   /** The guess before the node has tried a mount. */
@@ -59,7 +60,7 @@ export type ConnectionEvent =
   | { readonly kind: 'loggedIn' }
   | ({ readonly kind: 'progressed'; readonly state: 'preparing' | 'starting' } & Pick<
       LinkState,
-      'step' | 'mayLackMount'
+      'step' | 'isUpload' | 'mayLackMount'
     >)
   | { readonly kind: 'ready'; readonly offer: Offer }
   | { readonly kind: 'ended'; readonly obstacle: Obstacle };
@@ -86,6 +87,7 @@ export function stepConnection(connection: Connection, event: ConnectionEvent, n
     shown: {
       state: outage ? 'lost' : event.state,
       step: event.step,
+      isUpload: event.isUpload,
       mayLackMount: event.mayLackMount,
       obstacle: outage,
     },

@@ -93,7 +93,8 @@ export class HostLink {
       await this.options.onLogin();
       const plan = planPreparation(login.hello, { ...parseLogin(record.login, 'HOST'), slots }, machine());
       const progress = { kind: 'progressed', mayLackMount: plan.mayLackMount } as const;
-      const onStep = (step?: string): void => void this.#apply({ ...progress, state: 'preparing', step });
+      const onStep = (step?: string, isUpload?: boolean): void =>
+        void this.#apply({ ...progress, state: 'preparing', step, isUpload });
       onStep();
       const setupDigest = createHash('sha256').update(record.setup).digest('hex');
       const delivery = { session: login.session, uploads, env, onStep };

@@ -12,7 +12,7 @@ export interface Delivery {
   readonly uploads: Uploads;
   readonly env: Env;
   /** Receives the description of a slow step. */
-  readonly onStep: (step: string) => void;
+  readonly onStep: (step: string, isUpload?: boolean) => void;
 }
 
 /**
@@ -63,7 +63,7 @@ async function deliver(delivery: Delivery, program: Program, title: string, onMi
   const packing = uploads.pack(program);
   onMissing?.();
   const { file, bytes, digest } = await packing;
-  onStep(`uploading ${title} (${formatBytes(bytes)}), which stays there`);
+  onStep(`uploading ${title} (${formatBytes(bytes)}), which stays there`, true);
   await session.ask(`put ${program.id} ${bytes} ${digest}`);
   await session.send(file);
 }

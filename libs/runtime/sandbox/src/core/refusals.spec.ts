@@ -1,7 +1,5 @@
 import { suggestFix, formatRefusals } from './refusals.js';
 
-const prefix = 'a worker process could not be started: ';
-const forkServer = `${prefix}the fork server ended (exit code 1): bwrap: `;
 const manualReference = ' See <https://deb.li/bubblewrap> or <file:///usr/share/doc/bubblewrap/README.Debian.gz>.';
 const denied = 'No permissions to create new namespace, likely because the kernel does not allow it.';
 
@@ -9,9 +7,9 @@ describe('the reasons for rejected sandbox modes', () => {
   it('are listed once for all modes that they apply to, without the parts that do not help the reader', () => {
     const both = ['bwrap', 'bwrap without /proc'].map((layer) => ({
       layer,
-      reason: forkServer + denied + manualReference,
+      reason: `bwrap: ${denied}${manualReference}`,
     }));
-    const other = { layer: 'landlock', reason: `${prefix}this kernel has no Landlock` };
+    const other = { layer: 'landlock', reason: 'this kernel has no Landlock' };
     expect(formatRefusals([...both, other])).toEqual([
       `bwrap, bwrap without /proc: ${denied}`,
       'landlock: this kernel has no Landlock',

@@ -85,7 +85,7 @@ export class ForkServer {
   readonly #initRequests = new SandboxInitRequests();
   readonly #onGone: () => void;
   #stderr = '';
-  #lost: string | undefined;
+  #lost: NotStartedError | undefined;
 
   private constructor(
     private readonly child: ChildProcess,
@@ -138,7 +138,7 @@ export class ForkServer {
 
   /** Forks a worker. @throws NotStartedError. After an error, no process of the worker is left. */
   fork(request: ForkRequest): Promise<LaunchedProcess> {
-    if (this.#lost !== undefined) return Promise.reject(new NotStartedError(this.#lost));
+    if (this.#lost !== undefined) return Promise.reject(this.#lost);
     const worker = this.#pendingForks.expect(request.fork, request.exec === undefined);
     this.#send(request);
     return worker;
@@ -160,7 +160,7 @@ export class ForkServer {
   }
 
   async #requestInit(request: { readonly of: string } & Record<string, unknown>): Promise<void> {
-    if (this.#lost !== undefined) throw new NotStartedError(this.#lost);
+    if (this.#lost !== undefined) throw this.#lost;
     this.#send(request);
     await this.#initRequests.ask(request.of);
   }
@@ -207,14 +207,16 @@ export class ForkServer {
     // Wait until the last output of the process has been read, because it can contain the reason for the exit.
     await drainEventLoop();
     const text = this.#stderr.trim().split('\n').at(-1) ?? '';
-    this.#lost = `the fork server ended (${signal ?? `exit code ${code ?? '?'}`})${text === '' ? '' : `: ${text}`}`;
+    const reason = `the fork server ended (${signal ?? `exit code ${code ?? '?'}`})${text === '' ? '' : `: ${text}`}`;
+    const output = (signal === null && text) || undefined;
+    this.#lost = new NotStartedError(reason, { output });
     this.sockets.close();
     // Child processes may keep the other ends of the streams open, so the streams would not end on their own.
     for (const stream of this.child.stdio) stream?.destroy();
     this.#names.clear();
     this.#onGone();
-    this.#initRequests.rejectAll(this.#lost);
-    this.#pendingForks.failAll(this.#lost);
+    this.#initRequests.rejectAll(reason);
+    this.#pendingForks.failAll(reason, output);
   }
 }
 

@@ -59,14 +59,14 @@ export class PendingForks {
     this.#complete(id, fork);
   }
 
-  rejectFork(id: string, reason: string): void {
+  rejectFork(id: string, reason: string, output?: string): void {
     const fork = this.#pendingForks.get(id);
     if (fork === undefined) return;
     this.#remove(id, fork);
     this.#exits.delete(id);
     for (const stream of Object.values(fork.streams)) stream.destroy();
     if (fork.pid !== undefined) this.end(fork.pid);
-    fork.reject(new NotStartedError(reason));
+    fork.reject(new NotStartedError(reason, { output }));
   }
 
   handleExit(id: string, exit: Exit): void {
@@ -76,8 +76,8 @@ export class PendingForks {
   }
 
   /** Reports all workers as exited. Called after the exit of the fork server, because the kernel then kills its workers. */
-  failAll(reason: string): void {
-    for (const id of [...this.#pendingForks.keys()]) this.rejectFork(id, reason);
+  failAll(reason: string, output?: string): void {
+    for (const id of [...this.#pendingForks.keys()]) this.rejectFork(id, reason, output);
     for (const id of [...this.#exits.keys()]) this.handleExit(id, { code: null, signal: 'SIGKILL' });
   }
 

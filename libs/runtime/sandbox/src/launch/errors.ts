@@ -21,11 +21,14 @@ export class InterpreterMissingError extends DasError {
 export class NotStartedError extends DasError {
   readonly code = 'EXECUTION_NOT_STARTED';
   readonly retryable = true;
+  /** The reason in the words of the program that has failed, if it has given one. */
+  readonly output: string | undefined;
   constructor(
     readonly reason: string,
-    options?: ErrorOptions,
+    options?: ErrorOptions & { readonly output?: string | undefined },
   ) {
     super(`a worker process could not be started: ${reason}`, options);
+    this.output = options?.output;
   }
 }
 

@@ -15,6 +15,8 @@ export interface NodeLimits extends Readonly<PermittedLimits> {
 export interface Exit {
   readonly code: number | null;
   readonly signal: string | null;
+  /** Set if the process was killed for an invalid frame. `signal` then describes that frame. */
+  readonly isProtocolViolation?: boolean;
 }
 
 /** The program to start. */

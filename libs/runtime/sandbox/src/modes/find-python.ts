@@ -68,7 +68,7 @@ export function probeInterpreter(
   args: readonly string[],
   uid: number | undefined,
   clock: Clock,
-): Promise<{ output: string; reason?: string }> {
+): Promise<{ output: string; reason?: string; signal?: string | null }> {
   return new Promise((resolve) => {
     const account = uid === undefined ? {} : { uid, gid: uid };
     const child = spawn(path, args, {
@@ -87,7 +87,7 @@ export function probeInterpreter(
     child.once('close', (code, signal) => {
       stop();
       if (code === 0) resolve({ output });
-      else resolve({ output, reason: signal === null ? `exit code ${code ?? '?'}` : `killed by ${signal}` });
+      else resolve({ output, signal, reason: signal === null ? `exit code ${code ?? '?'}` : `killed by ${signal}` });
     });
   });
 }

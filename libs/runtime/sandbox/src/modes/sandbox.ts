@@ -5,7 +5,7 @@ import { findProgram } from '@das/platform/basics';
 import { type RefusedSandbox, suggestFix, suggestProcFix, formatRefusals } from '../core/refusals.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
 import { DirectLauncher } from '../launch/direct-launcher.js';
-import { NoSandboxError } from '../launch/errors.js';
+import { NoSandboxError, NotStartedError } from '../launch/errors.js';
 import type { Launcher } from '../launch/launcher.js';
 import type { FoundPython } from './find-python.js';
 import { ForkServerLauncher, type ModuleLoader } from '../fork-server/fork-server-launcher.js';
@@ -89,7 +89,8 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
       if (layer === 'none') throw error;
       // A test that has timed out has not shown that the mode is missing.
       if (options.clock.monotonic() >= deadline) throw error;
-      refusals.push({ layer: name, reason: getErrorMessage(error) });
+      const reason = error instanceof NotStartedError ? (error.output ?? error.reason) : getErrorMessage(error);
+      refusals.push({ layer: name, reason });
     }
   }
   const refused = formatRefusals(refusals);

@@ -75,6 +75,7 @@ describe('a failure that a limit of the cgroup has caused', () => {
     expect(found).toEqual({
       code: 'ITEM_LIMIT',
       message: 'item 2: processes exceeded: cannot fork',
+      annotations: [{ code: 'item', quote: 'item 2: ' }],
       hint: 'raise processes',
     });
     expect(explainFailure(1, failure, { memory: true, processes: true }, words).hint).toBe('raise memory');

@@ -1,4 +1,11 @@
-import { type Failure, type ItemEnding, type ItemFailure, type PartKind, nameItem } from '@das/contracts';
+import {
+  type Failure,
+  type ItemEnding,
+  type ItemFailure,
+  type PartKind,
+  type Annotation,
+  nameItem,
+} from '@das/contracts';
 import type { EffectiveLimits, LimitKind, LimitMessage } from './effective-limits.js';
 import type { Exit } from '@das/sandbox';
 
@@ -8,11 +15,10 @@ import type { Exit } from '@das/sandbox';
  */
 export const createProtocolViolation = (reason: string): Exit => ({
   code: null,
-  signal: `${faultPrefix}${reason.slice(0, faultChars)}`,
+  signal: `protocol fault: ${reason.slice(0, faultChars)}`,
+  isProtocolViolation: true,
 });
-const faultPrefix = 'protocol fault: ';
 const faultChars = 200;
-const isProtocolViolation = (signal: string | null): boolean => signal?.startsWith(faultPrefix) ?? false;
 
 /** The error codes that a worker may send, for failures other than exceptions of the script. */
 export const scriptFailureCodes = [
@@ -50,28 +56,34 @@ export interface ScriptFailure {
   readonly ending?: ItemEnding | undefined;
 }
 
-const getStepName = (kind: PartKind, item: number): string => (kind === 'map' ? nameItem(item) : kind);
+/** Returns the annotation for a message that begins with its item. */
+export const annotateItem = (item: number): Annotation => ({ code: 'item', quote: `${nameItem(item)}: ` });
+
+/** Returns a message that begins with the item or step that has failed. */
+const describeStep = (kind: PartKind, item: number, event: string): Pick<Failure, 'message' | 'annotations'> =>
+  kind === 'map'
+    ? { message: `${nameItem(item)}: ${event}`, annotations: [annotateItem(item)] }
+    : { message: `${kind}: ${event}` };
 
 /** Returns the failure of an item during which the worker exited or was killed by the system. */
 export function createCrashFailure(kind: PartKind, item: number, exit: Exit): Failure {
   return {
     code: 'ITEM_CRASHED',
-    message: `${getStepName(kind, item)}: ${describeExit(exit)}`,
+    ...describeStep(kind, item, describeExit(exit)),
     hint: getExitHint(exit),
   };
 }
 
-function describeExit({ code, signal }: Exit): string {
+function describeExit({ code, signal, isProtocolViolation }: Exit): string {
   if (signal === 'SIGKILL') return 'the worker process was killed by SIGKILL (out of memory?)';
-  if (isProtocolViolation(signal)) return `the worker process was ended: ${signal}`;
+  if (isProtocolViolation) return `the worker process was ended: ${signal}`;
   if (signal !== null) return `the worker process was killed by ${signal}`;
   return `the worker process ended with exit code ${code ?? '?'}`;
 }
 
-function getExitHint({ signal }: Exit): string {
+function getExitHint({ signal, isProtocolViolation }: Exit): string {
   if (signal === 'SIGKILL') return 'use less memory per item, or check the system log of the node';
-  if (isProtocolViolation(signal))
-    return 'do not write to file descriptor 3: the worker uses it to communicate with the node';
+  if (isProtocolViolation) return 'do not write to file descriptor 3: the worker uses it to communicate with the node';
   if (signal === null) return 'return from the function instead of ending the process';
   return 'a native extension may have failed';
 }
@@ -103,7 +115,7 @@ const limitBySignal: Readonly<Record<string, LimitKind>> = { SIGXCPU: 'cpu', SIG
 /** Returns the failure for an exceeded limit of the job. */
 const createLimitFailure = (kind: PartKind, item: number, { message, ...advice }: LimitMessage): Failure => ({
   code: 'ITEM_LIMIT',
-  message: `${getStepName(kind, item)}: ${message}`,
+  ...describeStep(kind, item, message),
   ...advice,
 });
 
@@ -126,7 +138,7 @@ export function createTimeoutFailure(kind: PartKind, item: number, timeoutMs: nu
   const excess = `no progress for ${formatSeconds(timeoutMs)} s`;
   return {
     code: 'ITEM_TIMEOUT',
-    message: `${getStepName(kind, item)}: ${excess}; raise --set progress-timeout`,
+    ...describeStep(kind, item, `${excess}; raise --set progress-timeout`),
     limit: { option: 'timeoutMs', excess },
     hint: 'raise --set progress-timeout, or call das.progress() while a long item makes progress',
   };
@@ -146,7 +158,7 @@ export function createImportTimeoutFailure(timeoutMs: number): Failure {
 /** Returns the failure of an item that was stopped on request. It is never tried again. */
 export const createAbortFailure = (item: number): Failure & { readonly retry: false } => ({
   code: 'ITEM_ABORTED',
-  message: `${nameItem(item)}: its client has aborted it`,
+  ...describeStep('map', item, 'its client has aborted it'),
   retry: false,
 });
 

@@ -1,3 +1,4 @@
+import { annotateOption } from '@das/contracts';
 import { type EffectiveLimits, logLimits } from './effective-limits.js';
 
 /** Counts the log output of one attempt. Immutable: `admitLines` returns a new object. */
@@ -55,6 +56,12 @@ const countLine = (budget: LogBudget, line: string): LogBudget => ({
   lines: budget.lines + 1,
   linesInSecond: budget.linesInSecond + 1,
 });
+
+/** The options that {@link formatDroppedNotice} names. */
+export const droppedNoticeAnnotations = [
+  annotateOption('limits.logLinesPerSecond', '--limit log-rate'),
+  annotateOption('limits.logBytes', '--limit log-size'),
+];
 
 /** Returns a line with the number of dropped lines, or undefined if no line was dropped. */
 export const formatDroppedNotice = (budget: LogBudget, bounds: LogBounds = boundsDefault): string | undefined =>

@@ -1,3 +1,4 @@
+import { annotateOption } from '@das/contracts';
 import { NodeIncompatibleError } from '../ports/errors.js';
 import type { FreshWorkers } from './fresh-workers.js';
 import type { GpuAllocator, GpuLease } from './gpu-allocator.js';
@@ -22,7 +23,9 @@ export async function obtainWithGpus(
 ): Promise<PooledWorker> {
   if (allocator === undefined || count > allocator.all.length) {
     const message = `the job needs --gpus ${count}, but this node has ${allocator?.all.length ?? 0}`;
-    throw new NodeIncompatibleError('NODE_NONE_FITS', message, 'lower --gpus, or add a node with more GPUs');
+    throw new NodeIncompatibleError('NODE_NONE_FITS', message, 'lower --gpus, or add a node with more GPUs').annotate([
+      annotateOption('gpus'),
+    ]);
   }
   for (;;) {
     const known = [...source.idle].findLast(({ binding }) => binding === source.binding);

@@ -1,4 +1,4 @@
-import type { Failure, FallbackTopic } from '@das/contracts';
+import type { Failure, FallbackTopic, Annotation } from '@das/contracts';
 import { DasError } from '@das/kernel';
 import type { Exit } from '@das/sandbox';
 
@@ -17,6 +17,7 @@ export class NodeIncompatibleError extends DasError {
   readonly retryable = false;
   /** For `REMOTE_REFUSED`: the entry in the node statistics of the job. */
   readonly topic: FallbackTopic | undefined;
+  annotations: Annotation[] | undefined;
   constructor(
     /** The error code that the job gets if no node can run it. */
     readonly failure:
@@ -39,5 +40,11 @@ export class NodeIncompatibleError extends DasError {
     readonly failed?: Pick<Failure, 'item' | 'message'> & { readonly exitCode?: number | undefined },
   ) {
     super(message, { hint });
+  }
+
+  /** Says what the message and the hint mean for a client. */
+  annotate(annotations: Annotation[] | undefined): this {
+    this.annotations = annotations;
+    return this;
   }
 }

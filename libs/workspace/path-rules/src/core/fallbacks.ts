@@ -163,7 +163,8 @@ const explainTransfer = ({ path = '/', detail = '' }: FallbackReason, shown: str
 
 function classify(fallback: FallbackReason, folders: Folders, hint: string): FallbackTopic {
   const { kind, detail = '' } = fallback;
-  if (hint === clashHint) return { kind: 'clash', topic: '' };
+  const isClash = (kind === 'changed' && detail === 'written') || (kind === 'shared' && detail === 'open');
+  if (isClash) return { kind: 'clash', topic: '' };
   // These details differ from item to item, and the job needs only one note.
   if (kind === 'missing' || kind === 'oversized' || kind === 'unnamed') return { kind: 'refused', topic: kind };
   if (findInclude(fallback, folders) !== undefined) return { kind: 'access', topic: kind };

@@ -27,26 +27,31 @@ export function chooseEnvironments(choices: Choices): Environments {
         throw error;
       });
       if (!(opened instanceof NotSharedError)) return opened;
-      const remote = await chooseRemote(spec, opened.message, choices);
+      const remote = await chooseRemote(spec, opened, choices);
       if (assignment.remoteUse === undefined) throw new NodeIncompatibleError('REMOTE_NEEDED', opened.message, '');
       return remote.open(spec, assignment, ...rest);
     },
   };
 }
 
-/** `reason` is the obstacle to running the job locally. @throws NodeIncompatibleError if the part cannot run remotely either. */
-async function chooseRemote({ workspace, language }: JobSpec, reason: string, choices: Choices): Promise<Environments> {
+/** `local` is the obstacle to running the job locally. @throws NodeIncompatibleError if the part cannot run remotely either. */
+async function chooseRemote(
+  { workspace, language }: JobSpec,
+  local: NotSharedError,
+  choices: Choices,
+): Promise<Environments> {
   const { mounts, transfers, traits } = choices;
+  const refuse = (obstacle: string, hint?: string): Error =>
+    createRefusal(`${local.message}, and ${obstacle}`, hint).annotate(local.annotations);
   if (workspace?.isUntrusted === true) {
     const { message, hint } = explainFallback({ kind: 'untrusted' });
-    throw createRefusal(`${reason}, and ${message}`, hint);
+    throw refuse(message, hint);
   }
-  if (workspace?.mayRunRemotely !== true)
-    throw createRefusal(`${reason}, and your token lacks the scopes for remote execution`);
+  if (workspace?.mayRunRemotely !== true) throw refuse('your token lacks the scopes for remote execution');
   const { hostPrograms } = workspace;
   if (hostPrograms && (hostPrograms.when === 'always' || hostPrograms.arch !== process.arch)) return transfers;
   const obstacle = await mounts.findObstacle();
   if (obstacle === undefined) return mounts;
   if (hostPrograms) return transfers;
-  throw createRefusal(`${reason}, and ${obstacle}`, suggestWithoutMount({ language }, traits));
+  throw refuse(obstacle, suggestWithoutMount({ language }, traits));
 }

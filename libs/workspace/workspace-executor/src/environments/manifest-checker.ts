@@ -1,4 +1,5 @@
 import process from 'node:process';
+import { type Annotation, annotateOption } from '@das/contracts';
 import type { ExecutorHost } from '@das/environments';
 import type { Clock } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
@@ -25,10 +26,13 @@ export interface CheckedManifest {
 const trustMs = 2_000;
 const checksMax = 16;
 const sandboxHint = 'To use this node, add --sandbox';
+const ofSandbox = annotateOption('sandbox');
 
 /** Returns the error of a node that does not run a job locally. */
-export const createRefusal = (reason: string, hint = sandboxHint): NodeIncompatibleError =>
-  new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', reason, hint);
+export const createRefusal = (reason: string, hint?: string): NodeIncompatibleError =>
+  new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', reason, hint ?? sandboxHint).annotate(
+    hint ? undefined : [ofSandbox],
+  );
 
 /** Returns the error of a host that would run a command without a variable that it names. */
 export const refuseVariable = (name: string): NodeIncompatibleError =>
@@ -39,8 +43,9 @@ export const refuseVariable = (name: string): NodeIncompatibleError =>
 
 /** This node lacks the account or the files of the submitter, so it can run the job only remotely. */
 export class NotSharedError extends NodeIncompatibleError {
-  constructor(reason: string) {
+  constructor(reason: string, ...annotations: Annotation[]) {
     super('WORKSPACE_UNAVAILABLE', reason, sandboxHint);
+    this.annotate([ofSandbox, ...annotations]);
   }
 }
 

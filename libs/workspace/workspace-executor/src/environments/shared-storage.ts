@@ -43,12 +43,15 @@ export class SharedStorage {
     const { transfer, place, folder, programs = [] } = manifest;
     const mayMount = workspace?.mayRunRemotely === true && transfer?.when !== 'always' && place.arch === process.arch;
     if (this.host.login !== undefined && mayMount && (await this.mounts.findObstacle()) === undefined)
-      throw new NotSharedError('it shares your files, but not your programs');
+      throw new NotSharedError('it shares your files, but not your programs', { code: 'sharedStorage' });
     // Nothing can be undone on the real files, and a pipe hides the exit code of a missing program.
     const path = this.extendPath(manifest)['PATH'];
     const missing = programs.filter((name) => findShellProgram(name, folder, path) === undefined);
     if (missing.length === 0) return;
     const names = formatList(missing);
-    throw createRefusal(`it shares your files, but lacks ${names}`, `To use this node, install ${names} on it`);
+    throw createRefusal(
+      `it shares your files, but lacks ${names}`,
+      `To use this node, install ${names} on it`,
+    ).annotate([{ code: 'sharedStorage' }]);
   }
 }

@@ -238,6 +238,7 @@ describe('a host that shares the folder', () => {
   it('takes no part if it lacks a program, not even in a transfer folder', async () => {
     const opening = (await createSshHost({ transfer, programs: ['sh', 'missing'] })).open(trusting, assignment);
     await expect(opening).rejects.toThrow('it shares your files, but lacks missing');
+    await expect(opening).rejects.toMatchObject({ annotations: [{ code: 'sharedStorage' }] });
     await expect(opening).rejects.not.toBeInstanceOf(NotSharedError);
   });
 });

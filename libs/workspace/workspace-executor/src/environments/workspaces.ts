@@ -103,7 +103,9 @@ export class Workspaces implements Environments {
       throw createRefusal(`the job differs from your submission in its ${forgery}`, 'Submit the job again');
     // A host such as `-S localhost`, or one with your home on NFS, would change and delete the real files.
     if (checked.manifest.transfer?.keepsInputs && spec.workspace?.ownNodes?.includes(this.host.node) !== true)
-      throw new NotSharedError('it shares your files, but the transfer options ask for copies');
+      throw new NotSharedError('it shares your files, but the transfer options ask for copies', {
+        code: 'sharedStorage',
+      });
     // This also guards the journals, which an attempt in a mount must not take over.
     if (checked.shares === 'files') {
       await this.sharedStorage.check(spec, checked.manifest);

@@ -1,4 +1,10 @@
-import type { Assignment, AttemptRef, FallbackReason, FallbackTopic } from '@das/contracts';
+import {
+  type Assignment,
+  type AttemptRef,
+  type FallbackReason,
+  type FallbackTopic,
+  annotateOption,
+} from '@das/contracts';
 import { type RemoteSettings, type FileReply, type FileRequest, fileMessagePaths } from '@das/contracts/file-protocol';
 import type { Cancel } from '@das/kernel';
 import { StoppedError, RefusedError } from '@das/store-client';
@@ -125,7 +131,8 @@ export class AttemptFileSession {
       return this.fail(new PartFallbackError(this.interpret(fallback), settings));
     // The reason concerns the node and not an item.
     const { message, hint } = explainFallback(fallback, settings);
-    return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint));
+    const annotations = fallback.kind === 'untrusted' ? [annotateOption('sandbox')] : undefined;
+    return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint).annotate(annotations));
   }
 
   /** Stops the attempt because a reply does not fit its request. Returns {@link failure}. */

@@ -37,6 +37,9 @@ export function encodeUser(payload: Uint8Array): Uint8Array {
   return bytes;
 }
 
+/** Returns whether {@link decodeMessage} knows this first byte. */
+export const isMessageType = (code: number): boolean => code === codes.user || kindsByCode.has(code);
+
 /** Decodes one message. The caller must have removed encryption, compression and compounds before. Never throws. */
 export function decodeMessage(bytes: Uint8Array, work = new Work()): Decoded<Message> {
   const code = bytes[0];

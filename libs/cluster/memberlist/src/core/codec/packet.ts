@@ -4,7 +4,7 @@ import { decodeCompound, packMessages } from './compound.js';
 import { compress, decompress } from './compress.js';
 import { decrypt, encrypt } from './encryption.js';
 import { addLabel, findLabelProblem, removeLabel } from './label.js';
-import { type Message, decodeMessage } from './message.js';
+import { type Message, decodeMessage, isMessageType } from './message.js';
 import { codes } from './schema.js';
 import { type Decoded, toDecoded, decodeError } from './struct.js';
 import { type Wire, type WireFault, getSendingKey } from './wire.js';
@@ -119,7 +119,7 @@ class Collector implements DecodedPacket {
     if (bytes[0] === codes.compressed) return this.#takeCompressed(bytes, depth);
     const message = decodeMessage(bytes, this.work);
     if (message.ok) this.messages.push(message.value);
-    else this.#addFault(message.problem.startsWith('unknown') ? 'unknownType' : 'malformed', message.problem);
+    else this.#addFault(isMessageType(bytes[0]!) ? 'malformed' : 'unknownType', message.problem);
   }
 
   #takeCompound(bytes: Uint8Array, depth: number): void {

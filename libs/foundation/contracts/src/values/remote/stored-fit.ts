@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { causeSchema } from '../node-statistics.js';
 import { count, nodeIdSchema } from '../ids.js';
 import { limits } from '../limits.js';
+import { annotationsSchema } from '../annotations.js';
 
 /* What the store keeps about the places where a workspace job can run, so that a new leader need not guess (ADR 103). */
 
@@ -13,6 +14,7 @@ export const exitCodeSchema = z.int().min(1).max(255);
 const leavingSchema = z.object({
   message: z.string().max(limits.messageChars),
   hint: z.string().max(1_000).optional(),
+  annotations: annotationsSchema,
 });
 
 /** Returns a reason with its remedy. */

@@ -18,7 +18,7 @@ import { createPart, decideNextStep } from './next-step.js';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
-import type { Note, StopRequest, PlanOutbox } from './tracker/outbox.js';
+import type { JobNote, StopRequest, PlanOutbox } from './tracker/outbox.js';
 import type { RangeRead } from './tracker/job-reads.js';
 import type { TrackedPart } from './tracker/job-parts.js';
 import { addAttempt, addPart, resizeAttempt } from './parts.js';
@@ -50,7 +50,7 @@ export interface Plan {
   readonly advances: Advance[];
   readonly loads: JobId[];
   readonly rangeReads: RangeRead[];
-  readonly notes: Note[];
+  readonly notes: JobNote[];
 }
 export interface Send {
   readonly node: NodeId;

@@ -1,4 +1,13 @@
-import { type Failure, type Pin, type Waiting, formatList, limits, nameItem, shortenList } from '@das/contracts';
+import {
+  type Failure,
+  type Pin,
+  type Waiting,
+  formatList,
+  limits,
+  nameItem,
+  shortenList,
+  annotateOption,
+} from '@das/contracts';
 import { type NodeId, markSender, toOneLine } from '@das/kernel';
 import { namesHosts } from '../assigner/fit/sentences.js';
 import { type Fit, isHeld } from '../assigner/tracker/fit-transitions.js';
@@ -24,13 +33,14 @@ export const describeRemoteOnlyFailure = (
   }),
 });
 
-export const describeStrikes = ({ message, hint }: Failure): Failure => ({
+export const describeStrikes = ({ message, hint, annotations }: Failure): Failure => ({
   code: 'WORKSPACE_UNAVAILABLE',
   message: `it could not run its items ${repeatsMax} times in a row. The last time, ${message}`.slice(
     0,
     limits.messageChars,
   ),
   ...(hint && { hint }),
+  ...(annotations && { annotations }),
 });
 
 export const lacksFiles = (fit: Fit): boolean => isHeld(fit) && fit.cause === 'files';
@@ -75,5 +85,6 @@ export function describeMissingWorkspace(job: WorkspaceJob, refusals: readonly R
     hint: advisor
       ? markSender(advisor.node, advisor.reason.hint!).slice(0, 1_000)
       : `--sandbox uses the nodes' own programs${trust}`,
+    annotations: advisor ? advisor.reason.annotations : [annotateOption('sandbox')],
   };
 }

@@ -75,10 +75,16 @@ function toRow(job: MemoryJob): StoredRow {
   };
 }
 
-const toShortFailure = ({ code, message, item }: contracts.Failure): NonNullable<StoredRow['failure']> => ({
+const toShortFailure = ({
   code,
   message,
   item,
+  annotations,
+}: contracts.Failure): NonNullable<StoredRow['failure']> => ({
+  code,
+  message,
+  item,
+  annotations,
 });
 
 /** Counts the jobs by state, and by the hour of their creation. */

@@ -54,11 +54,11 @@ export async function keepFiles(
 }
 
 function describeFailure(
-  { message, hint, fallback: refusal, settings }: PartFallbackError,
+  { message, hint, fallback, settings }: PartFallbackError,
   keptIn: string,
   item: number,
 ): ItemFailure {
-  const { kind, path = '/', detail } = refusal;
+  const { kind, path = '/', detail } = fallback;
   const remedy = detail === 'open' ? 'Close that file, and run the job again' : hint;
   return {
     code: 'FILES_KEPT',

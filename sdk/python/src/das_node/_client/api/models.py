@@ -5,7 +5,7 @@ A test compares the fields with `/openapi.json`.
 
 from __future__ import annotations
 
-import re
+from collections.abc import Callable, Sequence
 from typing import TypedDict
 
 from das_node.errors import CallTimeout, DasError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
@@ -27,6 +27,18 @@ class Node(_Node, total=False):
     isReserved: bool
 
 
+class _Annotation(TypedDict):
+    code: str
+
+
+class Annotation(_Annotation, total=False):
+    """Says what a text means. `quote` has the words of the text that say it."""
+
+    quote: str
+    option: str
+    values: list[str]
+
+
 class _Failure(TypedDict):
     code: str
     message: str
@@ -35,6 +47,7 @@ class _Failure(TypedDict):
 class Failure(_Failure, total=False):
     hint: str
     traceback: str
+    annotations: list[Annotation]
 
 
 class _JobView(TypedDict):
@@ -46,11 +59,21 @@ class _JobView(TypedDict):
 class JobView(_JobView, total=False):
     failure: Failure
     notes: list[str]
+    annotations: list[Annotation]
     workspace: str
 
 
 class LockView(TypedDict):
     fence: int
+
+
+def reword(text: str, annotations: Sequence[Annotation], word: Callable[[Annotation], str | None]) -> str:
+    """Returns the text in the words of this client. A quote remains if `word` returns None for its annotation."""
+    # `--include PATH` must be replaced before `--include`.
+    for annotation in sorted(annotations, key=lambda one: -len(one.get('quote', ''))):
+        if 'quote' in annotation and (words := word(annotation)) is not None:
+            text = text.replace(annotation['quote'], words)
+    return text
 
 
 def to_error(failure: Failure, kind: type[DasError] = WorkerCrashed, subject: str = '') -> DasError:
@@ -59,7 +82,8 @@ def to_error(failure: Failure, kind: type[DasError] = WorkerCrashed, subject: st
         hint = "Cluster(sandbox=True) uses the nodes' own Python and packages"
         return WorkspaceUnavailable(failure['message'], hint=hint, problem=failure)
     # The job of a session numbers its items across all calls, so the number would mislead.
-    message = re.sub(r'^item \d+: ', '', failure['message']) if kind is WorkerCrashed else failure['message']
+    annotations = failure.get('annotations', ()) if kind is WorkerCrashed else ()
+    message = reword(failure['message'], annotations, lambda one: '' if one['code'] == 'item' else None)
     if kind is WorkerCrashed and failure['code'] == 'ITEM_TIMEOUT':
         kind = CallTimeout
     error = kind(subject + message, problem=failure)

@@ -12,7 +12,7 @@ import os
 import subprocess
 import threading
 import time
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Future, TimeoutError
 from contextlib import suppress
 from functools import partial
@@ -21,10 +21,11 @@ from typing import IO, Any
 
 from das_node._client.api.das_command import start_das
 from das_node._client.api.discovery import Endpoint
+from das_node._client.api.models import Annotation
 from das_node._client.lifetime import call_after_pools, reset_now_and_after_fork
 from das_node.errors import DasError, WorkspaceUnavailable
 
-from .notes import show_notes
+from .notes import show_note
 from .process_context import read_scheduling
 from .watcher import run_without_raising
 
@@ -49,9 +50,9 @@ class Manifest:
             self.remove()
             raise WorkspaceUnavailable('the command `das` is older than this client', hint='update `das`')
         self.headers = {KEY_HEADER: self._key}
-        # The only nodes that may run the job, or None for all nodes. The notes give the reason.
+        # The only nodes that may run the job, or None for all nodes. The note gives the reason.
         self.nodes: list[str] | None = reply['nodes']
-        self.notes: list[str] = [reply['note']] if 'note' in reply else []
+        self.note: str | None = reply.get('note')
 
     def bind(self, job: str) -> None:
         """Adds the job that the cluster has accepted. From now on, the manifest is valid for no other job."""
@@ -125,7 +126,8 @@ class _ManifestWriter:
                 answer = json.loads(line)
                 self._replies.pop(answer['number']).set_result(answer)
             elif line.startswith('{"event":"note"'):
-                self._show(json.loads(line)['message'])
+                note = json.loads(line)
+                self._show(note['message'], note.get('annotations', ()))
             else:
                 last_line = line
         code = self._process.wait()
@@ -138,8 +140,8 @@ class _ManifestWriter:
                 f'the jobs of this program are cancelled, because `das keep-manifests` has ended: {self.failure}'
             )
 
-    def _show(self, note: str) -> None:
-        run_without_raising(partial(show_notes, self, [note]))
+    def _show(self, note: str, annotations: Sequence[Annotation] = ()) -> None:
+        run_without_raising(partial(show_note, self, note, annotations))
 
     def leave(self) -> None:
         """Waits for the end of the process, which cancels the jobs that have not ended."""

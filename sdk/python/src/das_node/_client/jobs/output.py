@@ -19,8 +19,6 @@ from .notes import name_keywords
 Cell = Optional[Mapping[str, Any]]
 
 MAP_PART = re.compile(r'map:(\d+)-(\d+)(~?)')
-# The cluster adds this line to the log.
-DROPPED = re.compile(r'… \d+ lines dropped: ')
 # Number of attempts whose lines are remembered, in case their calls run again.
 ATTEMPTS_MAX = 64
 # Number of times that one warning of one call is raised again.
@@ -83,7 +81,7 @@ class Printer:
             printed[key] += 1
             if printed[key] > shown[key]:
                 shown[key] += 1
-                text = name_keywords(line) if DROPPED.match(line) else line
+                text = name_keywords(line, event.get('annotations', ()))
                 texts.append(text if position in unfinished else text + '\n')
         if texts:
             cell = self._cells[bisect_right(self._starts, items.start) - 1]

@@ -21,7 +21,7 @@ from das_node._transfer.modules import Project
 from das_node.errors import DasError, Refused
 
 from .manifests import Manifest
-from .notes import show_notes
+from .notes import show_note
 from .options import merge_options
 from .process_context import ProcessContext, describe_process_context, read_process_context
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, read_script, submit_job
@@ -111,7 +111,8 @@ class WorkspaceMode:
         content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}
         manifest = Manifest(connection.endpoint, content, _describe_program(spec), is_session=is_session)
         try:
-            show_notes(connection, manifest.notes)
+            if manifest.note is not None:
+                show_note(connection, manifest.note)
             if manifest.nodes is not None:
                 spec = {**spec, 'placement': {**spec.get('placement', {}), 'name': manifest.nodes}}
             manifest.grant(texts)

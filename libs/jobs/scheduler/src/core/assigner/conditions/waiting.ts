@@ -1,11 +1,4 @@
-import {
-  calculateStartGapMs,
-  explainPause,
-  formatList,
-  waitingJobsMax,
-  type Waiting,
-  awaitsHostsText,
-} from '@das/contracts';
+import { type Waiting, calculateStartGapMs, explainPause, formatList, waitingJobsMax } from '@das/contracts';
 import { formatDuration, type JobId } from '@das/kernel';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
@@ -179,8 +172,8 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const delay = state.nodeRequests.delay?.text ?? 'das alloc list or your autoscaler shows the requests';
   if (verdict?.waiting !== undefined) return verdict.waiting;
   if (verdict?.kind === 'awaitHosts') {
-    const text = `${awaitsHostsText} ${formatList(verdict.away)}.`.slice(0, 300);
-    return { code: 'placement', text, until: epochMs + verdict.until! - now };
+    const text = `das is connecting to ${formatList(verdict.away)}.`.slice(0, 300);
+    return { code: 'placement', text, until: epochMs + verdict.until! - now, annotations: [{ code: 'awaitsHosts' }] };
   }
   if (verdict?.kind === 'awaitHeartbeats')
     return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
@@ -190,8 +183,13 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   if (special !== undefined) return special;
   if (refusal !== undefined && isHeld(refusal) && refusal.cause === 'storage')
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
-  const text = `No node fits: ${refusal?.reason.message ?? explainNoneSuitable(state, job)}.`.slice(0, 300);
-  return { code: 'placement', text, ...(verdict?.since !== undefined && { until: epochMs + verdict.until! - now }) };
+  const { message, annotations } = refusal?.reason ?? explainNoneSuitable(state, job);
+  return {
+    code: 'placement',
+    text: `No node fits: ${message}.`.slice(0, 300),
+    ...(annotations && { annotations }),
+    ...(verdict?.since !== undefined && { until: epochMs + verdict.until! - now }),
+  };
 }
 
 const count = (value: number, what: string): string => `${value} ${what}${value === 1 ? '' : 's'}`;

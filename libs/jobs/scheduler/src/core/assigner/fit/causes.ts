@@ -37,12 +37,13 @@ export function recordCause(state: AssignerState, job: TrackedJob, node: NodeId,
 const shorten = (text: string): string => text.slice(0, nodeStatisticsLimits.textChars);
 
 /** Returns the cause for a text of a node. */
-export const toNodeCause = ({ message, hint }: Pick<Failure, 'message' | 'hint'>, topic?: FallbackTopic): Cause => ({
+export const toNodeCause = ({ message, hint, annotations }: Omit<Failure, 'code'>, topic?: FallbackTopic): Cause => ({
   kind: 'refused',
   topic: shorten(message),
   ...topic,
   message: shorten(message),
   ...(hint && { hint: shorten(hint) }),
+  ...(annotations && { annotations }),
 });
 
 const seeNodes = 'Run `das nodes` to see known problems';

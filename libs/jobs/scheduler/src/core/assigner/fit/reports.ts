@@ -13,7 +13,7 @@ import type { TrackedJob } from '../tracker/tracked-job.js';
 import { isRestricted, takesWork } from './admission.js';
 import { type Delay, recordCause, toDelay, toNodeCause } from './causes.js';
 import { describeChange } from './sentences.js';
-import { type FitEvent, type Held, isExcluded, isHeld, moveFit, untried } from '../tracker/fit-transitions.js';
+import { type FitEvent, type Held, isExcluded, moveFit, untried, isHeld } from '../tracker/fit-transitions.js';
 
 /* Turns the reports of nodes into events for the table of transitions. */
 
@@ -28,7 +28,7 @@ export function applyFit(state: AssignerState, job: TrackedJob, node: NodeId, ev
   const after = moved.kind === 'local' && job.extension === undefined ? untried : moved;
   if (after === before) return;
   const note = describeChange(job, node, before, after);
-  if (note !== undefined) state.outbox.notify(job.record.spec.job, note);
+  if (note !== undefined) state.outbox.notify(job.record.spec.job, note.message, { ...note, refusedBy: node });
   fits.set(node, after);
   state.dirtyJobs.add(record.spec.job);
   const isNew = temporaryLabel in (state.nodes.get(node)?.labelled.labels ?? {});

@@ -33,7 +33,11 @@ describe('a node that returns every part', () => {
     expect(pass(60)).toBe(1);
     const plans = cluster.plans.flatMap(({ advances, notes }) => [...advances, ...notes]);
     expect(plans).toEqual([
-      { job: 'j', message: '[broken] could not run its items 3 times in a row: no space left on device' },
+      {
+        job: 'j',
+        message: '[broken] could not run its items 3 times in a row: no space left on device',
+        refusedBy: 'broken',
+      },
     ]);
   });
 

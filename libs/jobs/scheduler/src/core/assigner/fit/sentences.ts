@@ -1,11 +1,14 @@
 import {
   type Failure,
+  type HostReport,
+  type Note,
   explainNoneFits,
   fitsAnySlot,
   isPermitted,
   knowsOptions,
   listNewOptions,
-  type HostReport,
+  annotateAmount,
+  joinAnnotations,
 } from '@das/contracts';
 import { type NodeId, markSender, toOneLine } from '@das/kernel';
 import { nodeWaitMsMax } from '../config.js';
@@ -27,21 +30,22 @@ export const describeFailedStart = ({ reason = 'it could not start' }: HostRepor
 });
 
 /** Returns the note for a pause or a refusal that is about to begin. The node statistics explain the nodes that leave a job. */
-export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after: Fit): string | undefined {
+export function describeChange(job: TrackedJob, node: NodeId, before: Fit, after: Fit): Note | undefined {
   if (!isHeld(after)) return undefined;
   const { cause, returns, reason } = after;
   // The extension of the job explains these pauses.
   if (cause === 'files' || cause === 'client' || cause === 'question') return undefined;
   // The node statistics give a host without a sandbox its note.
   if (reason.code === 'NODE_NONE_FITS' && namesHosts(job)) return undefined;
-  if (cause !== 'returns')
-    return isHeld(before) ? undefined : markSender(node, `cannot run this job: ${reason.message}`);
+  const { message, annotations } = reason;
+  const quote = (lead: string): Note => ({ message: markSender(node, `${lead}: ${message}`), annotations });
+  if (cause !== 'returns') return isHeld(before) ? undefined : quote('cannot run this job');
   const isThird = returns === returnsMax && before.kind === 'paused';
-  return isThird ? markSender(node, `could not run its items ${returns} times in a row: ${reason.message}`) : undefined;
+  return isThird ? quote(`could not run its items ${returns} times in a row`) : undefined;
 }
 
 /** Explains why none of the available nodes is suitable for the job. */
-export function explainNoneSuitable({ nodes }: AssignerState, job: TrackedJob): string {
+export function explainNoneSuitable({ nodes }: AssignerState, job: TrackedJob): Note {
   const { record } = job;
   const { placement } = record.spec.options;
   const offered = [...nodes.values()].filter((node) => !isOffLimits(job, node));
@@ -49,32 +53,39 @@ export function explainNoneSuitable({ nodes }: AssignerState, job: TrackedJob): 
   const used = listNewOptions(record.spec.options);
   const placed = offered.filter(({ labelled }) => isPermitted(placement, labelled));
   if (placed.length > 0 && !placed.some((node) => knowsOptions(node, used)))
-    return `the available nodes need an upgrade for its option ${used.join(', ')}`;
+    return { message: `the available nodes need an upgrade for its option ${used.join(', ')}` };
   if (placed.length > 0 && !fitsAnySlot(record.spec.options))
-    return 'the available nodes are too small for its --cpus, --memory or --gpus';
-  return placement === undefined ? 'no node is available' : explainNoneFits(placement, all);
+    return {
+      message: 'the available nodes are too small for its --cpus, --memory or --gpus',
+      annotations: [annotateAmount('cpus'), annotateAmount('memoryBytes'), annotateAmount('gpus')],
+    };
+  return { message: placement === undefined ? 'no node is available' : explainNoneFits(placement, all) };
 }
 
 export const namesHosts = ({ record }: TrackedJob): boolean => Object.keys(record.spec.options.hosts ?? {}).length > 0;
 
-const listReasons = (refusals: readonly Refusal[]): string =>
-  refusals.map(({ node, reason }) => `${node}: ${toOneLine(reason.message)}`).join('; ');
+function joinReasons(refusals: readonly Refusal[]): Note {
+  const message = refusals.map(({ node, reason }) => `${node}: ${toOneLine(reason.message)}`).join('; ');
+  const annotations = joinAnnotations(refusals.map(({ reason }) => reason));
+  return { message, ...(annotations.length > 0 && { annotations }) };
+}
 
-export function describeWaitNote(state: AssignerState, job: TrackedJob, { waiting, away, refusals }: Verdict): string {
+export function describeWaitNote(state: AssignerState, job: TrackedJob, { waiting, away, refusals }: Verdict): Note {
   if (waiting !== undefined)
-    return `${namesHosts(job) ? 'the job waits' : 'no node can run this job now'}. ${waiting.text}`;
+    return { message: `${namesHosts(job) ? 'the job waits' : 'no node can run this job now'}. ${waiting.text}` };
   const lost = away.length === 0 ? '' : ` (unavailable: ${away.slice(-listedNodesMax).join(', ')})`;
-  const reasons = listReasons(refusals) || explainNoneSuitable(state, job);
-  return `no node can run this job now. It waits up to ${nodeWaitMsMax / 60_000} minutes for a suitable node${lost}. ${reasons}`;
+  const reasons = refusals.length > 0 ? joinReasons(refusals) : explainNoneSuitable(state, job);
+  const wait = `It waits up to ${nodeWaitMsMax / 60_000} minutes for a suitable node${lost}`;
+  return { ...reasons, message: `no node can run this job now. ${wait}. ${reasons.message}` };
 }
 
 export function describeFailure(state: AssignerState, job: TrackedJob, { refusals }: Verdict): Failure {
   const [first] = refusals;
   const hint = 'run das nodes to see the labels and sizes';
-  if (first === undefined) return { code: 'NODE_NONE_FITS', message: explainNoneSuitable(state, job), hint };
+  if (first === undefined) return { code: 'NODE_NONE_FITS', ...explainNoneSuitable(state, job), hint };
   return {
     ...(first.reason as Failure),
     node: first.node,
-    message: `no node can run this job: ${listReasons(refusals)}`,
+    message: `no node can run this job: ${joinReasons(refusals).message}`,
   };
 }

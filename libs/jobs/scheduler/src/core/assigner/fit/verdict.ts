@@ -7,7 +7,7 @@ import { isProbing, isRestricted, isSelective, isSuitable } from './admission.js
 import type { Refusal, Verdict } from '../tracker/job-fits.js';
 import { describeFailedStart, describeFailure, describeWaitNote } from './sentences.js';
 import { isExcluded, isHeld } from '../tracker/fit-transitions.js';
-import type { Note } from '../tracker/outbox.js';
+import type { JobNote } from '../tracker/outbox.js';
 
 /** Pause between two checks of a job that waits (ms). No event reports that an allocator has ended or a node is drained. */
 const reviewMs = 1_000;
@@ -20,14 +20,16 @@ export function reviewFits(state: AssignerState, job: TrackedJob, now: number): 
   if (verdict.kind === 'failUnsuitable') {
     job.results.fail(verdict.failure ?? describeFailure(state, job, verdict));
     dropRefusalNotes(state, job, verdict);
-  } else if (verdict.kind !== before?.kind && (verdict.kind === 'awaitReturn' || verdict.kind === 'awaitSuitable'))
-    state.outbox.notify(job.record.spec.job, describeWaitNote(state, job, verdict));
+  } else if (verdict.kind !== before?.kind && (verdict.kind === 'awaitReturn' || verdict.kind === 'awaitSuitable')) {
+    const note = describeWaitNote(state, job, verdict);
+    state.outbox.notify(job.record.spec.job, note.message, note);
+  }
 }
 
 /** The failure states each refusal, so a note that is not yet sent would repeat it. */
 function dropRefusalNotes({ outbox }: AssignerState, { record }: TrackedJob, { refusals }: Verdict): void {
-  const isRepeat = ({ job, message }: Note): boolean =>
-    job === record.spec.job && refusals.some(({ reason }) => message.includes(reason.message));
+  const isRepeat = ({ job, refusedBy }: JobNote): boolean =>
+    job === record.spec.job && refusals.some(({ node }) => node === refusedBy);
   outbox.notes = outbox.notes.filter((note) => !isRepeat(note));
 }
 

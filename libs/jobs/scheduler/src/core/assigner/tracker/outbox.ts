@@ -1,12 +1,13 @@
-import { type AttemptRef, type EndedAttempt, type NodeFit, limits } from '@das/contracts';
+import { type AttemptRef, type EndedAttempt, type NodeFit, type Note, limits } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import type { RangeRead } from './job-reads.js';
 import type { LiveAttempt } from './tracked-node.js';
 
 /** A message for the clients that follow a job. */
-export interface Note {
+export interface JobNote extends Note {
   readonly job: JobId;
-  readonly message: string;
+  /** The node whose refusal the note states. */
+  readonly refusedBy?: NodeId;
 }
 
 /** A request to stop attempts on a node. */
@@ -42,7 +43,7 @@ export class PlanOutbox {
   /** Attempts that heartbeats did not list. */
   readonly resend: LiveAttempt[] = [];
   readonly stops: StopRequest[] = [];
-  notes: Note[] = [];
+  notes: JobNote[] = [];
   /** The last plan reached its limits, so the next one follows immediately. */
   isPlanFull = false;
 
@@ -51,8 +52,8 @@ export class PlanOutbox {
     return this.isPlanFull || loads.size + ending.length + resend.length + stops.length + notes.length > 0;
   }
 
-  notify(job: JobId, message: string): void {
-    this.notes.push({ job, message: message.slice(0, limits.messageChars) });
+  notify(job: JobId, message: string, details?: Omit<JobNote, 'job' | 'message'>): void {
+    this.notes.push({ ...details, job, message: message.slice(0, limits.messageChars) });
   }
 
   /** Takes the oldest ended attempts, as many as fit into one plan. */

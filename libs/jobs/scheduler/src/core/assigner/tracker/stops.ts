@@ -52,7 +52,9 @@ export class StopConfirmations extends Table<JobId, Set<NodeId>> {
     for (const [job, nodes] of this.rows) {
       if (busy.has(job) || !nodes.delete(node) || nodes.size > 0) continue;
       this.rows.delete(job);
-      this.outbox.notify(job, 'stop confirmed: no node runs a part of this job');
+      this.outbox.notify(job, 'stop confirmed: no node runs a part of this job', {
+        annotations: [{ code: 'stopConfirmed' }],
+      });
     }
   }
 }
