@@ -82,7 +82,7 @@ export const projects = {
   'libs/runtime/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
   'libs/clients/private-files': { das: ['kernel', 'platform', 'bundles'], npm: [], node: true },
   'libs/workspace/local-workspaces': {
-    das: ['kernel', 'contracts', 'platform', 'atomic-fs', 'bundles'],
+    das: ['kernel', 'contracts', 'platform', 'atomic-fs', 'bundles', 'executor-core'],
     npm: ['zod', 'lru-cache', 'minimatch'],
     node: true,
   },
@@ -119,7 +119,6 @@ export const projects = {
   'libs/workspace/workspace-executor': {
     das: [
       ...services,
-      'atomic-fs',
       'store-client',
       'executor-core',
       'objects',
@@ -237,7 +236,6 @@ export const projects = {
   'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`. `--dry-run` reads commands as `workers` does.
     das: [
-      'executor-core',
       'workers',
       'sent-files',
       'objects',
@@ -270,7 +268,16 @@ export const projects = {
   },
   // These projects only test and study the product. No project of the product may import them.
   'tools/simulator': {
-    das: ['kernel', 'contracts', 'scheduler', 'store-core', 'executor-core', 'election', 'memberlist'],
+    das: [
+      'kernel',
+      'contracts',
+      'scheduler',
+      'store-core',
+      'executor-core',
+      'election',
+      'memberlist',
+      'local-workspaces',
+    ],
     npm: [],
     node: true,
     testing: true,

@@ -1,10 +1,12 @@
 import type { Clock } from '@das/kernel';
+import { ObjectClient } from '@das/objects';
 import { CLOCK } from '@das/platform';
+import { StoreClient } from '@das/store-client';
 import { Inject, Injectable } from '@nestjs/common';
-import { CommandRunFactory } from '../commands/command-run.factory.js';
+import { StartMarkers } from '../commands/start-markers.js';
+import { InputFiles } from '../files/input-files.js';
 import { EnvironmentsService } from '../environments/environments.service.js';
 import { WorkersService } from '../workers/workers.service.js';
-import { PartInputFactory } from './parts/part-input.js';
 import { PartResultsFactory } from './parts/part-results.factory.js';
 import { ScriptLoader } from './script-loader.js';
 import { RecentAborts } from './stopping/recent-aborts.js';
@@ -15,12 +17,14 @@ import { WorkerLogs } from './worker-logs.js';
 export class AttemptServices {
   constructor(
     @Inject(CLOCK) readonly clock: Clock,
-    readonly inputs: PartInputFactory,
+    readonly store: StoreClient,
+    readonly objects: ObjectClient,
+    readonly inputFiles: InputFiles,
     readonly environments: EnvironmentsService,
     readonly aborts: RecentAborts,
     readonly workers: WorkersService,
     readonly scripts: ScriptLoader,
-    readonly commands: CommandRunFactory,
+    readonly markers: StartMarkers,
     readonly logs: WorkerLogs,
     readonly results: PartResultsFactory,
   ) {}

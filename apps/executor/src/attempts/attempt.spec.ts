@@ -349,7 +349,7 @@ describe('an attempt that ends with an error', () => {
   ])('frees its slot and reports after %s', async (_, error, outcome) => {
     const publish = jest.fn();
     const environments = { create: () => ({ open: () => Promise.reject(error) }) };
-    const shell = startShell(createServices(new FakeClock(), createPrintingWorker(), { environments }), publish);
+    const shell = await startShell(createServices(new FakeClock(), createPrintingWorker(), { environments }), publish);
     const assignments = [toAssignment('gather'), toAssignment('main')];
     shell.assign({ leaderRef: { term: 1 }, spec: createSpec(), assignments } as never);
     await shell.attempts.waitUntilIdle();

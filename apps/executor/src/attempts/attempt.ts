@@ -3,10 +3,11 @@ import { type AttemptView, type Environment, type Slot } from '@das/environments
 import { type Commit, toInDoubtOutcome } from '@das/executor-core';
 import { withSpan } from '@das/platform';
 import { throwIfStopped, waitUnlessStopped } from '@das/store-client';
-import type { CommandRun } from '../commands/command-run.js';
+import { CommandRun } from '../commands/command-run.js';
 import type { FinishedAttempt } from '../output/pending-commit.js';
 import type { AttemptServices } from './attempt-services.js';
-import type { PartInput } from './parts/part-input.js';
+import { toAbortedCommit, toErrorCommit, toFailedCommit, toRecoveredCommit } from './parts/part-commits.js';
+import { PartInput } from './parts/part-input.js';
 import { type DivisionListener, PartRecall } from './parts/part-recall.js';
 import type { PartResults } from './parts/part-results.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
@@ -36,11 +37,17 @@ export class Attempt {
     assignment: Assignment,
   ) {
     const { signal } = this.#stop;
-    const input = (this.#input = services.inputs.create(spec, assignment, signal));
-    const command = (this.#command = services.commands.create(spec, assignment));
-    const run = (this.#workerRun = new WorkerRun(services, { spec, assignment, signal, input, command }));
+    const input = (this.#input = new PartInput(services, spec, assignment));
+    if (spec.command?.once === true && assignment.kind === 'main')
+      this.#command = new CommandRun(
+        { ...services, node: services.workers.node },
+        assignment,
+        spec.options.limits?.stepOutputBytes,
+      );
+    const task = { spec, assignment, signal, input, command: this.#command };
+    const run = (this.#workerRun = new WorkerRun(services, task));
     this.environment = services.environments.create(this.#createView(assignment));
-    const results = services.results.create({ spec, assignment, signal, input, command, run }, this.environment);
+    const results = services.results.create(task, run, this.environment);
     this.#recall = new PartRecall(results, services.clock, signal);
     this.aborter = new ItemAborter(services.clock, run.stopper, () => this.working);
   }
@@ -51,7 +58,7 @@ export class Attempt {
   }
 
   get assignment(): Assignment {
-    return this.#results.assignment;
+    return this.#results.context.assignment;
   }
 
   /** Fetches the code and the first items in advance. */
@@ -70,11 +77,11 @@ export class Attempt {
     this.#results.slot = slot.index;
     this.#results.enter('fetch');
     try {
-      const commit = await this.#results.locks.guard(this.#runSteps(slot, onDivided));
+      const commit = await this.#results.context.locks.guard(this.#runSteps(slot, onDivided));
       return this.#results.addTiming(commit);
     } catch (thrown) {
       const error = (await this.environment.explain?.(thrown)) ?? thrown;
-      const commit = this.#stop.signal.aborted ? undefined : this.#results.sink.toErrorCommit(error);
+      const commit = this.#stop.signal.aborted ? undefined : toErrorCommit(this.#results.context, error);
       if (commit === undefined) throw error;
       return this.#results.addTiming(commit);
     }
@@ -101,7 +108,7 @@ export class Attempt {
   async #fetch(): Promise<Commit | undefined> {
     const { spec, assignment, services } = this;
     const { signal } = this.#stop;
-    const { sink } = this.#results;
+    const { context } = this.#results;
     const [earlier] = await withSpan('items-read', {}, () =>
       Promise.all([
         this.environment.recover?.(),
@@ -110,13 +117,13 @@ export class Attempt {
       ]),
     );
     throwIfStopped(signal);
-    if (earlier?.recorded !== undefined) return sink.toRecoveredCommit(earlier.recorded);
+    if (earlier?.recorded !== undefined) return toRecoveredCommit(this.#results, earlier.recorded);
     if (assignment.kind !== 'map') return undefined;
     const doubts = [...(spec.inDoubt ?? []), ...(earlier?.inDoubt ?? [])];
     const inDoubt = [...listRangeItems(doubts, assignment.to, assignment.from)];
-    if (inDoubt.length > 0) return sink.toFailedCommit(toInDoubtOutcome(assignment, inDoubt));
+    if (inDoubt.length > 0) return toFailedCommit(context, toInDoubtOutcome(assignment, inDoubt));
     const aborted = services.aborts.list(assignment);
-    return aborted.length > 0 ? sink.toAbortedCommit(aborted) : undefined;
+    return aborted.length > 0 ? toAbortedCommit(context, aborted) : undefined;
   }
 
   /** Returns the value for the outbox. First waits until the store has all output of a command, because the commit completes its job. */
@@ -134,6 +141,7 @@ export class Attempt {
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */
   async stop(): Promise<void> {
     this.#stop.abort();
+    this.#input.close();
     this.#results.sink.output.drop();
     await this.#workerRun.cancel();
     await this.close(false);
@@ -159,7 +167,7 @@ export class Attempt {
   getProgress(): AttemptProgress {
     return {
       ...this.#progress.read(this.assignment, this.#workerRun.worker, this.services.clock.monotonic()),
-      ...(this.#results.locks.isUsed && { usesLocks: true }),
+      ...(this.#results.context.locks.isUsed && { usesLocks: true }),
       ...this.environment.remote?.describe(),
     };
   }
@@ -179,7 +187,7 @@ export class Attempt {
       signal: this.#stop.signal,
       items: this.#input,
       getResults: () => this.#results,
-      hasOtherEffects: () => this.#results.locks.isUsed || this.#workerRun.log?.outputs.hasLiveOutput === true,
+      hasOtherEffects: () => this.#results.context.locks.isUsed || this.#workerRun.log?.outputs.hasLiveOutput === true,
       preventStart: () => this.preventStart(),
     };
   }

@@ -1,23 +1,19 @@
 import type { Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, LOGGER, type Logger, NODE_ID } from '@das/platform';
-import { Module, type OnModuleInit } from '@nestjs/common';
+import { Module } from '@nestjs/common';
 import { CodeModule } from '../code/code.module.js';
 import { CommandsModule } from '../commands/commands.module.js';
 import { ExecutorSettings, getScratchFolder } from '../config.js';
 import { EnvironmentsModule } from '../environments/environments.module.js';
 import { FilesModule } from '../files/files.module.js';
-import { Outbox } from '../output/outbox.js';
-import { OutputBudget } from '../output/output.js';
 import { OutputModule } from '../output/output.module.js';
 import { WorkersModule } from '../workers/workers.module.js';
-import { WorkersService } from '../workers/workers.service.js';
 import { AttemptServices } from './attempt-services.js';
 import { AttemptsController } from './attempts.controller.js';
 import { ExecutorShell } from './executor-shell.js';
 import { JobRetentionService } from './job-retention.service.js';
 import { RecentAborts } from './stopping/recent-aborts.js';
-import { PartInputFactory } from './parts/part-input.js';
 import { PartResultsFactory } from './parts/part-results.factory.js';
 import { ScriptLoader } from './script-loader.js';
 import { WorkerLogs } from './worker-logs.js';
@@ -39,7 +35,6 @@ const createRunningItems = (node: NodeId, shell: ExecutorShell) =>
     AttemptServices,
     ExecutorShell,
     JobRetentionService,
-    PartInputFactory,
     PartResultsFactory,
     RecentAborts,
     ScriptLoader,
@@ -48,21 +43,6 @@ const createRunningItems = (node: NodeId, shell: ExecutorShell) =>
     { provide: RunningItems, useFactory: createRunningItems, inject: [NODE_ID, ExecutorShell] },
     { provide: TermGuard, useFactory: createTermGuard, inject: [ExecutorSettings, NODE_ID, CLOCK, BUS, LOGGER] },
   ],
-  exports: [ExecutorShell],
+  exports: [ExecutorShell, JobRetentionService],
 })
-export class AttemptsModule implements OnModuleInit {
-  constructor(
-    private readonly settings: ExecutorSettings,
-    private readonly workers: WorkersService,
-    private readonly budget: OutputBudget,
-    private readonly outbox: Outbox,
-    private readonly shell: ExecutorShell,
-  ) {}
-
-  /** The attempts whose output has survived a restart are open again, so that the first heartbeat lists them and they do not run twice. */
-  async onModuleInit(): Promise<void> {
-    const kept = await this.outbox.open();
-    this.shell.start(this.settings.DAS_SLOTS, this.workers.pools.gpus, kept);
-    this.budget.watch((full) => this.shell.setBufferFull(full));
-  }
-}
+export class AttemptsModule {}

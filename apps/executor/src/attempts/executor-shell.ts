@@ -1,5 +1,4 @@
 import {
-  type Assignment,
   type BodyOf,
   type JobSpec,
   type ReplyOf,
@@ -21,8 +20,9 @@ import {
 import type { Cancel, JobId, NodeId } from '@das/kernel';
 import { type ServiceBus, listen } from '@das/messaging';
 import { BUS, LOGGER, type Logger, NODE_ID } from '@das/platform';
-import { Inject, Injectable } from '@nestjs/common';
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { Outbox } from '../output/outbox.js';
+import { OutputBudget } from '../output/output.js';
 import { AttemptServices } from './attempt-services.js';
 import { JobRetentionService } from './job-retention.service.js';
 import { TermGuard } from './term-guard.js';
@@ -30,36 +30,38 @@ import { OpenAttempts } from './open-attempts.js';
 
 /** Passes events to the executor's state machine one at a time, and performs the effects that the state machine returns. */
 @Injectable()
-export class ExecutorShell {
+export class ExecutorShell implements OnModuleInit {
   #state: ExecutorState | undefined;
   readonly attempts: OpenAttempts;
   /** The subscriptions to the ends of the jobs that have attempts or workers on this node. */
   readonly #jobs = new Map<JobId, Cancel>();
-  /** The jobs of `#jobs` that this node runs remotely. */
-  readonly #remoteJobs = new Set<JobId>();
 
   constructor(
     @Inject(NODE_ID) node: NodeId,
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(LOGGER) log: Logger,
-    services: AttemptServices,
+    private readonly services: AttemptServices,
     private readonly retention: JobRetentionService,
     private readonly terms: TermGuard,
     private readonly outbox: Outbox,
+    private readonly budget: OutputBudget,
   ) {
     const machine = { getState: () => this.state, handle: (event: ExecutorEvent) => void this.#handle(event) };
     this.attempts = new OpenAttempts({ node, bus, log }, services, outbox, machine);
   }
 
-  /** `kept`: the attempts whose output was already in the spool when the service started. */
-  start(slots: number, gpus: number, kept: readonly Assignment[]): void {
-    this.#state = createExecutor(slots, this.terms.read(), gpus);
-    for (const { job } of kept) this.#watchJob(job);
-    this.#handle({ kind: 'restored', assignments: kept });
+  /** The attempts whose output has survived a restart are open again, so that the first heartbeat lists them and they do not run twice. */
+  async onModuleInit(): Promise<void> {
+    const restored = await this.outbox.open();
+    const { slots, pools } = this.services.workers;
+    this.#state = createExecutor(slots, this.terms.read(), pools.gpus);
+    for (const { job } of restored) this.#watchJob(job);
+    this.#handle({ kind: 'restored', assignments: restored });
     this.outbox.start({
       onHandedOver: (key) => this.attempts.handOver(key),
       onEnded: (key, assignment, kind, report) => this.attempts.end(key, assignment, kind, report),
     });
+    this.budget.watch((full) => this.#handle({ kind: 'bufferChanged', full }));
   }
 
   get state(): ExecutorState {
@@ -69,7 +71,6 @@ export class ExecutorShell {
 
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
     this.#watchJob(spec.job);
-    if (assignments.some(({ remoteUse }) => remoteUse !== undefined)) this.#remoteJobs.add(spec.job);
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     const { highestTerm } = this.state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
@@ -82,18 +83,12 @@ export class ExecutorShell {
     return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.state.highestTerm };
   }
 
-  /** Returns whether a part of the job can start here without the leader. Only the leader decides what may run remotely. */
-  isWarmFor(job: JobId): boolean {
-    return this.retention.hasIdleWorker(job) && !this.#remoteJobs.has(job);
-  }
-
   /** Cancels the subscriptions for jobs that have no attempt, no worker and no files here. */
   forgetIdleJobs(): void {
     const active = new Set([...this.state.attempts.values()].map(({ assignment }) => assignment.job));
     for (const [job, cancel] of this.#jobs) {
       if (active.has(job) || !this.retention.releaseIfUnused(job)) continue;
       this.#jobs.delete(job);
-      this.#remoteJobs.delete(job);
       cancel();
     }
   }
@@ -109,10 +104,6 @@ export class ExecutorShell {
   #endJob(ended: BodyOf<typeof jobEnded>): void {
     this.#handle(toJobEndedEvent(ended));
     this.retention.releaseEnded(ended);
-  }
-
-  setBufferFull(full: boolean): void {
-    this.#handle({ kind: 'bufferChanged', full });
   }
 
   /** Rejects new attempts, and returns the queued attempts to the leader. */

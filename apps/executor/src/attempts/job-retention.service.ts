@@ -14,13 +14,14 @@ export class JobRetentionService {
     @Optional() private readonly workspaces?: WorkspaceJobs,
   ) {}
 
-  hasIdleWorker(job: JobId): boolean {
-    return this.workers.pools.hasIdle(job);
+  /** Returns whether a part of the job can start here without the leader. */
+  isWarmFor(job: JobId): boolean {
+    return this.workers.pools.hasIdle(job) && this.workspaces?.needsLeader(job) !== true;
   }
 
   /** Must be called regularly for a job that has no attempt here. Returns whether the node has now forgotten the job. */
   releaseIfUnused(job: JobId): boolean {
-    if (this.hasIdleWorker(job) || this.workspaces?.keepIdle(job) === true) return false;
+    if (this.workers.pools.hasIdle(job) || this.workspaces?.keepIdle(job) === true) return false;
     void this.bundles.ofJobs.forget(job);
     return true;
   }

@@ -17,7 +17,7 @@ import { type ServiceContext, createAttemptTraceparent, withSpan } from '@das/pl
 import type { Outbox } from '../output/outbox.js';
 import { RefusedError } from '@das/store-client';
 import type { WorkingAttempt } from './running-items.js';
-import { isJobEndedFault, toIncompatibility } from '../output/store-faults.js';
+import { isExpectedRefusal, isJobEndedFault, toIncompatibility } from '../output/store-faults.js';
 import type { AttemptServices } from './attempt-services.js';
 import { Attempt } from './attempt.js';
 import { NothingFinishedError } from './stopping/early-finish.js';
@@ -111,9 +111,7 @@ export class OpenAttempts {
     if (error instanceof RefusedError) {
       return this.end(key, assignment, 'returned', { outcome: error.outcome });
     }
-    // Every job with a workspace begins in this way on a node that supports remote execution. A question is no fault either.
-    const isExpected = ['REMOTE_NEEDED', 'ACCESS_PENDING'].includes(toIncompatibility(error).incompatible?.code ?? '');
-    const level = isExpected || error instanceof NothingFinishedError ? 'debug' : 'warn';
+    const level = isExpectedRefusal(error) || error instanceof NothingFinishedError ? 'debug' : 'warn';
     this.context.log[level](
       { job: assignment.job, part: assignment.part, attempt: assignment.attempt, err: error },
       `the attempt was returned to the leader: ${getErrorMessage(error)}`,
@@ -181,6 +179,7 @@ export class OpenAttempts {
     });
   }
 
+  /** Like {@link limitWait}, this concerns only the remote attempts of workspace jobs. */
   takeBack(entry: AttemptEntry): void {
     this.#takeBack(entry).catch(this.#logStopError);
   }

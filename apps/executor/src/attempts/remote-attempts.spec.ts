@@ -42,7 +42,7 @@ describe('a take-back', () => {
     const environments = createRemoteEnvironments(part);
     const services = createServices(new FakeClock(), worker, { environments });
     const publish = jest.fn();
-    const shell = startShell(services, publish);
+    const shell = await startShell(services, publish);
     const { options: defaults, ...rest } = createSpec();
     const spec = { ...rest, input: { kind: 'range', from: 0, to: 1 }, options: { ...defaults, ...options } } as JobSpec;
     const assignment = { ...toAssignment('map'), remoteUse: use };
@@ -92,7 +92,7 @@ it('lets a remote node fetch the inputs of a queued part, and start it while one
   const services = createServices(new FakeClock(), worker, {
     environments,
   });
-  const shell = startShell(services, quiet);
+  const shell = await startShell(services, quiet);
   const assignments = [1, 2, 3].map((attempt) => ({
     ...toAssignment('map'),
     attempt,

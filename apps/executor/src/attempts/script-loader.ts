@@ -10,6 +10,7 @@ import {
   type ScriptJob,
   WorkerExitedError,
   createAbortFailure,
+  createImportFailure,
   createImportTimeoutFailure,
 } from '@das/workers';
 import { Inject, Injectable } from '@nestjs/common';
@@ -17,8 +18,9 @@ import { type LoadedCode, JobCode } from '../code/job-code.js';
 import { outputFolder } from '../files/collect-files.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { InputFiles } from '../files/input-files.js';
-import type { PartCommits } from './parts/part-commits.js';
-import type { RunState } from './parts/part-context.js';
+import { createCommit, failJob } from './parts/commit-request.js';
+import { toImportOutcome } from './parts/crash-outcomes.js';
+import type { PartContext, RunState } from './parts/part-context.js';
 
 /** Prepares a worker for its first part: applies the limits of the job, and imports the script. */
 @Injectable()
@@ -36,12 +38,8 @@ export class ScriptLoader {
   }
 
   /** If the import fails, returns a commit that reports the failure. @throws StoppedError. */
-  async load(
-    worker: PooledWorker,
-    { spec, signal }: { readonly spec: JobSpec; readonly signal: AbortSignal },
-    run: RunState,
-    commits: PartCommits,
-  ): Promise<Commit | undefined> {
+  async load(worker: PooledWorker, context: PartContext): Promise<Commit | undefined> {
+    const { spec, signal, run } = context;
     const { bounds, stopper } = run;
     void worker.gone.then(new FolderWatch(worker, bounds, this.clock).start());
     const taking = this.code.take(spec);
@@ -52,14 +50,15 @@ export class ScriptLoader {
     try {
       const failure = await this.#import(worker, spec, code, run);
       worker.loaded = failure === undefined;
-      return failure && commits.toImportFailureCommit(failure);
+      return failure && failJob(context, createImportFailure(failure));
     } catch (error) {
       throwIfStopped(signal);
       if (!(error instanceof WorkerExitedError)) throw error;
       const timeout = stopper.reason === 'importing' ? createImportTimeoutFailure(stopper.importMs) : undefined;
       const abort = stopper.reason === 'aborted' ? createAbortFailure(stopper.item ?? 0) : undefined;
       const { memory } = await stopper.readLimitHits();
-      return commits.toImportCrashCommit(error.exit, timeout ?? abort, { memory, ended: worker.exceeded?.limit });
+      const limit = { memory, ended: worker.exceeded?.limit };
+      return createCommit(context, toImportOutcome(context, error.exit, timeout ?? abort, limit));
     } finally {
       cancel();
     }

@@ -1,5 +1,5 @@
 import { isAbsolute } from 'node:path';
-import type { Assignment, JobSpec, OutputPiece } from '@das/contracts';
+import type { OutputPiece } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import { FolderObjectStorage, OutputStorage, type WritePage } from '@das/objects';
 import { CLOCK, NEW_ID, NODE_ID } from '@das/platform';
@@ -12,7 +12,7 @@ import { ExecutorSettings } from '../config.js';
 import { Upload } from '../files/upload.js';
 import { JobLogsService } from '../output/job-logs.service.js';
 import { LogLines } from '../output/log-lines.js';
-import type { RunState } from './parts/part-context.js';
+import type { AttemptTask, RunState } from './parts/part-context.js';
 
 /** What a worker and its commands print during one attempt. */
 export interface WorkerLog {
@@ -21,12 +21,6 @@ export interface WorkerLog {
   /** Set by {@link close}. Resolves when the lines are stored. */
   stored?: Promise<void>;
   readonly close: () => void;
-}
-
-interface LogSubject {
-  readonly spec: JobSpec;
-  readonly assignment: Assignment;
-  readonly findItemText: (item: number) => string | undefined;
 }
 
 /** Adds all that a worker and its commands print to the log of the job. */
@@ -47,9 +41,9 @@ export class WorkerLogs {
     this.#writePage = folder?.tryPut.bind(folder);
   }
 
-  open(worker: PooledWorker, subject: LogSubject, run: RunState): WorkerLog {
+  open(worker: PooledWorker, task: AttemptTask, run: RunState): WorkerLog {
     const { node, clock, logs } = this;
-    const { spec, assignment } = subject;
+    const { spec, assignment } = task;
     const { mask, hooks } = run.setup;
     // An exclusive job belongs to one program, which copies the log to its own streams. Older nodes would reject a new field for that.
     const hasPartialLines = spec.input.kind === 'blocks' && spec.input.open?.exclusive === true;
@@ -59,7 +53,7 @@ export class WorkerLogs {
       lines.addLogText(stream, text);
     };
     const log: WorkerLog = {
-      outputs: this.#openOutputs(subject, run, lines),
+      outputs: this.#openOutputs(task, run, lines),
       close() {
         log.outputs.close();
         log.stored = lines.finish();
@@ -69,7 +63,7 @@ export class WorkerLogs {
   }
 
   /** Connects the output of a command's items to the storage, the log and the events of its job. */
-  #openOutputs({ spec, assignment, findItemText }: LogSubject, state: RunState, lines: LogLines): ItemOutputs {
+  #openOutputs({ spec, assignment, input }: AttemptTask, state: RunState, lines: LogLines): ItemOutputs {
     const { node, clock } = this;
     const { command } = spec;
     const { job, jobSlot: slot } = assignment;
@@ -81,7 +75,7 @@ export class WorkerLogs {
     return new ItemOutputs({
       logBytesMax: state.bounds.logBytes,
       mask,
-      findItemText,
+      findItemText: input.findText,
       onLost: (item) => state.stopper.stop('disk', item),
       startUpload: () => new Upload((bytes) => this.storage.store(freeAfterUse(bytes), job, writePage)),
       origin: { ...(command?.timed === true && { node }), ...(run !== undefined && { run }) },

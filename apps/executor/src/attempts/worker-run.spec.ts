@@ -3,6 +3,7 @@ import { FakeClock } from '@das/testing';
 import type { CommandRun } from '../commands/command-run.js';
 import { createPrintingWorker, createServices, createSpec, toAssignment } from '../testing/attempt-fakes.js';
 import { quiet } from '../testing/fixtures.js';
+import { PartInput } from './parts/part-input.js';
 import { PartRecall } from './parts/part-recall.js';
 import { WorkerRun } from './worker-run.js';
 
@@ -13,8 +14,9 @@ async function listCalls(facts: readonly Fact[]): Promise<string[]> {
   const calls: string[] = [];
   const record = (call: string) => () => void calls.push(call);
   const worker = Object.assign(createPrintingWorker(), { kill: record('kill'), cancel: record('cancel') });
-  worker.runtime.run = async () => {
+  worker.runtime.run = async (_work, sink) => {
     if (facts.includes('fails')) throw new Error('failed');
+    await sink.addResults(1, Buffer.from('1\n'));
     return { kind: 'ended', items: 0, isSpent: facts.includes('notLoaded') };
   };
   const clock = new FakeClock();
@@ -22,16 +24,15 @@ async function listCalls(facts: readonly Fact[]): Promise<string[]> {
     pools: { acquire: async () => worker, release: record('release') },
   });
   const spec = { ...createSpec(), input: { kind: 'range', from: 0, to: 1 } } as JobSpec;
-  const assignment = toAssignment('main');
+  const assignment = toAssignment('map');
   const signal = facts.includes('isStopped') ? AbortSignal.abort() : new AbortController().signal;
-  const input = services.inputs.create(spec, assignment, signal);
-  const fake = { start: () => true, end: record('await command') } as unknown as CommandRun;
-  const subject = { spec, assignment, signal, input, command: facts.includes('isCommand') ? fake : undefined };
-  const run = new WorkerRun(services, subject);
+  const input = new PartInput(services, spec, assignment);
+  const fake = { start: () => true, result: { exitCode: 0 }, end: record('await command') } as unknown as CommandRun;
+  const task = { spec, assignment, signal, input, command: facts.includes('isCommand') ? fake : undefined };
+  const run = new WorkerRun(services, task);
   jest.spyOn(run.early, 'isRequested', 'get').mockReturnValue(facts.includes('finishesEarly'));
   jest.spyOn(run.early, 'end').mockImplementation(async () => record('end early')());
-  const results = services.results.create({ ...subject, run }, { open: jest.fn() });
-  jest.spyOn(results.sink, 'toCommit').mockResolvedValue({ request: {} } as never);
+  const results = services.results.create(task, run, { open: jest.fn() });
   await run.run(new PartRecall(results, clock, signal), { onBegun: quiet, onDivided: quiet }).catch(record('throw'));
   expect({ worker: run.worker, aborted: input.signal.aborted }).toEqual({ worker: undefined, aborted: true });
   return calls;

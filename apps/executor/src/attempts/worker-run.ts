@@ -1,13 +1,15 @@
-import { type Assignment, type JobSpec, getOpenInput, graceMsDefault } from '@das/contracts';
+import { getOpenInput, graceMsDefault } from '@das/contracts';
 import { type WorkerSetup, noMask } from '@das/environments';
 import type { Commit } from '@das/executor-core';
 import { withSpan } from '@das/platform';
 import { type Exit, drainEventLoop } from '@das/sandbox';
 import { throwIfStopped } from '@das/store-client';
 import { type EffectiveLimits, type PooledWorker, type RunResult, combineLimits } from '@das/workers';
-import type { CommandRun } from '../commands/command-run.js';
+import { createLostFailure } from '../commands/command-failures.js';
 import type { AttemptServices } from './attempt-services.js';
-import type { PartInput } from './parts/part-input.js';
+import { failJob } from './parts/commit-request.js';
+import { toRunCommit } from './parts/part-commits.js';
+import type { AttemptTask } from './parts/part-context.js';
 import type { DivisionListener, PartRecall } from './parts/part-recall.js';
 import type { PartResults } from './parts/part-results.js';
 import { EarlyFinish } from './stopping/early-finish.js';
@@ -16,15 +18,6 @@ import type { WorkerLog } from './worker-logs.js';
 
 /** Time by which the SIGTERM of a node can follow that of its worker (ms). */
 const shutdownLagMs = 1_000;
-
-interface RunSubject {
-  readonly spec: JobSpec;
-  readonly assignment: Assignment;
-  /** Aborted when the attempt is stopped. */
-  readonly signal: AbortSignal;
-  readonly input: PartInput;
-  readonly command: CommandRun | undefined;
-}
 
 interface RunListener {
   /** Called when the worker begins with the import or the part. */
@@ -47,22 +40,21 @@ export class WorkerRun {
 
   constructor(
     private readonly services: Pick<AttemptServices, 'clock' | 'workers' | 'scripts' | 'logs'>,
-    private readonly subject: RunSubject,
+    private readonly task: AttemptTask,
   ) {
-    const { limits = {}, timeoutMs, halt } = subject.spec.options;
+    const { limits = {}, timeoutMs, halt } = task.spec.options;
     const isWaiting = (): boolean => this.setup.binding.isWaiting?.() === true;
     this.bounds = combineLimits(limits, services.workers.limits);
     this.stopper = new WorkerStopper(services.clock, timeoutMs, this.bounds.wallMs, isWaiting);
     this.early = new EarlyFinish(services.clock, halt?.startsWith('soon'));
   }
 
-  /** Returns the commit of the part. @throws the errors of `WorkerPools.acquire`, and those of `PartCommits.toCommit`. */
+  /** Returns the commit of the part. @throws the errors of `WorkerPools.acquire`, and those of {@link toRunCommit}. */
   async run(recall: PartRecall, listener: RunListener): Promise<Commit> {
-    const { spec, assignment, input } = this.subject;
     recall.current.enter('start');
     const worker = await this.#acquire();
     // The log stays open until the worker is released, because a command can print until it has ended.
-    this.log = this.services.logs.open(worker, { spec, assignment, findItemText: input.findText }, this);
+    this.log = this.services.logs.open(worker, this.task, this);
     const commit = await this.#hold(worker, () => this.#use(worker, recall, listener)).finally(this.log.close);
     await this.setup.hooks?.afterRelease?.();
     return commit;
@@ -70,7 +62,7 @@ export class WorkerRun {
 
   /** Resolves when the worker has exited. A `split` and a command get time to clean up. */
   async cancel(): Promise<void> {
-    const { spec, assignment, command } = this.subject;
+    const { spec, assignment, command } = this.task;
     if (command === undefined) return this.worker?.cancel(assignment.kind === 'split' ? splitGraceMs : undefined);
     await this.worker?.cancel(spec.command?.graceMs ?? graceMsDefault);
     await command.end();
@@ -78,7 +70,7 @@ export class WorkerRun {
   }
 
   #acquire(): Promise<PooledWorker> {
-    const { spec, assignment } = this.subject;
+    const { spec, assignment } = this.task;
     return this.services.workers.pools.acquire({
       ...this.setup.binding,
       language: spec.language,
@@ -93,7 +85,7 @@ export class WorkerRun {
 
   /** Holds the worker while `use` runs. Afterwards, the worker returns to its pool, or stops if it cannot run another part. */
   async #hold(worker: PooledWorker, use: () => Promise<Commit>): Promise<Commit> {
-    const { assignment, signal, input, command } = this.subject;
+    const { assignment, signal, input, command } = this.task;
     this.worker = worker;
     this.stopper.setWorker(worker);
     worker.items = assignment;
@@ -131,11 +123,14 @@ export class WorkerRun {
     { onBegun, onDivided }: RunListener,
   ): Promise<{ commit: Commit; end?: RunResult }> {
     const { scripts, clock } = this.services;
-    const { sink, assignment } = recall.current;
+    const { context } = recall.current;
+    const { assignment, command, workers } = context;
     onBegun();
-    const failed = worker.loaded ? undefined : await scripts.load(worker, this.subject, this, sink);
+    const failed = worker.loaded ? undefined : await scripts.load(worker, context);
     if (failed !== undefined) return { commit: failed };
-    if (this.subject.command?.start(worker, this.setup.mask) === false) return { commit: sink.toLostCommit() };
+    // A command that may have started in an earlier run must not run a second time.
+    if (command?.start(worker, this.setup.mask) === false)
+      return { commit: failJob(context, createLostFailure(workers.node)) };
     recall.current.beganMs = clock.monotonic();
     const attributes = { pid: worker.process.pid, 'das.part': assignment.part };
     const runItems = () => this.#runItems(worker, recall, onDivided);
@@ -145,14 +140,14 @@ export class WorkerRun {
 
   /** Gives the items to the worker, and watches the time limits while it sends their results to the sink. */
   async #runItems(worker: PooledWorker, recall: PartRecall, onDivided: DivisionListener): Promise<RunResult> {
-    const { input, signal } = this.subject;
+    const { input, signal } = this.task;
     const work = await input.openWork(worker, this.setup.hooks, (phase) => recall.current.enter(phase));
     const cancel = this.stopper.watchRun(worker, work);
     recall.current.enter('run');
     try {
       throwIfStopped(signal);
       if (work.kind === 'map') this.early.open(worker.runtime, work.overlap !== undefined);
-      const running = recall.run(worker, work, onDivided);
+      const running = recall.watch(worker, onDivided, (sink) => worker.runtime.run(work, sink));
       const end = await (work.kind === 'split' ? this.stopper.guardSplit(worker, running) : running);
       throwIfStopped(signal);
       return end;
@@ -173,9 +168,9 @@ export class WorkerRun {
     if (end.kind === 'fatal' || ('isSpent' in end && end.isSpent === true)) worker.loaded = false;
     const diedInShutdown = end.kind === 'gone' && (await this.#isShutdown(end.exit));
     const memory = end.kind === 'gone' && (await stopper.readLimitHits()).memory;
-    const isCut = this.subject.input.files?.isCut === true;
+    const isCut = this.task.input.files?.isCut === true;
     const stop = { reason: stopper.reason, finishesEarly: early.isRequested, diedInShutdown, isCut };
-    const commit = await results.sink.toCommit(end, { busyMs, item, startedUpTo, memory, ...stop });
+    const commit = await toRunCommit(results, end, { busyMs, item, startedUpTo, memory, ...stop });
     return results.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
   }
 
@@ -183,7 +178,7 @@ export class WorkerRun {
   async #isShutdown(exit: Exit): Promise<boolean> {
     if (exit.signal !== 'SIGTERM' || this.stopper.reason !== undefined) return false;
     const isRequested = await this.early.waitForRequest(shutdownLagMs);
-    throwIfStopped(this.subject.signal);
+    throwIfStopped(this.task.signal);
     return isRequested;
   }
 }

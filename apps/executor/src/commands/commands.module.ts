@@ -3,7 +3,6 @@ import { NODE_ID } from '@das/platform';
 import { Module } from '@nestjs/common';
 import { ExecutorSettings, getCommandFolder } from '../config.js';
 import { MarkerCleanupService } from './marker-cleanup.service.js';
-import { CommandRunFactory } from './command-run.factory.js';
 import { StartMarkers } from './start-markers.js';
 
 const createMarkers = (settings: ExecutorSettings, node: NodeId) => new StartMarkers(getCommandFolder(settings, node));
@@ -11,10 +10,9 @@ const createMarkers = (settings: ExecutorSettings, node: NodeId) => new StartMar
 /** The start markers that prevent a second start of a command that must run once. */
 @Module({
   providers: [
-    CommandRunFactory,
     MarkerCleanupService,
     { provide: StartMarkers, useFactory: createMarkers, inject: [ExecutorSettings, NODE_ID] },
   ],
-  exports: [CommandRunFactory],
+  exports: [StartMarkers],
 })
 export class CommandsModule {}

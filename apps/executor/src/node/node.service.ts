@@ -5,6 +5,7 @@ import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
 import { CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { ExecutorShell } from '../attempts/executor-shell.js';
+import { JobRetentionService } from '../attempts/job-retention.service.js';
 import { ExecutorSettings } from '../config.js';
 import { describeStartFailures, needsRestart } from '../workers/start-watch.js';
 import { WorkersService } from '../workers/workers.service.js';
@@ -28,6 +29,7 @@ export class NodeService implements OnApplicationBootstrap {
     @Inject(DESCRIBE_NODE) private readonly describe: ServiceContext['describe'],
     private readonly settings: ExecutorSettings,
     private readonly shell: ExecutorShell,
+    private readonly retention: JobRetentionService,
     private readonly workers: WorkersService,
     private readonly heartbeats: HeartbeatsService,
     private readonly record: NodeRecord,
@@ -107,7 +109,7 @@ export class NodeService implements OnApplicationBootstrap {
    * slots.
    */
   countFreeSlots(warmFor?: JobId): number {
-    const isCold = warmFor !== undefined && !this.shell.isWarmFor(warmFor);
+    const isCold = warmFor !== undefined && !this.retention.isWarmFor(warmFor);
     return this.isDrained || isCold ? 0 : countFreeSlots(this.shell.state);
   }
 

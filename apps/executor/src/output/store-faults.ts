@@ -21,6 +21,10 @@ const endedCodes: ReadonlySet<ErrorCode> = new Set(['JOB_NOT_FOUND', 'JOB_ENDED'
 export const isPermanent = (error: unknown): error is Fault => error instanceof Fault && permanentCodes.has(error.code);
 export const isJobEndedFault = (error: unknown): boolean => error instanceof Fault && endedCodes.has(error.code);
 
+/** Every workspace job begins with the first of these refusals on a remote node. A question to the submitter is no fault either. */
+export const isExpectedRefusal = (error: unknown): boolean =>
+  error instanceof NodeIncompatibleError && ['REMOTE_NEEDED', 'ACCESS_PENDING'].includes(error.failure);
+
 /**
  * Returns the reason why this node cannot run the job, as a property for the report to the leader. Returns an empty object for any error
  * that is not a NodeIncompatibleError.

@@ -7,12 +7,10 @@ import type { FakeClock } from '@das/testing';
 import type { LogListener, PooledWorker, RunResult } from '@das/workers';
 import { AttemptServices } from '../attempts/attempt-services.js';
 import { ExecutorShell } from '../attempts/executor-shell.js';
-import { PartInputFactory } from '../attempts/parts/part-input.js';
 import { PartResultsFactory } from '../attempts/parts/part-results.factory.js';
 import { ScriptLoader } from '../attempts/script-loader.js';
 import { RecentAborts } from '../attempts/stopping/recent-aborts.js';
 import { WorkerLogs } from '../attempts/worker-logs.js';
-import { CommandRunFactory } from '../commands/command-run.factory.js';
 import type { EnvironmentsService } from '../environments/environments.service.js';
 import { JobLogsService } from '../output/job-logs.service.js';
 import { OutputBudget } from '../output/output.js';
@@ -79,7 +77,7 @@ interface Fakes {
 /** Returns the real providers of an attempt, over a fake store, fake code and a pool with one worker. */
 export function createServices(clock: FakeClock, worker: PooledWorker, fakes: Fakes = {}): AttemptServices {
   const {
-    pools = { acquire: async () => worker, release: quiet },
+    pools = { gpus: 0, acquire: async () => worker, release: quiet },
     logs = new JobLogsService(new MemoryEventLog(), clock, quietLog),
     environments = { create: () => ({ open: async () => emptySetup }) },
   } = fakes;
@@ -87,28 +85,43 @@ export function createServices(clock: FakeClock, worker: PooledWorker, fakes: Fa
   const unused = undefined as never;
   const workers = { node, pools, limits: testNodeLimits, slots: 4, sandbox: {} } as WorkersService;
   const code = { ensure: async () => undefined, take: async () => ({ text: '', release: quiet }) };
-  const inputs = new PartInputFactory(confirming as never, unused, unused);
+  const store = confirming as never;
   const budget = new OutputBudget(1);
   return new AttemptServices(
     clock,
-    inputs,
+    store,
+    unused,
+    unused,
     environments as EnvironmentsService,
     new RecentAborts(clock),
     workers,
     new ScriptLoader(node, clock, code as never, unused),
-    new CommandRunFactory(node, clock, unused, unused),
+    unused,
     new WorkerLogs(node, clock, createId, logs, unused, {} as never),
-    new PartResultsFactory(clock, createId, fakes.locks as never, unused, logs, workers, inputs, unused, budget),
+    new PartResultsFactory(
+      clock,
+      createId,
+      workers,
+      store,
+      budget,
+      unused,
+      logs,
+      fakes.locks as never,
+      unused,
+      unused,
+      unused,
+    ),
   );
 }
 
 /** Starts a shell with one slot. */
-export function startShell(services: AttemptServices, publish: () => void): ExecutorShell {
+export async function startShell(services: AttemptServices, publish: () => void): Promise<ExecutorShell> {
   const bus = { publish, subscribe: async () => quiet } as never;
+  const withOneSlot = { ...services, workers: { ...services.workers, slots: 1 } as WorkersService };
   const terms = { read: () => 1 } as never;
-  const outbox = { start: quiet, drop: quiet } as never;
-  const shell = new ExecutorShell(node, bus, quietLog, services, {} as never, terms, outbox);
-  shell.start(1, 0, []);
+  const outbox = { open: async () => [], start: quiet, drop: quiet } as never;
+  const shell = new ExecutorShell(node, bus, quietLog, withOneSlot, {} as never, terms, outbox, new OutputBudget(1));
+  await shell.onModuleInit();
   return shell;
 }
 

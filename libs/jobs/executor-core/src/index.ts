@@ -22,6 +22,7 @@ export {
   type AttemptReport,
   type Commit,
   type CommitResult,
+  type RecordedPart,
   createFatalCommit,
   findQuietCode,
   toAttemptReport,
@@ -72,24 +73,3 @@ export { type AttemptPhase, PhaseTimer } from './core/phase-timer.js';
 export { type FoundFile, type SpoolFile, toSpoolName } from './spool-file.js';
 export { FolderSpool } from './folder-spool.js';
 export { decideRetirement } from './core/retirement.js';
-export {
-  type Accepted,
-  type EndRecord,
-  type Journal,
-  type JournalRecord,
-  formatJournal,
-  listRemainingRecords,
-  parseJournal,
-} from './core/journal/records.js';
-export {
-  type JournalScan,
-  type FoundJournal,
-  type Leftovers,
-  type Recovery,
-  concernsPart,
-  findLeftovers,
-  planRecovery,
-} from './core/journal/recovery.js';
-export { readRecordedItems, takeOverJournals } from './finished-work.js';
-export type { RecordedPart } from './core/journal/recorded-part.js';
-export { createReplayFault, decodeResults, encodeResults } from './recorded-results.js';

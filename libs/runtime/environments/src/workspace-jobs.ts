@@ -18,6 +18,9 @@ export abstract class WorkspaceJobs {
   /** Returns whether this node has the account and the files of a submitter. */
   abstract isOwn(workspace: string): Promise<boolean>;
 
+  /** Returns whether only the leader may start a part of the job here, because it decides what runs remotely. */
+  abstract needsLeader(job: JobId): boolean;
+
   /** Called regularly for a job that has no attempt and no worker here. Returns whether the node still has data of it. */
   abstract keepIdle(job: JobId): boolean;
 

@@ -65,3 +65,21 @@ export {
 export { OlderManifestError, ignoreOlderManifest } from './manifests/older-manifest.js';
 export { PartRecord, PartRecords, RecordDraft } from './manifests/part-record.js';
 export { type ManifestRequest, type ProgramFacts, manifestRequestSchema } from './manifests/schema.js';
+export {
+  type Accepted,
+  type EndRecord,
+  type JournalRecord,
+  formatJournal,
+  listRemainingRecords,
+  parseJournal,
+} from './core/journal/records.js';
+export {
+  type FoundJournal,
+  type JournalScan,
+  type Recovery,
+  concernsPart,
+  findLeftovers,
+  planRecovery,
+} from './core/journal/recovery.js';
+export { readRecordedItems, takeOverJournals } from './finished-work.js';
+export { createReplayFault, decodeResults, encodeResults } from './recorded-results.js';

@@ -1,3 +1,4 @@
+export { workspaceConfig } from './config.js';
 export { WorkspaceModule } from './workspace.module.js';
 
 // The tests of the executor check how these classes work together with it.

@@ -18,6 +18,9 @@ const lastFlushMs = 3_000;
 /** The entry of the extension. {@link WorkspaceJobs} says when the executor calls each method. */
 @Injectable()
 export class WorkspaceJobsService implements WorkspaceJobs {
+  /** The jobs for which the leader has permitted remote execution on this node. */
+  readonly #permitted = new Set<JobId>();
+
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(NEW_ID) private readonly createId: () => string,
@@ -32,6 +35,7 @@ export class WorkspaceJobsService implements WorkspaceJobs {
 
   createEnvironment(attempt: AttemptView): Environment {
     const { clock, createId, store, workspaces, mounts, transfers, remoteJobs, flusher } = this;
+    if (attempt.assignment.remoteUse !== undefined) this.#permitted.add(attempt.spec.job);
     const { node, executor } = this.machine;
     const environments = chooseEnvironments({ node, traits: executor, workspaces, mounts, transfers });
     const records = { node, createId, store, logs: executor, workspaces, flusher };
@@ -46,8 +50,14 @@ export class WorkspaceJobsService implements WorkspaceJobs {
     return this.workspaces.isOwn(workspace);
   }
 
+  needsLeader(job: JobId): boolean {
+    return this.#permitted.has(job);
+  }
+
   keepIdle(job: JobId): boolean {
-    return this.remoteJobs.keepIdle(job);
+    if (this.remoteJobs.keepIdle(job)) return true;
+    this.#permitted.delete(job);
+    return false;
   }
 
   endJob(job: JobId): void {

@@ -1,6 +1,7 @@
 import type { SchedulerEffect, SchedulerEvent, SchedulerState, onCoordinator } from '@das/scheduler';
 import type { MemoryData } from '@das/store-core/testing';
-import type { ExecutorEvent, ExecutorState, Step, planRecovery } from '@das/executor-core';
+import type { ExecutorEvent, ExecutorState, Step } from '@das/executor-core';
+import type { planRecovery } from '@das/local-workspaces';
 import type { Operations } from './operations.js';
 
 export type SchedulerStep = (scheduler: SchedulerState, event: SchedulerEvent, now: number) => SchedulerEffect[];

@@ -1,4 +1,4 @@
-import type { JournalScan, Recovery } from '@das/executor-core';
+import type { JournalScan, Recovery } from '@das/local-workspaces';
 import type { Mutation } from '../cluster/mutation.js';
 import {
   remoteNodeDiesBeforeCommit,

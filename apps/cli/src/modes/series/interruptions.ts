@@ -1,7 +1,13 @@
 /* Decides what an ended job has left besides its stored results (ADR 131). */
 import { type Ranges, includesItem, mergeRanges, subtractRanges, toItemRanges } from '@das/contracts';
-import { type EndRecord, type JournalScan, findLeftovers } from '@das/executor-core';
-import { type Intent, findInDoubt, findUnflushed } from '@das/local-workspaces';
+import {
+  type EndRecord,
+  type JournalScan,
+  type Intent,
+  findLeftovers,
+  findInDoubt,
+  findUnflushed,
+} from '@das/local-workspaces';
 
 export interface JobRecoveryData {
   readonly findings: JournalScan;

@@ -13,10 +13,12 @@ import {
   mergeRanges,
   seriesEntriesMax,
 } from '@das/contracts';
-import { type EndRecord, readRecordedItems, takeOverJournals } from '@das/executor-core';
 import {
+  type EndRecord,
   type LocalJobRecord,
   type ManifestFolder,
+  readRecordedItems,
+  takeOverJournals,
   findChangedInputs,
   readInputStamp,
   readMachineFingerprint,

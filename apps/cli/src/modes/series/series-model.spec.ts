@@ -1,15 +1,17 @@
 // @tier ci
 /* Plays random sequences of what people do against the pure rules of a series, and compares them with a plain set of finished items. */
 import { type JobState, type Variables, includesItem, listRangeItems } from '@das/contracts';
-import { type JournalRecord, formatJournal, parseJournal } from '@das/executor-core';
-import { type EarlierFacts, SeriesMatch, decideSearch, isConflictingJob } from '@das/store-core';
 import {
+  type JournalRecord,
   type Intent,
   type Member,
+  formatJournal,
+  parseJournal,
   selectHistoryJobs,
   selectConflictingJobs,
   compareEnvironments,
 } from '@das/local-workspaces';
+import { type EarlierFacts, SeriesMatch, decideSearch, isConflictingJob } from '@das/store-core';
 import fc from 'fast-check';
 import { findInterruptions } from './interruptions.js';
 

@@ -1,9 +1,10 @@
-import type { Assignment, Failure, ItemFailure, JobSpec } from '@das/contracts';
+/* Decides which items fail, and which run again, after their worker has exited. */
+import type { Failure, ItemFailure } from '@das/contracts';
 import { type PartOutcome, startedItemsMax, toCrashOutcome, toSharedCrashOutcome } from '@das/executor-core';
 import type { Exit } from '@das/sandbox';
 import { type ExitCause, type LimitKind, createExitFailure } from '@das/workers';
-import { withWiderRetry } from '../stopping/job-limits.js';
-import type { CommitFactory } from './commit-factory.js';
+import { competesForMemory, withWiderRetry } from '../stopping/job-limits.js';
+import { addOrigin, findItemText, toFailedOutcome } from './commit-request.js';
 import type { PartContext, RunDetails } from './part-context.js';
 
 /** The limits that a worker has reached during the import. */
@@ -19,75 +20,76 @@ interface Received {
   readonly failures: readonly ItemFailure[];
 }
 
-/** Decides which items fail, and which run again, after their worker has exited. */
-export class CrashOutcomes {
-  constructor(
-    private readonly spec: JobSpec,
-    private readonly part: Assignment,
-    private readonly context: PartContext,
-    private readonly commits: Pick<CommitFactory, 'withOrigin' | 'toFailedOutcome'>,
-  ) {}
+/** Returns whether the files of the items stay with the worker until the part ends, so that they are lost with it. */
+export function losesFiles({ spec, assignment }: PartContext): boolean {
+  return spec.options.outputFiles === true || assignment.remoteUse !== undefined;
+}
 
-  /** Whether the files of the items stay with the worker until the part ends, so that they are lost with it. */
-  get losesFiles(): boolean {
-    return this.spec.options.outputFiles === true || this.part.remoteUse !== undefined;
-  }
+export function toImportOutcome(
+  context: PartContext,
+  exit: Exit,
+  reason: Failure | undefined,
+  limit: ImportLimit,
+): PartOutcome {
+  const { from, to } = context.assignment;
+  const because = { ...limit, timeoutMs: undefined };
+  const cause = reason ?? explainExit(context, from, exit, because);
+  return toCrashOutcome({ from, to }, from, undefined, addOrigin(context, cause));
+}
 
-  toImportOutcome(exit: Exit, reason: Failure | undefined, limit: ImportLimit): PartOutcome {
-    const { from, to } = this.part;
-    const because = { ...limit, timeoutMs: undefined };
-    const cause = reason ?? this.#explainExit(from, exit, because);
-    return toCrashOutcome({ from, to }, from, undefined, this.commits.withOrigin(cause));
-  }
+export function toExitOutcome(context: PartContext, exit: Exit, about: RunDetails, received: Received): PartOutcome {
+  const { from, to, kind } = context.assignment;
+  const { item, reason, memory } = about;
+  const { next, failures } = received;
+  const shared = toSharedOutcome(context, about, received);
+  if (shared !== undefined) return shared;
+  // An item can exceed these limits although its result has been received.
+  const first = reason === 'outputFiles' || reason === 'wall' ? from : next;
+  const at = item !== undefined && item >= first && item < to ? item : next;
+  const because = {
+    ended: reason === 'importing' ? undefined : reason,
+    memory,
+    timeoutMs: context.spec.options.timeoutMs,
+  };
+  const cause = explainExit(context, at, exit, because);
+  if (kind !== 'map') return toFailedOutcome(context, cause);
+  const failure = addOrigin(context, cause);
+  // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
+  if (losesFiles(context) || at < next) return toCrashOutcome({ from, to }, from, at, failure);
+  return toCrashOutcome({ from, to }, next, item, failure, failures);
+}
 
-  toExitOutcome(exit: Exit, about: RunDetails, received: Received): PartOutcome {
-    const { from, to, kind } = this.part;
-    const { item, reason, memory } = about;
-    const { next, failures } = received;
-    const shared = this.#toSharedOutcome(about, received);
-    if (shared !== undefined) return shared;
-    // An item can exceed these limits although its result has been received.
-    const first = reason === 'outputFiles' || reason === 'wall' ? from : next;
-    const at = item !== undefined && item >= first && item < to ? item : next;
-    const because = {
-      ended: reason === 'importing' ? undefined : reason,
-      memory,
-      timeoutMs: this.spec.options.timeoutMs,
-    };
-    const cause = this.#explainExit(at, exit, because);
-    if (kind !== 'map') return this.commits.toFailedOutcome(cause);
-    const failure = this.commits.withOrigin(cause);
-    // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
-    if (this.losesFiles || at < next) return toCrashOutcome({ from, to }, from, at, failure);
-    return toCrashOutcome({ from, to }, next, item, failure, failures);
-  }
+/** `wasKilled`: a process of the item was killed, probably for memory. */
+export function withMemoryRetry(
+  { run, workers, assignment }: PartContext,
+  failure: Failure,
+  wasKilled: boolean,
+): Failure {
+  if (!wasKilled || !competesForMemory(run.bounds, workers.slots)) return failure;
+  return withWiderRetry(failure, (assignment.slots ?? 1) >= workers.slots);
+}
 
-  /** `wasKilled`: a process of the item was killed, probably for memory. */
-  withMemoryRetry(failure: Failure, wasKilled: boolean): Failure {
-    return wasKilled && this.context.competesForMemory ? withWiderRetry(failure, this.context.hasAllSlots) : failure;
-  }
+/** Returns the outcome of a crash that each of several started items can have caused. Returns undefined for any other crash. */
+function toSharedOutcome(
+  context: PartContext,
+  { item = 0, startedUpTo = 0, reason }: RunDetails,
+  { next, failures }: Received,
+): PartOutcome | undefined {
+  if (reason === 'outputFiles' || reason === 'aborted') return undefined;
+  const range = { from: context.assignment.from, to: context.assignment.to };
+  const oldest = Math.max(next, item);
+  const running = { from: oldest, to: Math.min(startedUpTo, range.to, oldest + startedItemsMax) };
+  if (running.to - running.from < 2) return undefined;
+  if (losesFiles(context)) return toSharedCrashOutcome(range, range.from, running, []);
+  return toSharedCrashOutcome(range, next, running, failures);
+}
 
-  /** Returns the outcome of a crash that each of several started items can have caused. Returns undefined for any other crash. */
-  #toSharedOutcome(
-    { item = 0, startedUpTo = 0, reason }: RunDetails,
-    { next, failures }: Received,
-  ): PartOutcome | undefined {
-    if (reason === 'outputFiles' || reason === 'aborted') return undefined;
-    const range = { from: this.part.from, to: this.part.to };
-    const oldest = Math.max(next, item);
-    const running = { from: oldest, to: Math.min(startedUpTo, range.to, oldest + startedItemsMax) };
-    if (running.to - running.from < 2) return undefined;
-    if (this.losesFiles) return toSharedCrashOutcome(range, range.from, running, []);
-    return toSharedCrashOutcome(range, next, running, failures);
-  }
-
-  #explainExit(item: number, exit: Exit, cause: ExitCause): Failure {
-    const itemText = this.context.findItemText?.(item);
-    const failure = {
-      ...createExitFailure(this.part.kind, item, exit, cause, this.context.bounds.words),
-      ...(itemText !== undefined && { itemText }),
-    };
-    // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.
-    return this.withMemoryRetry(failure, cause.ended === undefined && (cause.memory || exit.signal === 'SIGKILL'));
-  }
+function explainExit(context: PartContext, item: number, exit: Exit, cause: ExitCause): Failure {
+  const itemText = findItemText(context, item);
+  const failure = {
+    ...createExitFailure(context.assignment.kind, item, exit, cause, context.run.bounds.words),
+    ...(itemText !== undefined && { itemText }),
+  };
+  // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.
+  return withMemoryRetry(context, failure, cause.ended === undefined && (cause.memory || exit.signal === 'SIGKILL'));
 }

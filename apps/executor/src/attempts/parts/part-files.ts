@@ -1,11 +1,13 @@
-import { type Assignment, type JobSpec, nameItem } from '@das/contracts';
+import { nameItem } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
-import type { EffectiveLimits, PooledWorker } from '@das/workers';
-import type { Commit } from '@das/executor-core';
+import { type PooledWorker, annotateItem } from '@das/workers';
+import { type Commit, toCrashOutcome } from '@das/executor-core';
 import { type DiscardReason, OutputFilesError, describeDiscarded } from '../../files/collect-files.js';
 import type { FileSpool } from '../../files/file-spool.js';
 import type { JobLogsService } from '../../output/job-logs.service.js';
-import type { PartSink } from './part-sink.js';
+import type { Output } from '../../output/output.js';
+import { addOrigin, createCommit, toFailedOutcome } from './commit-request.js';
+import type { PartContext } from './part-context.js';
 
 export interface FileServices {
   readonly fileSpool: FileSpool;
@@ -17,12 +19,9 @@ export class PartFiles {
   readonly #notes: Promise<void>[] = [];
 
   constructor(
-    private readonly context: FileServices,
-    private readonly spec: JobSpec,
-    private readonly assignment: Assignment,
-    private readonly part: PartSink,
-    private readonly bounds: EffectiveLimits,
-    private readonly signal: AbortSignal,
+    private readonly services: FileServices,
+    private readonly context: PartContext,
+    private readonly output: Output,
   ) {}
 
   /**
@@ -31,7 +30,7 @@ export class PartFiles {
    * @throws the errors of {@link FileSpool.collect}, except OutputFilesError.
    */
   async complete(commit: Commit, worker: PooledWorker, left: string | undefined): Promise<Commit> {
-    const { command, options } = this.spec;
+    const { command, options } = this.context.spec;
     const { outputFiles = false } = options;
     // The standard error of a command that runs once belongs to the command, and such a job has no option to keep files.
     if (left !== undefined && command?.once !== true) this.#note(left, outputFiles ? 'imported' : 'unrequested');
@@ -48,35 +47,45 @@ export class PartFiles {
       owner: account?.uid,
       codeFolder: worker.codeFolder,
       done: commit.request.done,
-      bytesMax: this.bounds.outputFileBytes,
+      bytesMax: this.context.run.bounds.outputFileBytes,
       onDiscarded: (path: string, reason: DiscardReason) => this.#note(path, reason),
     };
     try {
-      const collecting = this.context.fileSpool.collect(this.assignment, source, this.signal);
-      const rows = await waitUnlessStopped(this.signal, collecting);
+      const collecting = this.services.fileSpool.collect(this.context.assignment, source, this.context.signal);
+      const rows = await waitUnlessStopped(this.context.signal, collecting);
       // The folder is deleted as soon as the worker exits, so the list may be incomplete.
       if (!worker.alive) throw this.#createExitError(worker, commit);
-      this.part.output.addRows(rows);
+      this.output.addRows(rows);
       return commit;
     } catch (error) {
       if (!(error instanceof OutputFilesError)) throw error;
       // The files are deleted with the worker.
       worker.loaded = false;
-      return this.part.toFilesCommit(error, commit.request.busyMs);
+      return this.#toFailedCommit(error, commit.request.busyMs);
     }
   }
 
+  /** Only the item that wrote the files fails. All others run again, because one row of output can contain the results of several items. */
+  #toFailedCommit({ item, message }: OutputFilesError, busyMs: number): Commit {
+    const { context } = this;
+    const { from, to, kind } = context.assignment;
+    const failure = addOrigin(context, { code: 'ITEM_LIMIT' as const, message, annotations: [annotateItem(item)] });
+    const outcome =
+      kind === 'map' ? toCrashOutcome({ from, to }, from, item, failure) : toFailedOutcome(context, failure);
+    return createCommit(context, outcome, busyMs);
+  }
+
   #createExitError({ exceeded }: PooledWorker, { request }: Commit): OutputFilesError {
-    const { kind, from } = this.assignment;
+    const { kind, from } = this.context.assignment;
     const item = exceeded?.item ?? (request.done.at(-1)?.to ?? from + 1) - 1;
     const reason = exceeded
-      ? this.bounds.words[exceeded.limit].message
+      ? this.context.run.bounds.words[exceeded.limit].message
       : 'the worker ended before its files were stored';
     return new OutputFilesError(`${kind === 'map' ? nameItem(item) : kind}: ${reason}`, item);
   }
 
   #note(path: string, reason: DiscardReason): void {
-    const noting = this.context.logs.note(this.assignment.job, reason, describeDiscarded(path, reason));
+    const noting = this.services.logs.note(this.context.assignment.job, reason, describeDiscarded(path, reason));
     if (noting !== undefined) this.#notes.push(noting);
   }
 }

@@ -1,30 +1,19 @@
 import type { Assignment, JobSpec } from '@das/contracts';
 import type { PartItems, WorkerHooks } from '@das/environments';
 import type { AttemptPhase } from '@das/executor-core';
-import { ObjectClient } from '@das/objects';
+import type { ObjectClient } from '@das/objects';
 import { createAttemptTraceparent } from '@das/platform';
-import { StoreClient } from '@das/store-client';
+import type { StoreClient } from '@das/store-client';
 import type { Pages, PooledWorker, Work } from '@das/workers';
-import { Injectable } from '@nestjs/common';
 import type { FilePages } from '../../files/file-pages.js';
-import { InputFiles } from '../../files/input-files.js';
+import type { InputFiles } from '../../files/input-files.js';
 import { ItemPages, createObjectPages } from './store-pages.js';
 import { toWork } from './work.js';
 
-@Injectable()
-export class PartInputFactory {
-  constructor(
-    readonly store: StoreClient,
-    readonly objects: ObjectClient,
-    readonly inputFiles: InputFiles,
-  ) {}
-
-  /** `stopped` is aborted when the attempt is stopped. */
-  create(spec: JobSpec, assignment: Assignment, stopped: AbortSignal): PartInput {
-    const input = new PartInput(this, spec, assignment);
-    stopped.addEventListener('abort', () => input.close());
-    return input;
-  }
+interface InputSources {
+  readonly store: StoreClient;
+  readonly objects: ObjectClient;
+  readonly inputFiles: InputFiles;
 }
 
 /** Reads the input of one attempt from the store: the items of a `map` part with their files, or the output of the step before it. */
@@ -37,7 +26,7 @@ export class PartInput implements PartItems {
   readonly hasFiles: boolean;
 
   constructor(
-    private readonly sources: PartInputFactory,
+    private readonly sources: InputSources,
     private readonly spec: JobSpec,
     private readonly assignment: Assignment,
   ) {

@@ -1,7 +1,7 @@
 import type { Assignment } from '@das/contracts';
 import { StoppedError } from '@das/store-client';
 import { FakeClock, flushPromises } from '@das/testing';
-import type { PooledWorker, RunResult, RuntimeWorker, Work, WorkSink } from '@das/workers';
+import type { PooledWorker, RunResult, RuntimeWorker, WorkSink } from '@das/workers';
 import { createAssignment, node } from '../../testing/fixtures.js';
 import type { PartResults } from './part-results.js';
 import { PartRecall, watchSlice } from './part-recall.js';
@@ -14,10 +14,11 @@ function block({ usesLocks = false, remoteUse = undefined as Assignment['remoteU
   const calls: string[] = [];
   const control = { reply: (_children: object[]): void => undefined, sink: {} as WorkSink, isKilled: false };
   const createAttempt = (assignment: Assignment): unknown => ({
-    assignment,
-    locks: { isUsed: usesLocks },
+    context: { assignment, locks: { isUsed: usesLocks }, spec: { options: {} }, workers: { node, sandbox: {} } },
     sink: {
-      toRecallCommit: () => ({ request: { node, kept: { from: 0, to: 1 } } }),
+      next: 0,
+      failures: [],
+      mayDivide: true,
       lock: () => calls.push(`lock ${assignment.part}`),
     },
     addFiles: (commit: object) => commit,
@@ -30,11 +31,11 @@ function block({ usesLocks = false, remoteUse = undefined as Assignment['remoteU
   });
   const clock = new FakeClock();
   let counter = 0;
-  const run = (_: Work, sink: WorkSink) => ((control.sink = sink), new Promise<RunResult>(() => undefined));
-  const runtime = { run, readPosition: () => ({ item: 0, counter: counter++ }) };
+  const run = (sink: WorkSink) => ((control.sink = sink), new Promise<RunResult>(() => undefined));
+  const runtime = { readPosition: () => ({ item: 0, counter: counter++ }) };
   const worker = { runtime, kill: () => (control.isKilled = true) } as unknown as PooledWorker;
   const first = createAttempt(createAssignment({ from: 0, to: 9, timeSlice, remoteUse })) as PartResults;
-  void new PartRecall(first, clock, new AbortController().signal).run(worker, {} as Work, () => undefined);
+  void new PartRecall(first, clock, new AbortController().signal).watch(worker, () => undefined, run);
   clock.advance(5_000);
   return { calls, control, lock: () => control.sink.lock({ op: 'release', name: 'a' }) };
 }

@@ -2,14 +2,15 @@ import { type Assignment, findTimeSlice } from '@das/contracts';
 import { type Commit, type CommitResult, blockedMs, findKeptAttempt } from '@das/executor-core';
 import type { Cancel, Clock } from '@das/kernel';
 import { StoppedError } from '@das/store-client';
-import type { PooledWorker, RunResult, RuntimeWorker, Work, WorkSink } from '@das/workers';
+import type { PooledWorker, RunResult, RuntimeWorker, WorkSink } from '@das/workers';
+import { toRecallCommit } from './part-commits.js';
 import type { PartResults } from './part-results.js';
 import type { PartSink } from './part-sink.js';
 
 /** Receives the reply to a commit that divides a running part. Without `kept`, no attempt continues, and the run must be stopped. */
 export type DivisionListener = (divided: Assignment, result: CommitResult, kept: Assignment | undefined) => void;
 
-/** Runs the work of a part, and divides the part if an item blocks it. The worker does not notice that its attempt changes. */
+/** Divides a running part if an item blocks it. The worker does not notice that its attempt changes. */
 export class PartRecall {
   /** Set from the start of a division until the kept items have their attempt. Stays set if the division fails. */
   #dividing: Promise<void> | undefined;
@@ -21,27 +22,35 @@ export class PartRecall {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Resolves when the worker has finished, and no division is in progress. Also rejects with the errors of a dividing commit. */
-  async run(worker: PooledWorker, work: Work, onDivided: DivisionListener): Promise<RunResult> {
-    const { from, to, remoteUse } = this.current.assignment;
-    const timeSlice = findTimeSlice(this.current.assignment);
+  /** Calls `run` with the sink for the worker. Resolves when no division is in progress. Also rejects with the errors of a dividing commit. */
+  async watch(
+    worker: PooledWorker,
+    onDivided: DivisionListener,
+    run: (sink: WorkSink) => Promise<RunResult>,
+  ): Promise<RunResult> {
+    const { from, to, remoteUse } = this.current.context.assignment;
+    const timeSlice = findTimeSlice(this.current.context.assignment);
     // The files of a remote part return only when the part ends, so no earlier commit may contain its items.
-    if (timeSlice === undefined || to - from === 1 || remoteUse !== undefined)
-      return worker.runtime.run(work, this.current.sink);
+    if (timeSlice === undefined || to - from === 1 || remoteUse !== undefined) return run(this.current.sink);
     const cancel = watchSlice(worker.runtime, this.clock, timeSlice.runMs, (blockage) =>
       this.#onBlocked(worker, blockage, onDivided),
     );
-    const end = await worker.runtime.run(work, this.#createSink()).finally(cancel);
+    const end = await run(this.#createSink()).finally(cancel);
     await this.#dividing;
     return end;
   }
 
   #onBlocked(worker: PooledWorker, blockage: BlockedWorker, onDivided: DivisionListener): void {
-    const { sink, locks, beganMs } = this.current;
+    const { context, beganMs } = this.current;
     // The locks of an attempt end with its commit, although the item that holds them would continue.
-    if (this.#dividing !== undefined || locks.isUsed) return;
+    if (this.#dividing !== undefined || context.locks.isUsed) return;
     const sinceMs = Math.max(beganMs, blockage.sinceMs);
-    const commit = sink.toRecallCommit(blockage.begunUpTo, sinceMs - beganMs, this.clock.monotonic() - beganMs);
+    const commit = toRecallCommit(
+      this.current,
+      blockage.begunUpTo,
+      sinceMs - beganMs,
+      this.clock.monotonic() - beganMs,
+    );
     if (commit === undefined) return;
     this.#dividing = this.#divide(commit, worker, sinceMs, onDivided);
     this.#dividing.catch(() => worker.kill());
@@ -51,12 +60,12 @@ export class PartRecall {
     const divided = this.current;
     const result = await divided.divide(divided.addRecallTiming(await divided.addFiles(commit, worker), sinceMs));
     if (this.signal.aborted) throw new StoppedError();
-    const kept = findKeptAttempt(divided.assignment, result);
+    const kept = findKeptAttempt(divided.context.assignment, result);
     if (kept !== undefined) {
       this.current = divided.continueWith(kept, sinceMs);
       this.#dividing = undefined;
     }
-    onDivided(divided.assignment, result, kept);
+    onDivided(divided.context.assignment, result, kept);
     if (kept === undefined) throw new StoppedError();
   }
 

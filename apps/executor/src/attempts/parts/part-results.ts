@@ -1,4 +1,4 @@
-import type { Assignment, CommitRequest, ItemFailure, JobSpec } from '@das/contracts';
+import type { Assignment, CommitRequest, ItemFailure } from '@das/contracts';
 import type { ReportedResults } from '@das/environments';
 import { type AttemptPhase, type Commit, type CommitResult, type FilledRow, PhaseTimer } from '@das/executor-core';
 import type { Clock } from '@das/kernel';
@@ -10,24 +10,18 @@ import type { FinishedAttempt, PendingCommit } from '../../output/pending-commit
 import { AttemptLocks } from './attempt-locks.js';
 import type { PartContext } from './part-context.js';
 import { type FileServices, PartFiles } from './part-files.js';
-import { PartSink } from './part-sink.js';
+import { PartSink, type SinkTargets } from './part-sink.js';
 
-/** The properties of a run that stay the same if its part is divided. */
-export interface ResultsContext extends Omit<PartContext, 'locks'> {
-  /** Aborted when the worker no longer waits for replies. */
-  readonly inputSignal: AbortSignal;
-  readonly onCommit: (request: CommitRequest) => void;
-}
-
-interface ResultServices extends FileServices {
+export interface ResultServices extends FileServices, SinkTargets {
   readonly clock: Clock;
   readonly locks: LockClient;
+  readonly onCommit: (request: CommitRequest) => void;
 }
 
 /** Collects what one commit contains: the output that the {@link sink} receives from the worker, its files, and the durations. */
 export class PartResults implements ReportedResults {
+  readonly context: PartContext;
   readonly sink: PartSink;
-  readonly locks: AttemptLocks;
   slot = 0;
   /** The time at which the worker began the first item. */
   beganMs = 0;
@@ -35,18 +29,17 @@ export class PartResults implements ReportedResults {
 
   constructor(
     private readonly services: ResultServices,
-    private readonly spec: JobSpec,
-    readonly assignment: Assignment,
-    private readonly run: ResultsContext,
+    context: Omit<PartContext, 'locks'>,
   ) {
+    const locks = new AttemptLocks(services.locks, context.workers.node, context.assignment, context.input.signal);
+    this.context = { ...context, locks };
+    this.sink = new PartSink(this.context, services);
     this.#phases = new PhaseTimer(services.clock.monotonic());
-    this.locks = new AttemptLocks(services.locks, run.node, assignment, run.inputSignal);
-    this.sink = new PartSink(spec, assignment, { ...run, locks: this.locks });
   }
 
   /** Returns the results of the kept items. They run in the same slot, and get the time that {@link addRecallTiming} has left to them. */
   continueWith(kept: Assignment, sinceMs: number): PartResults {
-    const next = new PartResults(this.services, this.spec, kept, { ...this.run, isKept: true });
+    const next = new PartResults(this.services, { ...this.context, assignment: kept, isKept: true });
     next.slot = this.slot;
     next.beganMs = this.#phases.hasEnded ? sinceMs : this.beganMs;
     next.#phases = this.#phases.hasEnded ? new PhaseTimer(sinceMs, 'run') : this.#phases;
@@ -61,13 +54,16 @@ export class PartResults implements ReportedResults {
   /** Ends the measurement of the phases, and adds their durations to the commit. */
   addTiming(commit: Commit): Commit {
     this.enter();
-    const fetchedBytes = this.run.readFetchedBytes();
+    const fetchedBytes = this.context.run.setup.hooks?.readFetchedBytes?.();
     const timing = {
       slot: this.slot,
       phases: this.#phases.read(),
       ...(fetchedBytes !== undefined && { fetchedBytes }),
     };
-    return { ...commit, request: { ...commit.request, timing, ...(this.spec.options.hosts && { hasHosts: true }) } };
+    return {
+      ...commit,
+      request: { ...commit.request, timing, ...(this.context.spec.options.hosts && { hasHosts: true }) },
+    };
   }
 
   /**
@@ -83,9 +79,7 @@ export class PartResults implements ReportedResults {
 
   /** Adds the files of the finished items to the output, see {@link PartFiles.complete}. */
   addFiles(commit: Commit, worker: PooledWorker, left?: string): Promise<Commit> {
-    const { bounds, signal } = this.run;
-    const files = new PartFiles(this.services, this.spec, this.assignment, this.sink, bounds, signal);
-    return files.complete(commit, worker, left);
+    return new PartFiles(this.services, this.context, this.sink.output).complete(commit, worker, left);
   }
 
   get failures(): readonly ItemFailure[] {
@@ -97,15 +91,15 @@ export class PartResults implements ReportedResults {
   }
 
   async readRows(): Promise<readonly FilledRow[] | undefined> {
-    await this.services.fileSpool.send(this.assignment, this.run.signal);
+    await this.services.fileSpool.send(this.context.assignment, this.context.signal);
     return this.sink.output.readKeptRows();
   }
 
   /** Closes the output. The commit waits for `logged`, so that the log is complete when the job ends. */
   finish({ request, keepsOutput, items }: Commit, logged?: Promise<void>): FinishedAttempt {
-    const { assignment, spec } = this;
+    const { assignment, spec, signal } = this.context;
     const { output } = this.sink;
-    this.run.onCommit(request);
+    this.services.onCommit(request);
     const head = {
       assignment,
       request: findTraceId(spec.traceparent) === undefined ? request : { ...request, isTraced: true },
@@ -119,11 +113,11 @@ export class PartResults implements ReportedResults {
     const staging = Promise.resolve(keepsOutput ? output.finish() : undefined).finally(() => logged);
     // The sender handles a rejection, but only after it has sent the files.
     staging.catch(() => undefined);
-    return { assignment, read, staging, signal: this.run.signal, release: () => output.drop() };
+    return { assignment, read, staging, signal, release: () => output.drop() };
   }
 
   /** Sends a commit that divides the part. It never goes to disk, because the worker waits for the reply. */
   divide(commit: Commit): Promise<CommitResult> {
-    return sendUntilReply(this.run.store, this.services.fileSpool, this.finish(commit));
+    return sendUntilReply(this.services.store, this.services.fileSpool, this.finish(commit));
   }
 }

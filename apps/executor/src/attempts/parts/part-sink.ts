@@ -1,52 +1,83 @@
 import {
-  type Assignment,
   type BlockHead,
   type ItemEnding,
   type ItemFailure,
   type ItemOutput,
-  type JobSpec,
   type OutputStream,
   appendBlock,
+  restartSplit,
 } from '@das/contracts';
+import { MapRows, PairRows, StepRows } from '@das/executor-core';
+import { RefusedError, type StoreClient } from '@das/store-client';
 import {
-  type RunResult,
+  type ScriptFailure,
   type ScriptLockReply,
   type ScriptLockRequest,
   type ScriptObjectReply,
   type ScriptObjectRequest,
-  type ScriptFailure,
   type StartPermit,
   type WorkSink,
-  explainFailure,
+  annotateItem,
   createAbortFailure,
   createScriptFailure,
   createTimeoutFailure,
-  annotateItem,
+  explainFailure,
 } from '@das/workers';
-import { type Commit, MapRows, PairRows, type RecordedPart, StepRows, toUnstartedOutcome } from '@das/executor-core';
 import { toLostOutputFailure } from '../../commands/command-failures.js';
-import { ItemsFailedError } from '@das/environments';
-import { isPermanent } from '../../output/store-faults.js';
-import { Output } from '../../output/output.js';
-import { RefusedError } from '@das/store-client';
-import { PartCommits } from './part-commits.js';
-import type { PartContext, RunDetails } from './part-context.js';
+import type { ItemOutputs } from '../../commands/item-outputs.js';
+import type { ScriptObjects } from '../../files/script-objects.js';
+import { OutputLimit } from '../../output/output-limit.js';
+import { Output, type OutputBudget } from '../../output/output.js';
+import { addOrigin, findItemText, toAttemptRef } from './commit-request.js';
+import { withMemoryRetry } from './crash-outcomes.js';
+import type { PartContext } from './part-context.js';
+import type { StartPermits } from './start-times.js';
 
-/** Receives the output of a worker for one part. */
-export class PartSink extends PartCommits implements WorkSink {
+/** Where a sink sends the output, and the requests of the script. */
+export interface SinkTargets {
+  readonly store: StoreClient;
+  readonly outputBudget: OutputBudget;
+  readonly objects: ScriptObjects;
+  readonly starts: Pick<StartPermits, 'wait'>;
+}
+
+/** Receives all that a worker sends for one part: results, failures, and the requests of its script. */
+export class PartSink implements WorkSink {
   readonly output: Output;
+  /** Limits the output of a step. The worker limits the result of each item. */
+  readonly limit: OutputLimit;
+  readonly failures: ItemFailure[] = [];
+  /** The first item whose result has not been received. */
+  next: number;
   readonly #rows: MapRows | PairRows | StepRows;
+  /** True while the worker has reported an item whose result or failure is not recorded yet. */
+  #isExplaining = false;
+  /** True if a failed item possibly still runs in the worker. Its retry must wait for the end of the worker. */
+  #hasGivenUp = false;
 
-  constructor(spec: JobSpec, part: Assignment, context: PartContext) {
-    super(spec, part, context);
-    this.#rows = createRows(spec, part);
-    const { run, store, outputBudget, signal } = context;
-    this.output = new Output(this.#rows, this.ref, run, store, outputBudget, signal);
+  constructor(
+    private readonly context: PartContext,
+    private readonly targets: SinkTargets,
+  ) {
+    const { run, runId, signal } = context;
+    this.next = context.assignment.from;
+    this.limit = new OutputLimit(run.bounds.stepOutputBytes, () => run.stopper.stop('stepOutput'));
+    this.#rows = createRows(context);
+    this.output = new Output(this.#rows, toAttemptRef(context), runId, targets.store, targets.outputBudget, signal);
+  }
+
+  get mayDivide(): boolean {
+    return !this.#isExplaining && !this.#hasGivenUp;
+  }
+
+  /** The output of the items of a command. Only a running worker causes a call, so the log is open. */
+  get #outputs(): ItemOutputs {
+    return this.context.run.log!.outputs;
   }
 
   addResults(items: number, lines: Uint8Array): void | Promise<void> {
     if (!(this.#rows instanceof MapRows)) throw new TypeError('results of a part that has none');
-    if (this.next + items > this.part.to) return rejectSurplus();
+    if (this.next + items > this.context.assignment.to) return rejectSurplus();
     if (items === 0) return;
     this.#rows.add(items, lines);
     this.#advance(this.next + items);
@@ -55,69 +86,41 @@ export class PartSink extends PartCommits implements WorkSink {
 
   addPairs(items: number, buckets: ReadonlyArray<{ bucket: number; lines: Uint8Array }>): void | Promise<void> {
     if (!(this.#rows instanceof PairRows)) throw new TypeError('pairs of a part that has none');
-    if (this.next + items > this.part.to) return rejectSurplus();
+    if (this.next + items > this.context.assignment.to) return rejectSurplus();
     this.#rows.add(items, buckets);
     this.#advance(this.next + items);
     return this.output.takeRows();
   }
 
   addOutput(item: number, stream: OutputStream, bytes: Uint8Array): void | Promise<void> {
-    if (this.spec.command === undefined) throw new TypeError('output of a part that runs no command');
-    return this.context.getOutputs().add(item, stream, bytes);
+    if (this.context.spec.command === undefined) throw new TypeError('output of a part that runs no command');
+    return this.#outputs.add(item, stream, bytes);
   }
 
   addSuccess(ending: ItemEnding): void | Promise<void> {
     const item = this.next;
     const add = (output: ItemOutput) => this.addResults(1, Buffer.from(`${JSON.stringify(output)}\n`));
-    const output = this.context.getOutputs().take(item, ending, false);
+    const output = this.#outputs.take(item, ending, false);
     if (!(output instanceof Promise)) return add(output);
     return this.#complete(async () => {
       const stored = await output.catch(toLostOutputFailure);
       if ('stdout' in stored) return add(stored);
       this.#skip(item);
-      this.failures.push({ ...this.commits.withOrigin(stored), item, itemText: this.context.findItemText?.(item) });
+      this.failures.push({ ...addOrigin(this.context, stored), item, itemText: findItemText(this.context, item) });
     });
   }
 
   addFailure(item: number, failure: ScriptFailure): void | Promise<void> {
-    if (item >= this.part.to) return rejectSurplus();
+    if (item >= this.context.assignment.to) return rejectSurplus();
     this.#skip(item);
-    this.hasGivenUp ||= failure.isGivenUp === true;
-    if (this.spec.command === undefined && failure.unexplained !== true)
+    this.#hasGivenUp ||= failure.isGivenUp === true;
+    if (this.context.spec.command === undefined && failure.unexplained !== true)
       return void this.failures.push(this.#describe(item, failure));
     return this.#complete(async () => {
       const described =
         failure.unexplained === true ? await this.#explain(item, failure) : this.#describe(item, failure);
-      this.failures.push(await this.#withOutput(described, failure.ending));
+      this.failures.push(await this.addItemOutput(described, failure.ending));
     });
-  }
-
-  /** An item that was killed together with its worker keeps what it has written until then. */
-  override async toCommit(end: RunResult, about: RunDetails): Promise<Commit> {
-    const commit = await super.toCommit(end, about);
-    if (end.kind !== 'gone') return commit;
-    const failures = await Promise.all(commit.request.failures.map((failure) => this.#withOutput(failure)));
-    return { ...commit, request: { ...commit.request, failures } };
-  }
-
-  /** Returns the commit with the results that another attempt has recorded. No worker runs. */
-  toRecoveredCommit({ outcome, rows }: RecordedPart): Commit {
-    this.output.addRows(rows);
-    return outcome.fatal
-      ? this.commits.createFatal(outcome.fatal)
-      : this.commits.create(outcome, outcome.busyMs, outcome.sealed?.items);
-  }
-
-  /** Fails these ascending items without a run, because their client has aborted them. The others return to the leader. */
-  toAbortedCommit(items: readonly number[]): Commit {
-    const describe = (item: number) => this.commits.withOrigin(createAbortFailure(item));
-    return this.commits.create(toUnstartedOutcome(this.part, items, describe), 0);
-  }
-
-  /** Returns the commit that reports an error of the attempt. Returns undefined if another node can avoid the error. */
-  toErrorCommit(error: unknown): Commit | undefined {
-    if (isPermanent(error)) return this.toRefusalCommit(error);
-    return error instanceof ItemsFailedError ? this.toFailedCommit(error.outcome) : undefined;
   }
 
   #skip(item: number): void {
@@ -128,26 +131,26 @@ export class PartSink extends PartCommits implements WorkSink {
 
   #advance(next: number): void {
     this.next = next;
-    this.context.items.files?.removeFinished(next);
+    this.context.input.files?.removeFinished(next);
   }
 
   /** Records an item whose outcome needs a wait. The part cannot be divided meanwhile. */
   async #complete(record: () => Promise<void>): Promise<void> {
-    this.isExplaining = true;
+    this.#isExplaining = true;
     await record();
-    this.isExplaining = false;
+    this.#isExplaining = false;
   }
 
   #describe(item: number, failure: ScriptFailure): ItemFailure {
-    if (this.context.stopper.abortedItems.has(item))
-      return { ...this.commits.withOrigin(createAbortFailure(item)), item };
+    if (this.context.run.stopper.abortedItems.has(item))
+      return { ...addOrigin(this.context, createAbortFailure(item)), item };
     const { retry } = failure;
     const timeout =
-      failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.spec.options.timeoutMs ?? 0);
+      failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.context.spec.options.timeoutMs ?? 0);
     // The worker begins the message of an exceeded limit with the item.
     const subject = failure.code === 'ITEM_LIMIT' && { annotations: [annotateItem(item)] };
     return {
-      ...this.commits.withOrigin({ ...createScriptFailure(failure), ...subject, ...timeout }),
+      ...addOrigin(this.context, { ...createScriptFailure(failure), ...subject, ...timeout }),
       item,
       ...(retry !== undefined && { retry }),
     };
@@ -155,14 +158,15 @@ export class PartSink extends PartCommits implements WorkSink {
 
   /** Adds a reason that the worker cannot see, such as a limit of its cgroup. */
   async #explain(item: number, failure: ScriptFailure): Promise<ItemFailure> {
-    const limitHits = await this.context.stopper.readLimitHits();
-    const explained = explainFailure(item, failure, limitHits, this.context.bounds.words);
+    const limitHits = await this.context.run.stopper.readLimitHits();
+    const explained = explainFailure(item, failure, limitHits, this.context.run.bounds.words);
     const wasKilled = limitHits.memory || failure.retry === 'memory';
-    return { ...this.commits.withOrigin(this.crashes.withMemoryRetry(explained, wasKilled)), item };
+    return { ...addOrigin(this.context, withMemoryRetry(this.context, explained, wasKilled)), item };
   }
 
-  async #withOutput(failure: ItemFailure, ending?: ItemEnding): Promise<ItemFailure> {
-    const outputs = this.context.getOutputs();
+  /** Adds what the command of a failed item has printed. */
+  async addItemOutput(failure: ItemFailure, ending?: ItemEnding): Promise<ItemFailure> {
+    const outputs = this.#outputs;
     if (ending === undefined && !outputs.has(failure.item)) return failure;
     try {
       return { ...failure, output: await outputs.take(failure.item, ending, true) };
@@ -185,12 +189,19 @@ export class PartSink extends PartCommits implements WorkSink {
    * attempt.
    */
   async addBlock(block: BlockHead, lines: Uint8Array): Promise<void> {
-    const { job, generation } = this.part;
-    const request = { job, generation, block, attempt: this.ref };
-    const { body } = await this.context.store.askUntilReply(appendBlock, request, this.context.signal, lines);
+    const { job, generation } = this.context.assignment;
+    const request = { job, generation, block, attempt: toAttemptRef(this.context) };
+    const { body } = await this.targets.store.askUntilReply(appendBlock, request, this.context.signal, lines);
     if (body.outcome === 'different')
       return this.restart(`block ${block.no} differs from the block of an earlier attempt`);
     if (body.outcome === 'staleAttempt' || body.outcome === 'jobEnded') throw new RefusedError(body.outcome);
+  }
+
+  /** Asks the store to start `split` again, which ends this attempt. @throws RefusedError, always. */
+  async restart(reason: string): Promise<never> {
+    const request = { attempt: toAttemptRef(this.context), reason };
+    const { body } = await this.targets.store.askUntilReply(restartSplit, request, this.context.signal);
+    throw new RefusedError(body.outcome === 'jobEnded' ? 'jobEnded' : 'staleAttempt');
   }
 
   lock(call: ScriptLockRequest): Promise<ScriptLockReply> {
@@ -198,15 +209,15 @@ export class PartSink extends PartCommits implements WorkSink {
   }
 
   waitForStart(): Promise<StartPermit> {
-    return this.context.starts.wait();
+    return this.targets.starts.wait();
   }
 
   addBytes(bytes: Uint8Array): Promise<void> {
-    return this.context.objects.add(bytes);
+    return this.targets.objects.add(bytes);
   }
 
   requestObject(call: ScriptObjectRequest): Promise<ScriptObjectReply> {
-    return this.context.objects.ask(call);
+    return this.targets.objects.ask(call);
   }
 }
 
@@ -214,7 +225,7 @@ export class PartSink extends PartCommits implements WorkSink {
 const rejectSurplus = (): Promise<never> => Promise.reject(new Error('the worker has run items that were recalled'));
 
 /** Returns the collector for the output of a part. */
-function createRows(spec: JobSpec, { kind, from }: Assignment): MapRows | PairRows | StepRows {
+function createRows({ spec, assignment: { kind, from } }: PartContext): MapRows | PairRows | StepRows {
   if (kind === 'map') return spec.functions.reduce ? new PairRows(from) : new MapRows(from);
   // A part of `split` produces no output rows, so any collector works for it.
   return new StepRows(kind === 'split' ? 'main' : kind, from);

@@ -1,4 +1,5 @@
 import type { AttemptFinished, CommitReply, CommitRequest, Failure, ItemFailure } from '@das/contracts';
+import type { FilledRow } from './rows.js';
 
 /** A commit without its output. */
 export interface Commit {
@@ -53,4 +54,10 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
     ...(timing?.fetchedBytes !== undefined && { isRemote: true }),
     ...(reply.ended === true ? { ended: true } : {}),
   };
+}
+
+/** The results that an earlier attempt has recorded. A later attempt commits them, and runs none of their items. */
+export interface RecordedPart {
+  readonly outcome: Pick<CommitRequest, 'done' | 'failures' | 'unfinished' | 'busyMs' | 'sealed' | 'fatal'>;
+  readonly rows: readonly FilledRow[];
 }

@@ -25,6 +25,7 @@ export function createRemoteHooks(
       part.watchStderr?.(text);
     },
     writePage: part.writePage,
+    mixesFilesOfItems: true,
     readFetchedBytes: () => part.fetchedBytes,
     ...createReturnHooks(part, attempt, slot),
   };

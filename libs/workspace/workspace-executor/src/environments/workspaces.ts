@@ -1,17 +1,17 @@
 import { type Assignment, Fault, type JobSpec } from '@das/contracts';
 import type { WorkspaceParser } from '@das/environments';
-import { decodeResults } from '@das/executor-core';
-import { type Clock, succeeds } from '@das/kernel';
-import { CLOCK, ENVIRONMENT, type Env } from '@das/platform';
-import { NodeIncompatibleError } from '@das/workers';
 import {
   type IntentFolder,
   type JournalFolder,
+  decodeResults,
   ClientWatch,
   ManifestFolder,
   findRecordMismatch,
   selectJobVariables,
 } from '@das/local-workspaces';
+import { type Clock, succeeds } from '@das/kernel';
+import { CLOCK, ENVIRONMENT, type Env } from '@das/platform';
+import { NodeIncompatibleError } from '@das/workers';
 import { ReturnedParts } from '@das/file-service';
 import { Inject, Injectable } from '@nestjs/common';
 import type { Environments, WorkspaceSetup } from './workspace-setup.js';

@@ -1,10 +1,9 @@
 import { existsSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Assignment } from '@das/contracts';
-import { type JournalRecord, formatJournal } from '@das/executor-core';
+import { type JournalRecord, formatJournal, JournalFolder } from '@das/local-workspaces';
 import { parseNodeId } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
-import { JournalFolder } from '@das/local-workspaces';
 import { RefusedError } from '@das/store-client';
 import { AttemptJournal, type JournalContext } from './attempt-journal.js';
 

@@ -1,18 +1,18 @@
 import { type Assignment, type CommitRequest, type JobSpec, findLiveAttempt } from '@das/contracts';
 import {
   type Recovery,
+  type JournalFolder,
   concernsPart,
   formatJournal,
   listRemainingRecords,
   parseJournal,
   planRecovery,
   takeOverJournals,
-} from '@das/executor-core';
+} from '@das/local-workspaces';
 import type { ExecutorHost } from '@das/environments';
 import type { NodeId } from '@das/kernel';
 import { type StoreClient, RefusedError } from '@das/store-client';
 import type { WorkerJournal } from '@das/workers';
-import type { JournalFolder } from '@das/local-workspaces';
 import { createRefusal } from '../environments/manifest-checker.js';
 import type { JournalPlace } from '../environments/workspaces.js';
 
@@ -28,7 +28,7 @@ interface Opened {
   readonly isShared: boolean;
 }
 
-/** The journal of one local attempt of a command. libs/jobs/executor-core/src/core/journal/recovery.ts explains the order of its steps. */
+/** The journal of one local attempt of a command. libs/workspace/local-workspaces/src/core/journal/recovery.ts explains the order of its steps. */
 export class AttemptJournal {
   readonly name: string;
   readonly #commits: Pick<CommitRequest, 'done' | 'failures'>[] = [];

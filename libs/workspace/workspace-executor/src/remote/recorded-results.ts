@@ -1,4 +1,5 @@
-import { type RecordedPart, decodeResults } from '@das/executor-core';
+import type { RecordedPart } from '@das/executor-core';
+import { decodeResults } from '@das/local-workspaces';
 import type { AttemptFileSession } from './attempt-file-session.js';
 
 /** Fences the earlier attempts of a part, and fetches the results that one of them has recorded. @throws the failure of the session; Fault. */

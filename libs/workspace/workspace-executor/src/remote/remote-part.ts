@@ -1,6 +1,7 @@
 import { type Assignment, type FallbackReason, type JobSpec, nameItem, benignEndReasons } from '@das/contracts';
 import { type RemoteSettings, recordedBytesMax } from '@das/contracts/file-protocol';
-import { type Commit, type FilledRow, type RecordedPart, encodeResults, findQuietCode } from '@das/executor-core';
+import { type Commit, type FilledRow, type RecordedPart, findQuietCode } from '@das/executor-core';
+import { encodeResults } from '@das/local-workspaces';
 import { formatBytes } from '@das/kernel';
 import type { WritePage } from '@das/objects';
 import type { LaunchedProcess } from '@das/sandbox';

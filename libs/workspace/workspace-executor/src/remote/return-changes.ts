@@ -3,7 +3,7 @@ import { encodeExactly } from '@das/bundles';
 import { type FileReply, type FileRequest, fileMessageBytes, fileMessagePaths } from '@das/contracts/file-protocol';
 import { freeMemory } from '@das/platform/basics';
 import type { MountChange } from '@das/mount';
-import { createReplayFault } from '@das/executor-core';
+import { createReplayFault } from '@das/local-workspaces';
 import { toDescriptorPath } from '@das/kernel';
 import type { AttemptFileSession } from './attempt-file-session.js';
 

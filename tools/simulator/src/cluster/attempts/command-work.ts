@@ -1,5 +1,6 @@
 import { type ItemFailure, findTimeSlice } from '@das/contracts';
-import { MapRows, divideRest, planRecovery, toAttemptKey, toCrashOutcome, toPartOutcome } from '@das/executor-core';
+import { MapRows, divideRest, toAttemptKey, toCrashOutcome, toPartOutcome } from '@das/executor-core';
+import { planRecovery } from '@das/local-workspaces';
 import { createFailure, encodeText, formatItem, mapLine } from '../../script.js';
 import { submitterNode } from '../../workload.js';
 import { type JournalFile, readJournal } from '../site/journal-folder.js';

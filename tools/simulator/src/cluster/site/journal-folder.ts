@@ -7,7 +7,7 @@ import {
   formatJournal,
   listRemainingRecords,
   parseJournal,
-} from '@das/executor-core';
+} from '@das/local-workspaces';
 import type { Rng } from '@das/kernel';
 
 /** The journal of one attempt, and its stop file. */

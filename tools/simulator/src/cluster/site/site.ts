@@ -1,5 +1,5 @@
 import type { Assignment, AttemptRef } from '@das/contracts';
-import { findLeftovers } from '@das/executor-core';
+import { findLeftovers } from '@das/local-workspaces';
 import type { JobId, NodeId, Rng } from '@das/kernel';
 import { findLiveNode } from '@das/store-core';
 import { type JobPlan, submitterNode } from '../../workload.js';

@@ -1,5 +1,6 @@
 import type { ItemFailure } from '@das/contracts';
-import { type Commit, encodeResults, toFailedOnlyOutcome } from '@das/executor-core';
+import { type Commit, toFailedOnlyOutcome } from '@das/executor-core';
+import { encodeResults } from '@das/local-workspaces';
 import { type FolderStates, listKeptChanges } from '@das/transfer-folders';
 import { suggestReturn } from '@das/path-rules';
 import { FilesKeptError } from '../files-kept-error.js';

@@ -1,11 +1,5 @@
 /* The results of a part whose changes a remote node has returned. A later attempt commits them, and runs none of their items (ADR 107). */
-import type { CommitRequest } from '@das/contracts';
-import type { FilledRow } from '../rows.js';
-
-export interface RecordedPart {
-  readonly outcome: Pick<CommitRequest, 'done' | 'failures' | 'unfinished' | 'busyMs' | 'sealed' | 'fatal'>;
-  readonly rows: readonly FilledRow[];
-}
+import type { FilledRow } from '@das/executor-core';
 
 const lineEnd = 0x0a;
 

@@ -2,9 +2,7 @@
 import { Fault, outputRowSchema, partOutcomeSchema } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { z } from 'zod';
-import type { Commit } from './core/commit.js';
-import type { RecordedPart } from './core/journal/recorded-part.js';
-import type { FilledRow } from './core/rows.js';
+import type { Commit, RecordedPart, FilledRow } from '@das/executor-core';
 
 const headSchema = z.object({ outcome: partOutcomeSchema, rows: z.array(outputRowSchema) });
 

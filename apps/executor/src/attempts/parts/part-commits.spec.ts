@@ -1,0 +1,49 @@
+import type { RunResult } from '@das/workers';
+import { emptySetup } from '../../testing/attempt-fakes.js';
+import { toRecallCommit, toRunCommit } from './part-commits.js';
+import type { PartContext, RunDetails } from './part-context.js';
+import { PartSink } from './part-sink.js';
+
+/** Returns a part of four items. */
+function createPart(command: object | undefined, timeSlice?: object) {
+  const context = {
+    spec: { functions: {}, options: {}, command },
+    assignment: { kind: 'map', part: 'map:0-4', from: 0, to: 4, attempt: 1, timeSlice },
+    input: { findText: () => undefined },
+    locks: {},
+    workers: { sandbox: {} },
+    run: { bounds: {}, stopper: { abortedItems: new Set() }, setup: emptySetup, log: { outputs: new Set() } },
+    signal: new AbortController().signal,
+  } as unknown as PartContext;
+  return { context, sink: new PartSink(context, {} as never) };
+}
+
+const gone = { kind: 'gone', exit: { code: null, signal: 'SIGTERM' } } as RunResult;
+const ended = { kind: 'ended' } as RunResult;
+
+it.each<[string, RunResult, Partial<RunDetails>, number[]]>([
+  ['a crash fails the running item', gone, {}, [0, 1]],
+  ['a crash during an early finish is still a crash', gone, { finishesEarly: true }, [0, 1]],
+  ['a death in a shutdown fails no further item', gone, { diedInShutdown: true }, [0]],
+  ['an early finish fails no further item', ended, { finishesEarly: true }, [0]],
+])('%s', async (_rule, end, details, failed) => {
+  const part = createPart({});
+  await part.sink.addFailure(0, { code: 'COMMAND_FAILED', message: 'exit code 1' });
+
+  const { request } = await toRunCommit(part, end, { busyMs: 1, item: 1, ...details } as RunDetails);
+
+  expect(request.failures.map(({ item }) => item)).toEqual(failed);
+  expect(request.unfinished).toEqual([{ from: failed.length, to: 4 }]);
+});
+
+it.each([
+  [{}, true],
+  [{ code: 'ITEM_LIMIT' }, true],
+  [{ isGivenUp: true }, false],
+  [{ code: 'ITEM_TIMEOUT', isGivenUp: true }, false],
+] as const)('divides a part only if no failed item still runs: %j', async (failure, isDivided) => {
+  const part = createPart(undefined, { runMs: 100, partMs: 100 });
+  await part.sink.addFailure(0, { ...failure, message: 'failed' });
+
+  expect(toRecallCommit(part, 2, 1, 1) !== undefined).toBe(isDivided);
+});
