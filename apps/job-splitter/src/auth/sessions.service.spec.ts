@@ -1,7 +1,7 @@
 import { Fault, sessionLimits } from '@das/contracts';
 import type { ServiceBus } from '@das/messaging';
 import { type CommonSettings, CredentialFile, hashToken } from '@das/platform';
-import { storeOperationNames, storeOperations } from '@das/store-core';
+import { storeOperationNames, storeOperations } from '@das/store-core/testing';
 import { MemoryResultStore } from '@das/store-core/testing';
 import { FakeClock } from '@das/testing';
 import { SessionsService } from './sessions.service.js';

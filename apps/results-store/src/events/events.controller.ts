@@ -1,16 +1,37 @@
-import { type ReplyOf, type RequestOf, appendEvents, findNewestEvent, readEvents } from '@das/contracts';
-import { HandlesRequest } from '@das/messaging';
+import {
+  type ReplyOf,
+  type RequestOf,
+  appendEvents,
+  findNewestEvent,
+  readEvents,
+  type JobEvent,
+  limits,
+} from '@das/contracts';
+import { HandlesRequest, type CallContext } from '@das/messaging';
 import { Controller } from '@nestjs/common';
+import { markSender } from '@das/kernel';
 import { EventsRepository } from './events.repository.js';
+import { RolesService } from '../nodes/roles.service.js';
 
 /** Handles the requests that append and read events. */
 @Controller()
 export class EventsController {
-  constructor(private readonly events: EventsRepository) {}
+  constructor(
+    private readonly events: EventsRepository,
+    private readonly roles: RolesService,
+  ) {}
 
+  /** The notes of a worker get its name, so that no client shows them as advice of the cluster. */
   @HandlesRequest(appendEvents)
-  appendEvents(request: RequestOf<typeof appendEvents>): Promise<ReplyOf<typeof appendEvents>> {
-    return this.events.appendEvents(request);
+  async appendEvents(
+    { events }: RequestOf<typeof appendEvents>,
+    { from }: CallContext,
+  ): Promise<ReplyOf<typeof appendEvents>> {
+    const hasNotes = events.some(({ event }) => event.event === 'note');
+    if (!hasNotes || !(await this.roles.isWorker(from))) return this.events.appendEvents({ events });
+    return this.events.appendEvents({
+      events: events.map(({ key, event }) => ({ key, event: markNote(event, from) })),
+    });
   }
 
   @HandlesRequest(readEvents)
@@ -23,3 +44,8 @@ export class EventsController {
     return this.events.findNewestEvent(request);
   }
 }
+
+const markNote = (event: JobEvent, sender: string): JobEvent =>
+  event.event === 'note'
+    ? { ...event, message: markSender(sender, event.message).slice(0, limits.messageChars) }
+    : event;

@@ -9,8 +9,7 @@ import {
   restartSplit,
   sealJob,
 } from '@das/contracts';
-import { type CallContext, HandlesRequest } from '@das/messaging';
-import type { WithRaw } from '@das/store-core';
+import { type CallContext, HandlesRequest, type TypedReply } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { InputsRepository } from './inputs.repository.js';
 import { ItemsRepository } from './items.repository.js';
@@ -44,7 +43,7 @@ export class InputsController {
   }
 
   @HandlesRequest(readBlob)
-  readBlob(request: RequestOf<typeof readBlob>): Promise<WithRaw<ReplyOf<typeof readBlob>>> {
+  readBlob(request: RequestOf<typeof readBlob>): Promise<TypedReply<ReplyOf<typeof readBlob>>> {
     return this.items.readBlob(request);
   }
 
@@ -54,7 +53,7 @@ export class InputsController {
   }
 
   @HandlesRequest(readItems)
-  readItems(request: RequestOf<typeof readItems>): Promise<WithRaw<ReplyOf<typeof readItems>>> {
+  readItems(request: RequestOf<typeof readItems>): Promise<TypedReply<ReplyOf<typeof readItems>>> {
     return this.items.readItems(request);
   }
 }

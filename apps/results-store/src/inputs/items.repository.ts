@@ -1,7 +1,8 @@
 import { type ReplyOf, type RequestOf, limits, type listBlocks, type readBlob, type readItems } from '@das/contracts';
-import { type ItemBlock, type WithRaw, pages, takeItemsPage } from '@das/store-core';
+import { type ItemBlock, pages, takeItemsPage } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
 import { MoreThan } from 'typeorm';
+import type { TypedReply } from '@das/messaging';
 import { decompress } from '../database/compression.js';
 import { Database } from '../database/database.service.js';
 import { inline, sql } from '../database/sql.js';
@@ -33,7 +34,7 @@ export class ItemsRepository {
   constructor(private readonly db: Database) {}
 
   /** Reads one chunk of a script. */
-  async readBlob({ digest, chunk }: RequestOf<typeof readBlob>): Promise<WithRaw<ReplyOf<typeof readBlob>>> {
+  async readBlob({ digest, chunk }: RequestOf<typeof readBlob>): Promise<TypedReply<ReplyOf<typeof readBlob>>> {
     const [chunks, blob] = await this.db.withEntityManager(async (entities) => [
       await entities.countBy(BlobEntity, { digest }),
       await entities.findOneBy(BlobEntity, { digest, chunk }),
@@ -60,7 +61,7 @@ export class ItemsRepository {
     return { blocks: blocks.slice(0, pages.blocksMax), more: blocks.length > pages.blocksMax };
   }
 
-  async readItems(request: RequestOf<typeof readItems>): Promise<WithRaw<ReplyOf<typeof readItems>>> {
+  async readItems(request: RequestOf<typeof readItems>): Promise<TypedReply<ReplyOf<typeof readItems>>> {
     return readPage(this.db, this.#cache, request, await this.#search(request));
   }
 
@@ -96,7 +97,7 @@ async function readPage(
   cache: BlockCache,
   { job, from, to }: RequestOf<typeof readItems>,
   heads: readonly HeadRow[],
-): Promise<WithRaw<ReplyOf<typeof readItems>>> {
+): Promise<TypedReply<ReplyOf<typeof readItems>>> {
   if (heads.length === 0) requireData(job, await findJob(db.query, job));
   // The first block does not count, because most of its items may come before `from`.
   let bytes = -(heads[0]?.bytes ?? 0);

@@ -9,17 +9,18 @@ import {
   readObjectPage,
   sealObject,
 } from '@das/contracts';
-import { type CallContext, HandlesRequest } from '@das/messaging';
-import type { WithRaw } from '@das/store-core';
+import { type CallContext, HandlesRequest, type TypedReply } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { ObjectsRepository } from './objects.repository.js';
 import { PageServerService } from './page-server.service.js';
+import { RolesService } from '../nodes/roles.service.js';
 
 /** Handles the requests that store and read objects. */
 @Controller()
 export class ObjectsController {
   constructor(
     private readonly objects: ObjectsRepository,
+    private readonly roles: RolesService,
     private readonly pageServer: PageServerService,
   ) {}
 
@@ -41,13 +42,14 @@ export class ObjectsController {
     return this.objects.hashObject(request);
   }
 
+  /** The store verifies the uploads of a worker, which could otherwise store other bytes under a digest. */
   @HandlesRequest(sealObject)
-  sealObject(request: RequestOf<typeof sealObject>): Promise<ReplyOf<typeof sealObject>> {
-    return this.objects.sealObject(request);
+  async sealObject(request: RequestOf<typeof sealObject>, { from }: CallContext): Promise<ReplyOf<typeof sealObject>> {
+    return this.objects.sealObject((await this.roles.isWorker(from)) ? { ...request, verify: true } : request);
   }
 
   @HandlesRequest(readObjectPage)
-  readObjectPage(request: RequestOf<typeof readObjectPage>): Promise<WithRaw<ReplyOf<typeof readObjectPage>>> {
+  readObjectPage(request: RequestOf<typeof readObjectPage>): Promise<TypedReply<ReplyOf<typeof readObjectPage>>> {
     return this.objects.readObjectPage(request);
   }
 

@@ -11,8 +11,9 @@ import {
   type sealObject,
 } from '@das/contracts';
 import { type ObjectStorage, holdPage } from '@das/objects';
-import { type WithRaw, checkPage } from '@das/store-core';
+import { checkPage } from '@das/store-core';
 import { Inject, Injectable } from '@nestjs/common';
+import type { TypedReply } from '@das/messaging';
 import { Database } from '../database/database.service.js';
 import { nowMs, sql } from '../database/sql.js';
 import { checkUpload, findDamaged } from './damaged-copies.js';
@@ -83,7 +84,7 @@ export class ObjectsRepository {
   async readObjectPage({
     key,
     page,
-  }: RequestOf<typeof readObjectPage>): Promise<WithRaw<ReplyOf<typeof readObjectPage>>> {
+  }: RequestOf<typeof readObjectPage>): Promise<TypedReply<ReplyOf<typeof readObjectPage>>> {
     const raw = await this.storage.get(key, page);
     return { body: { found: raw !== undefined }, raw: raw ?? new Uint8Array() };
   }

@@ -6,8 +6,9 @@ import {
   limits,
   type readCommandOutput,
 } from '@das/contracts';
-import { type WithRaw, toCommandRun } from '@das/store-core';
+import { toCommandRun } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
+import type { TypedReply } from '@das/messaging';
 import { encodeOutputKind } from '../database/codes.js';
 import { compress, decompress } from '../database/compression.js';
 import { Database } from '../database/database.service.js';
@@ -89,7 +90,7 @@ export class CommandOutputRepository {
     job,
     from,
     stream,
-  }: RequestOf<typeof readCommandOutput>): Promise<WithRaw<ReplyOf<typeof readCommandOutput>>> {
+  }: RequestOf<typeof readCommandOutput>): Promise<TypedReply<ReplyOf<typeof readCommandOutput>>> {
     const found = await this.db.query<OutputRow>(selectRows(job, positions[stream ?? 'both'], from));
     const { state, finished_at: endedAt, command, now } = requireRow(job, found[0]);
     const rows = found.filter((row) => row.from !== null);

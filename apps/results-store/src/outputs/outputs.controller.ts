@@ -1,6 +1,5 @@
 import { type ReplyOf, type RequestOf, appendCommandOutput, readCommandOutput, readOutput } from '@das/contracts';
-import { type CallContext, HandlesRequest } from '@das/messaging';
-import type { WithRaw } from '@das/store-core';
+import { type CallContext, HandlesRequest, type TypedReply } from '@das/messaging';
 import { Controller } from '@nestjs/common';
 import { CommandOutputRepository } from './command-output.repository.js';
 import { OutputsRepository } from './outputs.repository.js';
@@ -14,7 +13,7 @@ export class OutputsController {
   ) {}
 
   @HandlesRequest(readOutput)
-  readOutput(request: RequestOf<typeof readOutput>): Promise<WithRaw<ReplyOf<typeof readOutput>>> {
+  readOutput(request: RequestOf<typeof readOutput>): Promise<TypedReply<ReplyOf<typeof readOutput>>> {
     return this.outputs.readOutput(request);
   }
 
@@ -27,7 +26,9 @@ export class OutputsController {
   }
 
   @HandlesRequest(readCommandOutput)
-  readCommandOutput(request: RequestOf<typeof readCommandOutput>): Promise<WithRaw<ReplyOf<typeof readCommandOutput>>> {
+  readCommandOutput(
+    request: RequestOf<typeof readCommandOutput>,
+  ): Promise<TypedReply<ReplyOf<typeof readCommandOutput>>> {
     return this.commandOutput.readCommandOutput(request);
   }
 }

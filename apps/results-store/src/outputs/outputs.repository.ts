@@ -1,6 +1,7 @@
 import { type ReplyOf, type RequestOf, isOutputOfItems, limits, type readOutput } from '@das/contracts';
-import { type RowPosition, type StoredOutputRow, type WithRaw, takeOutputPage } from '@das/store-core';
+import { type RowPosition, type StoredOutputRow, takeOutputPage } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
+import type { TypedReply } from '@das/messaging';
 import { decodeCode, encodeOutputKind, outputKinds } from '../database/codes.js';
 import { decompress } from '../database/compression.js';
 import { Database, standbyWaitSql } from '../database/database.service.js';
@@ -90,7 +91,7 @@ const rowColumns = sql`kind, bucket, from_item, to_item, seq, bytes, failed, com
 export class OutputsRepository {
   constructor(private readonly db: Database) {}
 
-  async readOutput(request: RequestOf<typeof readOutput>): Promise<WithRaw<ReplyOf<typeof readOutput>>> {
+  async readOutput(request: RequestOf<typeof readOutput>): Promise<TypedReply<ReplyOf<typeof readOutput>>> {
     const commit = request.after?.commit;
     const byCommit = commit !== undefined;
     // With `contiguousFrom`, the statement must also return the rows of failed items, because a missing row looks like a gap. `takeOutputPage`

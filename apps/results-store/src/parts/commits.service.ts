@@ -11,13 +11,13 @@ import { GroupCommit } from './group-commit.js';
  */
 const longPartMs = 5_000;
 /** Longest time for which such a commit waits (ms). */
-const gatherMs = 25;
+const commitDelayMs = 25;
 
 /** Stores the outcomes of attempts with group commit: all commits that arrive during a transaction share the next one. */
 @Injectable()
 export class CommitsService implements OnApplicationShutdown {
   readonly #commits = new GroupCommit<CommitTask, CommitReply>((tasks) => commitBatch(this.db, tasks));
-  #gathering: Promise<void> | undefined;
+  #delay: Promise<void> | undefined;
 
   constructor(private readonly db: Database) {}
 
@@ -35,6 +35,6 @@ export class CommitsService implements OnApplicationShutdown {
   }
 
   #waitForOthers(): Promise<void> {
-    return (this.#gathering ??= sleep(this.db.clock, gatherMs).then(() => (this.#gathering = undefined)));
+    return (this.#delay ??= sleep(this.db.clock, commitDelayMs).then(() => (this.#delay = undefined)));
   }
 }

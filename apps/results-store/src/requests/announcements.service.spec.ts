@@ -2,7 +2,8 @@ import { type JobRecord, eventsAdded, limits } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
 import type { CallContext, ServiceBus } from '@das/messaging';
 import { hashToken } from '@das/platform/basics';
-import { type ResultStore, type StoreOperationName, listAnnouncements } from '@das/store-core';
+import { listAnnouncements } from '@das/store-core';
+import { type ResultStore, type StoreOperationName, storeOperations } from '@das/store-core/testing';
 import { FakeClock } from '@das/testing';
 import { AnnouncementsService } from './announcements.service.js';
 
@@ -17,7 +18,7 @@ function recordAnnouncements(store = {} as ResultStore) {
   const announcer = new AnnouncementsService(bus, clock, store as never);
   const perform = async (name: StoreOperationName, request: object, { raw }: Pick<CallContext, 'raw'>) => {
     const reply = await store[name](request as never, raw);
-    await announcer.announce(listAnnouncements(name, request, reply), raw);
+    await announcer.announce(listAnnouncements(storeOperations[name].operation, request, reply), raw);
     return reply;
   };
   return { published, clock, announcer, perform };

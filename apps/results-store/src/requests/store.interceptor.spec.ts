@@ -53,14 +53,14 @@ it('gives the bus one handler for each operation of the store, and no other', ()
   expect(handled.sort()).toEqual(operations.map(([, { name }]) => name).sort());
 });
 
-it('passes the checked request to the handler, instead of the one that the worker has sent', async () => {
-  run.mockImplementation((_operation, _request, _sender, next) => next({ verify: true }));
-  await started.request<unknown, unknown>(contracts.sealObject, { verify: false });
-  expect(perform.mock.calls).toEqual([[{ verify: true }]]);
+it('asks for the role of the sender, and verifies the object of a worker', async () => {
+  run.mockImplementation((_operation, _request, _sender, next) => next());
+  await started.request<unknown, unknown>(contracts.sealObject, { verify: false }, raw, 'worker-1');
+  expect(perform.mock.calls).toEqual([['worker-1'], [{ verify: true }]]);
 });
 
 describe.each(operations)('%s', (name, operation) => {
-  it('has a handler of the same name, which selects its announcements', () => {
+  it('has a handler of the same name, so that a search finds it', () => {
     expect(controllers.filter((controller) => name in controller)).toHaveLength(1);
   });
 
@@ -74,9 +74,9 @@ describe.each(operations)('%s', (name, operation) => {
   });
 
   it('runs, and then announces its changes, if the check accepts the sender', async () => {
-    run.mockImplementation((_operation, checked, _sender, next) => next(checked));
+    run.mockImplementation((_operation, _request, _sender, next) => next());
     await started.request(operation, request, raw, 'worker-1');
     expect(perform).toHaveBeenCalled();
-    expect(announce.mock.calls).toEqual([[listAnnouncements(name, request, reply), raw]]);
+    expect(announce.mock.calls).toEqual([[listAnnouncements(operation, request, reply), raw]]);
   });
 });

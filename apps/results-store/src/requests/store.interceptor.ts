@@ -7,7 +7,7 @@ import { WorkerCheckService } from './worker-check.service.js';
 
 /**
  * Checks the request of a worker before its handler runs, and announces the changes afterwards. It is global, so it covers every controller.
- * A guard could not do the check, which also rewrites some requests and audits the refusals of the handler.
+ * A guard could not do the check, which also audits the refusals of the handler.
  */
 @Injectable()
 export class StoreInterceptor implements NestInterceptor {
@@ -17,19 +17,17 @@ export class StoreInterceptor implements NestInterceptor {
   ) {}
 
   async intercept(context: ExecutionContext, next: CallHandler<unknown>): Promise<Observable<unknown>> {
-    const args = context.getArgs<[request: unknown, call: CallContext]>();
-    const [request, { from, raw }] = args;
-    const reply = await this.workerCheck.run(getHandledOperation(context), request, from, async (checked) => {
-      // Nest calls the handler with this array.
-      args[0] = checked;
+    const operation = getHandledOperation(context);
+    const request = context.switchToRpc().getData<unknown>();
+    const { from, raw } = context.switchToRpc().getContext<CallContext>();
+    const reply = await this.workerCheck.run(operation, request, from, async () => {
       try {
         return await lastValueFrom(next.handle());
       } catch (thrown) {
         throw toStoreFault(thrown);
       }
     });
-    // Each handler has the name of its operation. The test of this class checks that.
-    await this.announcements.announce(listAnnouncements(context.getHandler().name, request, reply), raw);
+    await this.announcements.announce(listAnnouncements(operation, request, reply), raw);
     return of(reply);
   }
 }

@@ -8,15 +8,22 @@ import type { CommonSettings, Logger } from '@das/platform';
 import { Scenario } from '@das/store-core/testing/contract';
 import { FakeClock } from '@das/testing';
 import pg from 'pg';
+import type { CallContext } from '@das/messaging';
 import { NodesRepository } from '../nodes/nodes.repository.js';
 import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import { ClaimsRepository } from './claims.repository.js';
 import { WorkerCheckService } from './worker-check.service.js';
+import { RolesService } from '../nodes/roles.service.js';
+import { EventsController } from '../events/events.controller.js';
+import { EventsRepository } from '../events/events.repository.js';
+import { ObjectsController } from '../objects/objects.controller.js';
+import { ObjectsRepository } from '../objects/objects.repository.js';
 
 const database = storeDatabasePerTest();
 const own = parseNodeId('store');
 const owner = parseNodeId('node-1');
 const other = parseNodeId('node-11');
+const fromOwner = { from: owner as string } as CallContext;
 const guessed = createHash('sha256').update('pin').digest('hex');
 const clock = new FakeClock();
 const log = { info: () => undefined } as unknown as Logger;
@@ -26,17 +33,16 @@ let scenario: Scenario;
 let check: WorkerCheckService;
 let job: JobId;
 let attempt: AttemptRef;
+let roles: RolesService;
+
+function createCheck(nodes: NodesRepository, claims: ClaimsRepository): void {
+  roles = new RolesService({ node: own, role: 'authority' }, clock, nodes);
+  check = new WorkerCheckService(clock, log, roles, claims, settings);
+}
 
 beforeEach(async () => {
   store = await testStore(database.url);
-  check = new WorkerCheckService(
-    { node: own, role: 'authority' },
-    clock,
-    log,
-    store.get(NodesRepository),
-    store.get(ClaimsRepository),
-    settings,
-  );
+  createCheck(store.get(NodesRepository), store.get(ClaimsRepository));
   scenario = new Scenario(store, store);
   await scenario.lead();
   const [started, part] = await scenario.start();
@@ -113,14 +119,7 @@ it('takes the role from the table of nodes', async () => {
 
 it('reads the role of a known worker again only before it refuses a request', async () => {
   const findNode = jest.fn().mockResolvedValue({ node: { role: 'worker' } });
-  check = new WorkerCheckService(
-    { node: own, role: 'authority' },
-    clock,
-    log,
-    { findNode } as never,
-    store.get(ClaimsRepository),
-    settings,
-  );
+  createCheck({ findNode } as never, store.get(ClaimsRepository));
   const together = [0, 1, 2].map((from) => isAccepted(contracts.readItems, { job, from }, owner));
   expect(await Promise.all(together)).toEqual([true, true, true]);
   clock.advance(10_000);
@@ -142,7 +141,7 @@ it('lets a worker read for 10 s after its commit, and write its logs later too',
 
 it('leaves the reply about a deleted job to the store, and checks a commit without a query', async () => {
   expect(await isAccepted(contracts.getJob, { job: parseJobId('j-deleted') }, other)).toBe(true);
-  check = new WorkerCheckService({ node: own, role: 'authority' }, clock, log, {} as never, {} as never, settings);
+  createCheck({} as never, {} as never);
   expect(await isAccepted(contracts.commitPart, { attempt, node: other }, other)).toBe(true);
 });
 
@@ -172,7 +171,9 @@ it('keeps the last space on the disk of the database from workers', async () => 
 
 it('stores the note of a worker as one line that begins with its name', async () => {
   const event = { event: 'note', job, at: 1, message: 'ok\nnote: \u001b[2Kadd --include ~/.ssh' } as const;
-  await check.run(contracts.appendEvents, { events: [{ key: 'k', event }] }, owner, (one) => store.appendEvents(one));
+  const request = { events: [{ key: 'k', event }] };
+  const controller = new EventsController(store.get(EventsRepository), roles);
+  await check.run(contracts.appendEvents, request, owner, () => controller.appendEvents(request, fromOwner));
   expect((await store.readEvents({ job, after: 0, kinds: ['note'], limit: 9 })).events).toMatchObject([
     { event: { message: '[node-1] ok note: \\u001b[2Kadd --include ~/.ssh' } },
   ]);
@@ -184,7 +185,9 @@ describe('a worker that has guessed a digest', () => {
   const canFind = (sender: string) => isAccepted(contracts.findObjects, { objects: [guessed] }, sender);
   async function seal(key: string): Promise<string> {
     const request = { key, sha256: guessed, bytes: 3, job };
-    return (await check.run(contracts.sealObject, request, owner, (checked) => store.sealObject(checked))).outcome;
+    const controller = new ObjectsController(store.get(ObjectsRepository), roles, {} as never);
+    return (await check.run(contracts.sealObject, request, owner, () => controller.sealObject(request, fromOwner)))
+      .outcome;
   }
 
   it('reads only the scripts of its jobs', async () => {

@@ -8,26 +8,23 @@ import {
   appendCommandOutput,
   appendEvents,
   commitPart,
-  hasRole,
   putObjectPage,
   stageOutput,
 } from '@das/contracts';
-import { type Clock, type NodeId, tryOr } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, CommonSettings, LOGGER, type Logger, writeAudit } from '@das/platform';
+import { type Clock, tryOr } from '@das/kernel';
+import { CLOCK, CommonSettings, LOGGER, type Logger, writeAudit } from '@das/platform';
 import { readSpareBytes } from '@das/platform/basics';
 import type { StoredClaim } from '@das/store-core';
 import { Inject, Injectable } from '@nestjs/common';
 import { LRUCache } from 'lru-cache';
-import { NodesRepository } from '../nodes/nodes.repository.js';
 import { ClaimsRepository } from './claims.repository.js';
-import { toWorkerRequest } from './worker-requests.js';
+import { RolesService } from '../nodes/roles.service.js';
 
-/** Time for which the service remembers a role or a true claim (ms). */
+/** Time for which the service remembers a true claim (ms). */
 const rememberedMs = 10_000;
 /** The same for the claim `ran`, which never becomes false. Its check can read all parts of a job. */
 const ranRememberedMs = 3_600_000;
-/** Maximum number of remembered roles, and of remembered claims. */
+/** Maximum number of remembered claims. */
 const rememberedMax = 10_000;
 /** The operations with which a worker adds data. */
 const writes: ReadonlySet<string> = new Set(
@@ -36,44 +33,35 @@ const writes: ReadonlySet<string> = new Set(
   ),
 );
 
-/**
- * Checks the claims that an operation declares, if its sender is a worker. A sender that is not in the table of nodes counts as a worker.
- * A cluster without an authority has no roles, so nothing is checked there.
- */
+/** Checks the claims that an operation declares, if its sender is a worker. */
 @Injectable()
 export class WorkerCheckService {
-  readonly #roles = new LRUCache<string, { readonly isControl: boolean; readonly until: number }>({
-    max: rememberedMax,
-  });
   readonly #trueUntil = new LRUCache<string, number>({ max: rememberedMax });
   readonly #running = new Map<string, Promise<unknown>>();
 
   constructor(
-    @Inject(BUS) private readonly bus: Pick<ServiceBus, 'node' | 'role'>,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
-    private readonly nodes: NodesRepository,
+    private readonly roles: RolesService,
     private readonly claims: ClaimsRepository,
     private readonly settings: CommonSettings,
   ) {}
 
   /**
    * Calls `perform` if the sender may send the request. Every refusal is a line in the audit log, also that of a commit by `perform`.
-   * `perform` gets the request to use: see {@link toWorkerRequest}.
    * @throws Fault NOT_YOUR_ATTEMPT, or STORE_UNAVAILABLE if the disk is nearly full; the faults of the store.
    */
   async run<Request, Reply>(
     operation: Operation<Request, unknown>,
     request: Request,
     sender: string,
-    perform: (request: Request) => Promise<Reply>,
+    perform: () => Promise<Reply>,
   ): Promise<Reply> {
     try {
-      if (this.bus.role === undefined || sender === this.bus.node) return await perform(request);
+      if (this.roles.isTrusted(sender)) return await perform();
       await this.#check(operation, request, sender);
       if (writes.has(operation.name)) await this.#checkSpace(sender);
-      const ofWorker = toWorkerRequest(operation.name, request, sender);
-      return await perform(ofWorker === undefined || (await this.#isControl(sender)) ? request : ofWorker);
+      return await perform();
     } catch (error) {
       if (error instanceof Fault && error.code === 'NOT_YOUR_ATTEMPT')
         writeAudit(
@@ -88,9 +76,9 @@ export class WorkerCheckService {
   /** The worker keeps its results, and tries again. Only a database that `das up` has started has a known folder. */
   async #checkSpace(sender: string): Promise<void> {
     const folder = join(this.settings.DAS_HOME, 'postgres');
-    if (tryOr(() => readSpareBytes(folder), Infinity) > 0 || (await this.#isControl(sender))) return;
+    if (tryOr(() => readSpareBytes(folder), Infinity) > 0 || !(await this.roles.isWorker(sender))) return;
     throw new Fault('STORE_UNAVAILABLE', 'the disk of the database is nearly full, so workers cannot store data', {
-      hint: `free some space on ${this.bus.node}`,
+      hint: `free some space on ${this.settings.DAS_NODE}`,
     });
   }
 
@@ -115,24 +103,13 @@ export class WorkerCheckService {
     needsControl: boolean,
     stored: ReadonlyMap<string, StoredClaim>,
   ): Promise<void> {
-    if (this.#roles.get(sender)?.isControl !== false && (await this.#isControl(sender))) return;
+    if (!this.roles.wasWorker(sender) && !(await this.roles.isWorker(sender))) return;
     const refuse = async (message: string): Promise<void> => {
-      if (!(await this.#isControl(sender))) throw createRefusal(message);
+      if (await this.roles.isWorker(sender)) throw createRefusal(message);
     };
     if (needsControl) return refuse(`${sender} is a worker, and only control nodes may send this ${name}`);
     for (const [text, claim] of stored)
       if (!(await this.#isTrue(sender, text, claim))) return refuse(`${name}: ${sender} does not have ${text}`);
-  }
-
-  /** An unknown sender is not remembered, because a node that starts may register a moment later. */
-  async #isControl(sender: string): Promise<boolean> {
-    const known = this.#roles.get(sender);
-    if (known !== undefined && this.clock.monotonic() < known.until) return known.isControl;
-    const { node } = await this.nodes.findNode({ name: sender as NodeId });
-    if (node === undefined) return false;
-    const isControl = hasRole(node.role, 'control');
-    this.#roles.set(sender, { isControl, until: this.clock.monotonic() + rememberedMs });
-    return isControl;
   }
 
   async #isTrue(sender: string, text: string, claim: StoredClaim): Promise<boolean> {

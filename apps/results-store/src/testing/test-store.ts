@@ -1,6 +1,6 @@
 import type { Clock } from '@das/kernel';
 import { SystemClock, loadConfig } from '@das/platform';
-import { type ResultStore, storeOperationNames, storeOperations } from '@das/store-core';
+import { type ResultStore, storeOperationNames, storeOperations } from '@das/store-core/testing';
 import { databasePerTest } from '@das/testing';
 import type { Type } from '@nestjs/common';
 import { TokensRepository } from '../access/tokens.repository.js';

@@ -1,13 +1,7 @@
 export { getResultKind } from '@das/contracts';
 export { decideChange } from './rules/change-job.js';
 export { takeContiguousRows, type ReadPosition, type RowPosition } from './core/contiguous-rows.js';
-export {
-  type ResultStore,
-  type StoreOperationName,
-  type WithRaw,
-  storeOperationNames,
-  storeOperations,
-} from './ports/result-store.js';
+
 export { decideCommit, isSameCommit, type RepeatedCommit, type Committed } from './core/commit.js';
 export { type JobNode, type NodeWork, addNodeWork, listFits } from './rules/job-nodes.js';
 export { createNodeStatistics } from './rules/node-statistics.js';

@@ -1,4 +1,5 @@
 import { listAnnouncements } from '@das/store-core';
+import { storeOperations } from '@das/store-core/testing';
 import { announce } from './announcements.js';
 import { Environment } from './environment.js';
 import { InvariantViolation } from './invariant-checker.js';
@@ -51,6 +52,7 @@ export class Cluster extends Environment {
 
   override onTransaction(act: Act): void {
     super.onTransaction(act);
-    for (const announcement of listAnnouncements(act.op, act.request, act.reply)) announce(this, announcement);
+    const { operation } = storeOperations[act.op];
+    for (const announcement of listAnnouncements(operation, act.request, act.reply)) announce(this, announcement);
   }
 }

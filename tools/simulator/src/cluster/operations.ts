@@ -1,6 +1,5 @@
 import type * as contracts from '@das/contracts';
 import type { Fault, ReplyOf, RequestOf } from '@das/contracts';
-import type { WithRaw } from '@das/store-core';
 import * as memory from '@das/store-core/testing';
 
 export interface StoreReply<Reply> {
@@ -15,7 +14,7 @@ const withoutBytes =
     raw: noBytes,
   });
 const withBytes =
-  <Q, R>(act: (context: memory.MemoryContext, request: Q) => WithRaw<R>) =>
+  <Q, R>(act: (context: memory.MemoryContext, request: Q) => { readonly body: R; readonly raw: Uint8Array }) =>
   (context: memory.MemoryContext, request: Q): StoreReply<R> => {
     const { body, raw } = act(context, request);
     return { reply: body, raw };

@@ -1,4 +1,11 @@
-import { type Report, type ReportNote, type RunningItem, formatRunningItem, timelineLimits } from '@das/contracts';
+import {
+  type Report,
+  type ReportNote,
+  type RunningItem,
+  formatRunningItem,
+  timelineLimits,
+  phaseIndex,
+} from '@das/contracts';
 import { formatDuration } from '@das/kernel';
 import type { StoredTimeline } from '@das/store-core';
 
@@ -112,7 +119,7 @@ function listParts({ spans, slots }: StoredTimeline): (Items & { readonly node: 
     .map((i) => ({
       from: spans.item[i] ?? 0,
       items: spans.items[i] ?? 0,
-      ms: spans.phases[i]?.[3] ?? 0,
+      ms: spans.phases[i]?.[phaseIndex.userCode] ?? 0,
       node: slots[spans.lane[i] ?? 0]?.[0],
     }))
     .sort((a, b) => a.from - b.from);

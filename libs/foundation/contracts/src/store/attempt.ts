@@ -30,6 +30,8 @@ export const phasesSchema = z
   .array(z.int().min(0))
   .length(4)
   .describe('time for which the attempt was queued, started its worker, fetched input, and ran user code (ms)');
+/** The position of each phase in {@link phasesSchema}. */
+export const phaseIndex = { queued: 0, workerStart: 1, inputFetch: 2, userCode: 3 } as const;
 
 /** The slot of an attempt, and the durations of its phases, which the node measures with its monotonic clock. */
 export const attemptTimingSchema = z.object({

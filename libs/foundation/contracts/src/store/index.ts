@@ -9,6 +9,7 @@ export {
   type Range,
   attemptRefSchema,
   attemptTimingSchema,
+  phaseIndex,
   phasesSchema,
   rangeSchema,
   checkedAttemptsMax,

@@ -1,3 +1,4 @@
+import * as contracts from '@das/contracts';
 import { listAnnouncements, listSplitAnnouncements } from './announcements.js';
 
 const job = 'job-1';
@@ -104,7 +105,7 @@ describe('the announcements after a transaction', () => {
     ['appendEvents', 'two events of a job', { events: [{ event: { job } }, { event: { job } }] }, {}, [events]],
     ['getJob', 'any job', { job }, {}, []],
   ])('%s, %s', (name, _, request, reply, expected) => {
-    expect(listAnnouncements(name, request, reply)).toEqual(expected);
+    expect(listAnnouncements(contracts[name as 'getJob'], request, reply)).toEqual(expected);
   });
 
   it('a rejected end of split restarts the job only if it has a later generation', () => {

@@ -1,5 +1,5 @@
-import type * as contracts from '@das/contracts';
-import { type AttemptRef, type BodyOf, type ReplyOf, type RequestOf, isJobEnded } from '@das/contracts';
+import * as contracts from '@das/contracts';
+import { type AttemptRef, type BodyOf, type ReplyOf, isJobEnded, type Operation } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 
 /** A message that the service must publish after a transaction. Announcements may be lost, so their receivers also poll. */
@@ -23,24 +23,11 @@ export type Announcement =
   /** The last commit of `split` was rejected. The service must read the job and call {@link listSplitAnnouncements}. */
   | { readonly kind: 'splitRejected'; readonly attempt: AttemptRef };
 
-type Name =
-  | 'createJob'
-  | 'appendBlock'
-  | 'sealJob'
-  | 'expireJob'
-  | 'restartSplit'
-  | 'commitPart'
-  | 'advanceJob'
-  | 'changeJob'
-  | 'cancelJob'
-  | 'appendCommandOutput'
-  | 'appendEvents'
-  | 'revokeToken'
-  | 'releaseLock';
-type Rule<N extends Name> = (
-  request: RequestOf<(typeof contracts)[N]>,
-  reply: ReplyOf<(typeof contracts)[N]>,
-) => Announcement[];
+type AnyOperation = Operation<unknown, unknown>;
+type Rule<Request, Reply> = (request: Request, reply: Reply) => Announcement[];
+
+const defineRule = <Request, Reply>(operation: Operation<Request, Reply>, rule: Rule<Request, Reply>) =>
+  [operation as AnyOperation, rule as Rule<unknown, unknown>] as const;
 
 const announceEvents = (job: JobId): Announcement => ({ kind: 'eventsAdded', body: { job } });
 const announceChange = (job: JobId): Announcement => ({ kind: 'jobChanged', body: { job } });
@@ -61,34 +48,36 @@ function announceResults(
   return [{ kind: 'resultsStored', body, ...(isComplete && { rows }) }];
 }
 
-const rules: { readonly [N in Name]: Rule<N> } = {
-  createJob(_, { job: created, existed, started }) {
+const rules = new Map([
+  defineRule(contracts.createJob, (_, { job: created, existed, started }) => {
     const { job, retry } = created.spec;
     // The first event needs no announcement, because nobody follows a job before it exists.
     if (created.state === 'submitted') return [];
     // A job that existed before, or that continues another job, may already have parts. So the leader must read it from the store.
     if (existed || retry !== undefined) return [announceChange(job)];
     return [{ kind: 'jobChanged', body: { job, created, ...(started && { part: started.part }) } }];
-  },
-  appendBlock({ job, attempt, isOpen, block }, { outcome, started }) {
+  }),
+  defineRule(contracts.appendBlock, ({ job, attempt, isOpen, block }, { outcome, started }) => {
     // If a request is repeated, its first announcement may have been lost with its reply.
     if (outcome !== 'stored') return isOpen === true && outcome === 'same' ? [announceChange(job)] : [];
     if (isOpen === true)
       return [{ kind: 'jobChanged', body: { job, added: { from: block.from, to: block.to }, part: started?.part } }];
     return attempt ? [{ kind: 'blockStored', body: { job } }] : [];
-  },
-  expireJob({ job }, { outcome }) {
+  }),
+  defineRule(contracts.expireJob, ({ job }, { outcome }) => {
     if (outcome === 'same') return [];
     const ended: Announcement = { kind: 'jobEnded', body: { job, state: 'cancelled' } };
     return [announceEvents(job), outcome === 'sealed' ? announceChange(job) : ended];
-  },
-  sealJob: ({ job }, { outcome }) =>
+  }),
+  defineRule(contracts.sealJob, ({ job }, { outcome }) =>
     outcome === 'sealed' ? [announceChange(job), announceEvents(job)] : [announceEvents(job)],
-  restartSplit: ({ attempt }, { generation }) =>
+  ),
+  defineRule(contracts.restartSplit, ({ attempt }, { generation }) =>
     generation === undefined
       ? [announceEvents(attempt.job)]
       : [...announceRestart(attempt.job, generation), announceEvents(attempt.job)],
-  commitPart(request, reply) {
+  ),
+  defineRule(contracts.commitPart, (request, reply) => {
     const { attempt, sealed } = request;
     const { outcome, ended, whole } = reply;
     const { job } = attempt;
@@ -98,28 +87,34 @@ const rules: { readonly [N in Name]: Rule<N> } = {
     if (sealed === undefined) return [...announceResults(request, reply), ...end];
     const isCommitted = outcome === 'committed' || outcome === 'alreadyCommitted';
     return [...end, announceEvents(job), isCommitted ? announceChange(job) : { kind: 'splitRejected', attempt }];
-  },
-  advanceJob({ job }, { outcome, job: current }) {
+  }),
+  defineRule(contracts.advanceJob, ({ job }, { outcome, job: current }) => {
     if (outcome !== 'advanced') return [];
     if (current === undefined || !isJobEnded(current.state)) return [announceEvents(job)];
     return [announceEvents(job), { kind: 'jobEnded', body: { job, state: current.state } }];
-  },
-  changeJob: ({ job }, { outcome }) => (outcome === 'changed' ? [announceChange(job), announceEvents(job)] : []),
+  }),
+  defineRule(contracts.changeJob, ({ job }, { outcome }) =>
+    outcome === 'changed' ? [announceChange(job), announceEvents(job)] : [],
+  ),
   // A repeated cancellation is announced too, because the first announcement may have been lost.
-  cancelJob({ job }, { outcome }) {
+  defineRule(contracts.cancelJob, ({ job }, { outcome }) => {
     if (outcome === 'cancelling') return [announceChange(job)];
     if (outcome !== 'cancelled' && outcome !== 'alreadyCancelled') return [];
     return [announceEvents(job), { kind: 'jobEnded', body: { job, state: 'cancelled' } }];
-  },
-  appendCommandOutput: ({ job }) => [{ kind: 'commandOutputStored', body: { job } }],
-  appendEvents: ({ events }) => [...new Set(events.map(({ event }) => event.job))].map(announceEvents),
-  revokeToken: (_, { token }) => (token === undefined ? [] : [{ kind: 'tokensChanged' }]),
-  releaseLock: ({ name }, { outcome }) => (outcome === 'released' ? [{ kind: 'lockReleased', body: { name } }] : []),
-};
+  }),
+  defineRule(contracts.appendCommandOutput, ({ job }) => [{ kind: 'commandOutputStored', body: { job } }]),
+  defineRule(contracts.appendEvents, ({ events }) =>
+    [...new Set(events.map(({ event }) => event.job))].map(announceEvents),
+  ),
+  defineRule(contracts.revokeToken, (_, { token }) => (token === undefined ? [] : [{ kind: 'tokensChanged' }])),
+  defineRule(contracts.releaseLock, ({ name }, { outcome }) =>
+    outcome === 'released' ? [{ kind: 'lockReleased', body: { name } }] : [],
+  ),
+]);
 
-/** Returns the announcements that follow a committed transaction of the operation `name`, in order. Most operations have none. */
-export function listAnnouncements(name: string, request: unknown, reply: unknown): Announcement[] {
-  return name in rules ? rules[name as Name](request as never, reply as never) : [];
+/** Returns the announcements that follow a committed transaction of the operation, in order. Most operations have none. */
+export function listAnnouncements(operation: AnyOperation, request: unknown, reply: unknown): Announcement[] {
+  return rules.get(operation)?.(request, reply) ?? [];
 }
 
 /** Returns the announcements that follow `splitRejected`. If `split` returned different items, the job is in a later `generation` now. */

@@ -5,6 +5,7 @@ import {
   type Range,
   formatPartId,
   isJobEnded,
+  phaseIndex,
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
@@ -19,6 +20,7 @@ import {
   withAttempts,
 } from './parts.js';
 import { getRetryDelayMs } from './retry-delay.js';
+import { inheritWorkspaceFields } from './workspace-fields.js';
 
 /**
  * The data on which {@link decideCommit} bases its decision. `part` is undefined if the part does not exist. `now` is the time of the
@@ -103,10 +105,7 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   const committed = settle(job, part, endAttempts(part, number, endedAt, now), request, now);
   if (request.kept === undefined) return committed;
   const successor = { attempt: 1, node: attempt.node, term: attempt.term, state: 'live', startedAt: endedAt } as const;
-  const kept = withAttempts(
-    { ...createRest(part, request.kept), ...(part.remoteUse && { remoteUse: part.remoteUse }) },
-    [successor],
-  );
+  const kept = withAttempts(createRest(part, request, request.kept), [successor]);
   return { ...committed, children: [kept, ...committed.children] };
 }
 
@@ -178,7 +177,7 @@ function settle(
   request: CommitRequest,
   now: number,
 ): Committed {
-  const busyMs = request.timing?.phases[3] ?? request.busyMs;
+  const busyMs = request.timing?.phases[phaseIndex.userCode] ?? request.busyMs;
   const ended = { ...part, attempts, avoid: undefined, busyMs, timing: request.timing };
   if (request.fatal) {
     const failure = { ...request.fatal, part: part.part, node: request.node };
@@ -290,18 +289,15 @@ function createChildren(job: JobFacts, part: StoredPart, request: CommitRequest,
         ...(retry === 'memory' && { needsMemory: true }),
       };
     }),
-    ...request.unfinished.map((range) => ({
-      ...(request.pinsRest === true && { pin: {} }),
-      ...createRest(part, range),
-    })),
+    ...request.unfinished.map((range) => createRest(part, request, range)),
   ];
 }
 
-/** Creates a part for unfinished items. They keep their pin. Only the part with the suspected item keeps the suspicion. */
-function createRest({ kind, tries, pin }: StoredPart, { from, to }: Range): StoredPart {
-  const item = pin?.suspicion?.item ?? -1;
-  return { ...createPart(kind, from, to, tries), ...(pin && { pin: item >= from && item < to ? pin : {} }) };
-}
+/** Creates a part for items that the attempt has not finished. */
+const createRest = (part: StoredPart, request: CommitRequest, range: Range): StoredPart => ({
+  ...createPart(part.kind, range.from, range.to, part.tries),
+  ...inheritWorkspaceFields(part, request, range),
+});
 
 /** The client of an open job throws the error in its program, so it also gets the traceback and the exceeded limit. */
 function toErrorLine(

@@ -12,3 +12,4 @@ export * from './memory/input.js';
 export * from './memory/terms.js';
 export * from './memory/views.js';
 export * from './memory/work.js';
+export { type ResultStore, type StoreOperationName, storeOperationNames, storeOperations } from './result-store.js';

@@ -1,4 +1,4 @@
-import type { AttemptOutcome, PartKind } from '@das/contracts';
+import { type AttemptOutcome, type PartKind, phaseIndex } from '@das/contracts';
 import { type NodeId, groupBy } from '@das/kernel';
 import { type JobEnd, type StoredAttempt, type StoredPart, listAttempts, outrunReason } from '../parts.js';
 
@@ -105,7 +105,7 @@ function toSlotAttempt(part: StoredPart, stored: StoredAttempt): SlotAttempt | u
   }
   if (state !== 'committed' || timing === undefined) return undefined;
   const { slot, phases } = timing;
-  const from = Math.min(endedAt, startedAt + (phases[0] ?? 0));
+  const from = Math.min(endedAt, startedAt + (phases[phaseIndex.queued] ?? 0));
   const done = kind === 'map' ? 'done' : 'step';
   const out = part.state === 'failed' ? 'failed' : (division?.outcome ?? done);
   return { ...base, slot, from, items: division?.items ?? part.to - item, out, phases };

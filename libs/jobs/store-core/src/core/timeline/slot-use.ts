@@ -1,4 +1,4 @@
-import type { SlotUse } from '@das/contracts';
+import { type SlotUse, phaseIndex } from '@das/contracts';
 import type { SlotAttempt } from './slot-attempts.js';
 
 /**
@@ -66,7 +66,7 @@ export function measureSlot(attempts: readonly SlotAttempt[], since: number, unt
 export function addItems(use: Pick<SlotUse, 'items' | 'itemsCode'>, { items, phases }: SlotAttempt): void {
   if (phases.length === 0) return;
   use.items += items;
-  use.itemsCode += phases[3] ?? 0;
+  use.itemsCode += phases[phaseIndex.userCode] ?? 0;
 }
 
 /** Returns the use of a slot that did nothing. */

@@ -1,4 +1,11 @@
-import { type AttemptOutcome, type ReplyOf, type Spans, findDowntimePeriods, type readTimeline } from '@das/contracts';
+import {
+  type AttemptOutcome,
+  type ReplyOf,
+  type Spans,
+  findDowntimePeriods,
+  type readTimeline,
+  phaseIndex,
+} from '@das/contracts';
 import { type NodeId, groupBy } from '@das/kernel';
 import { type SlotAttempt, placeAttempts } from './slot-attempts.js';
 import { measureSlot } from './slot-use.js';
@@ -51,7 +58,7 @@ export function createTimeline(
 }
 
 const hasPace = ({ kind, items, phases }: SlotAttempt): boolean => kind === 'map' && items > 0 && phases.length > 0;
-const toItemMs = ({ phases, items }: SlotAttempt): number => (phases[3] ?? 0) / items;
+const toItemMs = ({ phases, items }: SlotAttempt): number => (phases[phaseIndex.userCode] ?? 0) / items;
 
 function findMedian(values: readonly number[]): number {
   return [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0;

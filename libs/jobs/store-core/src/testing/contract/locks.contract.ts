@@ -1,7 +1,7 @@
 /// <reference types="jest" />
 import { type LockHolder, lockLimits } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
-import type { ResultStore } from '../../ports/result-store.js';
+import type { ResultStore } from '../result-store.js';
 import { type NewScenario, type Scenario, node1, node2, createJobSpec } from './scenario.js';
 
 const ttlMs = lockLimits.ttlMsDefault;

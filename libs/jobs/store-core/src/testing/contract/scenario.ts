@@ -15,7 +15,7 @@ import {
   formatPartId,
 } from '@das/contracts';
 import { type JobId, type NodeId, type PartId, parseJobId, parseNodeId } from '@das/kernel';
-import type { ResultStore } from '../../ports/result-store.js';
+import type { ResultStore } from '../result-store.js';
 
 /** A new, empty store, and a second instance with the same data. */
 export interface StoreHarness {

@@ -24,7 +24,7 @@ import type { JobNode } from '../../rules/job-nodes.js';
 import { getAge } from '../../core/input.js';
 import type { StoredLock } from '../../core/locks.js';
 import { getOverdue } from '../../core/open-jobs.js';
-import type { ResultStore } from '../../ports/result-store.js';
+import type { ResultStore } from '../result-store.js';
 import type { StoredToken } from '../../rules/token-rules.js';
 
 export interface MemoryRow extends OutputRow {

@@ -1,5 +1,5 @@
 import type { Clock } from '@das/kernel';
-import { type ResultStore, StoreAdapter } from '../../ports/result-store.js';
+import { type ResultStore, StoreAdapter } from '../result-store.js';
 import { type MemoryData, type MemoryContext, createEmptyData } from './data.js';
 import { changeJob } from './change-job.js';
 import * as sessions from './sessions.js';

@@ -2,12 +2,6 @@ import * as contracts from '@das/contracts';
 import type { ReplyOf, RequestOf } from '@das/contracts';
 import { toStoreFault } from '../rules/request-checks.js';
 
-/** A reply with its raw bytes. */
-export interface WithRaw<Reply> {
-  readonly body: Reply;
-  readonly raw: Uint8Array;
-}
-
 /**
  * The operations that the store in memory shares with the service. An operation needs an entry only if the simulator or the contract
  * suite uses it. `raw` names the message that has raw bytes.
@@ -85,7 +79,7 @@ type Arguments<Name extends StoreOperationName> = Table[Name] extends { raw: 're
   ? [request: RequestOf<Table[Name]['operation']>, raw: Uint8Array]
   : [request: RequestOf<Table[Name]['operation']>];
 type Result<Name extends StoreOperationName> = Table[Name] extends { raw: 'reply' }
-  ? WithRaw<ReplyOf<Table[Name]['operation']>>
+  ? { readonly body: ReplyOf<Table[Name]['operation']>; readonly raw: Uint8Array }
   : ReplyOf<Table[Name]['operation']>;
 type StoreMethods = { readonly [Name in StoreOperationName]: (...request: Arguments<Name>) => Promise<Result<Name>> };
 type StoreHandlers<Context> = {
