@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { service as store } from '../apps/results-store/dist/index.js';
-import { Scheduler } from '../apps/job-splitter/dist/leader/scheduler.js';
+import { SchedulerShell } from '../apps/job-splitter/dist/leader/scheduler-shell.js';
 import { MetricsService } from '../apps/job-splitter/dist/shared/metrics.service.js';
 import {
   cancelJob,
@@ -168,7 +168,7 @@ async function recover(bus, term) {
   const log = { debug() {}, info() {}, warn: console.warn, error: console.error };
   const context = { bus: counting, clock, node, log, events: new MemoryEventLog(), metrics: new MetricsService() };
   const before = heap();
-  const scheduler = new Scheduler(context, term, defaultAssignerConfig, Infinity, () => undefined);
+  const scheduler = new SchedulerShell(context, term, defaultAssignerConfig, Infinity, () => undefined);
   const from = performance.now();
   const cpu = process.cpuUsage();
   scheduler.handle({ kind: 'poll' });

@@ -41,20 +41,20 @@ import { MetricsService } from '../shared/metrics.service.js';
 import { readNodeRows } from '../cluster/node-views.js';
 import { HeartbeatGate } from './heartbeat-gate.js';
 import { LeaderSettings } from './leader.config.js';
-import { Scheduler } from './scheduler.js';
+import { SchedulerShell } from './scheduler-shell.js';
 
 const progressMs = 500;
 const membersMs = 2_000;
 const rollCallMs = 5_000;
 
 /**
- * Runs a {@link Scheduler} while this node is the leader. Each term has a new scheduler. Stops the scheduler when another node leads, the
+ * Runs a {@link SchedulerShell} while this node is the leader. Each term has a new scheduler. Stops the scheduler when another node leads, the
  * term has ended, or the leader's lease has expired. Subscribes to the messages for the scheduler only during a term.
  */
 @Injectable()
 export class LeaderService implements OnApplicationBootstrap, OnApplicationShutdown {
   #leadership: Leadership;
-  #scheduler: Scheduler | undefined;
+  #scheduler: SchedulerShell | undefined;
   readonly #config: AssignerConfig;
   readonly #cancels: Cancel[] = [];
   #termCancels: Cancel[] = [];
@@ -130,7 +130,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
   #enter(term: number, trustedUntil: number): void {
     const { node, clock, bus, events, log, metrics } = this;
     const context = { node, clock, bus, events, log, metrics };
-    const scheduler = new Scheduler(context, term, this.#config, trustedUntil, (current) => {
+    const scheduler = new SchedulerShell(context, term, this.#config, trustedUntil, (current) => {
       this.log.warn({ term, current }, 'leader: this term has ended');
       this.#follow(onTermEnded(this.#leadership, term));
     });
@@ -142,7 +142,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
   }
 
   /** Starts the subscriptions and timers of a term. The broker gets the subscriptions before the roll call, so no reply is missed. */
-  #feed(scheduler: Scheduler): Cancel[] {
+  #feed(scheduler: SchedulerShell): Cancel[] {
     const { bus, clock } = this;
     const callRoll = (): void => bus.publish(rollCall, { term: scheduler.term });
     const deliver = (heartbeat: ExecutorHeartbeat): void => scheduler.handle({ kind: 'heartbeat', heartbeat });
@@ -172,7 +172,7 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
    * membership service does not reply, the scheduler detects lost nodes later, when their heartbeats are missing.
    * The reply can be outdated, so recent heartbeats outweigh it.
    */
-  async #reportDepartedNodes(scheduler: Scheduler): Promise<void> {
+  async #reportDepartedNodes(scheduler: SchedulerShell): Promise<void> {
     const asked = requestPages(this.bus, listMembers, { node: this.node, timeoutMs: membersMs });
     const members = await asked.then(
       (pages) => pages.flatMap((page) => page.members),

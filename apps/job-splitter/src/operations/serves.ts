@@ -52,6 +52,8 @@ type Handler<O> = O extends { bus: object; http: HttpRoute }
 /**
  * Makes a controller's method the handler of an operation, on every transport that the table names. The first argument is the validated
  * request. The handler of an upload or a stream adds `@Req()` and `@Res()` after it.
+ * To find the handler of a route such as `POST /v1/jobs`, search libs/foundation/contracts/src/api for the route. That gives the name of
+ * its operation, here `submitJob`. Then search for `@Serves(api.submitJob)`.
  */
 export function Serves<O extends ApiOperation>(
   operation: O,
@@ -82,6 +84,8 @@ function toRouteDecorators(http: HttpRoute, { statuses = { 200: '' } }: ApiOpera
       path: path.replace('{path}', '*path').replace(/\{(\w+)\}/g, ':$1'),
     }),
     HttpCode(Number(Object.keys(statuses)[0])),
+    // Nest routes only by method and path, but operations such as `GET /v1/jobs?view=row` differ in a parameter. So the parameter is declared
+    // as a version of the route, and `ApiModule` tells Nest to read versions from the query. This has nothing to do with `/v1`.
     ...(selector === undefined ? [] : [Version(selector)]),
   ];
 }

@@ -4,7 +4,7 @@ import { Controller, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { Serves, createHttpCall } from '../operations/serves.js';
 import { RendezvousService } from './rendezvous.service.js';
-import { readWorkspaceId } from '../submission/workspace-header.js';
+import { readWorkspaceId } from '../submission/workspace/workspace-header.js';
 
 /** The routes of the file service. */
 @Controller()

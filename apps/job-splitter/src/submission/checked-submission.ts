@@ -1,5 +1,5 @@
 import type { Language } from '@das/contracts';
-import type { ModalSubmission } from './job-modes.js';
+import type { ModalSubmission } from './workspace/job-modes.js';
 
 /** Code with a supported language, as either text or a bundle. */
 export interface CheckedCode {

@@ -13,9 +13,9 @@ type JobCode = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle' | 'comm
 /** A submission whose code is checked. */
 export interface InspectedCode {
   /** The submission as the client sent it, with the digest of its bundle. */
-  readonly submission: CheckedSubmission;
-  /** The submission with the detected language and entry. */
-  readonly known: CheckedSubmission;
+  readonly withBundleDigest: CheckedSubmission;
+  /** The same, with the language and the entry that the inspection has detected. The idempotency key does not cover them. */
+  readonly withLanguage: CheckedSubmission;
   readonly defined: Functions;
   readonly code: JobCode;
   /** The objects that contain the large files of the bundle. */
@@ -43,7 +43,7 @@ export class CodeInspectorService {
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
     const inspected = await this.scripts.inspect(submission, bundle?.encoded);
     const { functions: defined, entry, language, params: schema } = inspected;
-    const known = { ...submission, code: { ...submission.code, language, filename: entry } };
+    const withLanguage = { ...submission, code: { ...submission.code, language, filename: entry } };
     const code: JobCode = bundle
       ? {
           language,
@@ -58,7 +58,7 @@ export class CodeInspectorService {
     // The notes concern single quotes, which protect no placeholder by the rules of GNU parallel.
     const ownNotes = submission.command?.values === undefined ? notes : [];
     const objects = bundle?.objects.map(({ digest }) => digest) ?? [];
-    return { submission, known, defined, code, objects, schema, notes: ownNotes, fieldUses };
+    return { withBundleDigest: submission, withLanguage, defined, code, objects, schema, notes: ownNotes, fieldUses };
   }
 
   private async resolveBundle(

@@ -5,13 +5,12 @@ import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import type { CheckedSubmission } from './checked-submission.js';
 import { readsLines } from './command.js';
-import { BlockBuilder, type Block } from './input/block-builder.js';
+import { BlockBuilder, type Block, type InputBlocks } from './input/block-builder.js';
 import { createItemTooLargeFault, isItemTooLarge } from './input/blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
 import { createFieldTest } from './input/fields.js';
 import { parseGrid } from './input/grid.js';
-import type { InputBlocks } from './input/uploads.service.js';
 
 /** The input that arrives next to a submission. */
 export interface UploadedInput {

@@ -6,9 +6,9 @@ import { StoreClient } from '@das/store-client';
 import { UserObjects } from '../objects/user-objects.js';
 import { cutBlocks } from './cut-blocks.js';
 import { listFields, peekItems } from './input/fields.js';
-import type { InputBlocks } from './input/uploads.service.js';
 import type { JobDraft } from './spec-builder.service.js';
 import type { SubmitOptions } from './submit-options.js';
+import type { InputBlocks } from './input/block-builder.js';
 
 /** The input of a job before it is stored. */
 interface OpenedInput {

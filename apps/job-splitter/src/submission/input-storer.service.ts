@@ -1,20 +1,27 @@
-import { Injectable } from '@nestjs/common';
+import { Injectable, Inject } from '@nestjs/common';
 import { Fault, type JobRecord, noteLimits } from '@das/contracts';
+import type { Clock } from '@das/kernel';
+import { CLOCK } from '@das/platform';
+import { StoreClient } from '@das/store-client';
 import type { CheckedSubmission } from './checked-submission.js';
 import { takeItems } from './cut-blocks.js';
-import { type InputBlocks, UploadsService } from './input/uploads.service.js';
 import { JobCreatorService, type NewJob } from './job-creator.service.js';
 import { ReuserService } from './reuse/reuser.service.js';
-import { SeriesPlannerService } from './series/series-planner.service.js';
+import { SeriesPlannerService } from './workspace/series/series-planner.service.js';
 import type { SubmitOptions } from './submit-options.js';
 import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
+import type { InputBlocks } from './input/block-builder.js';
+import { RunningUploadsService } from './input/running-uploads.service.js';
+import { Upload } from './input/upload.js';
 
 /** The last step of a submission: stores the job with its input, and with the results that it keeps from earlier jobs. */
 @Injectable()
 export class InputStorerService {
   constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly storeClient: StoreClient,
     private readonly creator: JobCreatorService,
-    private readonly uploads: UploadsService,
+    private readonly running: RunningUploadsService,
     private readonly reuser: ReuserService,
     private readonly seriesPlanner: SeriesPlannerService,
     private readonly prewarmer: WorkerPrewarmerService,
@@ -44,7 +51,8 @@ export class InputStorerService {
   private create(planned: NewJob, blocks: InputBlocks | undefined): Promise<JobRecord> {
     const job = { ...planned, spec: { ...planned.spec, notes: limitNotes(planned.spec.notes ?? []) } };
     if (blocks === undefined && job.prepare === undefined) return this.creator.create(job, { items: job.items });
-    return this.uploads.upload(job, blocks ?? []);
+    const upload = new Upload(this.storeClient, this.clock, this.creator, job);
+    return this.running.runUpload(job.spec.job, () => upload.run(blocks ?? []));
   }
 }
 

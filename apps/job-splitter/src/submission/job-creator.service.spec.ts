@@ -9,6 +9,7 @@ import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
 import { RunningUploadsService } from './input/running-uploads.service.js';
 import { JobCreatorService } from './job-creator.service.js';
+import { LocalStarterService } from './local-starter.service.js';
 
 const node = parseNodeId('node-1');
 const codeText = 'def map(item): return item\n';
@@ -38,7 +39,8 @@ describe('creating a job with one part', () => {
       assigned.push(request);
       return { outcome: 'accepted', highestTerm: request.leaderRef.term };
     });
-    creator = new JobCreatorService(node, bus, log, new StoreClient(bus, clock), new RunningUploadsService(node, bus));
+    const running = new RunningUploadsService(node, bus);
+    creator = new JobCreatorService(log, new StoreClient(bus, clock), running, new LocalStarterService(node, bus, log));
   });
   afterAll(() => bus.close());
   beforeEach(() => void assigned.splice(0));

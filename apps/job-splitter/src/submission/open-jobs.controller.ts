@@ -10,7 +10,7 @@ import { JobLeasesService } from '../jobs/job-leases.service.js';
 import { Serves } from '../operations/serves.js';
 import { getCaller } from '../shared/caller.js';
 import { OpenJobsService, divideHint } from './input/open-jobs.service.js';
-import { readWorkspaceId } from './workspace-header.js';
+import { readWorkspaceId } from './workspace/workspace-header.js';
 
 /** The requests of a client whose job accepts items while it runs. */
 @Controller()

@@ -14,7 +14,7 @@ import {
 import { parseTypedValue } from '@das/input';
 import { StoreClient, readCode } from '@das/store-client';
 import { Injectable } from '@nestjs/common';
-import { checkResubmissionMode } from './job-modes.js';
+import { checkResubmissionMode } from './workspace/job-modes.js';
 import { type Changes, mergeChanges } from './resubmission-rules.js';
 import type { SubmitOptions } from './submit-options.js';
 import { SubmitterService } from './submitter.service.js';

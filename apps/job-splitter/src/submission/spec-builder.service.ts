@@ -9,16 +9,15 @@ import type { CheckedSubmission } from './checked-submission.js';
 import { CodeInspectorService, type InspectedCode } from './code-inspector.service.js';
 import { createJobName } from './command.js';
 import { explainJobs, jobsAnnotations } from './explain-jobs.js';
-import { permitHostPrograms } from './host-programs.js';
+import { permitHostPrograms } from './workspace/host-programs.js';
 import { KeyedBody, parseKey } from './idempotency-key.js';
 import { resolveFields, selectFieldUses } from './input/fields.js';
 import type { NewJob } from './job-creator.service.js';
-import { checkMode } from './job-modes.js';
+import { checkMode, mayRunRemotely } from './workspace/job-modes.js';
 import { JobVariablesService, describeLateVariables } from './job-variables.service.js';
 import { OfferedSlotsService } from './offered-slots.service.js';
 import { completeParams } from './params.js';
 import { toResubmission } from './resubmission-rules.js';
-import { mayRunRemotely } from './submission-scopes.js';
 import { type ValidatedSubmission, listObjects } from './submission-validator.service.js';
 import { type JobPlan, getDefaultBuckets, planJob } from './submission.js';
 import type { SubmitOptions } from './submit-options.js';
@@ -52,19 +51,29 @@ export class SpecBuilderService {
 
   /** Has an executor inspect the code, and plans the steps of the job. @throws Fault with a 4xx status if code and options do not fit. */
   async createDraft(validated: ValidatedSubmission, { job, archive, caller, key }: SubmitOptions): Promise<JobDraft> {
-    const given = validated.submission;
-    const { names, sealedEnv, digest } = await this.variables.seal(job, given);
-    const inspected = await this.inspector.inspect({ ...given, env: names }, archive, caller);
-    const { submission, known, defined } = inspected;
-    checkMode(known);
-    const params = completeParams(inspected.schema, submission.params);
+    const withEnvValues = validated.submission;
+    const { names, sealedEnv, digest } = await this.variables.seal(job, withEnvValues);
+    const inspected = await this.inspector.inspect({ ...withEnvValues, env: names }, archive, caller);
+    const { withBundleDigest, withLanguage, defined } = inspected;
+    checkMode(withLanguage);
+    const params = completeParams(inspected.schema, withLanguage.params);
     const earlierSpec = validated.earlier?.record.spec;
-    const buckets = earlierSpec?.options.buckets ?? (defined.reduce ? await this.chooseBuckets(given) : 1);
-    const plan = planJob(known, defined, buckets, earlierSpec);
-    const permitted = permitHostPrograms(given.hostPrograms, known.code.language, caller);
-    const fieldUses = selectFieldUses(inspected.fieldUses, submission.command);
-    const keyed = key === undefined ? undefined : new KeyedBody(parseKey(key), submission, digest, caller.user);
-    return { ...validated, submission, inspected, plan, params, permitted, fieldUses, sealedEnv, keyed };
+    const buckets = earlierSpec?.options.buckets ?? (defined.reduce ? await this.chooseBuckets(withLanguage) : 1);
+    const plan = planJob(withLanguage, defined, buckets, earlierSpec);
+    const permitted = permitHostPrograms(withLanguage.hostPrograms, withLanguage.code.language, caller);
+    const fieldUses = selectFieldUses(inspected.fieldUses, withLanguage.command);
+    const keyed = key === undefined ? undefined : new KeyedBody(parseKey(key), withBundleDigest, digest, caller.user);
+    return {
+      ...validated,
+      submission: withBundleDigest,
+      inspected,
+      plan,
+      params,
+      permitted,
+      fieldUses,
+      sealedEnv,
+      keyed,
+    };
   }
 
   /**
@@ -123,7 +132,7 @@ export class SpecBuilderService {
     const ofConcurrency = await this.explainConcurrency(submission, caller);
     const notes = [
       ...inspected.notes,
-      ...describeLateVariables(inspected.known),
+      ...describeLateVariables(inspected.withLanguage),
       ...permitted.notes,
       ...fieldNotes,
       ...listTypeNotes(submission, inspected.schema),

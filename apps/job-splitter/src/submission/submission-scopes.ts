@@ -1,5 +1,5 @@
-import { type TokenScope, getMode, hasScope } from '@das/contracts';
-import type { ModalSubmission } from './job-modes.js';
+import { type TokenScope, getMode } from '@das/contracts';
+import type { ModalSubmission } from './workspace/job-modes.js';
 
 /** A scope, and the feature that needs it. */
 interface NeededScope {
@@ -23,9 +23,3 @@ export function listNeededScopes(submission: ModalSubmission): NeededScope[] {
     needed.push({ scope: 'folders', what: 'a virtual environment outside of /usr' });
   return needed;
 }
-
-/** Returns whether other machines may run a job remotely. A remote worker has their network, and their folders of `read` and `write`. */
-export const mayRunRemotely = (
-  { read, write }: Pick<ModalSubmission, 'read' | 'write'>,
-  scopes: readonly TokenScope[],
-): boolean => hasScope(scopes, 'network') && ((read ?? write) === undefined || hasScope(scopes, 'folders'));

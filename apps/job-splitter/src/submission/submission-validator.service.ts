@@ -6,7 +6,7 @@ import { UserObjects } from '../objects/user-objects.js';
 import { OwnersService } from '../shared/owners.service.js';
 import type { CheckedSubmission } from './checked-submission.js';
 import { checkObjects } from './input/open-jobs.service.js';
-import { checkMode, checkResubmissionMode, checkVariableSource } from './job-modes.js';
+import { checkMode, checkResubmissionMode, checkVariableSource } from './workspace/job-modes.js';
 import { permitSubmission } from './permit-submission.js';
 import { type EarlierJob, checkEarlierJob } from './resubmission-rules.js';
 import { parseSubmission } from './submission.js';

@@ -7,11 +7,10 @@ import { CodeBundlesService } from './code-bundles.service.js';
 import { CodeInspectorService } from './code-inspector.service.js';
 import { OpenJobsService } from './input/open-jobs.service.js';
 import { RunningUploadsService } from './input/running-uploads.service.js';
-import { UploadsService } from './input/uploads.service.js';
 import { JobCreatorService } from './job-creator.service.js';
 import { EarlierResultsService } from './reuse/earlier-results.service.js';
 import { ReuserService } from './reuse/reuser.service.js';
-import { SeriesPlannerService } from './series/series-planner.service.js';
+import { SeriesPlannerService } from './workspace/series/series-planner.service.js';
 import { JobVariablesService } from './job-variables.service.js';
 import { ResubmissionService, StoredSubmissionsService } from './resubmission.service.js';
 import { ScriptsService } from './scripts.service.js';
@@ -25,6 +24,7 @@ import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
 import { OpenJobsController } from './open-jobs.controller.js';
 import { SubmitController } from './submit.controller.js';
 import { ScriptsController } from './scripts.controller.js';
+import { LocalStarterService } from './local-starter.service.js';
 
 /** Checks scripts, stores input, and creates jobs. */
 @Module({
@@ -36,8 +36,8 @@ import { ScriptsController } from './scripts.controller.js';
     CodeInspectorService,
     RunningUploadsService,
     JobCreatorService,
+    LocalStarterService,
     JobVariablesService,
-    UploadsService,
     OpenJobsService,
     SubmitterService,
     SubmissionValidatorService,

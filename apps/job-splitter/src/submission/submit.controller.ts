@@ -25,7 +25,7 @@ import { ResubmissionService } from './resubmission.service.js';
 import type { SubmitOptions } from './submit-options.js';
 import { SubmitterService } from './submitter.service.js';
 import { RunningUploadsService } from './input/running-uploads.service.js';
-import { readWorkspaceId } from './workspace-header.js';
+import { readWorkspaceId } from './workspace/workspace-header.js';
 
 const ndjson = 'application/x-ndjson';
 

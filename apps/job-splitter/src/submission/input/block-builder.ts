@@ -10,6 +10,9 @@ export interface Block {
   readonly objects?: readonly string[];
 }
 
+/** Blocks in order, as they are completed. */
+export type InputBlocks = AsyncIterable<readonly Block[]> | Iterable<readonly Block[]>;
+
 const newline = 0x0a;
 const encoder = new TextEncoder();
 

@@ -8,13 +8,14 @@ import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
-import type { Block } from './block-builder.js';
+import type { Block, InputBlocks } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
 import { JobCreatorService, type NewJob } from '../job-creator.service.js';
 import { RunningUploadsService } from './running-uploads.service.js';
-import { UploadsService } from './uploads.service.js';
 import type { CheckedSubmission } from '../checked-submission.js';
 import { KeyedBody } from '../idempotency-key.js';
+import { LocalStarterService } from '../local-starter.service.js';
+import { Upload } from './upload.js';
 
 const codeText = 'def map(item): return item\n';
 const block = (no: number, text = `${no}\n`): Block => ({
@@ -28,7 +29,7 @@ const node1 = parseNodeId('node-1');
 const node2 = parseNodeId('node-2');
 
 interface TestNode {
-  readonly uploads: UploadsService;
+  readonly upload: (job: NewJob, blocks: InputBlocks) => Promise<JobRecord>;
   /** Closes the node's connection to the bus, so that the node receives no more replies. */
   readonly die: () => Promise<void>;
 }
@@ -62,8 +63,10 @@ describe('submissions with the same key', () => {
     const front = new StoreClient(bus, clock, apiLimits.storeTimeoutMs);
     const running = new RunningUploadsService(node, bus);
     await bus.handle(jobsUploading, async ({ job }) => ({ uploading: running.has(job) }));
+    const creator = new JobCreatorService(log, front, running, new LocalStarterService(node, bus, log));
     return {
-      uploads: new UploadsService(clock, front, new JobCreatorService(node, bus, log, front, running), running),
+      upload: (job, blocks) =>
+        running.runUpload(job.spec.job, () => new Upload(front, clock, creator, job).run(blocks)),
       die: () => bus.close(),
     };
   }
@@ -100,8 +103,8 @@ describe('submissions with the same key', () => {
     ['the same items in other blocks', four, [block(0, '0\n1\n'), block(1, '2\n3\n')]],
   ])('create one job on two nodes: %s', async (_, first, again) => {
     const job = createKeyedJob(node1);
-    expect(await outcome(apis.a.uploads.upload(job, [first]))).toEqual({ job: job.spec.job });
-    expect(await outcome(apis.b.uploads.upload(createKeyedJob(node2), [again]))).toEqual({
+    expect(await outcome(apis.a.upload(job, [first]))).toEqual({ job: job.spec.job });
+    expect(await outcome(apis.b.upload(createKeyedJob(node2), [again]))).toEqual({
       job: job.spec.job,
     });
     expect(store.jobs.size).toBe(1);
@@ -114,18 +117,18 @@ describe('submissions with the same key', () => {
     ['has another spec', { retries: 7 }, four],
     ['has another script', { code: { text: `${codeText}#` } }, four],
   ])('are rejected if the second %s', async (_, more, blocks) => {
-    await outcome(apis.a.uploads.upload(createKeyedJob(node1), [four]));
-    const refused = outcome(apis.b.uploads.upload(createKeyedJob(node2, more), [blocks]));
+    await outcome(apis.a.upload(createKeyedJob(node1), [four]));
+    const refused = outcome(apis.b.upload(createKeyedJob(node2, more), [blocks]));
     expect(await refused).toEqual({ code: 'IDEMPOTENCY_KEY_REUSED' });
     expect(store.jobs.size).toBe(1);
   });
 
   it('are rejected while the first one is still being uploaded, even if its upload is slow', async () => {
     const job = createKeyedJob(node1);
-    const first = apis.a.uploads.upload(job, slowly(four.slice(0, 1), 60 * second));
+    const first = apis.a.upload(job, slowly(four.slice(0, 1), 60 * second));
     await clock.advanceAsync(apiLimits.keyReserveMs);
     for (const blocks of [[four], four.map((one) => [one])])
-      expect(await outcome(apis.b.uploads.upload(createKeyedJob(node2), blocks))).toEqual({
+      expect(await outcome(apis.b.upload(createKeyedJob(node2), blocks))).toEqual({
         code: 'IDEMPOTENCY_KEY_IN_USE',
       });
     expect(await outcome(first)).toEqual({ job: job.spec.job });
@@ -153,7 +156,7 @@ describe('submissions with the same key', () => {
     }
     const job = createKeyedJob(node1);
     let ended: unknown;
-    apis.a.uploads.upload(job, cutFile(producer())).then(
+    apis.a.upload(job, cutFile(producer())).then(
       ({ state }) => (ended = state),
       (error: unknown) => (ended = error),
     );
@@ -163,10 +166,10 @@ describe('submissions with the same key', () => {
   });
 
   it('are rejected before the second upload is complete', async () => {
-    const first = apis.a.uploads.upload(createKeyedJob(node1), slowly(four, 60 * second));
+    const first = apis.a.upload(createKeyedJob(node1), slowly(four, 60 * second));
     await clock.advanceAsync(2 * apiLimits.keyReserveMs);
     const from = clock.monotonic();
-    const later = apis.b.uploads.upload(createKeyedJob(node2), slowly(four, second));
+    const later = apis.b.upload(createKeyedJob(node2), slowly(four, second));
     expect(await outcome(later)).toEqual({ code: 'IDEMPOTENCY_KEY_IN_USE' });
     expect(clock.monotonic() - from).toBeLessThan(3 * second);
     await outcome(first);
@@ -178,22 +181,22 @@ describe('submissions with the same key', () => {
       await wait(second);
       throw new Fault('REQUEST_INVALID', 'the connection was closed');
     }
-    expect(await outcome(apis.a.uploads.upload(createKeyedJob(node1), breaks()))).toEqual({
+    expect(await outcome(apis.a.upload(createKeyedJob(node1), breaks()))).toEqual({
       code: 'REQUEST_INVALID',
     });
     const job = createKeyedJob(node2);
-    expect(await outcome(apis.b.uploads.upload(job, [four]))).toEqual({ job: job.spec.job });
+    expect(await outcome(apis.b.upload(job, [four]))).toEqual({ job: job.spec.job });
     expect([...store.jobs.keys()]).toEqual([job.spec.job]);
   });
 
   it('are accepted again after the node of the first upload failed', async () => {
     const lost = createKeyedJob(node1);
-    const first = apis.a.uploads.upload(lost, slowly(four, 60 * second));
+    const first = apis.a.upload(lost, slowly(four, 60 * second));
     first.catch(() => undefined);
     await clock.advanceAsync(2 * apiLimits.keyReserveMs);
     await apis.a.die();
     const job = createKeyedJob(node2);
-    expect(await outcome(apis.b.uploads.upload(job, [four]))).toEqual({ job: job.spec.job });
+    expect(await outcome(apis.b.upload(job, [four]))).toEqual({ job: job.spec.job });
     expect([...store.jobs.keys()]).toEqual([job.spec.job]);
     expect(store.abandoned[0]).toEqual(lost.spec.job);
   });
@@ -205,11 +208,11 @@ describe('submissions with the same key', () => {
       store.answersLost = true;
       void apis.a.die();
     };
-    const first = apis.a.uploads.upload(job, [four]);
+    const first = apis.a.upload(job, [four]);
     first.catch(() => undefined);
     await clock.advanceAsync(second);
     store.answersLost = false;
-    expect(await outcome(apis.b.uploads.upload(createKeyedJob(node2), [four]))).toEqual({
+    expect(await outcome(apis.b.upload(createKeyedJob(node2), [four]))).toEqual({
       job: job.spec.job,
     });
     expect(store.jobs.size).toBe(1);

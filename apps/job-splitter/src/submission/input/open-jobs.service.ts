@@ -8,10 +8,10 @@ import { UserObjects } from '../../objects/user-objects.js';
 import type { Caller } from '../../shared/caller.js';
 import { apiLimits } from '../../shared/config.js';
 import { OwnersService } from '../../shared/owners.service.js';
-import { createAppendKeyFault } from '../job-modes.js';
-import { JobCreatorService } from '../job-creator.service.js';
+import { createAppendKeyFault } from '../workspace/job-modes.js';
 import { sha256Hex } from '../scripts.service.js';
 import { BlockCutter, itemsMax } from './blocks.js';
+import { LocalStarterService } from '../local-starter.service.js';
 
 /** Also keeps the objects until a job can refer to them. @throws Fault OBJECT_NOT_FOUND if one of them is not stored. */
 export async function checkObjects(objects: ObjectClient, wanted: readonly string[]): Promise<void> {
@@ -30,7 +30,7 @@ export const divideHint = 'divide the items among several requests';
 export class OpenJobsService {
   constructor(
     private readonly store: StoreClient,
-    private readonly creator: JobCreatorService,
+    private readonly starter: LocalStarterService,
     private readonly objects: UserObjects,
     private readonly owners: OwnersService,
   ) {}
@@ -60,7 +60,7 @@ export class OpenJobsService {
       return (await this.store.ask(appendBlock, request, lines)).body;
     };
     const { outcome, items = 0 } = await this.store.retry(apiLimits.storeTimeoutMs, () =>
-      texts.length === 1 ? this.creator.startHere({ warmFor: job }, lines, store) : store(),
+      texts.length === 1 ? this.starter.startHere({ warmFor: job }, lines, store) : store(),
     );
     if (outcome === 'stored' || outcome === 'same') return { items };
     if (outcome === 'otherWorkspace') throw createAppendKeyFault(job);

@@ -1,10 +1,10 @@
 import { Fault, type JobRecord, type Operation, appendBlock, getJob, limits, sealJob } from '@das/contracts';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import type { TypedReply } from '@das/messaging';
 import type { StoreClient } from '@das/store-client';
 import { createUploadIdleFault } from '../../body/upload-body.js';
 import { apiLimits } from '../../shared/config.js';
-import type { Block } from './block-builder.js';
+import type { Block, InputBlocks } from './block-builder.js';
 import type { JobCreatorService, NewJob } from '../job-creator.service.js';
 import { sha256Hex } from '../scripts.service.js';
 import { createKeyReusedFault } from '../idempotency-key.js';
@@ -26,6 +26,7 @@ interface Earlier {
  * transaction creates the job and stores the block.
  * If the submission has a key (`Idempotency-Key`), the job is created after a short time at the latest. This reserves the key while the
  * rest of the input arrives.
+ * An upload needs memory for three blocks: one that is being sent, one that waits, and one that is being filled.
  */
 export class Upload {
   #first: Block | undefined;
@@ -53,11 +54,27 @@ export class Upload {
     this.#unschedule = job.keyed === undefined ? () => undefined : clock.callAfter(apiLimits.keyReserveMs, reserve);
   }
 
-  get created(): boolean {
-    return this.#creating !== undefined;
+  /**
+   * Creates the job with its items. If the submission has an Idempotency-Key, the result can be an earlier job with the same key and the
+   * same body. `blocks` must yield an empty list when data arrives that completes no block. Otherwise the store would delete a slow upload.
+   * @throws any error of `blocks`, and the store's faults. The job is then abandoned, before the leader has seen it.
+   */
+  async run(blocks: InputBlocks): Promise<JobRecord> {
+    try {
+      for await (const complete of blocks) {
+        for (const block of complete) await this.#add(block);
+        await this.#keepAlive();
+      }
+      return await this.#finish();
+    } catch (error) {
+      if (this.#creating !== undefined) await this.creation.abandon(this.job, getErrorMessage(error));
+      throw error;
+    } finally {
+      this.#unschedule();
+    }
   }
 
-  async add(block: Block): Promise<void> {
+  async #add(block: Block): Promise<void> {
     this.#items = block.to;
     this.job.keyed?.addItems(block.bytes);
     if (this.#creating === undefined && this.#first === undefined) {
@@ -74,7 +91,7 @@ export class Upload {
    * `limits.uploadTouchMs`, sends the last block again, or creates the job again if there is no block. Otherwise the store would consider
    * the upload abandoned and delete it.
    */
-  async keepAlive(): Promise<void> {
+  async #keepAlive(): Promise<void> {
     if (this.#refused) await this.#creating;
     if (this.#creating === undefined) return;
     if (this.#first !== undefined) {
@@ -89,7 +106,7 @@ export class Upload {
     await this.#create();
   }
 
-  async finish(): Promise<JobRecord> {
+  async #finish(): Promise<JobRecord> {
     this.#unschedule();
     if (this.#creating === undefined && this.job.prepare === undefined) return this.#createWhole();
     await this.#create();
@@ -98,11 +115,6 @@ export class Upload {
     if (this.#earlier !== undefined) return this.#findSameJob(this.#earlier);
     await this.job.prepare?.(this.#items);
     return this.store.retry(uploadTimeoutMs, () => this.#seal());
-  }
-
-  /** Stops the timer. Call it when the upload ends. */
-  close(): void {
-    this.#unschedule();
   }
 
   async #seal(): Promise<JobRecord> {
@@ -117,11 +129,7 @@ export class Upload {
   #createWhole(): Promise<JobRecord> {
     const block = this.#first;
     if (block === undefined) return this.creation.create(this.job, { items: 0 });
-    return this.creation.create(
-      this.job,
-      { items: block.to, block: toBlockHead(block), ...toObjects(block) },
-      block.bytes,
-    );
+    return this.creation.create(this.job, { items: block.to, ...describeBlock(block) }, block.bytes);
   }
 
   #create(): Promise<void> {
@@ -163,7 +171,7 @@ export class Upload {
   }
 
   async #append(block: Block): Promise<void> {
-    const request = { job: this.job.spec.job, generation: 1, block: toBlockHead(block), ...toObjects(block) };
+    const request = { job: this.job.spec.job, generation: 1, ...describeBlock(block) };
     const asked = this.store.retry(uploadTimeoutMs, () => this.#ask(appendBlock, request, block.bytes));
     const { outcome } = (await asked).body;
     if (outcome !== 'stored' && outcome !== 'same') throw createEndedFault();
@@ -182,10 +190,11 @@ export class Upload {
   }
 }
 
-const toBlockHead = ({ no, from, to, bytes }: Block) => ({ no, from, to, digest: sha256Hex(bytes) });
-
-const toObjects = ({ objects }: Block) => (objects === undefined ? {} : { objects: [...objects] });
-
+/** Returns the fields with which a request describes its raw bytes. */
+const describeBlock = ({ no, from, to, bytes, objects }: Block) => ({
+  block: { no, from, to, digest: sha256Hex(bytes) },
+  ...(objects && { objects: [...objects] }),
+});
 const hasRunToItsEnd = ({ sealed, state }: JobRecord): boolean => sealed && state !== 'cancelled';
 
 const createEndedFault = (): Fault => new Fault('JOB_ENDED', 'the job ended while its input was being uploaded');

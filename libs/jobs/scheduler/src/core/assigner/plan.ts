@@ -94,7 +94,7 @@ export function plan(state: AssignerState, now: number): Plan {
   resend(state, planned);
   const extended = reviewJobs(state, planned, now);
   const nodes = new NodeChooser(state, now);
-  assignParts(state, planned, nodes, extended, now);
+  fillSlots(state, planned, nodes, extended, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
   planned.drops.push(...state.outbox.takeStops());
   planSpeculativeAttempts(state, nodes, now, assign, () => isFull(state, planned));
@@ -136,13 +136,7 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJo
  * Assigns parts to free slots. Each slot goes to the job that has used the least slot time in relation to its priority. If the next part of
  * this job fits nowhere, one node is reserved for it, and other work uses the other nodes.
  */
-function assignParts(
-  state: AssignerState,
-  planned: Plan,
-  nodes: NodeChooser,
-  extended: TrackedJob[],
-  now: number,
-): void {
+function fillSlots(state: AssignerState, planned: Plan, nodes: NodeChooser, extended: TrackedJob[], now: number): void {
   const cutJobs = new Set<TrackedJob>();
   const passed = new Map<TrackedPart, TrackedJob>();
   const assignNext = (job: TrackedJob, node: TrackedNode, source: Source = 'slot'): void => {

@@ -48,7 +48,7 @@ type Of<K extends SchedulerEffect['kind']> = Extract<SchedulerEffect, { kind: K 
  * The scheduler of one term. {@link stepScheduler} makes all decisions and returns effects, such as requests to the store. This class
  * performs the effects, and passes the replies back as events.
  */
-export class Scheduler {
+export class SchedulerShell {
   readonly #state: SchedulerState;
   readonly #loader: JobLoader;
   #cancelPlan: Cancel = () => undefined;

@@ -15,16 +15,16 @@ import { tryOr } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import { type EarlierFacts, type ItemMatch, SeriesMatch, decideSearch, isConflictingJob } from '@das/store-core';
 import type { StoreClient } from '@das/store-client';
-import type { StoredItems } from '../../jobs/item-texts.js';
+import type { StoredItems } from '../../../jobs/item-texts.js';
 import {
   type ItemResult,
   type PartialResultsService,
   parseResultLine,
-} from '../../jobs/results/partial-results.service.js';
-import type { NewJob } from '../job-creator.service.js';
-import { checkUpToDate } from '../resubmission-rules.js';
-import { type EarlierResultsService, checkSize } from '../reuse/earlier-results.service.js';
-import { createSeriesKeys, usesPosition } from '../reuse/item-keys.js';
+} from '../../../jobs/results/partial-results.service.js';
+import type { NewJob } from '../../job-creator.service.js';
+import { checkUpToDate } from '../../resubmission-rules.js';
+import { type EarlierResultsService, checkSize } from '../../reuse/earlier-results.service.js';
+import { createSeriesKeys, usesPosition } from '../../reuse/item-keys.js';
 import {
   checkFormat,
   createDeletedFault,

@@ -5,17 +5,17 @@ import type { EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG } from '@das/platform';
 import { hasBegun, hasLeftovers } from '@das/store-core';
 import { StoreClient } from '@das/store-client';
-import { PartialResultsService } from '../../jobs/results/partial-results.service.js';
-import { UserObjects } from '../../objects/user-objects.js';
-import { type Caller, getVisibleOwner } from '../../shared/caller.js';
-import { inlineBlocks } from '../cut-blocks.js';
-import type { InputBlocks } from '../input/uploads.service.js';
-import type { NewJob } from '../job-creator.service.js';
-import { EarlierResultsService, checkSize, createMatch } from '../reuse/earlier-results.service.js';
-import { createSeriesKeys, splitGroup } from '../reuse/item-keys.js';
-import { checkReusingJob } from '../reuse/reuse-rules.js';
+import { PartialResultsService } from '../../../jobs/results/partial-results.service.js';
+import { UserObjects } from '../../../objects/user-objects.js';
+import { type Caller, getVisibleOwner } from '../../../shared/caller.js';
+import { inlineBlocks } from '../../cut-blocks.js';
+import type { NewJob } from '../../job-creator.service.js';
+import { EarlierResultsService, checkSize, createMatch } from '../../reuse/earlier-results.service.js';
+import { createSeriesKeys, splitGroup } from '../../reuse/item-keys.js';
+import { checkReusingJob } from '../../reuse/reuse-rules.js';
 import { SeriesResults } from './series-results.js';
 import { SeriesSearch } from './series-search.js';
+import type { InputBlocks } from '../../input/block-builder.js';
 
 export interface SeriesSubmission {
   readonly job: NewJob;

@@ -12,10 +12,10 @@ import {
 import type { Clock } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { type ItemMatch, NumberMatch, type SeriesMatch } from '@das/store-core';
-import type { StoredItems } from '../../jobs/item-texts.js';
-import { type EarlierResultsService, checkSize } from '../reuse/earlier-results.service.js';
-import { createSeriesKeys } from '../reuse/item-keys.js';
-import { reuseItemsMax } from '../reuse/reuse-rules.js';
+import type { StoredItems } from '../../../jobs/item-texts.js';
+import { type EarlierResultsService, checkSize } from '../../reuse/earlier-results.service.js';
+import { createSeriesKeys } from '../../reuse/item-keys.js';
+import { reuseItemsMax } from '../../reuse/reuse-rules.js';
 import { createMixedFault, describeKept, formatSkipped, numberedItemsMax } from './series-rules.js';
 import type { SeriesSearch, Source } from './series-search.js';
 

@@ -9,11 +9,12 @@ import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
-import type { Block } from './block-builder.js';
+import type { Block, InputBlocks } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
-import { JobCreatorService } from '../job-creator.service.js';
+import { JobCreatorService, type NewJob } from '../job-creator.service.js';
 import { RunningUploadsService } from './running-uploads.service.js';
-import { UploadsService } from './uploads.service.js';
+import { LocalStarterService } from '../local-starter.service.js';
+import { Upload } from './upload.js';
 
 const minuteMs = 60_000;
 const codeText = 'def map(item): return item\n';
@@ -26,7 +27,7 @@ describe('storing new jobs', () => {
   let clock: FakeClock;
   let store: FakeStore;
   let creator: JobCreatorService;
-  let uploads: UploadsService;
+  let upload: (job: NewJob, blocks: InputBlocks) => Promise<JobRecord>;
   let close: () => Promise<unknown>;
   let closeStore: () => Promise<unknown>;
 
@@ -42,8 +43,8 @@ describe('storing new jobs', () => {
     const log = { warn: () => undefined } as unknown as Logger;
     const front = new StoreClient(bus, clock, apiLimits.storeTimeoutMs);
     const running = new RunningUploadsService(bus.node, bus);
-    creator = new JobCreatorService(bus.node, bus, log, front, running);
-    uploads = new UploadsService(clock, front, creator, running);
+    creator = new JobCreatorService(log, front, running, new LocalStarterService(bus.node, bus, log));
+    upload = (job, blocks) => new Upload(front, clock, creator, job).run(blocks);
     closeStore = () => theirs.close();
     close = () => Promise.all([bus.close(), theirs.close()]);
   });
@@ -90,8 +91,8 @@ describe('storing new jobs', () => {
 
   it.each([
     ['a range', rangeJob, (job: ReturnType<typeof rangeJob>) => creator.create(job, { items: 10 })],
-    ['one block', uploadJob, (job: ReturnType<typeof uploadJob>) => uploads.upload(job, [[block(0)]])],
-    ['an upload', uploadJob, (job: ReturnType<typeof uploadJob>) => uploads.upload(job, blocks())],
+    ['one block', uploadJob, (job: ReturnType<typeof uploadJob>) => upload(job, [[block(0)]])],
+    ['an upload', uploadJob, (job: ReturnType<typeof uploadJob>) => upload(job, blocks())],
   ])('accepts %s although the reply was lost and the store was unavailable afterwards', async (_, of, send) => {
     store.onSealed = () => {
       store.onSealed = () => undefined;
@@ -111,7 +112,7 @@ describe('storing new jobs', () => {
   });
 
   describe('an upload whose job ended before the API repeated the request to seal it', () => {
-    const upload = (ended: JobState, of: (job: MemoryJob) => void) => {
+    const uploadUntil = (ended: JobState, of: (job: MemoryJob) => void) => {
       store.onSealed = (job) => {
         of(job);
         store.answersLost = true;
@@ -121,17 +122,17 @@ describe('storing new jobs', () => {
           store.end(job, ended, { silently: true });
         });
       };
-      return outcome(uploads.upload(uploadJob(), blocks()));
+      return outcome(upload(uploadJob(), blocks()));
     };
 
     it.each(['succeeded', 'failed'] as const)('was accepted if the job %s', async (state) => {
-      expect(await upload(state, () => undefined)).toMatchObject({ state });
+      expect(await uploadUntil(state, () => undefined)).toMatchObject({ state });
       expect(store.abandoned).toEqual([]);
     });
 
     it.each([true, false])('was not accepted if the job was cancelled (all its items stored: %s)', async (sealed) => {
       const of = (job: MemoryJob) => void Object.assign(job, { sealed, state: sealed ? 'running' : 'submitted' });
-      expect(await upload('cancelled', of)).toMatchObject({ code: 'JOB_ENDED' });
+      expect(await uploadUntil('cancelled', of)).toMatchObject({ code: 'JOB_ENDED' });
     });
   });
 
@@ -142,7 +143,7 @@ describe('storing new jobs', () => {
       if (appended === 2) interruptStore(30_000);
     };
     const job = uploadJob();
-    expect(await outcome(uploads.upload(job, blocks()))).toMatchObject({ state: 'running' });
+    expect(await outcome(upload(job, blocks()))).toMatchObject({ state: 'running' });
     expect(readJobInput(job)).toBe('0\n1\n2\n3\n');
   });
 
@@ -163,7 +164,7 @@ describe('storing new jobs', () => {
 
   it('abandons an upload and its job only if the store is unavailable for a minute', async () => {
     store.onAppended = () => (store.fault = unavailable());
-    const { code, ms } = await outcome(uploads.upload(uploadJob(), blocks()));
+    const { code, ms } = await outcome(upload(uploadJob(), blocks()));
     expect(code).toBe('STORE_UNAVAILABLE');
     expect(ms).toBeGreaterThanOrEqual(apiLimits.storeAwayMaxMs);
     expect(ms).toBeLessThan(apiLimits.storeAwayMaxMs + 1_000);
@@ -188,7 +189,7 @@ describe('storing new jobs', () => {
 
     it('continues if it paused for less than ten minutes', async () => {
       const job = uploadJob();
-      const { state, ms } = await outcome(uploads.upload(job, blocks(9 * minuteMs)));
+      const { state, ms } = await outcome(upload(job, blocks(9 * minuteMs)));
       expect(state).toBe('running');
       expect(readJobInput(job)).toBe('0\n1\n2\n3\n');
       expect(ms).toBeGreaterThanOrEqual(9 * minuteMs);
@@ -202,14 +203,14 @@ describe('storing new jobs', () => {
         onAppended();
       };
       const job = uploadJob();
-      const submitted = uploads.upload(job, cutFile(drip(60, minuteMs / 2)));
+      const submitted = upload(job, cutFile(drip(60, minuteMs / 2)));
       expect(await outcome(submitted)).toMatchObject({ state: 'running', ms: 30 * minuteMs });
       expect(readJobInput(job)).toBe(`${fullLine}\n${fullLine}\n"${'x'.repeat(58)}"\n`);
       expect(appended).toBe(3 + 30);
     });
 
     it('fails after a longer pause, because its job was deleted', async () => {
-      expect(await outcome(uploads.upload(uploadJob(), blocks(12 * minuteMs)))).toMatchObject({
+      expect(await outcome(upload(uploadJob(), blocks(12 * minuteMs)))).toMatchObject({
         code: 'JOB_ENDED',
         message: 'the upload paused for more than 10 minutes, so its job was deleted',
       });

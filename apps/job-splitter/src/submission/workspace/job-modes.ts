@@ -8,6 +8,8 @@ import {
   workspaceKeyHeader,
   defaultLanguage,
   hasTrait,
+  type TokenScope,
+  hasScope,
 } from '@das/contracts';
 
 /** A submission, with the workspace whose key the client has presented. */
@@ -138,3 +140,9 @@ export const createAppendKeyFault = (job: string): Fault =>
     field: workspaceKeyHeader,
     hint: 'only the client that has submitted a workspace job can add items to it, over REST; for a sandbox job, send no key',
   });
+
+/** Returns whether other machines may run a job remotely. A remote worker has their network, and their folders of `read` and `write`. */
+export const mayRunRemotely = (
+  { read, write }: Pick<ModalSubmission, 'read' | 'write'>,
+  scopes: readonly TokenScope[],
+): boolean => hasScope(scopes, 'network') && ((read ?? write) === undefined || hasScope(scopes, 'folders'));

@@ -1,5 +1,5 @@
 import { Fault, type HostPrograms, type Language, hasScope, hasTrait } from '@das/contracts';
-import { requireScope } from '../shared/caller.js';
+import { requireScope } from '../../shared/caller.js';
 
 /** The permission that a job gets, and the notes for its submitter. */
 interface Decision {

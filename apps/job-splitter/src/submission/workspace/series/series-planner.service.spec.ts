@@ -7,9 +7,9 @@ import {
   keepResults,
   readItems,
 } from '@das/contracts';
-import { inlineBlocks } from '../cut-blocks.js';
-import type { NewJob } from '../job-creator.service.js';
-import { EarlierResultsService } from '../reuse/earlier-results.service.js';
+import { inlineBlocks } from '../../cut-blocks.js';
+import type { NewJob } from '../../job-creator.service.js';
+import { EarlierResultsService } from '../../reuse/earlier-results.service.js';
 import { SeriesPlannerService } from './series-planner.service.js';
 
 interface Stored {

@@ -10,9 +10,9 @@ import {
   unknownItemsHint,
 } from '@das/contracts';
 import { formatDuration, tryOr } from '@das/kernel';
-import type { ItemResult } from '../../jobs/results/partial-results.service.js';
-import { findOutputWith } from '../reuse/earlier-results.service.js';
-import { createReuseFault } from '../reuse/reuse-rules.js';
+import type { ItemResult } from '../../../jobs/results/partial-results.service.js';
+import { findOutputWith } from '../../reuse/earlier-results.service.js';
+import { createReuseFault } from '../../reuse/reuse-rules.js';
 
 /** Maximum number of items that are compared by their numbers. The node keeps a few bytes for each. */
 export const numberedItemsMax = 100_000_000;
