@@ -199,7 +199,12 @@ export const projects = {
     npm: ['zod', 'p-limit', 'tar'],
     node: true,
   },
-  'libs/testing': { das: ['kernel', 'memberlist', 'embedded-servers', 'supervisor'], npm: ['pg'], node: true },
+  'libs/testing': {
+    das: ['kernel', 'memberlist', 'embedded-servers', 'supervisor'],
+    npm: ['pg'],
+    node: true,
+    testing: true,
+  },
   'apps/membership': { das: [...services, 'memberlist', 'authority'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {
@@ -402,7 +407,6 @@ export const folders = {
     core: [],
     ports: ['core'],
     engine: ['core', 'ports'],
-    memory: ['core', 'ports', 'engine'],
     nodejs: ['core', 'ports'],
     fuzz: ['core'],
   },

@@ -22,7 +22,14 @@ test('the packed library installs offline, and the example of its README works',
   const names = run('tar', ['-tf', tarball], folder)
     .replaceAll(/^package\//gm, '')
     .split('\n');
-  for (const wanted of ['LICENSE', 'README.md', 'package.json', 'dist/index.js', 'dist/index.d.ts']) {
+  for (const wanted of [
+    'LICENSE',
+    'README.md',
+    'package.json',
+    'dist/index.js',
+    'dist/index.d.ts',
+    'dist/testing/index.js',
+  ]) {
     assert.ok(names.includes(wanted), `${wanted} is packed`);
   }
   assert.deepEqual(

@@ -1,6 +1,7 @@
 import { bootstrapGossip, gossipFrame, memberPresence } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { type Stream, VirtualClock, formatAddress, parseIp } from '@das/memberlist';
+import { type Stream, formatAddress, parseIp } from '@das/memberlist';
+import { VirtualClock } from '@das/memberlist/testing';
 import { TypedServiceBus } from '@das/messaging';
 import { FakeClock } from '@das/testing';
 import { createBusAddress, decodeAddress, encodeAddress } from './gossip/bus-address.js';

@@ -1,5 +1,5 @@
 import { type Cancel, type Clock, type DurationMs, type EpochMs, toDurationMs, toEpochMs } from '@das/kernel';
-import { VirtualTime } from '@das/memberlist';
+import { VirtualTime } from '@das/memberlist/testing';
 
 /**
  * A clock that a test advances. Timers fire in the order of their due times. If several timers have the same due time, they fire in the

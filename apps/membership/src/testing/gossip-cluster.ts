@@ -23,14 +23,12 @@ import {
   Memberlist,
   type MemberlistOptions,
   type MemberlistPorts,
-  MemoryNetwork,
   NodeCipher,
-  VirtualClock,
-  VirtualTime,
   formatAddress,
   parseIp,
   createRng,
 } from '@das/memberlist';
+import { MemoryNetwork, VirtualClock, VirtualTime } from '@das/memberlist/testing';
 import { TypedServiceBus } from '@das/messaging';
 import { type MemoryBus, MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { type Logger, type RunningService, startService } from '@das/platform';

@@ -1,6 +1,6 @@
 import type { Rng } from '@das/kernel';
 import type { Links } from '../election/links.js';
-import type { VirtualTime } from '@das/memberlist';
+import type { VirtualTime } from '@das/memberlist/testing';
 import type { Machine, Process } from './machine.js';
 
 export interface CallOptions {

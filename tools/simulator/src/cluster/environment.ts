@@ -10,7 +10,7 @@ import {
 } from '@das/scheduler';
 import { type JobId, type NodeId, type Rng, createRng, parseNodeId } from '@das/kernel';
 import { Links } from '../election/links.js';
-import { VirtualTime } from '@das/memberlist';
+import { VirtualTime } from '@das/memberlist/testing';
 import { Bus } from './bus.js';
 import { InvariantChecker } from './invariant-checker.js';
 import type { Machine, Process } from './machine.js';

@@ -1,6 +1,6 @@
 import type { NodeId, Rng } from '@das/kernel';
 import type { SimClock } from '../election/sim-clock.js';
-import type { VirtualTime } from '@das/memberlist';
+import type { VirtualTime } from '@das/memberlist/testing';
 
 interface Waiting {
   readonly process: Process;

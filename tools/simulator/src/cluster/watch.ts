@@ -1,7 +1,7 @@
 import { type Assignment, type JobSpec, countNeededSlots, benignEndReasons, toAttemptKey } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
 import type { MemoryData } from '@das/store-core/testing';
-import type { VirtualTime } from '@das/memberlist';
+import type { VirtualTime } from '@das/memberlist/testing';
 import { nodeCapacity } from '../workload.js';
 import type { Machine, Process } from './machine.js';
 import type { InvariantChecker } from './invariant-checker.js';

@@ -2,7 +2,7 @@ import type { NodeId } from '@das/kernel';
 import type { ElectorState } from '@das/election';
 import { Ballots } from './ballots.js';
 import type { SimNode } from './sim-node.js';
-import type { VirtualTime } from '@das/memberlist';
+import type { VirtualTime } from '@das/memberlist/testing';
 
 /**
  * Duration of a leader's lease (ms). It counts from the moment when the leader sent its last confirmed request to the store, by the clock

@@ -6,7 +6,7 @@ import type { Mutation } from './cluster-options.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Links } from './links.js';
 import type { Asker, SimStore } from './sim-store.js';
-import type { VirtualTime } from '@das/memberlist';
+import type { VirtualTime } from '@das/memberlist/testing';
 
 type Of<K extends ElectionEffect['kind']> = Extract<ElectionEffect, { kind: K }>;
 

@@ -6,7 +6,7 @@ import { Machines } from './machines.js';
 import { Performer } from './performer.js';
 import { type SimNode, takeInbox } from './sim-node.js';
 import { SimStore } from './sim-store.js';
-import { VirtualTime } from '@das/memberlist';
+import { VirtualTime } from '@das/memberlist/testing';
 import type { ClusterOptions } from './cluster-options.js';
 
 /** Several nodes on virtual time, with a lossy bus and one store. The seed makes every run reproducible. */

@@ -3,7 +3,7 @@ import type { NodeId } from '@das/kernel';
 import type { ElectionEvent } from '@das/election';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Links } from './links.js';
-import type { VirtualTime } from '@das/memberlist';
+import type { VirtualTime } from '@das/memberlist/testing';
 
 /** Timeout of one try of a request to the store (ms). */
 const tryMs = 400;

@@ -6,9 +6,9 @@ import { type StreamMessage, encodeStream } from '../core/codec/stream-message.j
 import { StreamReader } from '../core/codec/stream-reader.js';
 import { createRng } from '../core/random.js';
 import { createWire } from '../testing/golden.fixture.js';
-import { type SimulatedNode, Simulation } from '../memory/simulation.js';
-import type { MemoryTransport } from '../memory/memory-network.js';
-import { VirtualClock } from '../memory/virtual-clock.js';
+import { type SimulatedNode, Simulation } from '../testing/memory/simulation.js';
+import type { MemoryTransport } from '../testing/memory/memory-network.js';
+import { VirtualClock } from '../testing/memory/virtual-clock.js';
 
 /** A node, and an endpoint from which the test sends any bytes to it. */
 class Bench {

@@ -1,9 +1,9 @@
 import { limits } from '../core/limits.js';
 import { type StreamMessage, encodeStream } from '../core/codec/stream-message.js';
 import { createWire } from '../testing/golden.fixture.js';
-import type { MemoryTransport } from '../memory/memory-network.js';
-import { type SimulatedNode, Simulation } from '../memory/simulation.js';
-import { VirtualClock } from '../memory/virtual-clock.js';
+import type { MemoryTransport } from '../testing/memory/memory-network.js';
+import { type SimulatedNode, Simulation } from '../testing/memory/simulation.js';
+import { VirtualClock } from '../testing/memory/virtual-clock.js';
 import type { Stream } from '../ports/transport.js';
 import { RequestResponder } from './request-responder.js';
 

@@ -1,6 +1,6 @@
-import { createRng } from '../core/random.js';
-import { encodeAscii } from '../testing/golden.fixture.js';
-import type { Stream } from '../ports/transport.js';
+import { createRng } from '../../core/random.js';
+import { encodeAscii } from '../golden.fixture.js';
+import type { Stream } from '../../ports/transport.js';
 import { MemoryNetwork } from './memory-network.js';
 import { VirtualClock, VirtualTime } from './virtual-clock.js';
 

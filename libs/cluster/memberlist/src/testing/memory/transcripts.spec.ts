@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Simulation } from './simulation.js';
 
-const folder = join(__dirname, '../../testdata/transcripts');
+const folder = join(__dirname, '../../../testdata/transcripts');
 
 /** Compares the transcript with the stored file `<name>.txt`. `UPDATE_TRANSCRIPTS=1` overwrites the file. Review its changes like code. */
 function expectGolden(name: string, simulation: Simulation): void {

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from '../ports/clock.js';
+import type { Cancel, Clock } from '../../ports/clock.js';
 
 interface Timer {
   readonly at: number;

@@ -1,5 +1,5 @@
-import { createKeyring, createWire } from '../testing/golden.fixture.js';
-import { clusterConfig, localConfig } from '../core/config.js';
+import { createKeyring, createWire } from '../golden.fixture.js';
+import { clusterConfig, localConfig } from '../../core/config.js';
 import { Simulation } from './simulation.js';
 
 const key = Uint8Array.from({ length: 16 }, (_, i) => i);

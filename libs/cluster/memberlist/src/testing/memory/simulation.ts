@@ -1,14 +1,14 @@
-import { formatIp } from '../core/address.js';
-import type { Cipher } from '../core/codec/cipher.js';
-import { Keyring } from '../core/codec/keyring.js';
-import type { Wire } from '../core/codec/wire.js';
-import { type Config, lanConfig } from '../core/config.js';
-import type { Hooks } from '../core/hooks.js';
-import { isPresent } from '../core/member-table.js';
-import { createRng } from '../core/random.js';
-import type { Address, Member, MemberState, Rng } from '../core/types.js';
-import { Engine } from '../engine/engine.js';
-import type { EngineNote } from '../engine/listener.js';
+import { formatIp } from '../../core/address.js';
+import type { Cipher } from '../../core/codec/cipher.js';
+import { Keyring } from '../../core/codec/keyring.js';
+import type { Wire } from '../../core/codec/wire.js';
+import { type Config, lanConfig } from '../../core/config.js';
+import type { Hooks } from '../../core/hooks.js';
+import { isPresent } from '../../core/member-table.js';
+import { createRng } from '../../core/random.js';
+import type { Address, Member, MemberState, Rng } from '../../core/types.js';
+import { Engine } from '../../engine/engine.js';
+import type { EngineNote } from '../../engine/listener.js';
 import { MemoryNetwork, type MemoryTransport } from './memory-network.js';
 import { VirtualClock, VirtualTime } from './virtual-clock.js';
 

@@ -1,6 +1,6 @@
-import { formatAddress } from '../core/address.js';
-import type { Address, Rng } from '../core/types.js';
-import type { Stream, StreamHandler, Transport, TransportHandler } from '../ports/transport.js';
+import { formatAddress } from '../../core/address.js';
+import type { Address, Rng } from '../../core/types.js';
+import type { Stream, StreamHandler, Transport, TransportHandler } from '../../ports/transport.js';
 import type { VirtualClock, VirtualTime } from './virtual-clock.js';
 
 /** Faults for datagrams and chunks of streams. */

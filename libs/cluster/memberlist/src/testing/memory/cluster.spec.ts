@@ -1,6 +1,6 @@
-import { BroadcastQueue } from '../core/broadcast-queue.js';
-import { encodeAscii, createKeyring, createWire } from '../testing/golden.fixture.js';
-import { localConfig } from '../core/config.js';
+import { BroadcastQueue } from '../../core/broadcast-queue.js';
+import { encodeAscii, createKeyring, createWire } from '../golden.fixture.js';
+import { localConfig } from '../../core/config.js';
 import { type SimulatedNode, Simulation } from './simulation.js';
 
 const key = Uint8Array.from({ length: 16 }, (_, i) => i);
