@@ -33,7 +33,7 @@ function wordAdvice(annotation: Annotation): string | undefined {
   const { option, values } = annotation;
   if (values !== undefined) return `${option}: [${values.map((value) => `'${value}'`).join(', ')}]`;
   if (option === 'sandbox' || option === 'network') return `${option}: true`;
-  return option === 'include' || option === 'env' ? `the option ${option}` : undefined;
+  return ['include', 'env', 'timeoutMs'].includes(option) ? `the option ${option}` : undefined;
 }
 
 /** Replaces the flags in a text of the cluster by the options that have the same effect. */

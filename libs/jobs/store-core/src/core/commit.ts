@@ -299,11 +299,16 @@ const createRest = (part: StoredPart, request: CommitRequest, range: Range): Sto
   ...inheritWorkspaceFields(part, request, range),
 });
 
-/** The client of an open job throws the error in its program, so it also gets the traceback and the exceeded limit. */
+/**
+ * The client of an open job throws the error in its program, so it also gets the traceback and the exceeded limit. People read the lines
+ * of other jobs, so these have only the annotations with which a client names its options.
+ */
 function toErrorLine(
   { openInput }: JobFacts,
-  { item, code, message, output, traceback, limit }: ItemFailure,
+  { item, code, message, output, traceback, limit, annotations }: ItemFailure,
 ): ErrorLine {
-  const error = { code, message, item, output, ...(openInput && { traceback, limit }) };
+  const options = annotations?.filter((one) => one.code === 'option') ?? [];
+  const details = openInput ? { traceback, limit, annotations } : options.length > 0 && { annotations: options };
+  const error = { code, message, item, output, ...details };
   return { item, text: `${JSON.stringify({ $error: error })}\n` };
 }

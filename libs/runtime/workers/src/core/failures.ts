@@ -5,6 +5,7 @@ import {
   type PartKind,
   type Annotation,
   nameItem,
+  annotateOption,
 } from '@das/contracts';
 import type { EffectiveLimits, LimitKind, LimitMessage } from './effective-limits.js';
 import type { Exit } from '@das/sandbox';
@@ -136,9 +137,11 @@ export function explainFailure(
 /** Returns the failure of an attempt that made no progress until the job's timeout. */
 export function createTimeoutFailure(kind: PartKind, item: number, timeoutMs: number): Failure {
   const excess = `no progress for ${formatSeconds(timeoutMs)} s`;
+  const { message, annotations = [] } = describeStep(kind, item, `${excess}; raise --set progress-timeout`);
   return {
     code: 'ITEM_TIMEOUT',
-    ...describeStep(kind, item, `${excess}; raise --set progress-timeout`),
+    message,
+    annotations: [...annotations, annotateOption('timeoutMs', '--set progress-timeout')],
     limit: { option: 'timeoutMs', excess },
     hint: 'raise --set progress-timeout, or call das.progress() while a long item makes progress',
   };
