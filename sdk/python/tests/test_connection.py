@@ -51,7 +51,9 @@ def check_model(openapi, model, schema):
             check_model(openapi, kind, field)
         elif kind == list[models.Annotation]:
             variants = resolve(openapi, field['items'])['oneOf']
-            assert set(typing.get_type_hints(models.Annotation)) <= {key for one in variants for key in one['properties']}
+            assert set(typing.get_type_hints(models.Annotation)) <= {
+                key for one in variants for key in one['properties']
+            }
         else:
             assert field['type'] == {str: 'string', int: 'integer', bool: 'boolean', list[str]: 'array'}[kind], name
 

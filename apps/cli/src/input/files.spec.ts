@@ -137,7 +137,7 @@ describe('input from files', () => {
 
   it('says how to use hidden files, and does not report those that another argument names', async () => {
     expect(formatSkipped((await listFiles(['data'], { cwd }, '--files')).skipped)).toContain("'FOLDER/**/.*'");
-    expect(formatSkipped(['pipe (not a regular file)'])).not.toContain('hidden');
+    expect(formatSkipped([{ name: 'pipe', reason: 'irregular' }])).not.toContain('hidden');
     for (const folder of ['data', './data', join(cwd, 'data')]) {
       const { files, skipped } = await listFiles([folder, `${folder}/**/.*`], { cwd }, '--files');
       expect({ files: files.length, skipped }).toEqual({ files: 4, skipped: [] });

@@ -238,7 +238,7 @@ function createSyntaxFault(
     field: bundled ? 'code' : 'code.text',
     expected: runtimes[language].syntax,
     ...(bundled && { hint: 'to exclude a file that is not a module, add a line to .dasignore' }),
-    ...(language === 'command' && { annotations: [{ code: 'commandSyntax' }] }),
+    ...(hasTrait(language, 'runsCommand') && { annotations: [{ code: 'commandSyntax' }] }),
     line: fault.line,
     text: fault.text.slice(0, 500),
   });

@@ -12,7 +12,7 @@ from . import protocol as fuse
 from .clock import clock
 from .kept_names import KeptNames
 from .operations import Operations
-from .outcomes import Blocked, Failure, Pending, Fallback
+from .outcomes import Blocked, Failure, Fallback, Pending
 from .software import SoftwareOperations
 
 TYPE_CHECKING = False

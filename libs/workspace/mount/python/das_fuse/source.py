@@ -9,7 +9,7 @@ import itertools
 import os
 from collections import Counter
 
-from .outcomes import PATH_CHARS_MAX, Failure, Pending, Fallback
+from .outcomes import PATH_CHARS_MAX, Failure, Fallback, Pending
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
