@@ -16,8 +16,6 @@ export class RequestError extends Error {
   }
 }
 
-export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
 /** Returns the message and the hint of an error as sentences. */
 export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);

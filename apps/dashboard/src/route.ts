@@ -1,4 +1,5 @@
-import { useSyncExternalStore } from 'react';
+import { tryOr } from '@das/kernel';
+import { useEffect, useSyncExternalStore } from 'react';
 
 /**
  * The address of a page within the dashboard. It is the part of the URL after `#`. Browsers do not send this part to the server, so a proxy
@@ -17,11 +18,7 @@ export function parseRoute(hash: string): Route {
 }
 
 function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return tryOr(() => decodeURIComponent(text), text);
 }
 
 const subscribe = (listener: () => void): (() => void) => {
@@ -41,4 +38,11 @@ export function replaceQuery(changes: Readonly<Record<string, string>>): void {
   const text = query.toString().replaceAll('%2C', ',');
   window.history.replaceState(null, '', `#/${path.join('/')}${text === '' ? '' : `?${text}`}`);
   window.dispatchEvent(new HashChangeEvent('hashchange'));
+}
+
+/** Sets the title of the browser's tab. */
+export function useTitle(title: string): void {
+  useEffect(() => {
+    document.title = title;
+  }, [title]);
 }

@@ -1,5 +1,6 @@
-import { useEffect, useState } from 'react';
+import { useState } from 'react';
 import { useLive } from '../live/connection.js';
+import { useTitle } from '../route.js';
 import { Dialog } from '../ui/dialog.js';
 import { Button, CommandLine, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
@@ -61,9 +62,7 @@ export function ClusterPage() {
   const cluster = useLive('cluster');
   const now = useNow();
   const title = cluster === undefined ? 'Cluster' : describeCluster(cluster);
-  useEffect(() => {
-    document.title = `${title} · DAS Node`;
-  }, [title]);
+  useTitle(`${title} · DAS Node`);
   return (
     <>
       <div className={ui.head}>

@@ -1,5 +1,6 @@
+import { getErrorMessage } from '@das/kernel';
 import { type SyntheticEvent, useState } from 'react';
-import { getErrorMessage, signIn } from '../api.js';
+import { signIn } from '../api.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './frame.module.css';

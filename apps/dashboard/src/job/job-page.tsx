@@ -1,9 +1,10 @@
 import { type JobRow, type JobView, getMode, hasNodeStatistics } from '@das/contracts';
-import { type ReactNode, useEffect, useRef } from 'react';
+import { type ReactNode, useRef } from 'react';
 import { RequestError, useSupport } from '../api.js';
 import { FilesPanel } from '../files/files-panel.js';
 import { formatAge, formatNumber, formatPercent } from '../format.js';
 import { useNodeTime } from '../live/connection.js';
+import { useTitle } from '../route.js';
 import { RunningPanel } from '../running/running-panel.js';
 import type { TimelineChart } from '../timeline/chart.js';
 import { TimelinePanel } from '../timeline/timeline-panel.js';
@@ -48,9 +49,7 @@ export function JobPage({ id, path = '' }: { readonly id: string; readonly path:
   const share = row?.items === undefined || row.items === 0 ? undefined : row.done / row.items;
   const progress =
     row?.state === 'running' && share !== undefined ? formatPercent(share) : row && stateNames[row.state];
-  useEffect(() => {
-    document.title = job === undefined ? 'DAS Node' : `${progress ?? ''} · ${job.name}`;
-  }, [job, progress]);
+  useTitle(job === undefined ? 'DAS Node' : `${progress ?? ''} · ${job.name}`);
   if (job === undefined || row === undefined) {
     if (error instanceof RequestError && error.status === 404) return <Missing id={id} />;
     return error === null ? <Loading /> : <Failed error={error} retry={() => void refetch()} />;

@@ -27,11 +27,7 @@ const toOutcomes = ({ lines, isComplete }: Lines) => ({
 });
 
 function parseLine(line: string): CommandOutcome[] {
-  try {
-    return [toCommandOutcome(JSON.parse(line) as OutcomeLine)];
-  } catch {
-    return [];
-  }
+  return tryOr(() => [toCommandOutcome(JSON.parse(line) as OutcomeLine)], []);
 }
 
 /** Maximum number of characters that the page shows of an item. */

@@ -1,3 +1,5 @@
+import { tryOr } from '@das/kernel';
+
 const columnsMax = 30;
 
 /** The cells of a result, or the error of an item that failed. */
@@ -36,11 +38,7 @@ const describeError = ({ $error: { item, message = 'unknown error' } }: ErrorLin
 
 function parseObject(line: string): Record<string, unknown> | undefined {
   if (!line.startsWith('{')) return undefined;
-  try {
-    return JSON.parse(line) as Record<string, unknown>;
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => JSON.parse(line) as Record<string, unknown>, undefined);
 }
 
 const toCell = (value: unknown): string =>

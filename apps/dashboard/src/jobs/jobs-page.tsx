@@ -3,7 +3,7 @@ import { useEffect, useState } from 'react';
 import { describeJobs } from '../cluster/headline.js';
 import { formatCount, formatHour, formatNumber } from '../format.js';
 import { useLive } from '../live/connection.js';
-import { replaceQuery } from '../route.js';
+import { replaceQuery, useTitle } from '../route.js';
 import { StateShape, stateNames } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import { describeFailures } from './describe-failures.js';
@@ -27,9 +27,7 @@ export function JobsPage({ query }: { readonly query: URLSearchParams }) {
   const all = counts === undefined ? undefined : order.reduce((sum, group) => sum + counts[group], 0);
   // In a new cluster, all jobs are from the same hour. The chart would then have a single bar.
   const hasHours = summary !== undefined && summary.hours.filter((hour) => countAll(hour) > 0).length > 1;
-  useEffect(() => {
-    document.title = 'Jobs · DAS Node';
-  }, []);
+  useTitle('Jobs · DAS Node');
   return (
     <div className={styles.page}>
       <div className={ui.head}>

@@ -1,10 +1,10 @@
 import { useQuery } from '@tanstack/react-query';
-import { useEffect } from 'react';
 import { client } from '../api.js';
 import { DrainButton } from '../cluster/drain-button.js';
 import { endSentence } from '../format.js';
 import { useLive, useNodeTime } from '../live/connection.js';
 import { useNodes } from '../live/use-nodes.js';
+import { useTitle } from '../route.js';
 import { RunningPanel } from '../running/running-panel.js';
 import { Facts } from '../ui/facts.js';
 import { Failed, Loading, Panel } from '../ui/panel.js';
@@ -50,9 +50,7 @@ export function NodePage({ name }: { readonly name: string }) {
   const cluster = useLive('cluster');
   const nodes = useNodes({ name, limit: 10 });
   const now = useNodeTime();
-  useEffect(() => {
-    document.title = `${name} · DAS Node`;
-  }, [name]);
+  useTitle(`${name} · DAS Node`);
   if (cluster === undefined || nodes === undefined) return <Loading />;
   const node = nodes.find((one) => one.name === name);
   if (node === undefined) return <Missing name={name} />;

@@ -1,3 +1,4 @@
+import { tryOr } from '@das/kernel';
 import { parseExactJson } from '../exact-json.js';
 import ui from '../ui/ui.module.css';
 import type { Draft } from './draft.js';
@@ -95,9 +96,5 @@ const toText = (value: unknown): string =>
 function parse(text: string, type = 'string'): unknown {
   if (text === '') return undefined;
   if (type === 'string') return text;
-  try {
-    return parseExactJson(text);
-  } catch {
-    return text;
-  }
+  return tryOr(() => parseExactJson(text), text);
 }

@@ -3,6 +3,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useEffect, useEffectEvent, useRef, useState, type DragEvent, type SyntheticEvent } from 'react';
 import { RequestError } from '../api.js';
 import { useLive } from '../live/connection.js';
+import { useTitle } from '../route.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import { findKind, findRaisingLine, isScript, toInputKind, type Draft } from './draft.js';
@@ -51,9 +52,7 @@ function useFiles(change: (changes: Partial<Draft>) => void) {
  */
 export function SubmitPage({ query }: { readonly query: URLSearchParams }) {
   const { draft, change, fields, error, refetch } = useDraft(query.get('from'));
-  useEffect(() => {
-    document.title = 'Submit a job · DAS Node';
-  }, []);
+  useTitle('Submit a job · DAS Node');
   if (error !== null) return <Failed error={error} retry={() => void refetch()} />;
   if (fields === undefined) return <Loading />;
   return <SubmitForm draft={draft} fields={fields} change={change} />;

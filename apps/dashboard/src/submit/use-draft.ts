@@ -1,4 +1,5 @@
 import { getMode } from '@das/contracts';
+import { tryOr } from '@das/kernel';
 import { useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useState } from 'react';
 import { client, getSubmission, queries } from '../api.js';
@@ -11,11 +12,8 @@ import { fieldsQuery } from './fields-query.js';
 const key = 'das-draft';
 
 function load(): Draft {
-  try {
-    return { ...firstDraft, ...(parseExactJson(window.sessionStorage.getItem(key) ?? '{}') as Partial<Draft>) };
-  } catch {
-    return firstDraft;
-  }
+  const saved = tryOr(() => parseExactJson(window.sessionStorage.getItem(key) ?? '{}') as Partial<Draft>, {});
+  return { ...firstDraft, ...saved };
 }
 
 /**
