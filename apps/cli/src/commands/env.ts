@@ -15,7 +15,7 @@ import type { CliClient } from '../client/cli-client.js';
 import { listOwnNodes } from '../client/own-cluster.js';
 import type { Context, GlobalOptions } from '../context.js';
 import { createClusterUnknownError } from '../errors.js';
-import { noteOmittedServices } from '../output/cluster/omitted-services.js';
+import { noteOmittedServices } from '../output/cluster/start-warnings.js';
 import { type MachineFlags, planMachines } from '../plan/machines.js';
 import { openJobHosts } from './hosts/open-hosts.js';
 

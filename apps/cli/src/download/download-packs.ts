@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { cutFromPack } from '@das/bundles';
 import { type ClusterClient, NoClusterError, ProblemError, readBody } from '@das/api-client';
 import { type OutputFile, api } from '@das/contracts';
+import { groupBy } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import pMap from 'p-map';
 import { hasCode } from '../errors.js';
@@ -24,11 +25,7 @@ export async function downloadPacked(
   targets: readonly Target[],
   signal: AbortSignal,
 ): Promise<void> {
-  const packs = new Map<string | undefined, Target[]>();
-  for (const target of targets) {
-    const object = target[1].pack?.object;
-    if (packs.get(object)?.push(target) === undefined) packs.set(object, [target]);
-  }
+  const packs = groupBy(targets, ([, { pack }]) => pack?.object);
   const folders = new Set<string>();
   const savePack = async ([object, files]: [string | undefined, Target[]]): Promise<void> => {
     const explain = (error: unknown): never => {

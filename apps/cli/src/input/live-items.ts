@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { Readable } from 'node:stream';
 import { type OpenInput, limits } from '@das/contracts';
 import {
   type FormatOptions,
@@ -27,11 +28,8 @@ export async function* readLiveItems(
 ): AsyncGenerator<string, void> {
   const { itemBytesMax } = limits;
   const options = { readsLines: false, itemBytesMax, summary: new InputSummary(), isLive: true, ...format };
-  async function* listFiles() {
-    yield await Promise.resolve({ name, bytes });
-  }
   try {
-    for await (const file of readItems(listFiles(), options)) {
+    for await (const file of readItems(Readable.from([{ name, bytes }]), options)) {
       let number = 0;
       for await (const lines of cutLines(file.lines))
         for (const line of lines) {

@@ -1,4 +1,4 @@
-import { type Pair, formatRow } from '@das/input';
+import { formatRow } from '@das/input';
 
 /** The input waits while this number of items has no printed result. */
 const itemsMax = 10_000;
@@ -60,7 +60,7 @@ export class ResultWindow {
     let text = '';
     for (; this.#early.has(this.#printed); this.#printed++) {
       const pair = { item: this.#remove(this.#items, this.#printed), result: this.#remove(this.#early, this.#printed) };
-      text += this.#format(pair);
+      text += this.form === 'rows' ? formatRow(pair) : `${pair.result}\n`;
     }
     return text;
   }
@@ -75,9 +75,5 @@ export class ResultWindow {
     texts.delete(item);
     this.#chars -= text.length;
     return text;
-  }
-
-  #format(pair: Pair): string {
-    return this.form === 'rows' ? formatRow(pair) : `${pair.result}\n`;
   }
 }

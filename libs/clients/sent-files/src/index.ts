@@ -1,5 +1,5 @@
 export { type ImportGraph, followImports, needsFiles } from './imports.js';
 export { escapeParentheses, findIncludedFiles } from './include.js';
 export { type CodeFiles, addPackageFiles, placeModules } from './module-files.js';
-export { checkArchivedFiles, checkSentFiles, createSendingTest, followLinks } from './private-files.js';
+export { checkArchivedFiles, checkSentFiles, createSendingTest } from './private-files.js';
 export { createProjectTest } from './project.js';

@@ -316,10 +316,7 @@ export class NodeProcess implements NodeHandle {
       this.#failures = failures;
       await Promise.race([sleep(clock, pauseMs), new Promise<void>((resolve) => (this.#cancelRestartPause = resolve))]);
       if (!this.#mustRun) return;
-      const fault = await this.#startOnce().then(
-        () => undefined,
-        (thrown: unknown) => getErrorMessage(thrown),
-      );
+      const fault = await this.#startOnce().then(() => undefined, getErrorMessage);
       if (fault === undefined) return note(`${this.name} is running again`);
       note(`${this.name} did not restart: ${fault}`);
       this.#child?.kill('SIGKILL');

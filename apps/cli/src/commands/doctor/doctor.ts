@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { NoClusterError } from '@das/api-client';
 import { type Finding, api, serverRecordName } from '@das/contracts';
 import { findSupervisor, readHomeRecord, readState, resolveHome, resolveOwnHome } from '@das/cluster-home';
-import { getErrorMessage, startLimitMs } from '@das/kernel';
+import { getErrorMessage, startLimitMs, succeeds } from '@das/kernel';
 import { installCommand, listProgramFolders } from '@das/platform/basics';
 import { findServerPrograms } from '@das/replication/check';
 import { findHomePostgres, findNatsServer } from '@das/embedded-servers';
@@ -217,8 +217,5 @@ const describeSkippedChecks = (thrown: unknown): { findings: Finding[] } => ({
 });
 
 async function checkTokenFile(file: string): Promise<Finding[]> {
-  return access(file).then(
-    () => [],
-    () => [{ level: 'fault' as const, what: 'token', message: `${file} cannot be read` }],
-  );
+  return (await succeeds(access(file))) ? [] : [{ level: 'fault', what: 'token', message: `${file} cannot be read` }];
 }

@@ -1,4 +1,5 @@
 /* Shows the commands of a job before its submission, which a job log that counts by numbers needs. */
+import { Readable } from 'node:stream';
 import type { Upload } from '../../input/input.js';
 import type { Work } from '../../input/run-line/open-values.js';
 import { describeCommand } from '../../input/run-line/place-items.js';
@@ -13,14 +14,10 @@ export async function keepPipe(upload: Upload | undefined, { sample }: ItemPlan)
   for (const part of upload.parts) {
     const chunks: Uint8Array[] = [];
     for await (const chunk of part.open()) chunks.push(chunk);
-    parts.push({ ...part, open: () => replay(chunks) });
+    parts.push({ ...part, open: () => Readable.from(chunks) });
   }
   upload.close?.();
   return { ...upload, parts, close: undefined };
-}
-
-async function* replay(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void> {
-  yield* chunks;
 }
 
 /** All blocks of `--pipe` have the same command. */

@@ -1,5 +1,6 @@
 /* Opens the input that the flags of `das run` name. */
 import type { Readable } from 'node:stream';
+import { withWatch } from '@das/api-client';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { formatSkipped } from '../../input/find-files.js';
@@ -63,7 +64,7 @@ export function awaitPipe<Opened>({ clock, note }: Context, opening: Promise<Ope
 }
 
 /** Yields the bytes of a pipe. If they stall, a note says why no item starts. GNU parallel would start them. */
-export async function* watchPipe(
+export function watchPipe(
   { clock, note }: Context,
   { follow, dryRun }: ItemPlan,
   bytes: AsyncIterable<Uint8Array>,
@@ -74,14 +75,5 @@ export async function* watchPipe(
       if (!isNoted) note('no item starts before standard input ends; with --follow, each line starts when it arrives');
       isNoted = true;
     });
-  let cancel = startTimer();
-  try {
-    for await (const chunk of bytes) {
-      cancel();
-      yield chunk;
-      cancel = startTimer();
-    }
-  } finally {
-    cancel();
-  }
+  return withWatch(bytes, startTimer);
 }

@@ -1,6 +1,5 @@
-import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { checkHomeIsFree } from '@das/cluster-home';
+import { isPortFree, listenOnce } from '@das/embedded-servers';
 import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
 import type { ProcessIo } from '../../process-io.js';
 
@@ -72,7 +71,7 @@ function checkDistinct(ports: readonly { readonly port: number; readonly option:
 }
 
 /** Returns whether a server can listen on this address or host name. */
-export const isOwnAddress = async (bind: string): Promise<boolean> => (await tryListen(0, bind)) === undefined;
+export const isOwnAddress = (bind: string): Promise<boolean> => isPortFree(0, bind);
 
 const describeMissing = (bind: string): string =>
   `the last start used --bind ${bind}, which is no longer an address of this machine`;
@@ -102,8 +101,8 @@ async function checkBind(bind: string | undefined): Promise<void> {
 }
 
 async function checkPort(port: number, field: string, bind = '127.0.0.1'): Promise<void> {
-  const fault = await tryListen(port, bind);
-  if (fault === undefined) return;
+  const fault = await listenOnce(port, bind).catch(({ code = 'unknown' }: NodeJS.ErrnoException) => code);
+  if (typeof fault === 'number') return;
   const reason =
     fault === 'EADDRINUSE' ? 'is in use' : fault === 'EACCES' ? 'requires root' : `cannot be used (${fault})`;
   throw new UsageError(`port ${port} ${reason}`, {
@@ -111,17 +110,4 @@ async function checkPort(port: number, field: string, bind = '127.0.0.1'): Promi
     expected: 'a free port',
     hint: suggestPort(field),
   });
-}
-
-async function tryListen(port: number, host: string): Promise<string | undefined> {
-  const server = createServer();
-  try {
-    server.listen(port, host);
-    await once(server, 'listening');
-    return undefined;
-  } catch (thrown) {
-    return (thrown as NodeJS.ErrnoException).code ?? 'unknown';
-  } finally {
-    await new Promise((closed) => server.close(closed));
-  }
 }

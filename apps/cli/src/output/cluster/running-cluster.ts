@@ -13,8 +13,7 @@ import {
   formatServerCommand,
   isReachable,
 } from './command-lines.js';
-import { noteOmittedServices } from './omitted-services.js';
-import { warnOfNoexec, warnOfSandboxes } from './start-warnings.js';
+import { noteOmittedServices, warnOfNoexec, warnOfSandboxes } from './start-warnings.js';
 
 type StartOptions = GlobalOptions & Omit<NetworkSettings, 'settings'> & { readonly supervised?: boolean };
 

@@ -1,7 +1,8 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type NodeView, api } from '@das/contracts';
-import { readHomeCa, resolveToken } from '@das/cluster-home';
+import { type ClusterState, getSettingsFile, readHomeCa, resolveToken } from '@das/cluster-home';
+import { formatShellWords } from '@das/kernel';
 import { type Env, waitUntil } from '@das/platform/basics';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
@@ -91,4 +92,16 @@ function isNoexec(path: string, mounts: string): boolean {
   // The last mount at a path hides the earlier ones.
   const innermost = containing.sort((a, b) => a.length - b.length).at(-1);
   return innermost?.options.split(',').includes('noexec') === true;
+}
+
+/** Names the services that the user has left out, and prints for each node how to start a replacement. */
+export function noteOmittedServices({ note }: Context, home: string, state: ClusterState | undefined): void {
+  const { omittedServices = [], nodes = [] } = state ?? {};
+  if (omittedServices.length === 0) return;
+  for (const { name } of nodes) {
+    const command = `node --env-file ${formatShellWords([getSettingsFile(home, name)])} PROGRAM`;
+    note(
+      `${name} runs without ${omittedServices.join(', ')}, as DAS_NODE_SERVICES specifies; start a replacement with \`${command}\``,
+    );
+  }
 }

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { UsageError } from '../../core/parse.js';
+import type { Downloads } from '../../plan/output.js';
 import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js';
 
 /**
@@ -9,10 +10,7 @@ import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js'
  * @throws OutputError if no file can be created in it; UsageError.
  */
 export async function checkOutputFolder(
-  {
-    outputDir: folder,
-    overwrite,
-  }: { readonly outputDir?: string | undefined; readonly overwrite?: boolean | undefined },
+  { outputDir: folder, overwrite }: Downloads,
   { cwd }: Pick<ProcessIo, 'cwd'>,
 ): Promise<void> {
   if (folder === undefined && overwrite === true)

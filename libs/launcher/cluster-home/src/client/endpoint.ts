@@ -229,14 +229,10 @@ async function findSavedStart(homes: Homes): Promise<Home['startedBy']> {
 
 const readKey = (home: string, env: ProcessContext['env']): Pick<Endpoint, 'token' | 'tokenFrom'> => ({
   token: resolveToken(home, env),
-  tokenFrom: getTokenSource(home, env),
+  tokenFrom: env['DAS_TOKEN'] ? 'DAS_TOKEN' : getTokenPath(home, env),
 });
 
 const getTokenPath = (home: string, env: ProcessContext['env']): string => env['DAS_TOKEN_FILE'] || join(home, 'token');
-
-function getTokenSource(home: string, env: ProcessContext['env']): string {
-  return env['DAS_TOKEN'] ? 'DAS_TOKEN' : getTokenPath(home, env);
-}
 
 /**
  * Returns the token from `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or `<home>/token`. @throws UsageError if the file `DAS_TOKEN_FILE` cannot

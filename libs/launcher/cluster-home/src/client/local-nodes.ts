@@ -47,12 +47,10 @@ export class LocalNodes {
 
   async #check(port: number): Promise<boolean> {
     // A node that has restarted has another process.
-    if (!this.#runsAt(port)) this.processes = await (this.#asking ??= this.#askOnce());
+    if (this.#runsAt(port)) return true;
+    this.#asking ??= this.ask().finally(() => (this.#asking = undefined));
+    this.processes = await this.#asking;
     return this.#runsAt(port);
-  }
-
-  #askOnce(): Promise<Processes> {
-    return this.ask().finally(() => (this.#asking = undefined));
   }
 
   #runsAt(port: number): boolean {

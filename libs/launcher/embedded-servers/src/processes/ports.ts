@@ -1,4 +1,5 @@
-import { createServer } from 'node:net';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { succeeds } from '@das/kernel';
 import { createRandomKey } from '@das/platform/basics';
 
@@ -25,13 +26,10 @@ export const isPortFree = (port: number, host = '127.0.0.1'): Promise<boolean> =
 export const freePort = (host = '127.0.0.1'): Promise<number> => listenOnce(0, host);
 
 /** Listens on a port for a moment and returns its number. @throws the system's error if the port cannot be used. */
-function listenOnce(requestedPort: number, host: string): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', reject);
-    server.listen(requestedPort, host, () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === 'object' && address !== null ? address.port : 0));
-    });
-  });
+export async function listenOnce(requestedPort: number, host: string): Promise<number> {
+  const server = createServer();
+  await once(server.listen(requestedPort, host), 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
 }

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -170,11 +171,9 @@ export async function findLocalAddress(host: string, port: number): Promise<stri
   if (found === undefined) return undefined;
   const socket = createSocket(found.family === 6 ? 'udp6' : 'udp4');
   try {
-    return await new Promise<string>((resolve, reject) => {
-      socket.once('error', reject);
-      socket.once('connect', () => resolve(socket.address().address));
-      socket.connect(port, found.address);
-    });
+    socket.connect(port, found.address);
+    await once(socket, 'connect');
+    return socket.address().address;
   } catch {
     return undefined;
   } finally {
