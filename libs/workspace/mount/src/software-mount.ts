@@ -1,5 +1,5 @@
 import type { FallbackReason } from '@das/contracts';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, succeeds } from '@das/kernel';
 import type { MountPlan } from './messages.js';
 import type { SoftwareUser, MountSource } from './ports.js';
 import { type RunningMount, type SharedSoftware, spawnMount } from './running-mount.js';
@@ -69,11 +69,7 @@ export class SoftwareMount {
     this.#users.set(user, () => undefined);
     const running = await this.#starting;
     // After the reply, the daemon has delivered each earlier error, so the new worker gets none of them.
-    const isAlive = await running?.ping().then(
-      () => true,
-      () => false,
-    );
-    if (running === undefined || isAlive !== true || !this.isUsable) return void this.#leave(user);
+    if (running === undefined || !(await succeeds(running.ping())) || !this.isUsable) return void this.#leave(user);
     this.#source.wake();
     for (const answer of this.#source.open) user.waitFor(answer);
     return {

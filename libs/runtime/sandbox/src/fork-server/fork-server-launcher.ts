@@ -84,8 +84,7 @@ export class ForkServerLauncher implements Launcher {
 
   async #start(mark: string): Promise<ForkServer> {
     try {
-      const { interpreter } = this.options;
-      this.#modules ??= this.options.loadModules(interpreter);
+      this.#modules ??= this.options.loadModules(this.options.interpreter);
       const onExit = (): void => {
         this.#running = undefined;
       };

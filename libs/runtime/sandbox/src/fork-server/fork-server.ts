@@ -91,14 +91,14 @@ export class ForkServer {
     private readonly child: ChildProcess,
     private readonly sockets: ForkServerSockets,
     private readonly clock: Clock,
-    { onGone, sandbox }: Pick<ForkServerStart, 'onGone' | 'sandbox'>,
+    { onGone, sandbox }: ForkServerStart,
   ) {
     this.#onGone = onGone;
     const createInitChannel = sandbox && ((id: string) => this.#createSandboxInit(id, sandbox.codeRoot));
     this.#pendingForks = new PendingForks(clock, (pid) => this.#end(pid), createInitChannel);
     sockets.onCall = (id, kind, socket) => this.#pendingForks.addStream(id, kind, socket);
     // Until a new worker has its own stderr, it also writes to the stderr of the fork server.
-    child.stderr?.on('data', (text: Buffer) => this.#keepStderr(text));
+    child.stderr?.on('data', (text: Buffer) => (this.#stderr = (this.#stderr + text.toString()).slice(-stderrChars)));
     child.stdin?.on('error', () => undefined);
     if (child.stdout !== null) createInterface({ input: child.stdout }).on('line', (line) => this.#onLine(line));
     const exited = new Promise<Exit>((resolve) => child.once('exit', (code, signal) => resolve({ code, signal })));
@@ -106,21 +106,14 @@ export class ForkServer {
   }
 
   /** Starts a fork server. @throws NotStartedError or the system's error. After an error, no process and no socket is left. */
-  static async start({
-    interpreter,
-    root,
-    modules,
-    mark,
-    clock,
-    onGone,
-    sandbox,
-  }: ForkServerStart): Promise<ForkServer> {
+  static async start(options: ForkServerStart): Promise<ForkServer> {
+    const { root, modules, mark, clock, sandbox } = options;
     const sockets = await ForkServerSockets.listen(root, mark);
     const handles: FileHandle[] = [];
     try {
       for (const path of sandbox?.opened ?? []) handles.push(await openExactly(path));
-      const child = await spawnForkServer({ interpreter, root, sandbox }, sockets.name, handles);
-      const forkServer = new ForkServer(child, sockets, clock, { onGone, sandbox });
+      const child = await spawnForkServer(options, sockets.name, handles);
+      const forkServer = new ForkServer(child, sockets, clock, options);
       forkServer.#send({ modules, sandbox: sandbox === undefined ? null : describeSandbox(sandbox) });
       return forkServer;
     } catch (error) {
@@ -177,13 +170,9 @@ export class ForkServer {
     this.child.stdin?.write(`${JSON.stringify(message)}\n`);
   }
 
-  #keepStderr(text: Buffer): void {
-    this.#stderr = (this.#stderr + text.toString()).slice(-stderrChars);
-  }
-
   /** Handles a line that the fork server wrote. After an invalid line, later lines cannot be trusted, so the fork server is killed. */
   #onLine(line: string): void {
-    const notice = parseNotice(line);
+    const notice = tryOr(() => noticeSchema.parse(JSON.parse(line)), undefined);
     if (notice === undefined) return void this.child.kill('SIGKILL');
     if ('answered' in notice) return this.#initRequests.handleReply(notice.answered, notice.reason);
     if ('failed' in notice) return this.#pendingForks.rejectFork(notice.failed, notice.reason);
@@ -222,7 +211,7 @@ export class ForkServer {
 
 /** The source and the options of bubblewrap go through pipes. As arguments, they would fill a screen of `ps`. */
 async function spawnForkServer(
-  { interpreter, root, sandbox }: Pick<ForkServerStart, 'interpreter' | 'root' | 'sandbox'>,
+  { interpreter, root, sandbox }: ForkServerStart,
   socket: string,
   handles: readonly FileHandle[],
 ): Promise<ChildProcess> {
@@ -248,10 +237,6 @@ const describeSandbox = ({ network, users, proc, shared }: ForkServerSandbox): o
   proc,
   shared,
 });
-
-function parseNotice(line: string): z.output<typeof noticeSchema> | undefined {
-  return tryOr(() => noticeSchema.parse(JSON.parse(line)), undefined);
-}
 
 function getSignalName(signal: number | null): string | null {
   if (signal === null) return null;

@@ -11,12 +11,13 @@ import { reaperPath } from './program-files.js';
 import { createLibraryEnvironment } from './script-environment.js';
 
 const counts = { memory: z.int(), processes: z.int() };
+const cgroupReplySchema = z.object({ cgroupLimits: cgroupLimitsSchema, reason: z.array(z.string()) });
 const replySchema = z.union([
   z.object({ claimed: z.int(), uid: z.int().min(1).nullable() }),
   z.object({ ended: z.int(), ...counts }),
   z.object({ limitHits: z.int(), ...counts }),
   z.object({ limited: z.int() }),
-  z.object({ cgroupLimits: cgroupLimitsSchema, reason: z.array(z.string()) }),
+  cgroupReplySchema,
 ]);
 
 /**
@@ -245,13 +246,7 @@ export class WorkerReaper {
     this.#ended.delete(reply.ended);
   }
 
-  #onCgroupLimits({
-    cgroupLimits,
-    reason,
-  }: {
-    readonly cgroupLimits: readonly CgroupLimit[];
-    readonly reason: readonly string[];
-  }): void {
+  #onCgroupLimits({ cgroupLimits, reason }: z.output<typeof cgroupReplySchema>): void {
     this.#cgroupLimits = cgroupLimits;
     if (reason.length > 0) this.options.onUnbounded(reason);
   }

@@ -136,4 +136,4 @@ function describeDefault(name: keyof typeof flags, at: LimitValues): string {
   return isAll ? 'all that the node has for its jobs' : 'limit of the node';
 }
 
-const formatSeconds = (ms: number | undefined): string => `${Math.round((ms ?? 0) / 100) / 10} s`;
+export const formatSeconds = (ms: number | undefined): string => `${Math.round((ms ?? 0) / 100) / 10} s`;

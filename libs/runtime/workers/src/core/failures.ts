@@ -7,7 +7,7 @@ import {
   nameItem,
   annotateOption,
 } from '@das/contracts';
-import type { EffectiveLimits, LimitKind, LimitMessage } from './effective-limits.js';
+import { type EffectiveLimits, type LimitKind, type LimitMessage, formatSeconds } from './effective-limits.js';
 import type { Exit } from '@das/sandbox';
 
 /**
@@ -136,7 +136,7 @@ export function explainFailure(
 
 /** Returns the failure of an attempt that made no progress until the job's timeout. */
 export function createTimeoutFailure(kind: PartKind, item: number, timeoutMs: number): Failure {
-  const excess = `no progress for ${formatSeconds(timeoutMs)} s`;
+  const excess = `no progress for ${formatSeconds(timeoutMs)}`;
   const { message, annotations = [] } = describeStep(kind, item, `${excess}; raise --set progress-timeout`);
   return {
     code: 'ITEM_TIMEOUT',
@@ -149,7 +149,7 @@ export function createTimeoutFailure(kind: PartKind, item: number, timeoutMs: nu
 
 /** Returns the failure of a script whose import exceeded the job's timeout. */
 export function createImportTimeoutFailure(timeoutMs: number): Failure {
-  const excess = `the script was not imported within ${formatSeconds(timeoutMs)} s`;
+  const excess = `the script was not imported within ${formatSeconds(timeoutMs)}`;
   return {
     code: 'ITEM_TIMEOUT',
     message: `${excess}; raise --set progress-timeout`,
@@ -164,8 +164,6 @@ export const createAbortFailure = (item: number): Failure & { readonly retry: fa
   ...describeStep('map', item, 'its client has aborted it'),
   retry: false,
 });
-
-const formatSeconds = (ms: number): string => String(Math.round(ms / 100) / 10);
 
 /** Returns the failure of an item whose function raised an exception or returned a result that cannot be sent. */
 export const createScriptFailure = (failure: ScriptFailure): Failure => withCode('ITEM_RAISED', failure);

@@ -13,10 +13,6 @@ export const newLogBudget: LogBudget = { chars: 0, lines: 0, second: 0, linesInS
 
 /** Limits for the log output of one attempt. */
 export type LogBounds = Pick<EffectiveLimits, 'logBytes' | 'logLinesPerSecond'>;
-const boundsDefault: LogBounds = {
-  logBytes: logLimits.charsPerAttemptMax,
-  logLinesPerSecond: logLimits.linesPerSecondMax,
-};
 
 /**
  * Returns the maximum number of log lines of an attempt. The size limit `logBytes` is not sufficient, because even a short line needs time
@@ -32,7 +28,7 @@ export function admitLines(
   before: LogBudget,
   lines: readonly string[],
   nowMs: number,
-  bounds: LogBounds = boundsDefault,
+  bounds: LogBounds,
 ): { budget: LogBudget; kept: string[] } {
   const second = Math.floor(nowMs / 1000);
   let budget = second === before.second ? before : { ...before, second, linesInSecond: 0 };
@@ -64,7 +60,7 @@ export const droppedNoticeAnnotations = [
 ];
 
 /** Returns a line with the number of dropped lines, or undefined if no line was dropped. */
-export const formatDroppedNotice = (budget: LogBudget, bounds: LogBounds = boundsDefault): string | undefined =>
+export const formatDroppedNotice = (budget: LogBudget, bounds: LogBounds): string | undefined =>
   budget.dropped === 0
     ? undefined
     : `… ${budget.dropped} lines dropped: one attempt may print ${getLinesMax(bounds)} lines (${bounds.logLinesPerSecond} per second; --limit log-rate) and ${bounds.logBytes} characters (--limit log-size)`;
