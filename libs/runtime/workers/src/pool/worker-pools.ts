@@ -19,7 +19,7 @@ export interface RuntimePool {
 /** The job for which a worker is used, and the language of the job's script. */
 export interface LanguageBinding extends WorkspaceBinding {
   /** The worker runs a workspace job, locally or remotely, and not a sandbox job. @default false */
-  readonly isOwnEnvironment?: boolean;
+  readonly isWorkspaceJob?: boolean;
   /** The folder of the job's virtual environment. If it is omitted, the node's own Python is used. */
   readonly venv?: string | undefined;
   /** The version of Python that the job requires, such as `3.11`. */
@@ -62,8 +62,8 @@ export class WorkerPools {
    * @throws also NodeIncompatibleError if this node has no workers for the language, cannot use the environment, or has another
    * version of Python.
    */
-  async acquire({ isOwnEnvironment, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
-    const pool = isOwnEnvironment === true ? this.workspacePool : this.#findPool(binding.language);
+  async acquire({ isWorkspaceJob, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
+    const pool = isWorkspaceJob === true ? this.workspacePool : this.#findPool(binding.language);
     const worker = await (venv === undefined ? pool.acquire(binding) : this.#venvs.acquire(venv, binding));
     this.#owners.set(worker, pool);
     try {

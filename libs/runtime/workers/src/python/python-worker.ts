@@ -10,7 +10,10 @@ import type { CommandHead } from './heads.js';
 
 type Template = Omit<CommandHead, keyof ScriptJob> & Pick<ShellTemplate, 'text' | 'fault'>;
 
-/** A worker for Python scripts and commands. It gets commands with parsed placeholders, so it needs no parser for shell text. */
+/**
+ * A worker for Python scripts and commands. This class adds only what commands need, and passes scripts on to {@link FramedWorker}
+ * unchanged. It parses the placeholders of a command, so that the Python process needs no parser for shell text.
+ */
 export class PythonWorker extends FramedWorker {
   override async inspect(code: ScriptText, folder?: string): Promise<Inspection> {
     if (!hasTrait(code.language, 'runsCommand')) return super.inspect(code, folder);

@@ -62,7 +62,7 @@ export async function createOwnEnvironment(
   if (lowerLimits.length > 0) await noteLowered(context, spec, lowerLimits.join(', '));
   const secrets = settings.secrets.flatMap((name) => variables[name] ?? []);
   return {
-    binding: { isOwnEnvironment: true, interpreter },
+    binding: { isWorkspaceJob: true, interpreter },
     script: { umask, workspace: { folder, codeFolder, modulePath, ...(interpreter === undefined && { variables }) } },
     processLimits: fitProcessLimits({ ...settings.limits, ...limitFiles(spec, context.limits) }, nodeSettings.limits),
     lowerLimits,

@@ -66,7 +66,7 @@ it('starts the interpreter of the submitter with the variables of the manifest, 
   const { workspaces, notes } = await createNode();
   const { binding, script, mask, processLimits } = await workspaces.open(spec, assignment);
   const variables = { PATH: '/home/ann/bin', TMPDIR: '/a', PYTHONHASHSEED: '0', OMP_NUM_THREADS: '1' };
-  expect(binding).toMatchObject({ isOwnEnvironment: true, interpreter: { path: '/bin/py', folder: '/', variables } });
+  expect(binding).toMatchObject({ isWorkspaceJob: true, interpreter: { path: '/bin/py', folder: '/', variables } });
   expect(JSON.stringify(binding)).not.toContain('of the node');
   expect({ umask: script.umask, processLimits, notes }).toEqual({ umask: 0o27, processLimits: {}, notes: [] });
   expect(mask.hideInFailure({ code: 'X', message: 'open sesame' }).message).not.toContain('sesame');
@@ -201,13 +201,13 @@ describe('a host that shares the folder', () => {
     ['if the job may not run remotely', () => createSshHost(), spec],
     ['under Slurm', async () => (await createNode({}, otherHost)).workspaces, trusting],
   ])('works directly %s', async (_, createHost, job) =>
-    expect(await (await createHost()).open(job, assignment)).toHaveProperty('binding.isOwnEnvironment'),
+    expect(await (await createHost()).open(job, assignment)).toHaveProperty('binding.isWorkspaceJob'),
   );
 
   it('keeps working directly after its mount was repaired', async () => {
     const host = await createSshHost({}, jest.fn(async () => true).mockResolvedValueOnce(false));
     await host.open(trusting, assignment);
-    expect(await host.open(trusting, assignment)).toHaveProperty('binding.isOwnEnvironment');
+    expect(await host.open(trusting, assignment)).toHaveProperty('binding.isWorkspaceJob');
   });
 
   it('takes no part if the command names a variable of Slurm that it lacks', async () => {
