@@ -38,7 +38,7 @@ const option = { flag: '--colour', unit: 'text', placeholder: 'name', group: 'co
 /** Each patch is a pattern in the bundles, and its replacement. */
 const patches: readonly (readonly [RegExp, string])[] = [
   [/(?<=^var release(?:\$\d+)? = ")\d[^"]+(?=";$)/m, nextRelease],
-  [/^var migrations = \[[^\]]+(?=\];$)/m, `$&, ${JSON.stringify(migration).replaceAll('$', '$$$$')}`],
+  [/^var migrations = \[[^;]+(?=\];$)/m, `$&, ${JSON.stringify(migration).replaceAll('$', '$$$$')}`],
   [
     /^\treturn jobOptionsSchema\$value .*\n\t\tname: (\S*defineOption\(\S*string\(\))/m,
     `$&, ${JSON.stringify(option)}), /* colour */ name: $1`,
