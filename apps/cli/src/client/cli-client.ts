@@ -42,10 +42,9 @@ export class CliClient extends ClusterClient {
     const error = super.createError(status, text);
     const { tokenFrom, isLogin } = this.endpoint;
     if (error.problem.code !== 'UNAUTHORIZED' || tokenFrom === undefined) return error;
-    const detail = `the cluster at ${this.current} rejected the token from ${tokenFrom}`;
-    // The node knows such a token, so its reason and its hint are the better ones.
-    if (hasAnnotation(error.problem, 'tokenEnded'))
-      return new ProblemError({ ...error.problem, detail: `${detail}: ${error.message}` });
+    const detail = `the cluster at ${this.current} rejected the token from ${tokenFrom}: ${error.message}`;
+    // The node knows such a token, so its hint is the better one.
+    if (hasAnnotation(error.problem, 'tokenEnded')) return new ProblemError({ ...error.problem, detail });
     const hint = isLogin
       ? 'run `das login` with a new token, or `das logout`'
       : 'set DAS_TOKEN, DAS_TOKEN_FILE or --home; `das up` printed the path of the token file';

@@ -28,7 +28,6 @@ type EnvOptions = GlobalOptions & MachineFlags & { readonly forClient?: boolean 
 export async function printEnv(context: Context<EnvOptions>): Promise<void> {
   const client = (await context.createClient()) as CliClient;
   if (client.endpoint.urls.length === 0) throw createClusterUnknownError(client.endpoint.home);
-  // Unlike `--json`, this leaves notes and errors as text, which the clients pass on.
   if (context.options.forClient)
     return context.io.out(`${JSON.stringify(await describeCredentials(context, client))}\n`);
   const home = client.endpoint.home && resolveHome(context.options, context.io);

@@ -1,4 +1,4 @@
-import { getMode } from '@das/contracts';
+import { annotateOption, getMode } from '@das/contracts';
 import { type AttemptView, type Environment, type WorkspaceParser, WorkspaceJobs } from '@das/environments';
 import { NodeIncompatibleError } from '@das/workers';
 import { Injectable, Optional } from '@nestjs/common';
@@ -31,5 +31,6 @@ export class EnvironmentsService {
 function refuseWorkspace(): Promise<never> {
   const reason =
     'it runs only sandboxed jobs, because its executor was started without the extension for workspace jobs';
-  return Promise.reject(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', reason, 'To use this node, add --sandbox'));
+  const refusal = new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', reason, 'To use this node, add --sandbox');
+  return Promise.reject(refusal.annotate([annotateOption('sandbox')]));
 }

@@ -78,7 +78,7 @@ function findCommandReason({ code, message, itemText = '' }: Failure): string | 
   const itemWords = new Set(itemText.split(' '));
   const words = (said.at(-1) ?? '').replace(/[`'"].{0,500}['"]/, '').split(' ');
   const common = words.filter((word) => !itemWords.has(word) && !/[\d/]|\.\w/.test(word));
-  return [/exit code \d+|SIG\w+/.exec(end)?.[0], ...common].join(' ');
+  return [end, ...common].join(' ');
 }
 
 /**

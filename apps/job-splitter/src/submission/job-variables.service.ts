@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Injectable } from '@nestjs/common';
-import { type JobSpec, type Submission, type Variables, Fault, variableLimits, createFieldFault } from '@das/contracts';
+import { type JobSpec, type Submission, type Variables, variableLimits, createFieldFault } from '@das/contracts';
 import { containsToken } from '@das/kernel';
 import { CommonSettings, type SecretBox, loadSecretBox, loadTokens } from '@das/platform';
 import { StoreClient } from '@das/store-client';
@@ -79,14 +79,9 @@ export class JobVariablesService {
   async #readValues(job: string): Promise<Variables> {
     const values = this.#open((await this.store.readJob(job)).record.spec);
     if (values !== undefined) return values;
-    throw new Fault(
-      'REQUEST_INVALID',
-      `env: the values of job ${job} were encrypted with another token of the cluster`,
-      {
-        field,
-        hint: 'give the values of all variables again, with --env',
-      },
-    );
+    throw createFieldFault(field, `the values of job ${job} were encrypted with another token of the cluster`, {
+      hint: 'give the values of all variables again, with --env',
+    });
   }
 
   #open({ job, sealedEnv }: SealedJob): Variables | undefined {

@@ -46,7 +46,10 @@ export const listJobs = defineOperation(
   }),
 );
 
-/** Reasons for the end of an attempt that are not errors: the attempt was no longer needed. */
+/**
+ * Reasons for the end of an attempt that are not errors: the attempt was no longer needed. The database has stored these values, and
+ * programs compare them. So they are codes that happen to be readable, and must never be reworded.
+ */
 export const benignEndReasons = {
   takenBack: 'it was taken back, because it ends sooner locally',
   outrun: 'another attempt committed',

@@ -83,9 +83,11 @@ export function describeFailure(state: AssignerState, job: TrackedJob, { refusal
   const [first] = refusals;
   const hint = 'run das nodes to see the labels and sizes';
   if (first === undefined) return { code: 'NODE_NONE_FITS', ...explainNoneSuitable(state, job), hint };
+  const reasons = joinReasons(refusals);
   return {
     ...(first.reason as Failure),
+    ...reasons,
     node: first.node,
-    message: `no node can run this job: ${joinReasons(refusals).message}`,
+    message: `no node can run this job: ${reasons.message}`,
   };
 }
