@@ -87,7 +87,7 @@ class MultipartReader {
   readonly #discard: () => void;
 
   /** Ends the use of the archive, so that this node can receive another one. Set when an archive starts to arrive. */
-  #leave: () => void = () => undefined;
+  release: () => void = () => undefined;
 
   constructor(
     request: Request,
@@ -158,10 +158,6 @@ class MultipartReader {
     return (await this.#small.get('code'))?.archive;
   }
 
-  release(): void {
-    this.#leave();
-  }
-
   #receivePart(
     name: string,
     file: BusboyFileStream,
@@ -204,7 +200,7 @@ class MultipartReader {
   async #read(name: string, file: BusboyFileStream): Promise<{ text: string } | CodePart> {
     const chunks = this.#watchChunks(file);
     if (name === 'spec') return { text: (await collect(chunks, limits.specBytesMax, name)).toString('utf8') };
-    return readCode(chunks, () => (this.#leave = this.enterLimiter()));
+    return readCode(chunks, () => (this.release = this.enterLimiter()));
   }
 
   async *#watchChunks(file: BusboyFileStream): AsyncGenerator<Uint8Array, void> {

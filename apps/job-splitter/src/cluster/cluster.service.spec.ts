@@ -115,14 +115,14 @@ describe('a secured cluster with forged gossip', () => {
 
   it('shows its list, also during an outage of the database', async () => {
     const { cluster, stopStore } = create();
-    const { nodes } = await cluster.readNodes();
-    expect(nodes).toMatchObject([
+    const view = await cluster.readNodes();
+    expect(view.nodes).toMatchObject([
       { name: 'absent', state: 'dead', seenAt: 7 },
       { name: 'control', state: 'alive', restUrl: 'https://own' },
       { name: 'worker', role: 'worker', restUrl: undefined, warning: expect.stringContaining('zone=a') },
     ]);
     stopStore();
-    expect(await cluster.readNodes()).toEqual({ nodes });
+    expect(await cluster.readNodes()).toEqual(view);
   });
 
   it('sends code only to listed nodes of the placement', async () => {

@@ -21,6 +21,7 @@ import {
   runChecks,
   limits,
   selectNodes,
+  type Operation,
 } from '@das/contracts';
 import { type NodeId, type Clock, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS, CLOCK } from '@das/platform';
@@ -58,19 +59,11 @@ export class ClusterService {
   ) {}
 
   /**
-   * Returns all nodes with their load. The result contains no load if the telemetry service does not reply. No node is marked as the leader
-   * if the election service does not reply.
+   * Returns all nodes with their load, and the leader with its term. The result contains no load if the telemetry service does not reply,
+   * and no leader if the election service does not reply.
    * @throws Fault if the membership service does not reply.
    */
-  async readNodes(): Promise<{ nodes: NodeView[] }> {
-    return { nodes: (await this.read()).nodes };
-  }
-
-  /**
-   * Returns the result of {@link readNodes}, and the leader with its term. `leader` is undefined if the election service does not reply.
-   * @throws Fault if the membership service does not reply.
-   */
-  async read(): Promise<ClusterView> {
+  async readNodes(): Promise<ClusterView> {
     if (this.#cached === undefined) return this.#readNow();
     if (this.clock.monotonic() < this.#cached.until) return this.#cached.view;
     return (this.#reading ??= this.#readNow().finally(() => (this.#reading = undefined)));
@@ -106,8 +99,8 @@ export class ClusterService {
    * Returns the leader and its term.
    * @throws Fault if the election service of this node does not reply.
    */
-  async readLeader(): Promise<LeaderView> {
-    return (await this.bus.request(getLeader, {}, { node: this.node, timeoutMs: askMs })).body;
+  readLeader(): Promise<LeaderView> {
+    return this.#askOwnNode(getLeader);
   }
 
   /**
@@ -131,10 +124,8 @@ export class ClusterService {
 
   /** Returns the metrics of the other services of this node. They are empty if its telemetry service does not reply. */
   async readMetrics(): Promise<string> {
-    return this.bus.request(nodeMetrics, {}, { node: this.node, timeoutMs: askMs }).then(
-      ({ body }) => body.text,
-      () => '',
-    );
+    const reply = await this.#askOwnNode(nodeMetrics).catch(() => undefined);
+    return reply?.text ?? '';
   }
 
   /** Returns the reasons why this node cannot run jobs. Returns an empty list if the node is ready. */
@@ -152,10 +143,8 @@ export class ClusterService {
   /** A node need not have an executor, so a missing reply is no reason. */
   private async checkExecutor(): Promise<Outage | undefined> {
     const asked = this.bus.request(executorHealth, {}, { node: this.node, timeoutMs: askMs, once: true });
-    return asked.then(
-      ({ body }) => (body.ready ? undefined : toOutage('executor', body.reasons.join('; '))),
-      () => undefined,
-    );
+    const health = (await asked.catch(() => undefined))?.body;
+    return health?.ready === false ? toOutage('executor', health.reasons.join('; ')) : undefined;
   }
 
   private async checkStore(): Promise<Outage | undefined> {
@@ -183,20 +172,15 @@ export class ClusterService {
       throw new Fault('REQUEST_INVALID', 'gossip does not know which nodes are drained', {
         hint: 'run das nodes --state drained',
       });
-    const by = this.node;
-    const asked = this.bus.request(membershipStats, {}, { node: by, timeoutMs: askMs });
     const [members, gossip] = await Promise.all([
       this.readMembers(),
-      asked.then(
-        ({ body }) => body,
-        () => undefined,
-      ),
+      this.#askOwnNode(membershipStats).catch(() => undefined),
     ]);
     const { nodes, ...page } = selectNodes(
       members.map((member) => ({ ...member, name: member.node })),
       query,
     );
-    return { reportedBy: by, members: nodes.map(({ name: _, ...member }) => member), gossip, ...page };
+    return { reportedBy: this.node, members: nodes.map(({ name: _, ...member }) => member), gossip, ...page };
   }
 
   async readMembers(): Promise<readonly Member[]> {
@@ -205,10 +189,12 @@ export class ClusterService {
   }
 
   private async readLoads(): Promise<ReadonlyMap<NodeId, NodeStatus>> {
-    return requestPages(this.bus, clusterStatus, { timeoutMs: askMs }).then(
-      (pages) => new Map(pages.flatMap(({ nodes }) => nodes).map((status) => [status.node, status])),
-      () => new Map(),
-    );
+    const pages = await requestPages(this.bus, clusterStatus, { timeoutMs: askMs }).catch(() => []);
+    return new Map(pages.flatMap(({ nodes }) => nodes).map((status) => [status.node, status]));
+  }
+
+  async #askOwnNode<Reply>(operation: Operation<Record<string, never>, Reply>): Promise<Reply> {
+    return (await this.bus.request(operation, {}, { node: this.node, timeoutMs: askMs })).body;
   }
 }
 

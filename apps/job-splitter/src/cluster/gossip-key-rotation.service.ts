@@ -1,6 +1,14 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
-import { Fault, type KeyAction, type KeyChange, type KeysView, type Member, gossipKeys } from '@das/contracts';
+import {
+  Fault,
+  type KeyAction,
+  type KeyChange,
+  type KeysView,
+  type Member,
+  gossipKeys,
+  isAvailable,
+} from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
@@ -75,12 +83,10 @@ export class GossipKeyRotationService {
     return done;
   }
 
-  private async listPresent(): Promise<Member[]> {
-    return (await this.cluster.readMembers()).filter(({ state }) => state === 'alive' || state === 'suspect');
-  }
-
   private async ask(action: KeyAction, key: string | undefined, except?: string): Promise<NodeKeys[]> {
-    const present = (await this.listPresent()).filter(({ node }) => node !== except);
+    const present = (await this.cluster.readMembers()).filter(
+      (member) => isAvailable(member) && member.node !== except,
+    );
     const answers: NodeKeys[] = [];
     for (let at = 0; at < present.length; at += askedMax)
       answers.push(

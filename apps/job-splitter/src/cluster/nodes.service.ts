@@ -64,11 +64,10 @@ export class NodesService {
    */
   async findUndrained(word: string): Promise<string> {
     const node = await this.find(word);
-    const { drained } = await this.bus.request(getDrained, {}, { node: node.name, timeoutMs: drainMs }).then(
-      ({ body }) => body,
-      () => node,
-    );
-    if (drained !== true) return node.name;
+    const reply = await this.bus
+      .request(getDrained, {}, { node: node.name, timeoutMs: drainMs })
+      .catch(() => undefined);
+    if ((reply?.body ?? node).drained !== true) return node.name;
     throw new Fault('NODE_DRAINED', `${node.name} is deregistered (drained), so it accepts no new work`, {
       hint: `choose another node, or call RegisterWorker, or run das node resume ${node.name}`,
     });

@@ -1,5 +1,4 @@
 import type { Clock } from '@das/kernel';
-import type { LRUCache } from 'lru-cache';
 
 /** Returns the time for which a result is cached (ms), from the duration of its load (ms). `result` is undefined if the load failed. */
 export type ToAgeMax<T = unknown> = (loadMs: number, result: T | undefined) => number;
@@ -33,7 +32,11 @@ export function shareResult<T>(
 }
 
 /** Returns the value of a key, or creates it. */
-export function getOrCreate<V extends object>(values: LRUCache<string, V>, key: string, create: () => V): V {
+export function getOrCreate<K, V>(
+  values: { get(key: K): NoInfer<V> | undefined; set(key: K, value: NoInfer<V>): void },
+  key: K,
+  create: () => V,
+): V {
   const value = values.get(key) ?? create();
   values.set(key, value);
   return value;

@@ -1,6 +1,5 @@
 import { Injectable } from '@nestjs/common';
 import {
-  Fault,
   type FailuresView,
   type ItemOutput,
   type JobRecord,
@@ -17,6 +16,7 @@ import { type FailedPart, FailureGroups, countFailed, toGroupId } from './failur
 import { readItemTexts, toShownItem } from './item-texts.js';
 import { ItemOutputsService } from './results/item-outputs.service.js';
 import { createRestartFault } from '../shared/restarts.js';
+import { createCursorFault } from './results/cursor.js';
 
 /** The last part of a page, and the generation of the job when the page was read. */
 interface FailuresPosition {
@@ -92,10 +92,7 @@ function parseCursor(cursor: string): FailuresPosition {
   const [, generation, rest] = /^(\d{1,15})\.(.+)$/.exec(cursor) ?? [];
   const part = partIdSchema.safeParse(rest);
   if (part.success) return { generation: Number(generation), part: part.data };
-  throw new Fault('REQUEST_INVALID', 'the cursor is not valid', {
-    field: 'cursor',
-    expected: '`next` of the previous page',
-  });
+  throw createCursorFault();
 }
 
 /** Formats a failure as one line. The input is inserted as text, so that its numbers keep all digits. */

@@ -1,7 +1,6 @@
 import {
   type JobChanges,
   type JobRecord,
-  type JobState,
   type JobView,
   type PartsPage,
   Fault,
@@ -17,6 +16,7 @@ import {
   optionNeeds,
   stopGraceMs,
   createFieldFault,
+  type RequestOf,
 } from '@das/contracts';
 import { formatDuration, type Clock, type JobId, type PartId } from '@das/kernel';
 import { Inject, Injectable } from '@nestjs/common';
@@ -59,16 +59,6 @@ function checkChanges({ spec, createdAt }: JobRecord, changes: JobChanges, now: 
     );
 }
 
-export interface JobsQuery {
-  readonly state?: JobState | undefined;
-  readonly once?: boolean | undefined;
-  readonly folder?: string | undefined;
-  readonly sample?: boolean | undefined;
-  readonly owner?: string | undefined;
-  readonly limit: number;
-  readonly cursor?: string | undefined;
-}
-
 /** Maximum time for which a cancellation waits for the end of its job (ms). Clients give up on a node after 20 s. */
 const cancelWaitMs = 15_000;
 
@@ -102,7 +92,7 @@ export class JobsService {
   }
 
   /** Lists jobs, newest first. */
-  async list(query: JobsQuery): Promise<{ jobs: JobView[]; next?: string }> {
+  async list(query: RequestOf<typeof listJobs>): Promise<{ jobs: JobView[]; next?: string }> {
     const { body } = await this.store.ask(listJobs, query);
     const jobs = body.jobs.map((record, i) => ({
       ...toJobView(record, body.counts?.[i]),

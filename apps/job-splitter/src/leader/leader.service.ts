@@ -174,11 +174,8 @@ export class LeaderService implements OnApplicationBootstrap, OnApplicationShutd
    */
   async #reportDepartedNodes(scheduler: SchedulerShell): Promise<void> {
     const asked = requestPages(this.bus, listMembers, { node: this.node, timeoutMs: membersMs });
-    const members = await asked.then(
-      (pages) => pages.flatMap((page) => page.members),
-      () => [],
-    );
-    for (const member of members)
+    const pages = await asked.catch(() => []);
+    for (const member of pages.flatMap(({ members }) => members))
       if (member.state === 'dead' || member.state === 'left') scheduler.handle(toNodeLostEvent(member, true));
   }
 

@@ -29,18 +29,17 @@ export class ObjectsController {
   @Serves(api.putObject)
   async put(
     { sha256 }: RequestOf<typeof api.putObject>,
-    @Req() request: Request,
     @Res({ passthrough: true }) response: Response,
   ): Promise<ObjectView> {
-    const objects = this.objects.open(getCaller(request));
+    const objects = this.objects.open(getCaller(response.req));
     const [stored] = await objects.find([sha256]);
     if (stored !== undefined && stored.doubted !== true) {
       response.status(200);
       return { sha256, bytes: stored.bytes };
     }
     response.status(201);
-    const start = parseStart(request.get('content-range'));
-    if (start === 0) return objects.store(readUpload(request), { sha256 });
+    const start = parseStart(response.req.get('content-range'));
+    if (start === 0) return objects.store(readUpload(response.req), { sha256 });
     const partial = await objects.findPartial(sha256);
     const expected = (partial?.pages ?? 0) * limits.pageBytesMax;
     // The client has asked with HEAD where to continue (`start`). Since then, another client may have stored more pages. So `start` may be
@@ -50,19 +49,15 @@ export class ObjectsController {
         field: 'Content-Range',
         expected: `bytes ${expected}-…, as in the header das-stored of HEAD`,
       });
-    return objects.store(readUpload(request), {
+    return objects.store(readUpload(response.req), {
       sha256,
       partial: { ...partial, pages: start / limits.pageBytesMax },
     });
   }
 
   @Serves(api.checkObject)
-  async check(
-    { sha256 }: RequestOf<typeof api.checkObject>,
-    @Req() request: Request,
-    @Res() response: Response,
-  ): Promise<void> {
-    const objects = this.objects.open(getCaller(request));
+  async check({ sha256 }: RequestOf<typeof api.checkObject>, @Res() response: Response): Promise<void> {
+    const objects = this.objects.open(getCaller(response.req));
     const [stored] = await objects.find([sha256]);
     if (stored !== undefined && stored.doubted !== true) {
       response.setHeader('Content-Length', String(stored.bytes));
@@ -84,21 +79,16 @@ export class ObjectsController {
   @Serves(api.getPackedFile)
   async readPacked(
     { sha256, bytes, ...pack }: RequestOf<typeof api.getPackedFile>,
-    @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    const objects = this.objects.open(getCaller(request));
-    await sendContent(await new PackReader(objects).read({ sha256, bytes, pack }), sha256, request, response);
+    const objects = this.objects.open(getCaller(response.req));
+    await sendContent(await new PackReader(objects).read({ sha256, bytes, pack }), sha256, response);
   }
 
   @Serves(api.getObject)
-  async read(
-    { sha256 }: RequestOf<typeof api.getObject>,
-    @Req() request: Request,
-    @Res() response: Response,
-  ): Promise<void> {
-    const objects = this.objects.open(getCaller(request));
-    await sendObject(objects, await objects.get(sha256), request, response);
+  async read({ sha256 }: RequestOf<typeof api.getObject>, @Res() response: Response): Promise<void> {
+    const objects = this.objects.open(getCaller(response.req));
+    await sendObject(objects, await objects.get(sha256), response);
   }
 }
 

@@ -60,10 +60,7 @@ export class LocalStarterService {
 
   async #countFreeSlots(slots: RequestOf<typeof countFreeSlots>): Promise<number> {
     const asked = this.bus.request(countFreeSlots, slots, { node: this.node, timeoutMs: slotsTimeoutMs, once: true });
-    return asked.then(
-      ({ body }) => body.free,
-      () => 0,
-    );
+    return (await asked.catch(() => undefined))?.body.free ?? 0;
   }
 
   /**

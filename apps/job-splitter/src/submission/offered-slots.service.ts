@@ -15,12 +15,6 @@ export class OfferedSlotsService {
     private readonly nodes: NodesService,
   ) {}
 
-  /** Returns the slots of all nodes together, or 0 if the leader does not reply soon. */
-  async count(choice: NodeChoice): Promise<number> {
-    const { nodes } = await this.list(choice);
-    return nodes.reduce((sum, { slots }) => sum + slots, 0);
-  }
-
   /** Returns the slots that each node offers to the job. The list is empty if the leader does not reply soon. */
   async list(choice: NodeChoice): Promise<{ nodes: { slots: number }[]; awaitsHosts: boolean }> {
     const [pages, { withheld, awaitsHosts }] = await Promise.all([

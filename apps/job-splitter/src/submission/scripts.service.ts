@@ -26,6 +26,8 @@ import { type FailedRequests, findFirstSuccess } from './first-success.js';
 import { type ParamsSchema, toParamsSchema } from './params.js';
 import type { CheckedSubmission } from './checked-submission.js';
 
+type Request = RequestOf<typeof inspectScript>;
+type Reply = ReplyOf<typeof inspectScript>;
 type Readers = Parameters<NodesService['listCodeReaders']>[0];
 
 /** The properties of a script without syntax errors. */
@@ -97,7 +99,7 @@ export class ScriptsService {
       throw new Fault('SERVICE_UNAVAILABLE', 'the executor could not parse the script');
     const params = reply.params && toParamsSchema(found.entry, reply.params);
     const inspected = { ...found, functions: reply.functions, params, notes: reply.notes, fieldUses: reply.fieldUses };
-    if (!isPrivate) this.remember(digest, inspected);
+    if (!isPrivate) this.#known.set(digest, inspected);
     return inspected;
   }
 
@@ -107,17 +109,12 @@ export class ScriptsService {
    */
   private async parseFor(
     workspace: string | undefined,
-    request: RequestOf<typeof inspectScript>,
+    request: Request,
     readers: Readers,
-  ): Promise<{ reply: ReplyOf<typeof inspectScript>; isPrivate: boolean }> {
+  ): Promise<{ reply: Reply; isPrivate: boolean }> {
     const first = this.parse(request, readers);
-    if (
-      workspace !== undefined &&
-      !(await first.then(
-        (reply) => isComplete(reply, request.codeText),
-        () => false,
-      ))
-    ) {
+    const parsed = await first.catch(() => undefined);
+    if (workspace !== undefined && !isComplete(parsed ?? {}, request.codeText)) {
       const reply = await this.parse({ ...request, workspace }, readers).catch((error: unknown) =>
         this.log.warn({ error: getErrorMessage(error) }, 'no node could parse the script in its workspace'),
       );
@@ -126,12 +123,8 @@ export class ScriptsService {
     return { reply: await first, isPrivate: false };
   }
 
-  private remember(digest: string, inspected: Inspected): void {
-    this.#known.set(digest, inspected);
-  }
-
   /** Returns the functions of a script, or its first syntax error. @throws Fault SERVICE_UNAVAILABLE if no executor replies. */
-  async parse(request: RequestOf<typeof inspectScript>, readers: Readers): Promise<ReplyOf<typeof inspectScript>> {
+  async parse(request: Request, readers: Readers): Promise<Reply> {
     try {
       return await this.askOwnNode(request, readers);
     } catch (error) {
@@ -141,10 +134,7 @@ export class ScriptsService {
   }
 
   /** Waits for an executor that restarts, but not if this node has none. Every new script would then be delayed by the whole timeout. */
-  private async askOwnNode(
-    request: RequestOf<typeof inspectScript>,
-    readers: Readers,
-  ): Promise<ReplyOf<typeof inspectScript>> {
+  private async askOwnNode(request: Request, readers: Readers): Promise<Reply> {
     const timeoutMs = apiLimits.inspectTimeoutMs;
     const endMs = this.clock.monotonic() + timeoutMs;
     try {
@@ -157,11 +147,7 @@ export class ScriptsService {
     }
   }
 
-  private async askOthers(
-    request: RequestOf<typeof inspectScript>,
-    readers: Readers,
-    first: Fault,
-  ): Promise<ReplyOf<typeof inspectScript>> {
+  private async askOthers(request: Request, readers: Readers, first: Fault): Promise<Reply> {
     const endMs = this.clock.monotonic() + apiLimits.inspectOthersMs;
     const { inspectNodesMax, venvNodesMax, venvNodesAtOnce } = apiLimits;
     const fitsAnyNode = (request.venv ?? request.python ?? request.workspace) === undefined;
@@ -181,11 +167,7 @@ export class ScriptsService {
       : mergeRefusals([[this.node, first], ...said.refusals]);
   }
 
-  private async askNode(
-    node: NodeId,
-    request: RequestOf<typeof inspectScript>,
-    endMs = Number.POSITIVE_INFINITY,
-  ): Promise<ReplyOf<typeof inspectScript>> {
+  private async askNode(node: NodeId, request: Request, endMs: number): Promise<Reply> {
     const timeoutMs = Math.min(apiLimits.inspectTimeoutMs, endMs - this.clock.monotonic());
     if (timeoutMs <= 0) throw new Fault('REQUEST_TIMEOUT', 'not all nodes replied in time; submit the job again');
     return (await this.bus.request(inspectScript, request, { node, timeoutMs })).body;
@@ -226,7 +208,7 @@ function mergeRefusals(refusals: FailedRequests<NodeId>): unknown {
 
 export const sha256Hex = (content: string | Uint8Array): string => createHash('sha256').update(content).digest('hex');
 
-type SyntaxFault = NonNullable<ReplyOf<typeof inspectScript>['fault']>;
+type SyntaxFault = NonNullable<Reply['fault']>;
 
 function createSyntaxFault(
   { language, entry }: Omit<Inspected, 'functions'>,

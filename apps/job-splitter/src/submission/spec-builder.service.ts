@@ -96,7 +96,8 @@ export class SpecBuilderService {
   }
 
   private async chooseBuckets(submission: CheckedSubmission): Promise<number> {
-    return getDefaultBuckets((await this.slots.count(submission)) || assumedSlots);
+    const { nodes } = await this.slots.list(submission);
+    return getDefaultBuckets(nodes.reduce((sum, { slots }) => sum + slots, 0) || assumedSlots);
   }
 
   private toSpec(draft: JobDraft, { job, traceparent, caller }: SubmitOptions): JobSpec {

@@ -1,8 +1,8 @@
-import { Controller, Inject, Req, Res } from '@nestjs/common';
+import { Controller, Inject, Res } from '@nestjs/common';
 import { type JobRecord, type RequestOf, api, isJobEnded, jobsUploading } from '@das/contracts';
 import { InputSummary } from '@das/input';
 import { CLOCK } from '@das/platform';
-import type { Clock } from '@das/kernel';
+import type { Clock, JobId } from '@das/kernel';
 import type { Request, Response } from 'express';
 import { type CallContext, HandlesRequest } from '@das/messaging';
 import type { JobWithCounts } from '@das/store-client';
@@ -60,38 +60,24 @@ export class SubmitController {
   ) {}
 
   @Serves(api.submitJob)
-  submit(query: RequestOf<typeof api.submitJob>, @Req() request: Request, @Res() response: Response): Promise<void> {
-    return this.create(request, response, query, (body, options) => this.submitter.submit(body, options));
+  submit(query: RequestOf<typeof api.submitJob>, @Res() response: Response): Promise<void> {
+    return this.create(response, query, (body, options) => this.submitter.submit(body, options));
   }
 
   @Serves(api.retryJob)
-  resubmit(
-    { job, ...query }: RequestOf<typeof api.retryJob>,
-    @Req() request: Request,
-    @Res() response: Response,
-  ): Promise<void> {
-    return this.create(request, response, query, (body, options) => this.resubmissions.resubmit(job, body, options));
+  resubmit({ job, ...query }: RequestOf<typeof api.retryJob>, @Res() response: Response): Promise<void> {
+    return this.create(response, query, (body, options) => this.resubmissions.resubmit(job, body, options));
   }
 
   @Serves(api.submitJobOverNats)
   async submitMessage({ idempotencyKey: key }: RequestOf<typeof api.submitJobOverNats>, message: CallContext) {
-    const options = {
-      job: this.submitter.createJobId(),
-      traceparent: message.traceparent,
-      key,
-      caller: getCaller(message),
-    };
+    const options = this.toMessageOptions(key, message);
     return toJobView(await this.submitter.submit(readExactly(message), options), undefined);
   }
 
   @Serves(api.retryJobOverNats)
   async retryMessage({ job, idempotencyKey: key }: RequestOf<typeof api.retryJobOverNats>, message: CallContext) {
-    const options = {
-      job: this.submitter.createJobId(),
-      traceparent: message.traceparent,
-      key,
-      caller: getCaller(message),
-    };
+    const options = this.toMessageOptions(key, message);
     return toJobView(await this.resubmissions.resubmit(job, readExactly(message), options), undefined);
   }
 
@@ -104,12 +90,16 @@ export class SubmitController {
     return { uploading: this.running.has(job) };
   }
 
+  private toMessageOptions(key: string | undefined, message: CallContext): SubmitOptions {
+    return { job: this.submitter.createJobId(), traceparent: message.traceparent, key, caller: getCaller(message) };
+  }
+
   private async create(
-    request: Request,
     response: Response,
     { wait, results }: RequestOf<typeof api.submitJob>,
     submit: Submit,
   ): Promise<void> {
+    const request = response.req;
     const waitMs = wait === undefined ? 0 : parseWait(wait);
     const job = this.submitter.createJobId();
     // Listen for the end of the job before the job is created. A short job may end before this node learns that the job was created.
@@ -151,12 +141,7 @@ export class SubmitController {
     else sendView({ record, counts: undefined }, response, summary);
   }
 
-  private async accept(
-    request: Request,
-    submit: Submit,
-    job: JobRecord['spec']['job'],
-    summary: InputSummary,
-  ): Promise<JobRecord> {
+  private async accept(request: Request, submit: Submit, job: JobId, summary: InputSummary): Promise<JobRecord> {
     const traceparent = request.get('traceparent');
     const caller = getCaller(request);
     const key = request.get('idempotency-key');

@@ -1,12 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type SlotHistoryView, getJob, slotHistory } from '@das/contracts';
+import { type SlotHistoryView, getJob, slotHistory, type RequestOf } from '@das/contracts';
 import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
-import { shareResult } from '../shared-result.js';
+import { shareResult, getOrCreate } from '../shared-result.js';
 
-export const historyMinutes = [15, 180, 1_440] as const;
-export type HistoryMinutes = (typeof historyMinutes)[number];
+type HistoryMinutes = RequestOf<typeof slotHistory>['minutes'];
 
 /** Time for which the history is cached for all open pages (ms). New values do not arrive more often than this. */
 const sharedMs = 2_000;
@@ -18,27 +17,17 @@ const namesMax = 1_000;
 @Injectable()
 export class HistoryService {
   readonly #names = new Map<JobId, string>();
-  readonly #ranges: ReadonlyMap<HistoryMinutes, () => Promise<SlotHistoryView>>;
+  readonly #ranges = new Map<HistoryMinutes, () => Promise<SlotHistoryView>>();
 
   constructor(
-    @Inject(CLOCK) clock: Clock,
+    @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
-  ) {
-    this.#ranges = new Map(
-      historyMinutes.map((minutes) => [
-        minutes,
-        shareResult(
-          clock,
-          () => sharedMs,
-          () => this.#load(minutes),
-        ),
-      ]),
-    );
-  }
+  ) {}
 
   /** @throws Fault if no telemetry service replies. */
   read(minutes: HistoryMinutes): Promise<SlotHistoryView> {
-    return this.#ranges.get(minutes)?.() ?? this.#load(minutes);
+    const load = () => this.#load(minutes);
+    return getOrCreate(this.#ranges, minutes, () => shareResult(this.clock, () => sharedMs, load))();
   }
 
   async #load(minutes: HistoryMinutes): Promise<SlotHistoryView> {
@@ -51,11 +40,8 @@ export class HistoryService {
   async #name(id: JobId): Promise<string> {
     const known = this.#names.get(id);
     if (known !== undefined) return known;
-    const asked = this.bus.request(getJob, { job: id }, { timeoutMs });
-    const name = await asked.then(
-      ({ body }) => body.job?.spec.name,
-      () => undefined,
-    );
+    const reply = await this.bus.request(getJob, { job: id }, { timeoutMs }).catch(() => undefined);
+    const name = reply?.body.job?.spec.name;
     if (name === undefined) return id;
     this.#names.set(id, name);
     deleteOldest(this.#names, namesMax);

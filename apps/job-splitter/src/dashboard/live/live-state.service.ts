@@ -19,7 +19,7 @@ import {
   summarizeJobs,
   isAvailable,
 } from '@das/contracts';
-import type { Clock, JobId } from '@das/kernel';
+import { type Clock, type JobId, withTimeout } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
@@ -196,8 +196,7 @@ export class LiveStateService implements OnApplicationShutdown {
 
   /** Resolves with undefined if a read of the event log fails or is slow, because a page is useful without it. */
   #omitIfLate<T>(read: Promise<T>): Promise<T | undefined> {
-    const late = new Promise<undefined>((resolve) => this.clock.callAfter(sharedMs, () => resolve(undefined)));
-    return Promise.race([read.catch(() => undefined), late]);
+    return withTimeout(this.clock, sharedMs, read, () => undefined).catch(() => undefined);
   }
 
   async #readChanges(): Promise<Change[]> {
@@ -232,7 +231,7 @@ export class LiveStateService implements OnApplicationShutdown {
   }
 
   async #readSlots(): Promise<Slots> {
-    const { nodes, leader } = await this.clusterView.read();
+    const { nodes, leader } = await this.clusterView.readNodes();
     const now = this.clock.monotonic();
     const available = nodes.filter(isAvailable);
     const jobs = new Map<string, number>();
@@ -298,9 +297,7 @@ export class LiveStateService implements OnApplicationShutdown {
 
   /** Returns the recent changes and the alerts of the cluster, or empty lists if no telemetry service replies. */
   async #readActivity(): Promise<{ changes: Change[]; alerts: Alert[] }> {
-    return this.bus.request(clusterActivity, {}, { timeoutMs: storeMs }).then(
-      ({ body }) => body,
-      () => ({ changes: [], alerts: [] }),
-    );
+    const reply = await this.bus.request(clusterActivity, {}, { timeoutMs: storeMs }).catch(() => undefined);
+    return reply?.body ?? { changes: [], alerts: [] };
   }
 }

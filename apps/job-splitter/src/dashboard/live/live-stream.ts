@@ -39,6 +39,8 @@ const unsentBytesMax = 1_000_000;
 /** Number of sent changes to remember, so that no change is sent twice. */
 const changesMax = 500;
 
+export type WatchedState = Pick<LiveStateService, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>;
+
 /** The events of one open page. */
 export class LiveStream {
   /** The state of the cluster that the page knows. */
@@ -51,7 +53,7 @@ export class LiveStream {
   readonly #busy = new Set<string>();
 
   constructor(
-    private readonly state: Pick<LiveStateService, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>,
+    private readonly state: WatchedState,
     private readonly subjects: Subjects,
     private readonly sink: Pick<TextSink, 'pending' | 'write'>,
     private readonly timelines: Pick<TimelinesService, 'readRecent'>,

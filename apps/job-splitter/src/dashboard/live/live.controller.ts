@@ -6,7 +6,7 @@ import { BUS, CLOCK } from '@das/platform';
 import type { Response } from 'express';
 import { HistoryService } from './history.service.js';
 import { LiveStateService } from './live-state.service.js';
-import { LiveStream, parseSubjects } from './live-stream.js';
+import { LiveStream, parseSubjects, type WatchedState } from './live-stream.js';
 import { LiveUpdates } from './live-updates.js';
 import { TimelinesService } from '../timeline/timelines.service.js';
 import { createSink, startStream } from '../../shared/streaming.js';
@@ -99,8 +99,6 @@ export class LiveController {
     return { ...summary, hours: summary.hours.slice(-hours) };
   }
 }
-
-type WatchedState = Pick<LiveStateService, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>;
 
 /** Returns the shared state without the rows, alerts and changes of jobs that the caller cannot see. */
 function restrictState(state: LiveStateService, owners: OwnersService, caller: Identity): WatchedState {

@@ -6,6 +6,7 @@ import {
   clusterActivity,
   readTimeline,
   timelineLimits,
+  type api,
 } from '@das/contracts';
 import { type Clock, type JobId, type NodeId, deleteOldest } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
@@ -55,12 +56,7 @@ const toSharedReport = convertOnce(createReport);
 /** A timeline from the store, and the time at which it arrived (monotonic, ms). */
 type ReadTimeline = StoredTimeline & { readonly readAt: number };
 
-export interface Period {
-  readonly from?: number | undefined;
-  readonly to?: number | undefined;
-  /** Selects the attempts of these nodes. */
-  readonly nodes?: NodeId[] | undefined;
-}
+type Period = Omit<RequestOf<typeof api.getTimeline>, 'job'>;
 
 /** The timelines and reports of jobs. The store has the ended attempts, and heartbeats contain the running ones. */
 @Injectable()
@@ -184,11 +180,8 @@ export class TimelinesService implements OnApplicationShutdown {
 
   /** Returns recent changes in the cluster, such as the loss of a node. Returns an empty list if no telemetry service replies. */
   async #readMarks(): Promise<Timeline['marks']> {
-    const asked = this.bus.request(clusterActivity, {}, { timeoutMs: activityMs });
-    const changes = await asked.then(
-      ({ body }) => body.changes,
-      () => [],
-    );
+    const reply = await this.bus.request(clusterActivity, {}, { timeoutMs: activityMs }).catch(() => undefined);
+    const changes = reply?.body.changes ?? [];
     return changes.map(({ at, kind, what }) => ({ at, kind, text: what })).sort((a, b) => a.at - b.at);
   }
 }

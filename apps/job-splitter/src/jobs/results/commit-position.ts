@@ -1,7 +1,8 @@
-import { Fault, type ReplyOf, type readOutput } from '@das/contracts';
+import type { ReplyOf, readOutput } from '@das/contracts';
 import type { RowPosition } from '@das/store-core';
 import { type LinePosition, labelLines } from '../item-lines.js';
 import type { StoredResults } from '../job-signals.service.js';
+import { createCursorFault } from './cursor.js';
 
 /** Position among the results of a job in the order of their commits. It depends only on stored data, so it is valid on every node. */
 export interface CommitPosition {
@@ -67,11 +68,7 @@ export const formatCommitCursor = ({ generation, commit, inside }: CommitPositio
 /** @throws Fault REQUEST_INVALID. */
 export function parseCommitCursor(cursor: string): CommitPosition {
   const match = /^(\d{1,9})\.(\d{1,9})(?:\.(-1|\d{1,15})\.(\d{1,9})\.(\d{1,15})(\+?))?$/.exec(cursor);
-  if (match === null)
-    throw new Fault('REQUEST_INVALID', 'the cursor is not valid', {
-      field: 'after',
-      expected: 'a cursor from the results of this job',
-    });
+  if (match === null) throw createCursorFault('a cursor from the results of this job', 'after');
   const [generation = 0, commit = 0, from = 0, seq = 0, item = 0] = match.slice(1, 6).map(Number);
   return { generation, commit, ...(match[3] && { inside: { from, seq, item, isOpen: match[6] === '+' } }) };
 }

@@ -1,6 +1,10 @@
 import { Fault } from '@das/contracts';
 import type { ReadPosition } from '@das/store-core';
 
+/** Returns the fault for an invalid cursor. `expected` says where the client gets a valid one. */
+export const createCursorFault = (expected = '`next` of the previous page', field = 'cursor'): Fault =>
+  new Fault('REQUEST_INVALID', 'the cursor is not valid', { field, expected });
+
 /**
  * Parses a cursor that consists of `count` numbers, separated by dots.
  * @throws Fault REQUEST_INVALID.
@@ -8,10 +12,7 @@ import type { ReadPosition } from '@das/store-core';
 export function parseCursor(cursor: string, count: number): number[] {
   const numbers = cursor.split('.');
   if (numbers.length !== count || !numbers.every((text) => /^\d{1,15}$/.test(text)))
-    throw new Fault('REQUEST_INVALID', 'the cursor is not valid', {
-      field: 'cursor',
-      expected: 'the das-next header of the previous page',
-    });
+    throw createCursorFault('the das-next header of the previous page');
   return numbers.map(Number);
 }
 

@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
 import { api, hasOwnObject, type OutputFile, type RequestOf } from '@das/contracts';
 import { PackReader, type ObjectClient } from '@das/objects';
-import { Controller, Req, Res } from '@nestjs/common';
+import { Controller, Res } from '@nestjs/common';
 import { toDate } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
-import type { Request, Response } from 'express';
+import type { Response } from 'express';
 import { Header, Pax } from 'tar';
 import { JobFilesService } from './job-files.service.js';
 import { sendContent, sendObject } from '../../objects/send-object.js';
@@ -65,15 +65,11 @@ export class FilesController {
   }
 
   @Serves(api.getFile)
-  async read(
-    { job, path, item }: RequestOf<typeof api.getFile>,
-    @Req() request: Request,
-    @Res() response: Response,
-  ): Promise<void> {
+  async read({ job, path, item }: RequestOf<typeof api.getFile>, @Res() response: Response): Promise<void> {
     const file = await this.files.find(await this.store.resolve(job), path, item);
     response.attachment(basename(file.path));
-    const objects = this.objects.open(getCaller(request));
-    if (hasOwnObject(file)) await sendObject(objects, await objects.get(file.sha256), request, response);
-    else await sendContent(await new PackReader(objects).read(file), file.sha256, request, response);
+    const objects = this.objects.open(getCaller(response.req));
+    if (hasOwnObject(file)) await sendObject(objects, await objects.get(file.sha256), response);
+    else await sendContent(await new PackReader(objects).read(file), file.sha256, response);
   }
 }

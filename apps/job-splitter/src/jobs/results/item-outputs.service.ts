@@ -62,8 +62,8 @@ function toText(lines: Buffer): Buffer {
   return Buffer.concat(out);
 }
 
-/** Selects bytes: `from` counts only those of `stream`, if it is set. */
-interface Query {
+/** Selects output of a command. `from` is the number of the first byte. If `stream` is set, only its bytes are counted and returned. */
+export interface OutputQuery {
   readonly stream?: OutputStream | undefined;
   readonly from: number;
 }
@@ -87,7 +87,7 @@ export class ItemOutputsService {
   }
 
   /** Yields the bytes of the items in input order: for each one its standard output, and then its standard error. */
-  async *readFrames(record: JobRecord, query: Query, gone?: () => boolean): AsyncGenerator<OutputFrame[], void> {
+  async *readFrames(record: JobRecord, query: OutputQuery, gone?: () => boolean): AsyncGenerator<OutputFrame[], void> {
     const streams = query.stream === undefined ? outputStreams : [query.stream];
     let toSkip = query.from;
     let size = 0;

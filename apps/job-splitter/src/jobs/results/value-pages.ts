@@ -1,5 +1,6 @@
 import { Fault, limits } from '@das/contracts';
 import type { BytesPage } from '../../shared/read-pages.js';
+import { createCursorFault } from './cursor.js';
 
 /** Returns the page of bytes at a cursor, or the first page. A page can end inside a line. */
 type ReadPage = (cursor: string | undefined) => Promise<BytesPage<string>>;
@@ -72,9 +73,6 @@ function parseLine(line: Buffer): unknown {
     throw createCursorFault();
   }
 }
-
-const createCursorFault = (): Fault =>
-  new Fault('REQUEST_INVALID', 'the cursor is not valid', { field: 'cursor', expected: '`next` of the previous page' });
 
 const createTooLargeFault = (): Fault =>
   new Fault('PAYLOAD_TOO_LARGE', 'the next value of the result does not fit into a message of 2 MiB', {

@@ -3,7 +3,6 @@ import {
   Fault,
   type JobRecord,
   type OutputFrame,
-  type OutputStream,
   type ReplyOf,
   graceMsDefault,
   hasOutput,
@@ -14,15 +13,7 @@ import {
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
 import { JobSignalsService } from '../job-signals.service.js';
-
-/**
- * Selects output of a command. `from` is the number of the first byte to return. If `stream` is set, only the bytes of this stream are
- * counted and returned.
- */
-export interface OutputQuery {
-  readonly stream?: OutputStream | undefined;
-  readonly from: number;
-}
+import type { OutputQuery } from '../results/item-outputs.service.js';
 
 export interface OutputPage {
   readonly frames: readonly OutputFrame[];

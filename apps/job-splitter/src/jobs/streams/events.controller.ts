@@ -1,4 +1,4 @@
-import { Controller, Inject, Req, Res } from '@nestjs/common';
+import { Controller, Inject, Res } from '@nestjs/common';
 import {
   Fault,
   type JobEvent,
@@ -41,10 +41,9 @@ export class EventsController {
   @Serves(api.followEvents)
   async followEvents(
     { job: id, follow, stderr, logs, output }: RequestOf<typeof api.followEvents>,
-    @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    const after = parseLastEventId(request);
+    const after = parseLastEventId(response.req);
     const wanted = { log: logs, stderr, output };
     const kinds = [...eventKinds, ...(['log', 'stderr', 'output'] as const).filter((kind) => wanted[kind])];
     const { job } = (await this.store.readJob(id)).record.spec;

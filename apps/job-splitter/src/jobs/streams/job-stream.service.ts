@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventKind, Fault, type JobEvent, isJobEnded } from '@das/contracts';
 import type { JobId, Clock } from '@das/kernel';
@@ -62,48 +63,49 @@ export class JobStreamService {
     sink: TextSink,
     render: (event: LoggedEvent) => string,
   ): Promise<FollowOutcome> {
-    const over = new Ending<FollowOutcome>();
-    void sink.closed.then(() => over.with('gone'));
+    // Only the first reason for the end counts.
+    const over = new AbortController();
+    const end = (outcome: FollowOutcome): void => over.abort(outcome);
+    const ended = once(over.signal, 'abort');
+    void sink.closed.then(() => end('gone'));
     let last = options.after;
     const stop = await this.events.follow(job, options, (logged) => {
-      if (over.reached) return;
+      if (over.signal.aborted) return;
       last = logged.seq;
       sink.write(render(logged));
-      if (options.isLast(logged.event)) over.with('over');
-      else if (sink.pending > apiLimits.followerBufferBytesMax) over.with('lagging');
+      if (options.isLast(logged.event)) end('over');
+      else if (sink.pending > apiLimits.followerBufferBytesMax) end('lagging');
     });
-    try {
-      void this.watch(job, options, () => last, over);
-      return await over.outcome;
-    } finally {
-      stop();
-    }
+    void this.waitForEnd(job, options, () => last, over.signal).then(() => end('over'));
+    await ended;
+    stop();
+    return over.signal.reason as FollowOutcome;
   }
 
   /**
-   * Ends the stream after the store reports that the job has ended. Otherwise a stream whose last event was lost or deleted would never
+   * Resolves after the store reports that the job has ended. Otherwise a stream whose last event was lost or deleted would never
    * end. Never rejects.
    */
-  private async watch(
+  private async waitForEnd(
     job: JobId,
     { graceMs, kinds }: FollowOptions,
     last: () => number,
-    over: Ending<FollowOutcome>,
+    over: AbortSignal,
   ): Promise<void> {
     const signal = this.signals.expect(job);
-    while (!over.reached && !(await this.hasEnded(job))) {
-      await Promise.race([signal.wait(apiLimits.eventsPollMs), over.outcome]);
+    over.addEventListener('abort', () => signal.notify());
+    while (!over.aborted && !(await this.hasEnded(job))) {
+      await signal.wait(apiLimits.eventsPollMs);
       signal.forget();
     }
     signal.close();
     for (
       let seen = -1;
-      !over.reached && (seen !== last() || (await this.hasEventAfter(job, { after: seen, kinds })));
+      !over.aborted && (seen !== last() || (await this.hasEventAfter(job, { after: seen, kinds })));
     ) {
       seen = last();
       await sleep(this.clock, graceMs);
     }
-    over.with('over');
   }
 
   /** Also returns true if the store is unavailable. A slow or unavailable store must not make an incomplete stream look complete. */
@@ -123,21 +125,5 @@ export class JobStreamService {
       ({ record }) => isJobEnded(record.state),
       (error: unknown) => error instanceof Fault && error.code === 'JOB_NOT_FOUND',
     );
-  }
-}
-
-/** Stores the first reason why a stream ended. Later reasons are ignored. */
-class Ending<Reason> {
-  #resolve: (reason: Reason) => void = () => undefined;
-  #reached = false;
-  readonly outcome = new Promise<Reason>((resolve) => (this.#resolve = resolve));
-
-  get reached(): boolean {
-    return this.#reached;
-  }
-
-  with(reason: Reason): void {
-    this.#reached = true;
-    this.#resolve(reason);
   }
 }

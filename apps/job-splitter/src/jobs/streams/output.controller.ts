@@ -1,6 +1,6 @@
-import { Controller, Req, Res } from '@nestjs/common';
+import { Controller, Res } from '@nestjs/common';
 import { type OutputFrame, type RequestOf, api, formatFrameHeader, hasOutput, outputFramesType } from '@das/contracts';
-import type { Request, Response } from 'express';
+import type { Response } from 'express';
 import { ItemOutputsService } from '../results/item-outputs.service.js';
 import { CommandOutputService } from './command-output.service.js';
 import { sendPages, startStream } from '../../shared/streaming.js';
@@ -19,13 +19,9 @@ export class OutputController {
    * `stderr`).
    */
   @Serves(api.getOutput)
-  async get(
-    { job, follow, ...wanted }: RequestOf<typeof api.getOutput>,
-    @Req() request: Request,
-    @Res() response: Response,
-  ): Promise<void> {
+  async get({ job, follow, ...wanted }: RequestOf<typeof api.getOutput>, @Res() response: Response): Promise<void> {
     const record = await this.output.readJob(job, true);
-    const isFramed = (request.get('accept') ?? '').includes(outputFramesType);
+    const isFramed = (response.req.get('accept') ?? '').includes(outputFramesType);
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' });
     response.type(isFramed ? outputFramesType : 'application/octet-stream');
     if (!startStream(response)) return;

@@ -3,7 +3,7 @@ import { Fault, limits } from '@das/contracts';
 import { changesAsNumber } from '@das/input';
 import { getErrorMessage, isNestedDeeper } from '@das/kernel';
 import type { BlockBuilder } from './block-builder.js';
-import { type Block } from './block-builder.js';
+import type { Block } from './block-builder.js';
 
 /** The content of a line: `json` is a JSON value, and `text` is a string. `guessedJson` is a JSON value that may be meant as text. */
 export type LineKind = 'json' | 'guessedJson' | 'text';
@@ -66,14 +66,7 @@ export class BlockCutter {
   }
 
   #withCarry(bytes: Uint8Array): Uint8Array {
-    if (this.#carried === 0) return bytes;
-    const joined = new Uint8Array(this.#carried + bytes.length);
-    let at = 0;
-    for (const piece of [...this.#carry, bytes]) {
-      joined.set(piece, at);
-      at += piece.length;
-    }
-    return joined;
+    return this.#carried === 0 ? bytes : Buffer.concat([...this.#carry, bytes]);
   }
 
   /** Adds complete lines. */
