@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { Fault, limits } from '@das/contracts';
 import { isNestedDeeper } from '@das/kernel';
 import type { Reply } from './ports/message-bus.js';
+import type { TypedReply } from './ports/service-bus.js';
 
 const empty = new Uint8Array(0);
 
@@ -26,11 +27,6 @@ export function decodeJson(bytes: Uint8Array): unknown {
   }
 }
 
-/** Encodes a body and an optional block of raw bytes. The block is not copied. */
-export function encodeBody(body: unknown, raw: Uint8Array | undefined): Pick<Reply, 'payload' | 'raw'> {
-  return { payload: encodeJson(body), raw };
-}
-
 /** Appends the raw bytes of a message to its payload, because a NATS message has only one block of bytes. */
 export function joinRaw<M extends Reply>(message: M): M {
   const { payload, raw, ...rest } = message;
@@ -38,16 +34,11 @@ export function joinRaw<M extends Reply>(message: M): M {
   return { ...rest, payload: Buffer.concat([payload, raw]), bodyBytes: payload.byteLength } as Reply as M;
 }
 
-export interface Decoded {
-  readonly body: unknown;
-  readonly raw: Uint8Array;
-}
-
 /**
  * Returns the body and the raw bytes of a received message. The raw bytes are not copied.
  * @throws Fault REQUEST_INVALID if the message is malformed.
  */
-export function decodeBody({ payload, bodyBytes, raw }: Reply): Decoded {
+export function decodeBody({ payload, bodyBytes, raw }: Reply): TypedReply<unknown> {
   if (bodyBytes === undefined) return { body: decodeJson(payload) ?? {}, raw: raw ?? empty };
   if (!(bodyBytes >= 0 && bodyBytes <= payload.byteLength)) {
     throw new Fault(

@@ -26,15 +26,11 @@ export function encodeHeaders(message: Pick<BusMessage, 'envelope' | 'bodyBytes'
     const value = message.envelope[field];
     if (value !== undefined) list.push([name, String(value).replace(forbidden, ' ')]);
   }
-  return addReplyHeaders(list, message);
+  return encodeReplyHeaders(message, list);
 }
 
-/** Encodes the headers of a reply. A reply belongs to one request, so it needs no envelope. */
-export function encodeReplyHeaders(reply: Reply): HeaderList {
-  return addReplyHeaders([], reply);
-}
-
-function addReplyHeaders(list: HeaderList, reply: Pick<Reply, 'bodyBytes' | 'headers'>): HeaderList {
+/** Encodes the headers of a reply, and appends them to `list`. A reply belongs to one request, so it needs no envelope. */
+export function encodeReplyHeaders(reply: Pick<Reply, 'bodyBytes' | 'headers'>, list: HeaderList = []): HeaderList {
   if (reply.bodyBytes !== undefined) list.push(['das-body', String(reply.bodyBytes)]);
   if (reply.headers === undefined) return list;
   for (const [name, value] of Object.entries(reply.headers)) {

@@ -73,7 +73,8 @@ export class InProcessBus implements MessageBus {
     const handler = this.local.find(message.subject);
     if (handler === undefined || !this.connected) return this.bus.request(message, options);
     const received = toReceived(message.subject, encodeHeaders(message), message);
-    const reply = await this.#waitForReply(handler(received), message.subject, options.timeoutMs);
+    const fail = () => Promise.reject(createTimeoutFault(message.subject, options.timeoutMs));
+    const reply = await withTimeout(this.clock, options.timeoutMs, handler(received), fail);
     return toReceived(message.subject, encodeReplyHeaders(reply), reply);
   }
 
@@ -96,10 +97,6 @@ export class InProcessBus implements MessageBus {
   async close(): Promise<void> {
     await Promise.all([...this.#open].map((subscription) => subscription.close()));
     await this.bus.close();
-  }
-
-  #waitForReply(reply: Promise<Reply>, subject: string, timeoutMs: number): Promise<Reply> {
-    return withTimeout(this.clock, timeoutMs, reply, () => Promise.reject(createTimeoutFault(subject, timeoutMs)));
   }
 }
 

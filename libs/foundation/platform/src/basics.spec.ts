@@ -4,6 +4,7 @@ import { createLogger } from './logging.js';
 import { NestLogger } from './service/nest-logger.js';
 import { WarningPublisher } from './service/warning-publisher.js';
 import { FakeClock } from '@das/testing';
+import type { NodeId } from '@das/kernel';
 
 describe('SystemClock', () => {
   const clock = new SystemClock();
@@ -135,10 +136,12 @@ describe('NestLogger', () => {
 describe('WarningPublisher', () => {
   it('publishes nothing before it is open, and then at most ten messages per second', () => {
     const clock = new FakeClock();
-    const publisher = new WarningPublisher();
+    const publisher = new WarningPublisher({ node: 'a' as NodeId, service: 'executor' }, clock);
     const published: string[] = [];
     publisher.pass('warn', 'early');
-    publisher.open(clock, (_level, message) => void published.push(message));
+    publisher.bus = {
+      publish: (_topic: unknown, { message }: { message: string }) => published.push(message),
+    } as never;
     for (let n = 0; n < 20; n += 1) publisher.pass('warn', `w${n}`);
     expect(published).toEqual(Array.from({ length: 10 }, (_, n) => `w${n}`));
     clock.advance(1_000);

@@ -1,8 +1,7 @@
-import { getErrorMessage, parseNodeId } from '@das/kernel';
-import { readFileSync } from 'node:fs';
+import { parseNodeId } from '@das/kernel';
 import { z } from 'zod';
 import { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
-import { ConfigError, type Env, type InvalidSetting, loadConfig } from './config.js';
+import { ConfigError, type Env, type InvalidSetting, loadConfig, readSecretFile } from './config.js';
 
 const natsUrls = z
   .string()
@@ -165,17 +164,7 @@ export function loadCommonConfig(env: Env): CommonConfig {
  * @throws ConfigError if the file is unreadable or empty.
  */
 export function loadTokens(config: Pick<CommonConfig, 'DAS_NATS_TOKEN' | 'DAS_TOKEN' | 'DAS_TOKEN_FILE'>): Tokens {
-  const shared = config.DAS_TOKEN_FILE === undefined ? undefined : readToken(config.DAS_TOKEN_FILE);
+  const path = config.DAS_TOKEN_FILE;
+  const shared = path === undefined ? undefined : readSecretFile('DAS_TOKEN_FILE', path, 'the cluster token');
   return { nats: config.DAS_NATS_TOKEN ?? shared, rest: config.DAS_TOKEN ?? shared };
-}
-
-function readToken(path: string): string {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8').trim();
-  } catch (error) {
-    throw new ConfigError([{ variable: 'DAS_TOKEN_FILE', message: `cannot be read: ${getErrorMessage(error)}` }]);
-  }
-  if (text !== '') return text;
-  throw new ConfigError([{ variable: 'DAS_TOKEN_FILE', message: `${path} is empty; expected the cluster token` }]);
 }

@@ -34,17 +34,20 @@ export const secretSettings = [
 
 /** Returns a setting. If it is not set, returns the text of the file `<name>_FILE`. @throws ConfigError if that file is unreadable or empty. */
 export function readSecretSetting(env: Env, name: (typeof secretSettings)[number]): string | undefined {
-  const variable = `${name}_FILE`;
   const path = env[`${name}_FILE`];
-  if (env[name] || !path) return env[name] || undefined;
+  return env[name] || (path ? readSecretFile(`${name}_FILE`, path) : undefined);
+}
+
+/** Returns the text of the file that a variable names. @throws ConfigError if it is unreadable, or if it is empty, then with `expected`. */
+export function readSecretFile(variable: string, path: string, expected?: string): string {
   let text: string;
   try {
     text = readFileSync(path, 'utf8').trim();
   } catch (thrown) {
     throw new ConfigError([{ variable, message: `cannot be read: ${getErrorMessage(thrown)}` }]);
   }
-  if (text === '') throw new ConfigError([{ variable, message: `${path} is empty` }]);
-  return text;
+  if (text !== '') return text;
+  throw new ConfigError([{ variable, message: `${path} is empty${expected ? `; expected ${expected}` : ''}` }]);
 }
 
 /**

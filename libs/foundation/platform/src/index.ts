@@ -2,7 +2,6 @@ export * from './basics.js';
 export { attributesEveryMs } from './service/attributes.js';
 export { CredentialFile, getCredentialPath, readCredential, writeCredential } from './credentials/credential-file.js';
 export { type CommonConfig, type Tokens, commonConfig, loadCommonConfig, loadTokens } from './common-config.js';
-export { hasRestTls } from './rest-tls.js';
 export { keepRenewed } from './credentials/keep-renewed.js';
 export { type LogFields, type Logger, createLogger } from './logging.js';
 export { readNatsOptions } from './service/connect.js';
@@ -39,7 +38,6 @@ export {
   NODE_ID,
   createSettings,
 } from './service/settings.js';
-export { SecretBox } from './secret-box.js';
 export { loadSecretBox, loadVariablesKey } from './credentials/variables-key.js';
 export { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
 export { createListenError } from './service/health.js';

@@ -23,7 +23,8 @@ export class BusStrategy extends Server implements CustomTransportStrategy {
 
   /** Calls `done` when all subscriptions are active. */
   listen(done: (error?: unknown) => void): void {
-    this.#subscribeAll().then(() => done(), done);
+    const subscribed = [...this.messageHandlers].map(([pattern, handler]) => this.#subscribe(pattern, handler));
+    Promise.all(subscribed).then(() => done(), done);
   }
 
   close(): void {
@@ -37,10 +38,6 @@ export class BusStrategy extends Server implements CustomTransportStrategy {
 
   unwrap<T>(): T {
     return this.bus as T;
-  }
-
-  async #subscribeAll(): Promise<void> {
-    await Promise.all([...this.messageHandlers].map(([pattern, handler]) => this.#subscribe(pattern, handler)));
   }
 
   async #subscribe(pattern: string, handler: MessageHandler): Promise<void> {

@@ -1,7 +1,7 @@
 import { type Fault, type Operation, parseSender, parseValid } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type Tracer, context } from '@opentelemetry/api';
-import { decodeBody, encodeBody, encodeJson } from '../codec.js';
+import { decodeBody, encodeJson } from '../codec.js';
 import type { BusLog } from '../log.js';
 import type { BusHandler, BusMessage, Reply } from '../ports/message-bus.js';
 import type { CallContext, TypedReply } from '../ports/service-bus.js';
@@ -98,7 +98,7 @@ function replyTo<Request, Result>(
   // replies, so the reply is validated here.
   return message.envelope.id === undefined
     ? createPlainReply(validateReply(operation.reply, body, operation.name), raw)
-    : encodeBody(body, raw);
+    : { payload: encodeJson(body), raw };
 }
 
 /** Maximum length of a header value (characters). Longer fields are omitted. */

@@ -10,10 +10,10 @@ import {
 import { type Cancel, type Clock, type NodeId, succeeds } from '@das/kernel';
 import { type Tracer, context } from '@opentelemetry/api';
 import { createTimeoutFault } from '../bus-faults.js';
-import { decodeBody, encodeBody, encodeJson } from '../codec.js';
+import { decodeBody, encodeJson } from '../codec.js';
 import { planRetry } from '../core/retry.js';
 import { type BusLog, silentLog } from '../log.js';
-import type { BusHandler, BusMessage, MessageBus, Subscription } from '../ports/message-bus.js';
+import type { BusHandler, BusMessage, MessageBus } from '../ports/message-bus.js';
 import type { AnnouncementFilter, TypedReply, CallContext, CallOptions, ServiceBus } from '../ports/service-bus.js';
 import { parseErrorReply, toFault } from '../rpc.js';
 import { Numbering, createSubscriber } from './announcements.js';
@@ -136,7 +136,8 @@ export class TypedServiceBus implements ServiceBus {
     const message: BusMessage = {
       subject: this.#address(operation.subject, options.node),
       envelope: this.#createEnvelope(operation.name),
-      ...encodeBody(body, options.raw),
+      payload: encodeJson(body),
+      raw: options.raw,
     };
     const timeoutMs = options.timeoutMs ?? callTimeoutMs;
     const tries = new Tries(this.clock, timeoutMs);
@@ -241,7 +242,8 @@ export class TypedServiceBus implements ServiceBus {
     if (sender === undefined) return () => undefined;
     const filter = `${insertNode(subject, this.node)}.${from ?? sender}`;
     const subscription = await this.bus.subscribe(filter, queue === undefined ? {} : { queue }, handler);
-    return () => void closeQuietly(subscription, this.#log);
+    const warn = (err: unknown): void => this.#log.warn({ err }, 'could not close a subscription');
+    return () => void subscription.close().catch(warn);
   }
 
   /**
@@ -257,11 +259,3 @@ const toTimeout = (message: BusMessage, timeoutMs: number): Outcome => ({
   reply: message,
   fault: createTimeoutFault(message.subject, timeoutMs),
 });
-
-async function closeQuietly(subscription: Subscription, log: BusLog): Promise<void> {
-  try {
-    await subscription.close();
-  } catch (error) {
-    log.warn({ err: error }, 'could not close a subscription');
-  }
-}

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
 import { replaceFile } from '@das/atomic-fs';
-import { type Cancel, type Clock, getErrorMessage, toIsoString } from '@das/kernel';
+import { type Cancel, type Clock, getErrorMessage, toIsoString, tryOr } from '@das/kernel';
 import type { CommonConfig } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { CredentialError, StartError } from '../start-error.js';
@@ -67,14 +67,9 @@ export class CredentialFile {
 
   /** Reads the file now. If it is missing or damaged, the last credential stays, because it is valid until it expires. */
   readonly reload = (): void => {
-    if (this.path === undefined) return;
-    let fresh: NodeCredential;
-    try {
-      fresh = readCredential(this.path);
-    } catch {
-      return;
-    }
-    if (JSON.stringify(fresh) === JSON.stringify(this.#current)) return;
+    const { path } = this;
+    const fresh = path === undefined ? undefined : tryOr(() => readCredential(path), undefined);
+    if (fresh === undefined || JSON.stringify(fresh) === JSON.stringify(this.#current)) return;
     this.#current = fresh;
     for (const listener of this.#listeners) listener(fresh);
   };

@@ -30,7 +30,7 @@ export async function fetchPinnedCa(url: string, pin: string, tunnel?: Trust['tu
   });
   let text = '';
   for await (const chunk of response.body) if ((text += String(chunk)).length > caBytesMax) break;
-  const ca = parseCertificate(text);
+  const ca = tryOr(() => new X509Certificate(text), undefined);
   // Only the checked certificate is returned, because the server could have appended its own.
   if (ca !== undefined && computePin(ca.toString()) === pin) return ca.toString();
   throw new PinMismatchError(
@@ -46,10 +46,6 @@ export const computePin = (ca: string): string =>
   createHash('sha256')
     .update(new X509Certificate(ca).publicKey.export({ type: 'spki', format: 'der' }))
     .digest('base64url');
-
-function parseCertificate(text: string): X509Certificate | undefined {
-  return tryOr(() => new X509Certificate(text), undefined);
-}
 
 /** Returns the time at which a certificate (PEM) expires (ms since 1970). */
 export const readCertificateExpiry = (pem: string): number => Date.parse(new X509Certificate(pem).validTo);

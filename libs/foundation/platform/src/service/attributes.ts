@@ -1,4 +1,4 @@
-import { nodeAttributes } from '@das/contracts';
+import { nodeAttributes, type BodyOf } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { type ServiceBus, listen } from '@das/messaging';
 
@@ -6,12 +6,7 @@ import { type ServiceBus, listen } from '@das/messaging';
 export const attributesEveryMs = 10_000;
 
 /** Attributes that a node publishes, so that other nodes can read them. */
-export interface NodeAttributes {
-  /** Base URL of the REST API. */
-  readonly restUrl?: string;
-  readonly slots?: number;
-  readonly id?: string | undefined;
-}
+export type NodeAttributes = Omit<BodyOf<typeof nodeAttributes>, 'service'>;
 
 /**
  * Publishes the attributes that this service knows about its node, after each change and every 10 s. The messages also show that the

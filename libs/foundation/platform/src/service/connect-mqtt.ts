@@ -22,14 +22,7 @@ export async function connectToMqtt(
   log?: BusLog,
   password?: string,
 ): Promise<MessageBus> {
-  const options = {
-    ...readMqttOptions(config),
-    ...(password !== undefined && { password }),
-    name,
-    clock,
-    createId,
-    log,
-  };
+  const options = { ...readMqttOptions(config, password), name, clock, createId, log };
   const wait = createStartWait(clock, { timeoutMs: config.DAS_CONNECT_TIMEOUT_MS }, (text) => log?.warn({}, text));
   for (;;) {
     try {
@@ -42,10 +35,10 @@ export async function connectToMqtt(
   }
 }
 
-function readMqttOptions(config: MqttConfig): Omit<MqttOptions, 'name' | 'clock' | 'createId'> {
+function readMqttOptions(config: MqttConfig, given?: string): Omit<MqttOptions, 'name' | 'clock' | 'createId'> {
   const { DAS_MQTT_URL: url, DAS_MQTT_USER: user, DAS_BROKER_CA: caFile, DAS_TUNNEL_FOLDER: folder } = config;
   const tunnelPath = folder && getTunnelSocket(folder, 'bus');
-  const password = config.DAS_MQTT_PASSWORD ?? loadTokens(config).rest;
+  const password = given ?? config.DAS_MQTT_PASSWORD ?? loadTokens(config).rest;
   return { url, user, tunnelPath, password, ca: caFile && readCertificates(caFile) };
 }
 

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { getErrorMessage, formatAddress, toLocalHost } from '@das/kernel';
 import { type Server, createServer } from 'node:http';
 import type { Readiness } from './service.js';
@@ -49,7 +50,9 @@ export async function listenForHealth(
     else if (request.url === '/health/ready') void health().then((is) => respond(is.ready ? 200 : 503, is));
     else respond(404, { error: 'use /health/live or /health/ready' });
   });
-  await listen(server, host, port, 'DAS_HEALTH_PORT');
+  await once(server.listen(port, host), 'listening').catch((error: unknown) => {
+    throw createListenError(error, host, port, 'DAS_HEALTH_PORT');
+  });
   return {
     url: getBaseUrl(server, host),
     close: () =>
@@ -58,13 +61,6 @@ export async function listenForHealth(
         server.closeAllConnections();
       }),
   };
-}
-
-function listen(server: Server, host: string, port: number, setting: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', (error) => reject(createListenError(error, host, port, setting)));
-    server.listen(port, host, () => resolve());
-  });
 }
 
 /** Creates an error with the reason why the server cannot listen on the address. */

@@ -1,6 +1,6 @@
 import { limits } from '@das/contracts';
 import { BusStrategy } from '@das/messaging';
-import { type DynamicModule, type INestApplication, type INestApplicationContext } from '@nestjs/common';
+import type { DynamicModule, INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import type { NestExpressApplication } from '@nestjs/platform-express';
 import { createListenError, getBaseUrl } from './health.js';
@@ -62,30 +62,15 @@ export async function startApplication(
   // Do not reveal the framework to clients.
   app.disable('x-powered-by');
   return closeOnFailure(app, async () => {
-    await configureHttp(definition, app, context);
+    if (definition.configureHttp) await definition.configureHttp(app, context);
+    else app.useBodyParser('json', { limit: limits.specBytesMax + limits.codeBytesMax });
     app.connectMicroservice({ strategy }, { inheritAppConfig: true });
     await app.startAllMicroservices();
-    await listen(app, host, port);
+    await app.listen(port, host).catch((error: unknown) => {
+      throw createListenError(error, host, port, 'DAS_REST_PORT');
+    });
     return { app, url: getBaseUrl(app.getHttpServer(), host, scheme) };
   });
-}
-
-async function configureHttp(
-  definition: ServiceDefinition,
-  app: NestExpressApplication,
-  context: ServiceContext,
-): Promise<void> {
-  if (definition.configureHttp === undefined)
-    app.useBodyParser('json', { limit: limits.specBytesMax + limits.codeBytesMax });
-  else await definition.configureHttp(app, context);
-}
-
-async function listen(app: INestApplication, host: string, port: number): Promise<void> {
-  try {
-    await app.listen(port, host);
-  } catch (error) {
-    throw createListenError(error, host, port, 'DAS_REST_PORT');
-  }
 }
 
 async function closeOnFailure<T>(app: INestApplicationContext, act: () => Promise<T>): Promise<T> {

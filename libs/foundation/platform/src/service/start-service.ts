@@ -1,4 +1,4 @@
-import { defineHealth, defineRecentLog, serviceLog } from '@das/contracts';
+import { defineHealth, defineRecentLog } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import {
   InProcessBus,
@@ -91,8 +91,9 @@ export async function startService(
 ): Promise<RunningService> {
   const config = loadCommonConfig(env);
   const identity = { node: config.DAS_NODE, service: definition.name };
-  const publisher = new WarningPublisher();
-  const recent = new RecentLog(definition.name, options.clock ?? new SystemClock());
+  const clock = options.clock ?? new SystemClock();
+  const publisher = new WarningPublisher(identity, clock);
+  const recent = new RecentLog(definition.name, clock);
   // Load the module only if logs are exported, because loading it takes time and memory.
   const exported = isExported(env, 'logs')
     ? (await import('../telemetry/log-exporter.js')).startLogExport(identity)
@@ -114,7 +115,7 @@ export async function startService(
   closers.add(() => tracing.shutdown());
   try {
     return await tracing.run(() =>
-      start({ definition, env, config, log, tracing, closers, publisher, recent, options }),
+      start({ definition, env, config, clock, log, tracing, closers, publisher, recent, options }),
     );
   } catch (error) {
     await closers.close();
@@ -126,6 +127,7 @@ interface StartContext {
   readonly definition: ServiceDefinition;
   readonly env: Env;
   readonly config: CommonConfig;
+  readonly clock: Clock;
   readonly log: Logger;
   readonly tracing: Tracing;
   readonly closers: Closers;
@@ -135,26 +137,17 @@ interface StartContext {
 }
 
 async function start(input: StartContext): Promise<RunningService> {
-  const { definition, config, log, closers, publisher } = input;
-  const clock = input.options.clock ?? new SystemClock();
+  const { definition, config, clock, log, closers, publisher } = input;
   const startedAt = clock.now();
-  const { context, attributes } = await createContext(input, clock);
+  const { context, attributes } = await createContext(input);
   await checkNameIsFree(context);
-  publisher.open(clock, (level, message) =>
-    context.bus.publish(serviceLog, {
-      node: config.DAS_NODE,
-      service: definition.name,
-      level,
-      message,
-      at: clock.now(),
-    }),
-  );
+  publisher.bus = context.bus;
   context.bus.onConnection((up) =>
     log.info({ up }, up ? 'reconnected to the message bus' : 'lost the connection to the message bus; reconnecting'),
   );
   const { app, url } = await startApplication(definition, context);
   closers.add(() => app.close());
-  const readiness = findReadiness({ app, url });
+  const readiness = findReadiness(app);
   const readHealth = () => checkHealth(context.bus, readiness);
   await context.bus.handle(defineHealth(definition.name), async () => {
     const { ready, reasons } = await readHealth();
@@ -197,15 +190,14 @@ async function checkNameIsFree({ bus, node, service }: ServiceContext): Promise<
 }
 
 async function createContext(
-  { definition, env, config, log, tracing, closers, options }: StartContext,
-  clock: Clock,
+  input: StartContext,
 ): Promise<{ context: ServiceContext; attributes: AttributesPublisher }> {
+  const { definition, env, config, clock, log, tracing, closers, options } = input;
   const credential = new CredentialFile(getCredentialPath(config));
   closers.add(() => credential.close());
   checkCredential(credential, config.DAS_NODE, clock.now());
   if (options.onRefused) closers.add(watchExpiry(credential, clock, options.onRefused));
-  const bus =
-    options.transport?.bus ?? (await connectToBus({ definition, config, log, closers, options }, credential, clock));
+  const bus = options.transport?.bus ?? (await connectToBus(input, credential));
   const identity = { node: config.DAS_NODE, service: definition.name };
   const typed = new TypedServiceBus(bus, { ...identity, role: credential.current?.role }, clock, createId, {
     log,
@@ -220,15 +212,8 @@ async function createContext(
 }
 
 async function connectToBus(
-  {
-    definition,
-    config,
-    log,
-    closers,
-    options,
-  }: Pick<StartContext, 'definition' | 'config' | 'log' | 'closers' | 'options'>,
+  { definition, config, clock, log, closers, options }: StartContext,
   credential: CredentialFile,
-  clock: Clock,
 ) {
   const { DAS_MQTT_URL } = config;
   const connect = async (purpose: string): Promise<MessageBus> => {
@@ -266,7 +251,7 @@ function getLocalHandlers(url: string): LocalHandlers {
  * Returns the readiness check of the service, or undefined if no module provides one. Does not use `app.get`, because that function logs an
  * error if there is no provider.
  */
-function findReadiness({ app }: ServiceApplication): Readiness | undefined {
+function findReadiness(app: ServiceApplication['app']): Readiness | undefined {
   for (const module of app.get(ModulesContainer).values()) {
     const provider = module.providers.get(READINESS);
     if (provider !== undefined) return provider.instance as Readiness;

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { AttemptRef } from '@das/contracts';
+import type { AttemptRef, Assignment } from '@das/contracts';
 
 /*
  * The trace of a job. The spans of the job and of its attempts are created after the end of the job, from the times that the database
@@ -44,11 +44,7 @@ function withSpanId(traceparent: string, spanId: string, isTraced: boolean): str
   return `${version}-${traceId}-${spanId}-${isTraced ? flags : '00'}`;
 }
 
-interface Range {
-  readonly kind: string;
-  readonly from: number;
-  readonly to: number;
-}
+type Range = Pick<Assignment, 'kind' | 'from' | 'to'>;
 
 /** Returns whether scripts record their own spans in a part. The trace of a large job keeps these parts as its sample. */
 export const isSampledPart = ({ kind, from, to }: Range): boolean => kind !== 'map' || hasSampledItem(from, to);

@@ -1,5 +1,5 @@
 import { limits } from '@das/contracts';
-import { decodeBody, encodeBody } from '../../codec.js';
+import { decodeBody, encodeJson } from '../../codec.js';
 import { parseErrorReply } from '../../rpc.js';
 import { type Bench, getFaultCode, collector, message, decodePayload } from './tools.contract.js';
 
@@ -62,9 +62,9 @@ export function payloadsContract(bench: Bench): void {
     const responder = await bench().connect();
     await responder.subscribe('r.both', {}, async (received) => {
       const { body, raw } = decodeBody(received);
-      return encodeBody({ received: body }, Buffer.concat([raw, raw]));
+      return { payload: encodeJson({ received: body }), raw: Buffer.concat([raw, raw]) };
     });
-    const request = (raw: Uint8Array) => ({ subject: 'r.both', envelope: {}, ...encodeBody({ n: 1 }, raw) });
+    const request = (raw: Uint8Array) => ({ subject: 'r.both', envelope: {}, payload: encodeJson({ n: 1 }), raw });
     const { body, raw } = decodeBody(await caller.request(request(Buffer.from('ab')), { timeoutMs: 60_000 }));
     expect(body).toEqual({ received: { n: 1 } });
     expect(Buffer.from(raw).toString()).toBe('abab');
