@@ -240,8 +240,8 @@ function perform(
   return effects;
 }
 
-function toAdvanceEffect(scheduler: SchedulerState, { parts, ...advance }: Advance): SchedulerEffect {
-  const request = { leaderRef: createLeaderRef(scheduler), ...advance, parts: [...parts] };
+function toAdvanceEffect(scheduler: SchedulerState, advance: Advance): SchedulerEffect {
+  const request = { leaderRef: createLeaderRef(scheduler), ...advance };
   return { kind: 'advance', epoch: scheduler.epoch, request };
 }
 

@@ -1,10 +1,10 @@
 import {
-  type Failure,
-  type JobState,
   type NewPart,
   type PartKind,
   createCancelFailure,
   formatPartId,
+  type RequestOf,
+  type advanceJob,
 } from '@das/contracts';
 import { assertNever } from '@das/kernel';
 import { findItemFailure } from './failed-items.js';
@@ -17,14 +17,7 @@ import type { TrackedJob } from './tracker/tracked-job.js';
 export type NextStep =
   | { readonly kind: 'none' }
   | { readonly kind: 'save'; readonly part: NewPart }
-  | {
-      readonly kind: 'advance';
-      readonly to: JobState;
-      readonly parts: readonly NewPart[];
-      readonly failure?: Failure | undefined;
-      /** If true, the job fails only if the store confirms that no item has succeeded. */
-      readonly unlessDone?: boolean | undefined;
-    };
+  | ({ readonly kind: 'advance' } & Pick<RequestOf<typeof advanceJob>, 'to' | 'parts' | 'failure' | 'unlessDone'>);
 
 const noStep: NextStep = { kind: 'none' };
 

@@ -1,24 +1,22 @@
 import {
   type Assignment,
-  type AttemptRef,
-  type EndedAttempt,
-  type Failure,
   type JobSpec,
-  type JobState,
-  type NewPart,
   toAttemptKey,
+  type RequestOf,
+  type advanceJob,
+  type savePlan,
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planLoans } from './capacity/loans.js';
 import { countNextItems } from './capacity/next-items.js';
 import { needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
-import type { AttemptTerms, Source } from './extension.js';
+import type { Source } from './extension.js';
 import { createPart, decideNextStep } from './next-step.js';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
-import type { JobNote, StopRequest, PlanOutbox } from './tracker/outbox.js';
+import type { JobNote, StopRequest } from './tracker/outbox.js';
 import type { RangeRead } from './tracker/job-reads.js';
 import type { TrackedPart } from './tracker/job-parts.js';
 import { addAttempt, addPart, resizeAttempt } from './parts.js';
@@ -37,14 +35,7 @@ import { awaitFinishedItems } from './stopping.js';
  * The next actions of the service. The service first saves the changes in one transaction, then sends the assignments, and then requests
  * the changes of job states (`advances`).
  */
-export interface Plan {
-  readonly parts: NewPart[];
-  readonly cuts: Array<{ readonly job: JobId; readonly generation: number; readonly cut: number }>;
-  readonly attempts: Array<
-    AttemptRef & { readonly node: NodeId; readonly isSpeculative?: boolean } & AttemptTerms['saved']
-  >;
-  readonly ended: EndedAttempt[];
-  readonly fits: PlanOutbox['unsavedFits'];
+export interface Plan extends Required<Omit<RequestOf<typeof savePlan>, 'leaderRef'>> {
   readonly sends: Send[];
   readonly drops: StopRequest[];
   readonly advances: Advance[];
@@ -57,16 +48,7 @@ export interface Send {
   readonly spec: JobSpec;
   readonly assignments: Assignment[];
 }
-export interface Advance {
-  readonly job: JobId;
-  readonly generation: number;
-  readonly to: JobState;
-  readonly parts: readonly NewPart[];
-  readonly failure: Failure | undefined;
-  /** Number of failed items that the leader counted. The store rejects the change of state if the store counted a different number. */
-  readonly failed: number;
-  readonly unlessDone?: boolean | undefined;
-}
+export type Advance = Omit<RequestOf<typeof advanceJob>, 'leaderRef'>;
 
 /** Returns whether the plan contains changes that the store must save before anything is sent. */
 export const mustSave = (plan: Plan): boolean =>
@@ -125,7 +107,7 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJo
       continue;
     }
     job.extension?.observe({ kind: 'reviewStarted' }, now);
-    advanceJob(state, job, planned, now);
+    planNextStep(state, job, planned, now);
     updateReady(state, job, now);
     if (job.extension !== undefined) extended.push(job);
   }
@@ -204,7 +186,7 @@ export function markSent(state: AssignerState, planned: Plan, now: number): void
   }
 }
 
-function advanceJob(state: AssignerState, job: TrackedJob, planned: Plan, now: number): void {
+function planNextStep(state: AssignerState, job: TrackedJob, planned: Plan, now: number): void {
   if (job.reads.isReloading || job.advancing || job.storeErrors.isPaused(now)) return;
   failLateJob(state, job, now);
   reviewFits(state, job, now);

@@ -1,5 +1,5 @@
-import { type AttemptRef, endlessGraceMs, stopGraceMs } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
+import { endlessGraceMs, stopGraceMs } from '@das/contracts';
+import { groupBy } from '@das/kernel';
 import { isHalted } from './failed-items.js';
 import type { NextStep } from './next-step.js';
 import type { AssignerState } from './state.js';
@@ -28,7 +28,6 @@ const listItemAttempts = ({ parts }: TrackedJob): LiveAttempt[] =>
   [...parts.values()].flatMap(({ kind, live }) => (kind === 'map' ? [...live.values()] : []));
 
 function requestStops({ outbox }: AssignerState, attempts: readonly LiveAttempt[], graceMs: number): void {
-  const byNode = new Map<NodeId, AttemptRef[]>();
-  for (const { node, ref } of attempts) (byNode.get(node) ?? byNode.set(node, []).get(node))?.push(ref);
-  for (const [node, refs] of byNode) outbox.stops.push({ node, attempts: refs, graceMs });
+  for (const [node, own] of groupBy(attempts, (live) => live.node))
+    outbox.stops.push({ node, attempts: own.map(({ ref }) => ref), graceMs });
 }
