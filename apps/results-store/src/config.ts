@@ -4,9 +4,7 @@ import { createSettings, integerSetting } from '@das/platform';
 import { z } from 'zod';
 import { databaseUrlForm, parseHosts } from '@das/store-core/database';
 
-const isDatabaseUrl = (url: string): boolean => {
-  return tryOr(() => parseHosts(url).length > 0, false);
-};
+const isDatabaseUrl = (url: string): boolean => tryOr(() => parseHosts(url).length > 0, false);
 
 const policyList = z.string().transform((text, context) => {
   try {

@@ -88,12 +88,9 @@ export class Database {
    * Runs `act` with the repositories and query builders of TypeORM. Each statement is its own transaction, as in {@link query}.
    * @throws Fault STORE_UNAVAILABLE if the database is unavailable; any error of `act`.
    */
-  async withEntityManager<T>(act: (entities: EntityManager) => Promise<T>): Promise<T> {
-    try {
-      return await this.#useClient((client) => this.#useManager({ connect: () => Promise.resolve(client) }, act));
-    } catch (thrown) {
-      throw toDatabaseFault(thrown);
-    }
+  withEntityManager<T>(act: (entities: EntityManager) => Promise<T>): Promise<T> {
+    const run = (client: PoolClient) => this.#useManager({ connect: () => Promise.resolve(client) }, act);
+    return this.#useClient(run).catch(throwAsFault);
   }
 
   /** Like {@link withEntityManager}, but in one transaction with the guarantees of {@link runTransaction}. `query` runs in the same transaction. */
@@ -137,12 +134,8 @@ export class Database {
     return this.#scans(act);
   }
 
-  async #query<Row extends QueryResultRow>(statement: Sql, isUrgent: boolean): Promise<Row[]> {
-    try {
-      return await this.#useClient((client) => queryRows<Row>(client, statement), { isUrgent });
-    } catch (thrown) {
-      throw toDatabaseFault(thrown);
-    }
+  #query<Row extends QueryResultRow>(statement: Sql, isUrgent: boolean): Promise<Row[]> {
+    return this.#useClient((client) => queryRows<Row>(client, statement), { isUrgent }).catch(throwAsFault);
   }
 
   /** Lends a connection to TypeORM. Its own transactions would not wait for the standby, and would not be repeated after a conflict. */
@@ -246,6 +239,8 @@ function batchWrites(client: PoolClient): void {
 async function queryRows<Row extends QueryResultRow>(client: ClientBase, statement: Sql): Promise<Row[]> {
   return (await client.query<Row>(toPrepared(statement))).rows;
 }
+
+const throwAsFault = (thrown: unknown): Promise<never> => Promise.reject(toDatabaseFault(thrown));
 
 const tryRollback = (client: PoolClient): Promise<boolean> => succeeds(client.query('rollback'));
 

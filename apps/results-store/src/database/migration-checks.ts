@@ -2,12 +2,7 @@
 import { softwareVersion } from '@das/contracts';
 import { StartError } from '@das/platform';
 import { describeOldTables, isBeforeOldestRelease, migrations, unfinishedRestore } from '@das/store-core/database';
-import type { QueryRunner } from 'typeorm';
-
-/** A migration that has run on the database. */
-interface Executed {
-  readonly name: string;
-}
+import type { QueryRunner, Migration } from 'typeorm';
 
 /** @throws StartError if a restore runs or was killed. The fences may then be too low, and objects may be missing. */
 export async function checkNoRestore(runner: QueryRunner): Promise<void> {
@@ -16,7 +11,7 @@ export async function checkNoRestore(runner: QueryRunner): Promise<void> {
 }
 
 /** @throws StartError if the database has a migration that this version does not know, or is too old. This version could damage its data. */
-export async function checkMigrations(executed: readonly Executed[], runner: QueryRunner): Promise<void> {
+export async function checkMigrations(executed: readonly Migration[], runner: QueryRunner): Promise<void> {
   // The newest migration comes first.
   const unknown = executed.find(({ name }) => !migrations.some((known) => known.name === name));
   if (unknown !== undefined) {

@@ -36,9 +36,7 @@ export class JobCreationRepository {
       return { job, existed: true };
     }
     const insert = await prepareInsert(request, first, raw);
-    const made = await (spec.retry === undefined
-      ? insert(this.db.query)
-      : this.db.runTransaction((query) => insert(query)));
+    const made = await (spec.retry === undefined ? insert(this.db.query) : this.db.runTransaction(insert));
     if (made && spec.retry !== undefined) return { job: await requireRecord(this.db.query, spec.job), existed: false };
     if (made) return toCreatedReply(request, first, made);
     // Unlike a single statement, a transaction waits until the standby has the job.

@@ -3,6 +3,7 @@ import type { JobId, NodeId } from '@das/kernel';
 import type { JobNode, NodeWork } from '@das/store-core';
 import type { Query } from '../database/database.service.js';
 import { type Sql, sql, toTable } from '../database/sql.js';
+import type { JobNodeEntity } from './job-node.entity.js';
 
 /** The work of a node for the job with the number `no`. */
 export type JobNodeWork = NodeWork & { readonly no: number };
@@ -26,7 +27,7 @@ export function createFitUpsert(fits: readonly (NodeFit & { readonly no: number 
 }
 
 export async function readJobNodes(query: Query, job: JobId): Promise<JobNode[]> {
-  const rows = await query<{ node: NodeId; items: number | null; fetched_bytes: number | null; fit: string | null }>(
+  const rows = await query<JobNodeEntity & { node: NodeId }>(
     sql`select node, items, fetched_bytes, fit from job_nodes where job_no = (select no from jobs where id = ${job})
       order by node limit ${limits.nodesMax}`,
   );

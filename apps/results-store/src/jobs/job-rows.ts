@@ -29,18 +29,13 @@ export const toFolderDigest = (folder: string | undefined): string | null =>
   folder === undefined ? null : createHash('sha256').update(folder).digest('base64');
 
 /** The columns of a job that the decision functions in `libs/jobs/store-core` need. */
-export interface FactsRow extends JobFacts {
-  readonly no: number;
-  readonly id: JobId;
-  /** True if the job has a `gather` step. */
-  readonly gathers: boolean;
-  readonly finished_at: number | null;
-  readonly ran_landlock: boolean;
-  readonly ran_none: boolean;
-  /** Number of the job that has the input, if this job continues another one. */
-  readonly input_of: number | null;
-  readonly kept: number;
-  readonly has_only_log: boolean;
+export interface FactsRow
+  extends
+    JobFacts,
+    Pick<
+      JobEntity,
+      'no' | 'id' | 'gathers' | 'finished_at' | 'ran_landlock' | 'ran_none' | 'input_of' | 'kept' | 'has_only_log'
+    > {
   readonly touchedAt: number;
   readonly addedAt: number;
   /** Time on the clock of the database when the row was read (ms). */

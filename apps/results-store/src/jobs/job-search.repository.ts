@@ -31,17 +31,9 @@ const sizedOutputsMax = 100;
 const hourMs = 3_600_000;
 const endedStates = ['succeeded', 'failed', 'cancelled'] as const;
 
-interface Row extends SumsRow {
-  readonly id: JobId;
-  readonly name: string;
-  readonly state: StoredRow['state'];
-  readonly sealed: boolean;
-  readonly is_paused: boolean;
-  readonly items: number;
-  readonly rejected: number;
-  readonly failure: string | null;
-  readonly created_at: number;
-  readonly finished_at: number | null;
+type JobColumn = 'id' | 'name' | 'state' | 'sealed' | 'is_paused' | 'items' | 'rejected' | 'failure';
+
+interface Row extends SumsRow, Pick<JobEntity, JobColumn | 'created_at' | 'finished_at'> {
   readonly result_bytes: number;
   readonly result_rows: number;
 }
@@ -224,12 +216,7 @@ function toShortFailure(text: string): NonNullable<StoredRow['failure']> {
   return { code, message: message.slice(0, rowLimits.summaryChars), item, annotations };
 }
 
-interface Counts {
-  readonly open: number;
-  readonly succeeded: number;
-  readonly failed: number;
-  readonly cancelled: number;
-}
+type Counts = Omit<ReplyOf<typeof summarizeJobs>, 'hours'>;
 
 const toHour = (hour: number, counts: Counts | undefined) => ({
   at: hour * hourMs,

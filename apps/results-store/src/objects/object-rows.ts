@@ -2,6 +2,7 @@ import type { StoredObject } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { type Query, standbyWaitSql } from '../database/database.service.js';
 import { type Sql, inline, nowMs, sql } from '../database/sql.js';
+import type { ObjectEntity } from './object.entity.js';
 
 /**
  * Minimum interval between two updates of the time at which an object was last used (ms). It is much shorter than `limits.objectKeptMs`, so
@@ -9,13 +10,7 @@ import { type Sql, inline, nowMs, sql } from '../database/sql.js';
  */
 const touchMs = 3_600_000;
 
-interface ObjectRow {
-  readonly key: string;
-  readonly sha256: string;
-  readonly bytes: number;
-  readonly files: number | null;
-  readonly doubted: boolean;
-}
+type ObjectRow = Pick<ObjectEntity, 'key' | 'bytes' | 'files' | 'doubted'> & { readonly sha256: string };
 
 /**
  * Finds complete copies of objects. Prefers copies that no client has reported as damaged. Uses `now()` instead of `nowMs`, because `now()`
