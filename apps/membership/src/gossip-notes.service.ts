@@ -25,7 +25,7 @@ const conflictKeptMs = 600_000;
 type Level = 'debug' | 'info' | 'warn' | 'error';
 
 /** Log level and text of each code. An event whose code has no entry is logged as a warning, and its detail is the text. */
-const formats: Partial<Record<NoteCode, readonly [Level, (detail: string) => string]>> = {
+const formats: Partial<Record<NoteCode, readonly [Level, ((detail: string) => string)?]>> = {
   'wire.decrypt': [
     'warn',
     (detail) =>
@@ -40,12 +40,12 @@ const formats: Partial<Record<NoteCode, readonly [Level, (detail: string) => str
   udpBroken: ['warn', (detail) => `TCP works, but UDP packets are lost: ${detail}`],
   internal: ['error', (detail) => `internal error in gossip: ${detail}`],
   paused: ['info', (detail) => `this process was paused: ${detail}`],
-  refuted: ['info', (detail) => detail],
+  refuted: ['info'],
   pushPull: ['info', (detail) => `a push/pull exchange with a member failed: ${detail}`],
-  stream: ['info', (detail) => detail],
-  probeFailed: ['debug', (detail) => detail],
-  unknownAck: ['debug', (detail) => detail],
-  keysAdopted: ['info', (detail) => detail],
+  stream: ['info'],
+  probeFailed: ['debug'],
+  unknownAck: ['debug'],
+  keysAdopted: ['info'],
 };
 
 /** Counts events by code and logs them. Each code is logged at most once every 10 s per peer address, so that no peer can fill the log. */
@@ -79,7 +79,7 @@ export class GossipNotesService {
     const subject = typeof about === 'string' ? about : formatIp(about.addr);
     const suppressed = this.#limiter.take(code, subject, this.clock.monotonic());
     if (suppressed === undefined) return;
-    const [level, format] = formats[code] ?? (['warn', (text: string) => text] as const);
+    const [level, format = (text: string) => text] = formats[code] ?? ['warn'];
     const from = typeof about === 'string' ? '' : `; from ${formatAddress(about)}`;
     const more = suppressed === 0 ? '' : `; ${suppressed} similar events since the last line`;
     this.log[level]({ code, suppressed }, `${format(detail.slice(0, 500))}${from}${more}`);

@@ -1,14 +1,12 @@
 import { bootstrapGossip, type BodyOf, memberPresence } from '@das/contracts';
-import { type Cancel, type Rng, deleteOldest, getErrorMessage } from '@das/kernel';
+import { type Cancel, deleteOldest, getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { mustJoin } from '../core/presence.js';
 import { nameConflictMessage } from '../gossip/gossip-delegates.js';
 import type { GossipMembers } from '../gossip/gossip-members.js';
 import { type FoundNode, JoinQueue } from './join-queue.js';
-import { KeyAdoption } from '../keys/key-adoption.js';
-import type { GossipKeys } from '../keys/keys.js';
+import { KeyAdoption, type DiscoveryDependencies } from '../keys/key-adoption.js';
 import { membershipLimits } from '../limits.js';
-import type { GossipNotesService } from '../gossip-notes.service.js';
 
 /**
  * Finds other nodes over NATS. A new node joins any control node, and announces the address of its gossip once. The first five members by
@@ -31,12 +29,7 @@ export class Discovery {
   constructor(
     private readonly context: Pick<ServiceContext, 'node' | 'bus' | 'clock'>,
     private readonly gossip: GossipMembers,
-    private readonly dependencies: {
-      readonly keys: GossipKeys;
-      readonly notes: GossipNotesService;
-      readonly rng: Rng;
-      readonly label: string;
-    },
+    private readonly dependencies: DiscoveryDependencies,
   ) {
     const others = (): number => gossip.others.length;
     this.#adoption = new KeyAdoption(context, { ...dependencies, countOthers: others });

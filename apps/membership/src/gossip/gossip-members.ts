@@ -80,9 +80,7 @@ export class GossipMembers {
 
   findMember(name: string): KnownMember | undefined {
     const found = this.list.known.find((member) => member.name === name);
-    const { state, meta } = found ?? {};
-    if (found === undefined || state === undefined || meta === undefined) return undefined;
-    return { state, address: formatAddress(found), startedAt: decodeMeta(meta)?.startedAt };
+    return found && { state: found.state, address: formatAddress(found), startedAt: decodeMeta(found.meta)?.startedAt };
   }
 
   /** Announces that this node leaves, and closes the port. Waits at most {@link membershipLimits.leaveTimeoutMs} for the announcement. */

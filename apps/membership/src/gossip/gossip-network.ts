@@ -40,8 +40,8 @@ export interface GossipNetwork {
 /** UDP and TCP of this host. */
 export const hostNetwork: GossipNetwork = {
   resolveAddress: resolveBindAddress,
-  async open({ bind, port, advertise }, createId) {
-    const transport = await listen(bind, port, advertise);
+  async open(place, createId) {
+    const transport = await listen(place);
     return {
       transport,
       clock: new SystemClock(() => transport.received),
@@ -54,22 +54,14 @@ export const hostNetwork: GossipNetwork = {
 
 async function resolveBindAddress(bind: string): Promise<string> {
   if (parseIp(bind) !== undefined) return bind;
-  try {
-    const [addr] = await new DnsResolver().resolve(bind);
-    if (addr !== undefined) return formatIp(addr);
-  } catch {
-    // The host name has no address. The error below reports this.
-  }
+  const [addr] = await new DnsResolver().resolve(bind).catch(() => []);
+  if (addr !== undefined) return formatIp(addr);
   throw new StartError(`gossip cannot listen on ${bind}: it is not an address of this machine`, {
     hint: 'give --bind an IP address of this machine',
   });
 }
 
-async function listen(
-  bindAddr: string,
-  bindPort: number,
-  advertise: GossipBinding['advertise'],
-): Promise<UdpTcpTransport> {
+async function listen({ bind: bindAddr, port: bindPort, advertise }: GossipBinding): Promise<UdpTcpTransport> {
   try {
     return await UdpTcpTransport.bind({
       bindAddr,

@@ -101,7 +101,8 @@ export class GossipPortService {
       ? this.network.open(place, this.createId)
       : this.#openPrevious({ ...place, port: last }));
     const { port } = ports.transport.address;
-    if (place.advertise?.port === undefined && port !== last) await savePort(file, port);
+    // An error is ignored, because the next start can use another port.
+    if (place.advertise?.port === undefined && port !== last) await savePort(file, port).catch(() => undefined);
     return ports;
   }
 
@@ -125,14 +126,9 @@ async function readPreviousPort(file: string): Promise<number> {
   return Number.isInteger(port) && port > 0 && port < 65_536 ? port : 0;
 }
 
-/** Saves the port for the next start. Ignores errors, because the next start can use another port. */
 async function savePort(file: string, port: number): Promise<void> {
-  try {
-    await mkdir(dirname(file), { recursive: true, mode: 0o711 });
-    await replaceFile(file, `${port}\n`);
-  } catch {
-    return;
-  }
+  await mkdir(dirname(file), { recursive: true, mode: 0o711 });
+  await replaceFile(file, `${port}\n`);
 }
 
 function toBinding(config: MembershipConfig, bind: string): GossipBinding {

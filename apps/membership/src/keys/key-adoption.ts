@@ -7,6 +7,13 @@ import type { Adoption, GossipKeys } from './keys.js';
 import { membershipLimits } from '../limits.js';
 import type { GossipNotesService } from '../gossip-notes.service.js';
 
+export interface DiscoveryDependencies {
+  readonly keys: GossipKeys;
+  readonly notes: GossipNotesService;
+  readonly rng: Rng;
+  readonly label: string;
+}
+
 type Offer = Pick<BodyOf<typeof memberPresence>, 'node' | 'revision'>;
 
 /**
@@ -30,13 +37,7 @@ export class KeyAdoption {
 
   constructor(
     private readonly context: Pick<ServiceContext, 'bus' | 'clock' | 'node'>,
-    private readonly dependencies: {
-      readonly keys: GossipKeys;
-      readonly notes: GossipNotesService;
-      readonly rng: Rng;
-      readonly label: string;
-      readonly countOthers: () => number;
-    },
+    private readonly dependencies: DiscoveryDependencies & { readonly countOthers: () => number },
   ) {}
 
   /**
@@ -118,12 +119,10 @@ export class KeyAdoption {
     node: NodeId,
     operation = bootstrapGossipFrom,
   ): Promise<ReplyOf<typeof bootstrapGossipFrom> | undefined> {
-    try {
-      const options = { node, timeoutMs: membershipLimits.bootstrapTimeoutMs };
-      const { body } = await this.context.bus.request(operation, { node: this.context.node }, options);
-      return body.label === this.dependencies.label ? body : undefined;
-    } catch {
-      return undefined;
-    }
+    const options = { node, timeoutMs: membershipLimits.bootstrapTimeoutMs };
+    const reply = await this.context.bus
+      .request(operation, { node: this.context.node }, options)
+      .catch(() => undefined);
+    return reply?.body.label === this.dependencies.label ? reply.body : undefined;
   }
 }
