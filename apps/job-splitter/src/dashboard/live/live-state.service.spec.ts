@@ -8,7 +8,7 @@ const createState = (bus: object, monotonic: () => number, events = {}, nodes: o
     { monotonic, callAfter: () => undefined } as never,
     { subscribe: async () => undefined, ...bus } as never,
     events as never,
-    { read: async () => ({ nodes }) } as never,
+    { readNodes: async () => ({ nodes }) } as never,
     { find: () => ({}) } as never,
   );
 

@@ -14,7 +14,9 @@ describe('JobStream', () => {
     const follow = events.follow.bind(events);
     events.follow = async (...request) => clock.callAfter(1_000, () => void follow(...request));
     const store = { readJob: async () => ({ record: { state: 'succeeded' } }) } as unknown as StoreClient;
-    const signals = { expect: () => ({ close: () => undefined }) } as unknown as JobSignalsService;
+    const signals = {
+      expect: () => ({ notify: () => undefined, close: () => undefined }),
+    } as unknown as JobSignalsService;
     const write = jest.fn();
     const sink = { pending: 0, closed: new Promise<void>(() => undefined), write };
     const options = { after: 0, kinds: ['note'] as const, isLast: () => false, graceMs: 300 };
