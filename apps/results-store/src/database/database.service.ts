@@ -1,5 +1,4 @@
 import { Fault } from '@das/contracts';
-import { InvalidRequestError, toStoreFault } from '@das/store-core';
 import { type Clock, getErrorMessage, succeeds } from '@das/kernel';
 import pLimit from 'p-limit';
 import process from 'node:process';
@@ -272,7 +271,6 @@ const awayText =
  */
 export function toDatabaseFault(thrown: unknown): unknown {
   if (thrown instanceof Fault) return thrown;
-  if (thrown instanceof InvalidRequestError) return toStoreFault(thrown);
   if (!away.test(getErrorCode(thrown)) && !awayText.test(getErrorMessage(thrown)) && !isStale(thrown)) return thrown;
   return new Fault('STORE_UNAVAILABLE', `the database is unavailable: ${getErrorMessage(thrown)}`, { cause: thrown });
 }

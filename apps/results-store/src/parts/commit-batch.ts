@@ -1,14 +1,6 @@
 import { type AttemptRef, Fault } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
-import {
-  type RepeatedCommit,
-  decideCommit,
-  hasEndedJob,
-  isSameCommit,
-  sliceRows,
-  toOpenPart,
-  toStoreFault,
-} from '@das/store-core';
+import { type RepeatedCommit, decideCommit, hasEndedJob, isSameCommit, sliceRows, toOpenPart } from '@das/store-core';
 import { compress } from '../database/compression.js';
 import type { Database, Query, WriteAtCommit } from '../database/database.service.js';
 import { sql } from '../database/sql.js';
@@ -120,8 +112,7 @@ async function processCommit(
       failed: [...decision.failed],
     };
   } catch (thrown) {
-    const refusal = toStoreFault(thrown);
-    if (refusal instanceof Fault && ['REQUEST_INVALID', 'NOT_YOUR_ATTEMPT'].includes(refusal.code)) return refusal;
+    if (thrown instanceof Fault && ['REQUEST_INVALID', 'NOT_YOUR_ATTEMPT'].includes(thrown.code)) return thrown;
     throw thrown;
   }
 }

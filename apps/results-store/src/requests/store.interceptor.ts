@@ -1,5 +1,5 @@
 import { type CallContext, getHandledOperation } from '@das/messaging';
-import { listAnnouncements, toStoreFault } from '@das/store-core';
+import { listAnnouncements } from '@das/store-core';
 import { type CallHandler, type ExecutionContext, Injectable, type NestInterceptor } from '@nestjs/common';
 import { type Observable, lastValueFrom, of } from 'rxjs';
 import { AnnouncementsService } from './announcements.service.js';
@@ -20,13 +20,7 @@ export class StoreInterceptor implements NestInterceptor {
     const operation = getHandledOperation(context);
     const request = context.switchToRpc().getData<unknown>();
     const { from, raw } = context.switchToRpc().getContext<CallContext>();
-    const reply = await this.workerCheck.run(operation, request, from, async () => {
-      try {
-        return await lastValueFrom(next.handle());
-      } catch (thrown) {
-        throw toStoreFault(thrown);
-      }
-    });
+    const reply = await this.workerCheck.run(operation, request, from, () => lastValueFrom(next.handle()));
     await this.announcements.announce(listAnnouncements(operation, request, reply), raw);
     return of(reply);
   }

@@ -1,7 +1,6 @@
 export { getResultKind } from '@das/contracts';
 export { decideChange } from './rules/change-job.js';
 export { takeContiguousRows, type ReadPosition, type RowPosition } from './core/contiguous-rows.js';
-
 export { decideCommit, isSameCommit, type RepeatedCommit, type Committed } from './core/commit.js';
 export { type JobNode, type NodeWork, addNodeWork, listFits } from './rules/job-nodes.js';
 export { createNodeStatistics } from './rules/node-statistics.js';
@@ -18,14 +17,7 @@ export {
   mayCommit,
   getOpenFacts,
 } from './core/parts.js';
-export {
-  completesJob,
-  decideAdvance,
-  hasEndedJob,
-  isWholeResult,
-  type AdvanceDecision,
-  type PartTally,
-} from './core/advance.js';
+export { completesJob, decideAdvance, hasEndedJob, isWholeResult, type PartTally } from './core/advance.js';
 export { decideCancel } from './core/cancel.js';
 export { type Announcement, listAnnouncements, listSplitAnnouncements } from './core/announcements.js';
 export { createLeaseFailure, decideExpiry, getOverdue, mayStartBlock, toShownCounts } from './core/open-jobs.js';
@@ -56,7 +48,6 @@ export { compareKey, type KeyQuery } from './core/idempotency-key.js';
 export { toJobGroup } from './core/job-groups.js';
 export { decideSave, listOmitted, type SaveDecision } from './core/save-plan.js';
 export {
-  toStoreFault,
   createBundleNotFoundFault,
   checkBlock,
   checkDigest,
@@ -71,7 +62,6 @@ export {
   formatRestartNote,
   createStagedRowsFault,
 } from './rules/reply-pages.js';
-export { InvalidRequestError } from './core/invalid-request.js';
 export { type SlotAttempt, listSlotAttempts } from './core/timeline/slot-attempts.js';
 export { planLanes } from './core/timeline/lanes.js';
 export { createEmptyUse } from './core/timeline/slot-use.js';

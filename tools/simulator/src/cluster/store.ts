@@ -1,7 +1,6 @@
 import * as contracts from '@das/contracts';
 import { Fault } from '@das/contracts';
-import { type Clock, type DurationMs, toEpochMs, getErrorMessage } from '@das/kernel';
-import { toStoreFault } from '@das/store-core';
+import { type Clock, type DurationMs, toEpochMs } from '@das/kernel';
 import * as memory from '@das/store-core/testing';
 import { type CallOptions, type Bus, store as place } from './bus.js';
 import type { Process } from './machine.js';
@@ -103,10 +102,9 @@ export class SimStore {
       this.cluster.onTransaction({ op, from, request, reply: result.reply });
       return result;
     } catch (thrown) {
-      const fault = toStoreFault(thrown);
-      if (!(fault instanceof Fault)) throw thrown;
-      if (fault.code === 'REQUEST_INVALID') this.cluster.onInvalidRequest(op, from, getErrorMessage(thrown));
-      return fault;
+      if (!(thrown instanceof Fault)) throw thrown;
+      if (thrown.code === 'REQUEST_INVALID') this.cluster.onInvalidRequest(op, from, thrown.message);
+      return thrown;
     }
   }
 }

@@ -10,7 +10,7 @@ import {
   type advanceJob,
   type commitPart,
 } from '@das/contracts';
-import { createRequestError } from './invalid-request.js';
+import { createRequestFault } from './invalid-request.js';
 import { toStoredPart, type JobFacts, type StoredPart } from './parts.js';
 
 export type AdvanceRequest = RequestOf<typeof advanceJob>;
@@ -47,12 +47,12 @@ const stepKinds: readonly PartKind[] = ['reduce', 'gather', 'main'];
  * A job can always change to `failed`, unless the leader has counted too many failed items, or sets `unlessDone` and an item has succeeded.
  * It can always change to `cancelled`. For every other change, all items must have a result, and the leader must know the same number of failed items as the store.
  * If a change is not possible, the outcome is `partsOpen`, and the leader reads the job again.
- * @throws InvalidRequestError if the state cannot be requested. Nothing has changed.
+ * @throws Fault REQUEST_INVALID if the state cannot be requested. Nothing has changed.
  */
 export function decideAdvance(job: JobFacts, tally: PartTally, request: AdvanceRequest): AdvanceDecision {
   const { to } = request;
   const stay = (outcome: AdvanceOutcome): AdvanceDecision => ({ outcome, parts: [] });
-  if (!targets.includes(to)) throw createRequestError('to', `one of ${targets.join(', ')}`);
+  if (!targets.includes(to)) throw createRequestFault('to', `one of ${targets.join(', ')}`);
   if (request.generation !== job.generation) return stay(isJobEnded(job.state) ? 'jobEnded' : 'partsOpen');
   if (job.state === to) return stay('advanced');
   if (isJobEnded(job.state)) return stay('jobEnded');
@@ -62,8 +62,8 @@ export function decideAdvance(job: JobFacts, tally: PartTally, request: AdvanceR
   if (to !== 'failed' && to !== 'cancelled' && !mayMoveOn(job, tally, request.failed)) return stay('partsOpen');
   const steps = request.parts.map(toStoredPart);
   if (steps.some((step, i) => step.part !== request.parts[i]?.part || !stepKinds.includes(step.kind)))
-    throw createRequestError('parts', 'reduce, gather or main parts whose IDs match their ranges');
-  if (steps.length > 0 && to !== 'gathering') throw createRequestError('parts', 'no parts, because the job ends');
+    throw createRequestFault('parts', 'reduce, gather or main parts whose IDs match their ranges');
+  if (steps.length > 0 && to !== 'gathering') throw createRequestFault('parts', 'no parts, because the job ends');
   return { outcome: 'advanced', to, parts: steps, failure: request.failure };
 }
 

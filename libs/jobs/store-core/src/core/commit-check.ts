@@ -1,5 +1,5 @@
-import type { CommitRequest, OutputKind, OutputRow, PartKind, Range } from '@das/contracts';
-import { type InvalidRequestError, createRequestError } from './invalid-request.js';
+import type { CommitRequest, OutputKind, OutputRow, PartKind, Range, Fault } from '@das/contracts';
+import { createRequestFault } from './invalid-request.js';
 import type { StoredPart } from './parts.js';
 
 const rowKinds: Readonly<Record<PartKind, readonly OutputKind[]>> = {
@@ -12,24 +12,24 @@ const rowKinds: Readonly<Record<PartKind, readonly OutputKind[]>> = {
 
 /**
  * Rejects a commit if its ranges of items do not cover the part exactly, or if a row does not belong to the part.
- * @throws InvalidRequestError. Nothing has changed, and the same request will fail again.
+ * @throws Fault REQUEST_INVALID. Nothing has changed, and the same request will fail again.
  */
 export function checkCommit(part: StoredPart, request: CommitRequest): void {
   if (request.fatal !== undefined) return checkFatal(request);
   if (request.kept !== undefined && (part.kind !== 'map' || request.usesLocks === true))
-    throw createRequestError('kept', 'a map part that has requested no lock, because locks end with the attempt');
+    throw createRequestFault('kept', 'a map part that has requested no lock, because locks end with the attempt');
   checkPartition(part, request);
   checkRows(part, request.done, request.rows);
   const finished = part.kind === 'split' && request.done.length > 0;
   if (finished !== (request.sealed !== undefined))
-    throw createRequestError('sealed', 'the number of items if `split` is done, otherwise nothing');
+    throw createRequestFault('sealed', 'the number of items if `split` is done, otherwise nothing');
 }
 
 function checkFatal(request: CommitRequest): void {
   const alone =
     request.done.length + request.failures.length + request.rows.length === 0 && !request.sealed && !request.kept;
   if (!alone)
-    throw createRequestError(
+    throw createRequestFault(
       'fatal',
       'no finished or kept items, failures, rows or seal, because the complete part failed',
     );
@@ -41,20 +41,20 @@ function checkPartition(part: StoredPart, request: CommitRequest): void {
   const pieces = [...request.done, ...failed, ...open].sort((a, b) => a.from - b.from || a.to - b.to);
   let at = part.from;
   for (const piece of pieces) {
-    if (piece.from !== at || piece.to <= piece.from || piece.to > part.to) throw createPartitionError(part, piece);
+    if (piece.from !== at || piece.to <= piece.from || piece.to > part.to) throw createPartitionFault(part, piece);
     at = piece.to;
   }
-  if (at !== part.to) throw createPartitionError(part, { from: at, to: part.to });
+  if (at !== part.to) throw createPartitionFault(part, { from: at, to: part.to });
   // A commit that only divides its part also makes progress, because the new parts are smaller.
   if (request.done.length + request.failures.length === 0 && open.length < 2)
-    throw createRequestError(
+    throw createRequestFault(
       'unfinished',
       'at least one finished or failed item; return the attempt instead of committing nothing',
     );
 }
 
-function createPartitionError(part: StoredPart, piece: Range): InvalidRequestError {
-  return createRequestError(
+function createPartitionFault(part: StoredPart, piece: Range): Fault {
+  return createRequestFault(
     'done',
     `done, failures, unfinished and kept to partition the items ${part.from} to ${part.to} of ${part.part}, but ` +
       `[${piece.from}, ${piece.to}) does not fit`,
@@ -63,18 +63,18 @@ function createPartitionError(part: StoredPart, piece: Range): InvalidRequestErr
 
 /**
  * Checks that all rows belong to finished items, and that no two rows have the same position.
- * @throws InvalidRequestError. Nothing has changed.
+ * @throws Fault REQUEST_INVALID. Nothing has changed.
  */
 export function checkRows(part: StoredPart, done: readonly Range[], rows: readonly OutputRow[]): void {
   const places = new Set<string>();
   for (const row of rows) {
     const place = `${row.kind} ${row.bucket} ${row.from} ${row.seq}`;
-    if (places.has(place)) throw createRequestError('rows', `only one row at ${place}`);
+    if (places.has(place)) throw createRequestFault('rows', `only one row at ${place}`);
     places.add(place);
     if (!rowKinds[part.kind].includes(row.kind))
-      throw createRequestError('rows', `no ${row.kind} rows from ${part.part}`);
+      throw createRequestFault('rows', `no ${row.kind} rows from ${part.part}`);
     if (!isRowInside(part.kind, done, row))
-      throw createRequestError('rows', `row ${place} to belong to finished items`);
+      throw createRequestFault('rows', `row ${place} to belong to finished items`);
   }
 }
 

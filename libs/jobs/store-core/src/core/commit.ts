@@ -9,7 +9,7 @@ import {
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
-import { ForeignAttemptError, createRequestError } from './invalid-request.js';
+import { createForeignAttemptFault, createRequestFault } from './invalid-request.js';
 import {
   type JobFacts,
   type StoredAttempt,
@@ -86,12 +86,12 @@ export type CommitDecision =
 /**
  * Decides whether the commit of an attempt is accepted. This requires that its job has not ended, and that {@link mayCommit} holds.
  * It does not matter which term assigned the attempt.
- * @throws InvalidRequestError if the request does not partition the range of the part; ForeignAttemptError.
+ * @throws Fault REQUEST_INVALID if the request does not partition the range of the part; NOT_YOUR_ATTEMPT.
  */
 export function decideCommit({ job, part, request, now }: CommitInput): CommitDecision {
   const { generation, attempt: number } = request.attempt;
   const attempt = generation === job.generation ? part?.attempts.find((a) => a.attempt === number) : undefined;
-  if (attempt !== undefined && attempt.node !== request.node) throw new ForeignAttemptError(request);
+  if (attempt !== undefined && attempt.node !== request.node) throw createForeignAttemptFault(request);
   if (part && attempt?.state === 'committed') return decideRepeat(job, part, request, now);
   if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
   if (!part || !attempt || !mayCommit(part, number)) return { outcome: 'staleAttempt' };
@@ -147,7 +147,7 @@ function countFlawless({ state, from, to, attempts }: StoredPart): number | unde
 }
 
 function decideItemCountMismatch(stored: number, yielded: number): CommitDecision {
-  if (yielded > stored) throw createRequestError('sealed', `${yielded} items to be stored, but there are ${stored}`);
+  if (yielded > stored) throw createRequestFault('sealed', `${yielded} items to be stored, but there are ${stored}`);
   return {
     outcome: 'itemsDiffer',
     reason: `split() returned ${yielded} items, but an earlier attempt returned at least ${stored}`,

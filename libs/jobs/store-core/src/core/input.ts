@@ -14,7 +14,7 @@ import {
   isJobEnded,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { createRequestError } from './invalid-request.js';
+import { createRequestFault } from './invalid-request.js';
 import {
   type JobFacts,
   type StoredPart,
@@ -57,13 +57,13 @@ export function getFirstState({ spec, items, block, awaitsSeal }: CreateRequest)
   if (items === undefined && block === undefined) return { state: 'submitted', sealed: false, items: 0 };
   const stored = block?.to ?? 0;
   if (block && (block.no !== 0 || block.from !== 0))
-    throw createRequestError('block', 'the first block, starting with item 0');
-  if ((items ?? stored) !== stored) throw createRequestError('items', `${stored} items, as in the block`);
+    throw createRequestFault('block', 'the first block, starting with item 0');
+  if ((items ?? stored) !== stored) throw createRequestFault('items', `${stored} items, as in the block`);
   return { state: 'running', sealed: true, items: stored };
 }
 
 function countRangeItems({ from, to }: Extract<InputKind, { kind: 'range' }>): number {
-  if (to < from) throw createRequestError('spec.input.to', 'a range that does not end before its start');
+  if (to < from) throw createRequestFault('spec.input.to', 'a range that does not end before its start');
   return to - from;
 }
 
@@ -81,7 +81,7 @@ export interface AppendInput {
 /**
  * Decides whether the store accepts a block of items. An upload can append blocks while the job is `submitted`, and `split` can append them
  * while its attempt is live.
- * @throws InvalidRequestError if the block does not follow the stored blocks.
+ * @throws Fault REQUEST_INVALID if the block does not follow the stored blocks.
  */
 export function decideAppend({ job, stored, blocks, part, request }: AppendInput): AppendOutcome {
   if (request.isOpen === true) return decideOpenAppend(job, stored, request);
@@ -91,9 +91,9 @@ export function decideAppend({ job, stored, blocks, part, request }: AppendInput
   const { block } = request;
   if (stored) return isSameBlock(stored, block) ? 'same' : 'different';
   if (job.sealed || (!request.attempt && job.state !== 'submitted'))
-    throw createRequestError('job', 'a job with incomplete input');
+    throw createRequestFault('job', 'a job with incomplete input');
   if (block.no !== blocks || block.from !== job.items)
-    throw createRequestError('block', `block ${blocks}, starting with item ${job.items}`);
+    throw createRequestFault('block', `block ${blocks}, starting with item ${job.items}`);
   return 'stored';
 }
 
@@ -103,7 +103,7 @@ function decideOpenAppend(
   stored: BlockHead | undefined,
   { block, workspace }: AppendRequest,
 ): AppendOutcome {
-  if (block.no !== block.from) throw createRequestError('block.no', 'the number of the first item');
+  if (block.no !== block.from) throw createRequestFault('block.no', 'the number of the first item');
   if (!job.openInput) return 'closed';
   if (job.openInput.workspace !== workspace) return 'otherWorkspace';
   if (stored && isSameBlock(stored, block)) return 'same';
@@ -146,23 +146,23 @@ export function findLiveNode(...[job, part, ref]: Parameters<typeof isAttemptLiv
 const isSameBlock = (a: BlockHead, b: BlockHead): boolean =>
   a.digest === b.digest && a.from === b.from && a.to === b.to;
 
-/** @throws InvalidRequestError unless the job can still get results of an earlier job. */
+/** @throws Fault REQUEST_INVALID unless the job can still get results of an earlier job. */
 export function checkKeptResults({ state }: Pick<JobFacts, 'state'>): void {
-  if (state !== 'submitted') throw createRequestError('job', 'a job that is still being submitted');
+  if (state !== 'submitted') throw createRequestFault('job', 'a job that is still being submitted');
 }
 
 /**
  * Decides whether an upload or the input of an open job is complete. The request can be repeated.
- * @throws InvalidRequestError if the sender counted a different number of items than the store.
+ * @throws Fault REQUEST_INVALID if the sender counted a different number of items than the store.
  */
 export function decideSeal(job: JobFacts, { generation, items, isOpen }: RequestOf<typeof sealJob>): SealDecision {
   if (isOpen === true) return decideOpenSeal(job, items);
   if (isJobEnded(job.state)) return 'jobEnded';
   if (generation !== job.generation || items !== job.items)
-    throw createRequestError('items', `${job.items} items, as stored in generation ${job.generation}`);
+    throw createRequestFault('items', `${job.items} items, as stored in generation ${job.generation}`);
   if (job.sealed) return 'sealed';
   if (job.state !== 'submitted')
-    throw createRequestError('job', 'an upload, but the items of this job come from split()');
+    throw createRequestFault('job', 'an upload, but the items of this job come from split()');
   return 'seal';
 }
 

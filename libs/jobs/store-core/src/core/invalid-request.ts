@@ -1,28 +1,11 @@
-import type { CommitRequest } from '@das/contracts';
-import { DasError } from '@das/kernel';
+import { type CommitRequest, Fault } from '@das/contracts';
 
-/** Thrown if a request breaks a rule of the store. Nothing has changed, and the same request will fail again. */
-export class InvalidRequestError extends DasError {
-  readonly code = 'REQUEST_INVALID';
-  readonly retryable = false;
-  constructor(
-    readonly field: string,
-    readonly expected: string,
-  ) {
-    super(`${field}: expected ${expected}`);
-  }
-}
+/** Returns the fault for a request that breaks a rule of the store. Nothing has changed, and the same request will fail again. */
+export const createRequestFault = (field: string, expected: string): Fault =>
+  new Fault('REQUEST_INVALID', `${field}: expected ${expected}`, { field, expected });
 
-export const createRequestError = (field: string, expected: string): InvalidRequestError =>
-  new InvalidRequestError(field, expected);
-
-/** Thrown if a node commits the attempt of another node. Nothing has changed. */
-export class ForeignAttemptError extends DasError {
-  readonly code = 'NOT_YOUR_ATTEMPT';
-  readonly retryable = false;
-  constructor({ node, attempt: { job, part, attempt } }: CommitRequest) {
-    super(`attempt ${attempt} of ${part} of job ${job} was not assigned to ${node}`, {
-      hint: 'the credential of this node may be stolen; remove the node with `das node remove`',
-    });
-  }
-}
+/** Returns the fault for a node that commits the attempt of another node. Nothing has changed. */
+export const createForeignAttemptFault = ({ node, attempt: { job, part, attempt } }: CommitRequest): Fault =>
+  new Fault('NOT_YOUR_ATTEMPT', `attempt ${attempt} of ${part} of job ${job} was not assigned to ${node}`, {
+    hint: 'the credential of this node may be stolen; remove the node with `das node remove`',
+  });

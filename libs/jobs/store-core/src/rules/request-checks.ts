@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type BlockHead, Fault, type JobSpec, type OutputRow, limits } from '@das/contracts';
-import { ForeignAttemptError, InvalidRequestError } from '../core/invalid-request.js';
+import { createRequestFault } from '../core/invalid-request.js';
 import { countLines } from '../core/pages.js';
 
 /** The functions in this file check raw bytes. Each adapter calls them before it stores the bytes. */
@@ -68,18 +68,4 @@ export function sliceRows(rows: readonly OutputRow[], raw: Uint8Array): Uint8Arr
   if (at !== raw.length)
     throw createRequestFault('rows', `rows with a total of ${raw.length} bytes, but their total is ${at}`);
   return cut;
-}
-
-const createRequestFault = (field: string, expected: string): Fault =>
-  toRequestFault(new InvalidRequestError(field, expected));
-
-/** Converts an {@link InvalidRequestError} to a fault. */
-function toRequestFault({ message, field, expected }: InvalidRequestError): Fault {
-  return new Fault('REQUEST_INVALID', message, { field, expected });
-}
-
-/** Converts an {@link InvalidRequestError} to a fault. Returns all other errors unchanged. */
-export function toStoreFault(thrown: unknown): unknown {
-  if (thrown instanceof ForeignAttemptError) return new Fault(thrown.code, thrown.message, { hint: thrown.hint });
-  return thrown instanceof InvalidRequestError ? toRequestFault(thrown) : thrown;
 }

@@ -1,6 +1,5 @@
 import * as contracts from '@das/contracts';
 import type { ReplyOf, RequestOf } from '@das/contracts';
-import { toStoreFault } from '../rules/request-checks.js';
 
 /**
  * The operations that the store in memory shares with the service. An operation needs an entry only if the simulator or the contract
@@ -105,13 +104,7 @@ export interface ResultStore extends StoreMethods {
 export const StoreAdapter = class {
   constructor(context: unknown, handlers: Record<StoreOperationName, (...all: unknown[]) => unknown>) {
     for (const name of storeOperationNames) {
-      const method = async (...request: unknown[]): Promise<unknown> => {
-        try {
-          return await handlers[name](context, ...request);
-        } catch (thrown) {
-          throw toStoreFault(thrown);
-        }
-      };
+      const method = async (...request: unknown[]): Promise<unknown> => await handlers[name](context, ...request);
       Object.assign(this, { [name]: method });
     }
   }
