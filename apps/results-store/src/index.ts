@@ -1,2 +1,2 @@
 export { service } from './service.js';
-export { type StoreConfig, storeConfig } from './config.js';
+export { storeConfig } from './config.js';

@@ -35,7 +35,7 @@ import {
 } from '../jobs/job-rows.js';
 import { seal } from '../jobs/move-job.js';
 import { createOutputInsert } from '../outputs/output-rows.js';
-import { createOpenInsert, createPartKey, toOpenPartJson, findPartOfAttempt } from '../parts/part-rows.js';
+import { createOpenInsert, toOpenPartJson, findPartOfAttempt } from '../parts/part-rows.js';
 import { restart } from '../parts/restart-split.js';
 import { currentTermSql } from '../terms/term-rows.js';
 
@@ -93,7 +93,7 @@ export class InputsRepository {
       const outputs = rows.flatMap((row, i) => (data[i] ? { job, row, failed: false, data: data[i] } : []));
       if (outputs.length > 0) await query(sql`${createOutputInsert(outputs)} on conflict do nothing`);
       const parts = gaps.map(({ from, to }) => createPart('map', from, to, 0));
-      const open = parts.map((part) => toOpenPartJson(createPartKey(job.no, job.generation, part), part));
+      const open = parts.map((part) => toOpenPartJson(job, part));
       if (open.length > 0) await query(createOpenInsert(open));
       await referToObjects(query, job, request.objects);
       if (inDoubt !== undefined) {
@@ -161,7 +161,7 @@ function startBlock(
   const job = { ...requireReadable(toJobRecord(row)), items: block.to };
   if (!mayStartBlock({ ...job, hasOpenPart: row.hasOpenPart }, block)) return {};
   const part = startOnlyPart('map', startOn, row.term, row.now, block.from);
-  writeAtCommit(sql`with made as (${createOpenInsert([toOpenPartJson(createPartKey(no, generation, part), part)])})
+  writeAtCommit(sql`with made as (${createOpenInsert([toOpenPartJson({ no, generation }, part)])})
     update jobs set cut = ${block.to} where no = ${no}`);
   return { job: { ...job, cut: block.to }, started: { term: row.term, part: toOpenPart(part) } };
 }

@@ -130,7 +130,7 @@ export class OutputsRepository {
           state,
           generation,
         },
-        raw: await decompressRows(page.rows),
+        raw: Buffer.concat(await Promise.all(page.rows.map(decompress))),
       };
     }
   }
@@ -148,7 +148,3 @@ const toStoredRow = ({ kind, bucket, from, to, seq, bytes, failed }: HeadedOutpu
   bytes,
   failed,
 });
-
-async function decompressRows(rows: readonly HeadedOutput[]): Promise<Uint8Array> {
-  return Buffer.concat(await Promise.all(rows.map(decompress)));
-}

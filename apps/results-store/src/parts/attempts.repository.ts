@@ -1,5 +1,5 @@
 import type { AttemptRef, ReplyOf, RequestOf, findLiveAttempt, findLiveAttempts } from '@das/contracts';
-import type { JobId, NodeId } from '@das/kernel';
+import { type JobId, type NodeId, groupBy } from '@das/kernel';
 import { findLiveNode } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
 import { Database } from '../database/database.service.js';
@@ -36,12 +36,11 @@ export class AttemptsRepository {
 
   async #findNodes(all: readonly AttemptRef[]): Promise<ReplyOf<typeof findLiveAttempt>[]> {
     const nodes = new Map<AttemptRef, NodeId | undefined>();
-    const findOfJob = async (job: JobId): Promise<void> => {
-      const attempts = all.filter((one) => one.job === job);
+    const findOfJob = async ([job, attempts]: [JobId, AttemptRef[]]): Promise<void> => {
       const found = await this.findLiveAttempts({ job, attempts });
       attempts.forEach((one, at) => nodes.set(one, found.nodes[at] ?? undefined));
     };
-    await Promise.all(Array.from(new Set(all.map(({ job }) => job)), findOfJob));
+    await Promise.all([...groupBy(all, ({ job }) => job)].map(findOfJob));
     return all.map((one) => ({ node: nodes.get(one) }));
   }
 }

@@ -149,11 +149,9 @@ async function writeCommits(
   numbers: CommitNumbers,
 ): Promise<void> {
   if (accepted.length === 0) return;
-  const gone = accepted.map(({ job, found }) => createPartKey(job.no, job.generation, found.part));
+  const gone = accepted.map(({ job, found }) => createPartKey(job, found.part));
   const collectRows = <T>(each: (accepted: AcceptedCommit) => readonly T[]): T[] => accepted.flatMap(each);
-  const settled = collectRows(({ job, decision }) =>
-    decision.settled.map((part) => toEndedPartJson(createPartKey(job.no, job.generation, part), part)),
-  );
+  const settled = collectRows(({ job, decision }) => decision.settled.map((part) => toEndedPartJson(job, part)));
   recordSandboxes(writeAtCommit, accepted);
   recordNodeWork(writeAtCommit, accepted);
   // The counters are the last rows that the transaction may have to wait for, which prevents deadlocks.
@@ -161,9 +159,7 @@ async function writeCommits(
   const outputs = createOutputInsert(collectRows((one) => collectOutputs(one, numbers.countLater(one))));
   const commitStatement = sql`with gone as (${createOpenDelete(gone)}), ended as (${createEndedInsert(settled)}) ${outputs}`;
   writeAtCommit(commitStatement, 'changesRows');
-  const children = collectRows(({ job, decision }) =>
-    decision.children.map((part) => toOpenPartJson(createPartKey(job.no, job.generation, part), part)),
-  );
+  const children = collectRows(({ job, decision }) => decision.children.map((part) => toOpenPartJson(job, part)));
   if (children.length > 0) writeAtCommit(createOpenInsert(children));
   for (const one of accepted) {
     const { job, found, task, decision } = one;

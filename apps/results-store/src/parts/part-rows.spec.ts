@@ -1,7 +1,7 @@
 import { parseNodeId } from '@das/kernel';
 import { type StoredPart, createPart } from '@das/store-core';
 import { ranMsMax } from '../database/codes.js';
-import { createPartKey, fromEndedPartRow, toEndedPartJson } from './part-rows.js';
+import { fromEndedPartRow, toEndedPartJson } from './part-rows.js';
 import type { PartEntity } from './part.entity.js';
 
 describe('the times of the only attempt of a part', () => {
@@ -20,7 +20,7 @@ describe('the times of the only attempt of a part', () => {
       endedAt: startedAt + ran,
     } as const;
     const part: StoredPart = { ...createPart('map', 0, 9, 0), state: 'committed', attempts: [attempt] };
-    const { attempts, assigned_at, ran_ms } = toEndedPartJson(createPartKey(1, 0, part), part);
+    const { attempts, assigned_at, ran_ms } = toEndedPartJson({ no: 1, generation: 0 }, part);
     expect(ran_ms).toBe(column);
     const row = { kind: 1, state: 0, slot: -1, failure: '', attempts, assigned_at, ran_ms } as PartEntity;
     expect(fromEndedPartRow(row).attempts).toEqual([attempt]);

@@ -16,6 +16,7 @@ import {
 import type { Query } from '../database/database.service.js';
 import { type Sql, sql, toTable } from '../database/sql.js';
 import type { OpenPartEntity, PartEntity, PartKeyEntity } from './part.entity.js';
+import type { FactsRow } from '../jobs/job-rows.js';
 
 /** The primary key of a part's row. */
 export interface PartKey {
@@ -41,19 +42,13 @@ export const endedPartColumns = sql`${keyColumns}, p.attempts, p.state, p.busy_m
 /** Returns the key of a part, or undefined if the ID is not valid. */
 export function toPartKey(jobNo: number, generation: number, part: PartId): PartKey | undefined {
   const name = parsePartId(part);
-  return (
-    name && {
-      job_no: jobNo,
-      generation,
-      kind: encodePartKind(name.kind),
-      from_item: name.from,
-      to_item: name.to,
-      tries: name.tries,
-    }
-  );
+  return name && createPartKey({ no: jobNo, generation }, name);
 }
-export const createPartKey = (jobNo: number, generation: number, { kind, from, to, tries }: StoredPart): PartKey => ({
-  job_no: jobNo,
+type JobKey = Pick<FactsRow, 'no' | 'generation'>;
+type PartName = Pick<StoredPart, 'kind' | 'from' | 'to' | 'tries'>;
+
+export const createPartKey = ({ no, generation }: JobKey, { kind, from, to, tries }: PartName): PartKey => ({
+  job_no: no,
   generation,
   kind: encodePartKind(kind),
   from_item: from,
@@ -73,22 +68,18 @@ export interface FoundPart {
 export function fromOpenPartRow(row: OpenPartEntity): StoredPart {
   const attempts = parseAttempts(row.attempts);
   const state = attempts.some((a) => a.state === 'live') ? 'assigned' : 'pending';
-  const {
-    not_before: notBefore,
-    returns,
-    needs_memory: needsMemory,
-    had_speculative_attempt: hadSpeculativeAttempt,
-  } = row;
-  const pin = row.pin === '' ? undefined : (JSON.parse(row.pin) as Pin);
-  const kept = {
-    notBefore,
-    returns,
-    needsMemory,
-    hadSpeculativeAttempt,
-    pin,
+  return {
+    ...toBarePart(row),
+    state,
+    attempts,
+    notBefore: row.not_before,
+    returns: row.returns,
+    needsMemory: row.needs_memory,
+    hadSpeculativeAttempt: row.had_speculative_attempt,
+    pin: row.pin === '' ? undefined : (JSON.parse(row.pin) as Pin),
     remoteUse: row.last_remote_use || undefined,
+    ...(row.avoid !== '' && { avoid: row.avoid as NodeId }),
   };
-  return { ...toBarePart(row), state, attempts, ...kept, ...(row.avoid !== '' && { avoid: row.avoid as NodeId }) };
 }
 
 export function fromEndedPartRow(row: PartEntity): StoredPart {
@@ -170,8 +161,8 @@ export async function findPartOfAttempt(
 }
 
 /** Converts an open part to the JSON argument of {@link createOpenInsert} and {@link createOpenUpdate}. */
-export const toOpenPartJson = (key: PartKey, part: StoredPart) => ({
-  ...key,
+export const toOpenPartJson = (job: JobKey, part: StoredPart) => ({
+  ...createPartKey(job, part),
   attempts: formatAttempts(part.attempts),
   avoid: part.avoid ?? '',
   not_before: part.notBefore ?? 0,
@@ -181,8 +172,8 @@ export const toOpenPartJson = (key: PartKey, part: StoredPart) => ({
   pin: JSON.stringify(part.pin) ?? '',
   last_remote_use: part.remoteUse ?? '',
 });
-export const toEndedPartJson = (key: PartKey, part: StoredPart) => ({
-  ...key,
+export const toEndedPartJson = (job: JobKey, part: StoredPart) => ({
+  ...createPartKey(job, part),
   state: encodeEndedState(part.state),
   busy_ms: part.busyMs ?? 0,
   fatal: part.fatal ?? false,

@@ -1,5 +1,5 @@
 import type { ReplyOf, RequestOf, advanceJob, savePlan } from '@das/contracts';
-import type { JobId, PartId } from '@das/kernel';
+import { type JobId, type PartId, groupBy } from '@das/kernel';
 import { type SaveDecision, type StoredPart, decideAdvance, decideSave, listOmitted } from '@das/store-core';
 import { Injectable } from '@nestjs/common';
 import { encodePartKind } from '../database/codes.js';
@@ -56,7 +56,7 @@ export class PlansRepository {
       const done = request.unlessDone === true && (await hasDoneItem(query, job));
       const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request);
       if (decided.to) moveJob(writeAtCommit, job, decided.to, decided.failure);
-      const rows = decided.parts.map((part) => toOpenPartJson(createPartKey(job.no, job.generation, part), part));
+      const rows = decided.parts.map((part) => toOpenPartJson(job, part));
       if (rows.length > 0) writeAtCommit(createOpenInsert(rows));
       const record = await findRecord(query, request.job);
       return { outcome: decided.outcome, ...(record && { job: record }) };
@@ -79,7 +79,7 @@ async function lockNamedParts(
   query: Query,
   jobs: ReadonlyMap<JobId, FactsRow>,
   named: ReadonlyMap<JobId, ReadonlyMap<PartId, number>>,
-): Promise<Map<number, FoundPart[]>> {
+): Promise<ReadonlyMap<number, readonly FoundPart[]>> {
   const keys = [...jobs.values()].flatMap((job) =>
     [...(named.get(job.id) ?? [])].flatMap(([part, generation]) => {
       const key = generation === job.generation ? toPartKey(job.no, generation, part) : undefined;
@@ -89,15 +89,14 @@ async function lockNamedParts(
     }),
   );
   const open = keys.length > 0 ? await lockOpenParts(query, keys) : [];
-  const has = new Set(open.map(({ jobNo, generation, part }) => formatKey(createPartKey(jobNo, generation, part))));
+  const has = new Set(
+    open.map(({ jobNo: no, generation, part }) => formatKey(createPartKey({ no, generation }, part))),
+  );
   const settled = await findEndedParts(
     query,
     keys.filter((key) => !has.has(formatKey(key))),
   );
-  const byJob = new Map<number, FoundPart[]>();
-  for (const found of [...open, ...settled])
-    (byJob.get(found.jobNo) ?? byJob.set(found.jobNo, []).get(found.jobNo))?.push(found);
-  return byJob;
+  return groupBy([...open, ...settled], ({ jobNo }) => jobNo);
 }
 
 const mapCode = encodePartKind('map');
@@ -106,9 +105,7 @@ const formatKey = (key: PartKey): string => `${key.job_no} ${key.kind} ${key.fro
 /** Writes all accepted changes in one statement. */
 function writeActs(writeAtCommit: WriteAtCommit, writing: readonly { job: FactsRow; decision: SaveDecision }[]): void {
   const collectRows = (pick: (decision: SaveDecision) => readonly StoredPart[]) =>
-    writing.flatMap(({ job, decision }) =>
-      pick(decision).map((part) => toOpenPartJson(createPartKey(job.no, job.generation, part), part)),
-    );
+    writing.flatMap(({ job, decision }) => pick(decision).map((part) => toOpenPartJson(job, part)));
   const inserted = collectRows(({ inserted }) => inserted);
   const updated = collectRows(({ updated }) => updated);
   const cuts = writing.flatMap(({ job, decision: { cut } }) => (cut === job.cut ? [] : [{ no: job.no, cut }]));

@@ -4,7 +4,7 @@ import type { Query } from '../database/database.service.js';
 import { raw, sql } from '../database/sql.js';
 import { createEventInsert } from '../events/event-rows.js';
 import { type FactsRow, createStateEvent } from '../jobs/job-rows.js';
-import { createOpenInsert, createPartKey, toOpenPartJson, findPartOfAttempt } from './part-rows.js';
+import { createOpenInsert, toOpenPartJson, findPartOfAttempt } from './part-rows.js';
 
 /**
  * Starts a new generation of a job's items. Deletes the items, parts and output of the job, and creates a new `split` part. The caller must
@@ -25,7 +25,7 @@ export async function restart(
   await query(
     sql`update jobs set generation = ${generation}, state = 'splitting', sealed = false, items = 0, cut = 0 where no = ${job.no}`,
   );
-  await query(createOpenInsert([toOpenPartJson(createPartKey(job.no, generation, split), split)]));
+  await query(createOpenInsert([toOpenPartJson({ no: job.no, generation }, split)]));
   const restarted = createStateEvent(job.id, job.now, 'splitting', generation);
   const note = { event: 'note' as const, job: job.id, at: job.now, message: formatRestartNote(generation, reason) };
   await query(createEventInsert(job.id, [note, restarted]));

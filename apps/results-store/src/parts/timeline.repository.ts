@@ -18,13 +18,10 @@ import { type Sql, inline, nowMs, sql } from '../database/sql.js';
 import { requireRow } from '../jobs/job-rows.js';
 import { endedPartColumns, fromOpenPartRow, fromEndedPartRow, openPartColumns } from './part-rows.js';
 import type { OpenPartEntity, PartEntity } from './part.entity.js';
+import type { JobEntity } from '../jobs/job.entity.js';
 
-interface TimedJob {
-  readonly no: number;
-  readonly generation: number;
+interface TimedJob extends Pick<JobEntity, 'no' | 'generation' | 'created_at' | 'finished_at'> {
   readonly now: number;
-  readonly created_at: number;
-  readonly finished_at: number | null;
   /** The nodes that the request selects. */
   readonly nodes?: readonly string[] | undefined;
 }
