@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { limits } from '@das/contracts';
+import { Readable } from 'node:stream';
 import { type InputFile, hashManifest, bundleMagic } from './bundle.js';
 import { type BundleFile, InvalidBundleError, listEmbedded, manifestBytesMax, parseManifest } from './core/manifest.js';
 
@@ -96,7 +97,7 @@ async function unpackFile(reader: ByteReader, file: BundleFile, sink: FileSink):
 /** Reads the files of an encoded bundle that a client sent. @throws InvalidBundleError. */
 export async function decodeBundle(bytes: Uint8Array): Promise<Array<InputFile | BundleFile>> {
   const files: InputFile[] = [];
-  const listed = await unpack(toChunks(bytes), undefined, (file) => {
+  const listed = await unpack(Readable.from([bytes]), undefined, (file) => {
     const pieces: Uint8Array[] = [];
     const close = (): Promise<void> => {
       files.push({ path: file.path, executable: file.executable, data: Buffer.concat(pieces) });
@@ -105,8 +106,4 @@ export async function decodeBundle(bytes: Uint8Array): Promise<Array<InputFile |
     return Promise.resolve({ write: (piece) => Promise.resolve(pieces.push(piece)), close });
   });
   return [...files, ...listed.files.filter(({ isObject }) => isObject)];
-}
-
-async function* toChunks(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
-  yield await Promise.resolve(bytes);
 }

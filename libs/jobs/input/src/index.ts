@@ -1,8 +1,6 @@
-export { formatDecimal } from './core/json-text.js';
 export { type InputFormat, changesAsNumber, inputFormats } from './core/detect-format.js';
-export { formatMembers, listMembers } from './core/json-text.js';
+export { formatMembers, getJsonType, listMembers } from './core/json-text.js';
 export { InputSummary } from './core/input-summary.js';
-export { getJsonType } from './core/json-text.js';
 export { type Pair, formatRow } from './core/table.js';
 export type { FormatOptions } from './core/table-dialect.js';
 export { formatExactJson, hasExactNumber, parseExactJson, parseTypedValue, toPlainJson } from './exact-json.js';

@@ -89,10 +89,8 @@ function getKnownChoice({ format, delimiter, header, readsLines }: ReadOptions):
 async function keepInMemory({ bytes, ...file }: OpenedInput): Promise<OpenedInput> {
   const content = await buffer(Readable.from(bytes));
   const replay = { [Symbol.asyncIterator]: () => Readable.from([content])[Symbol.asyncIterator]() };
-  return { ...file, bytes: replay, close: closeNothing };
+  return { ...file, bytes: replay, close: () => undefined };
 }
-
-const closeNothing = (): void => undefined;
 
 function choose(files: readonly OpenedInput[], { summary }: ReadOptions): Choice {
   const choice = chooseFormat(files);

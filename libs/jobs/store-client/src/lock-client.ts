@@ -98,13 +98,9 @@ export class LockClient {
   async releaseUncertain({ name, holder }: Pick<AcquireRequest, 'name' | 'holder'>): Promise<void> {
     if (this.#releases >= releasesMax) return;
     this.#releases += 1;
-    try {
-      await this.release({ name, holder });
-    } catch {
-      // Ignore the error, because the lock expires with its TTL.
-    } finally {
-      this.#releases -= 1;
-    }
+    // An error is ignored, because the lock expires with its TTL.
+    await this.release({ name, holder }).catch(() => undefined);
+    this.#releases -= 1;
   }
 
   /** Sends one request. Returns the fault, instead of throwing it, if the store is unavailable. */

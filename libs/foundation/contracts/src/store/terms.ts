@@ -6,7 +6,6 @@ import { defineOperation } from '../operation.js';
 /* Requests about terms. A term is a number that the store grants to one leader. */
 
 export const termSchema = z.object({ term: z.int().min(0), leader: nodeIdSchema.optional() });
-export type Term = z.infer<typeof termSchema>;
 
 /** Grants the next term to the node if `above` is still the current term. With `ifExpired`, that term must also have expired. */
 export const claimTerm = defineOperation(

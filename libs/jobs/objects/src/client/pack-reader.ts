@@ -1,5 +1,6 @@
 import { cutFromPack, sha256 } from '@das/bundles';
 import { Fault, type OutputFile, limits } from '@das/contracts';
+import { deleteOldest } from '@das/kernel';
 import type { ObjectClient } from './object-client.js';
 
 /** Number of packs that stay in memory. The files of a job that reuses results can alternate between packs. */
@@ -37,8 +38,7 @@ export class PackReader {
     const pages: Uint8Array[] = [];
     for await (const page of this.objects.read(object)) pages.push(page);
     const content = Buffer.concat(pages);
-    this.#packs.set(name, content);
-    for (const old of [...this.#packs.keys()].slice(0, -packsKept)) this.#packs.delete(old);
+    deleteOldest(this.#packs.set(name, content), packsKept);
     return content;
   }
 }

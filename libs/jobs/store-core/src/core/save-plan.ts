@@ -49,30 +49,23 @@ export function decideSave(input: SaveInput): SaveDecision {
     filterActs(request.parts),
     Math.max(job.cut, ...filterActs(request.cuts).map(({ cut }) => cut)),
   );
+  // The new and the changed parts.
   const parts = new Map(made.parts.map((part) => [part.part, part]));
   const findPart = (part: PartId): StoredPart | undefined => parts.get(part) ?? input.parts.get(part);
-  const touched = new Set<PartId>();
+
   const stale = made.stale || named.some(({ generation }) => generation !== job.generation);
   const refused = new Set<PartId>();
   const step = (name: PartId, part: StoredPart | 'stale' | 'same') => {
     if (part === 'stale' && !stale) refused.add(name);
-    if (typeof part === 'string') return;
-    parts.set(part.part, part);
-    touched.add(part.part);
+    if (typeof part !== 'string') parts.set(part.part, part);
   };
   for (const act of filterActs(request.attempts))
     step(act.part, startAttempt(findPart(act.part), act, request.leaderRef.term, input.now));
   for (const act of filterActs(request.ended)) step(act.part, endAttempt(findPart(act.part), act, input.now));
   const fresh = new Set(made.parts.map(({ part }) => part));
-  const inserted = [...fresh].map((part) => parts.get(part)).filter((part) => part !== undefined);
-  const updated = [...touched].filter((part) => !fresh.has(part)).map((part) => parts.get(part));
-  return {
-    inserted,
-    updated: updated.filter((part) => part !== undefined),
-    cut: made.cut,
-    stale,
-    refused: [...refused],
-  };
+  const inserted = [...parts.values()].filter(({ part }) => fresh.has(part));
+  const updated = [...parts.values()].filter(({ part }) => !fresh.has(part));
+  return { inserted, updated, cut: made.cut, stale, refused: [...refused] };
 }
 
 /** Accepts new `map` parts only if they continue after the last existing part, without gaps, up to the item `cut`. */

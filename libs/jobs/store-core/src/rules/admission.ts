@@ -19,9 +19,6 @@ export function checkRegistration(holder: RegisteredNode | undefined): void {
   if (holder !== undefined && holder.role !== 'authority') throw createNameTakenFault(holder.name);
 }
 
-/** The key of a temporary node is `valid` until the broker has `revoked` it, soon after the end of the node. */
-export type TemporaryKey = 'valid' | 'revoked';
-
 /** Returns whether a node that joins with this permit loses its row and its credential when it ends. */
 export const isTemporary = (permit: NodePermit | undefined): boolean => permit?.labels[temporaryLabel] !== undefined;
 

@@ -18,7 +18,7 @@ import {
   isJobEnded,
 } from '@das/contracts';
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
-import type { TemporaryKey } from '../../rules/admission.js';
+
 import { type JobFacts, type StoredPart, isPartOpen, getOpenFacts } from '../../core/parts.js';
 import type { JobNode } from '../../rules/job-nodes.js';
 import { getAge } from '../../core/input.js';
@@ -26,6 +26,9 @@ import type { StoredLock } from '../../core/locks.js';
 import { getOverdue } from '../../core/open-jobs.js';
 import type { ResultStore } from '../result-store.js';
 import type { StoredToken } from '../../rules/token-rules.js';
+
+/** The key of a temporary node is `valid` until the broker has `revoked` it, soon after the end of the node. */
+type TemporaryKey = 'valid' | 'revoked';
 
 export interface MemoryRow extends OutputRow {
   readonly failed: boolean;
