@@ -22,7 +22,6 @@ import { Controller, Inject } from '@nestjs/common';
 import type { NodeId } from '@das/kernel';
 import { toCoordinatorMessage } from '@das/election';
 import { ElectionService } from './election.service.js';
-import { parseRaftMessage } from './messages.js';
 
 /** Passes received messages to the election service, unless they are for another node. Makes no decisions. */
 @Controller()
@@ -48,8 +47,8 @@ export class ElectionController {
   }
 
   @HandlesAnnouncement(raftMessage)
-  onRaftMessage(message: BodyOf<typeof raftMessage>): void {
-    if (message.to === this.node) this.election.handleMessage(parseRaftMessage(message));
+  onRaftMessage({ from, to, voters, list, message }: BodyOf<typeof raftMessage>): void {
+    if (to === this.node) this.election.handleMessage({ ...message, from, voters, list });
   }
 
   @HandlesAnnouncement(splitterHeartbeat)

@@ -1,7 +1,6 @@
-import type { PolicyTexts } from '@das/contracts';
 import { FileVoteStore } from '@das/election';
 import { BUS, CLOCK, ENVIRONMENT, LOGGER } from '@das/platform';
-import { type DynamicModule, Module } from '@nestjs/common';
+import { Module } from '@nestjs/common';
 import { join } from 'node:path';
 import { ElectionSettings } from './config.js';
 import { ElectionController } from './election.controller.js';
@@ -18,15 +17,4 @@ const openVotes: OpenVotes = ({ DAS_HOME, DAS_NODE }) => new FileVoteStore(join(
     ElectionService,
   ],
 })
-export class ElectionModule {
-  /** For tests: returns the module with another storage of the vote, and with its own policies. */
-  static with(open: OpenVotes, texts: PolicyTexts): DynamicModule {
-    return {
-      module: ElectionModule,
-      providers: [
-        { provide: OPEN_VOTES, useValue: open },
-        { provide: START_POLICIES, useValue: texts },
-      ],
-    };
-  }
-}
+export class ElectionModule {}

@@ -1,5 +1,5 @@
-import { type BodyOf, electionCall, electionOk, raftMessage } from '@das/contracts';
-import type { AddressedMessage, RaftMessage } from '@das/election';
+import { electionCall, electionOk, raftMessage } from '@das/contracts';
+import type { AddressedMessage } from '@das/election';
 import type { NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 
@@ -19,9 +19,4 @@ export function sendToNode(bus: ServiceBus, to: NodeId, message: AddressedMessag
       return bus.publish(raftMessage, { from, to, voters, list: list && [...list], message: content }, { node: to });
     }
   }
-}
-
-/** Converts a received message of the strategy `raft` to the type that the strategy expects. */
-export function parseRaftMessage({ from, voters, list, message }: BodyOf<typeof raftMessage>): RaftMessage {
-  return { ...message, from, voters, list };
 }

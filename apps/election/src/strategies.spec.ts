@@ -1,12 +1,12 @@
 import { type Member, claimTerm, getLeader, memberJoined, membershipMetrics } from '@das/contracts';
-import { type Vote, type VoteStore } from '@das/election';
+import type { Vote, VoteStore } from '@das/election';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { TypedServiceBus } from '@das/messaging';
 import { MemoryEventLog, MemoryHub } from '@das/messaging/testing';
 import { type RunningService, startService } from '@das/platform';
 import { FakeClock, createTestLog } from '@das/testing';
 import { ElectionModule } from './election.module.js';
-import type { OpenVotes } from './election.service.js';
+import { type OpenVotes, OPEN_VOTES, START_POLICIES } from './election.service.js';
 import { CoordinatorLog, FakeTermStore, sendSplitterHeartbeats } from './testing/fakes.js';
 
 /** Stores the vote in memory, and keeps it when the service restarts. */
@@ -59,7 +59,11 @@ describe('the election service with other strategies', () => {
 
   async function start(node: NodeId, policies: Record<string, string>): Promise<void> {
     const transport = { bus: hub.connect(), events: new MemoryEventLog() };
-    const service = { name: 'election', getModule: () => ElectionModule.with(open, policies) } as const;
+    const providers = [
+      { provide: OPEN_VOTES, useValue: open },
+      { provide: START_POLICIES, useValue: policies },
+    ];
+    const service = { name: 'election', getModule: () => ({ module: ElectionModule, providers }) } as const;
     running.set(node, await startService(service, { DAS_NODE: node }, { transport, clock, log }));
   }
   async function stop(node: NodeId): Promise<void> {

@@ -1,2 +1,2 @@
 export { membershipConfig } from './config.js';
-export { createMembershipService, service } from './service.js';
+export { service } from './service.js';

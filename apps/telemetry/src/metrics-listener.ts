@@ -1,7 +1,8 @@
-import { getErrorMessage } from '@das/kernel';
+import { getErrorMessage, formatAddress } from '@das/kernel';
 import { StartError } from '@das/platform';
-import { type Server, createServer } from 'node:http';
+import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { once } from 'node:events';
 
 export interface MetricsListener {
   readonly url: string;
@@ -23,26 +24,17 @@ export async function listenForMetrics(
       (error: unknown) => reply(500, `${getErrorMessage(error)}\n`),
     );
   });
-  await listen(server, host, port);
+  await once(server.listen(port, host), 'listening').catch((error: unknown) => {
+    const hint = 'set DAS_METRICS_PORT to another port, or to 0 for a free one';
+    throw new StartError(`port ${port} on ${host} cannot be used for metrics (${getErrorMessage(error)})`, { hint });
+  });
   const bound = (server.address() as AddressInfo).port;
   return {
-    url: `http://${host.includes(':') ? `[${host}]` : host}:${bound}/metrics`,
+    url: `http://${formatAddress(host, bound)}/metrics`,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
         server.closeAllConnections();
       }),
   };
-}
-
-function listen(server: Server, host: string, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', (error) => {
-      const hint = 'set DAS_METRICS_PORT to another port, or to 0 for a free one';
-      reject(
-        new StartError(`port ${port} on ${host} cannot be used for metrics (${getErrorMessage(error)})`, { hint }),
-      );
-    });
-    server.listen(port, host, () => resolve());
-  });
 }

@@ -12,6 +12,7 @@ import {
   toAttemptSpanId,
   toJobSpanId,
   findTraceId,
+  loadSdk,
 } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { AttemptName, SpanLink } from '../core/traces/planned-span.js';
@@ -50,7 +51,8 @@ export class JobTracerService implements OnApplicationBootstrap, OnApplicationSh
   async onApplicationBootstrap(): Promise<void> {
     // This module loads libraries for tracing, so import it only if traces are exported.
     if (!isExported(this.env, 'traces')) return;
-    this.#sender = await (await import('./span-sender.js')).SpanSender.start(this.node);
+    const { SpanSender } = await import('./span-sender.js');
+    this.#sender = new SpanSender(await loadSdk(), this.node);
     if (!this.reporter.isWorker) this.#subscribe();
     this.reporter.onDecision(() => this.#followDecision());
   }

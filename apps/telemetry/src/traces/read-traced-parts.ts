@@ -1,4 +1,4 @@
-import type { ListedPart } from '@das/contracts';
+import type { ListedPart, RequestOf, listParts } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { isSampledPart } from '@das/platform';
 import { PartSelection } from '../core/traces/part-selection.js';
@@ -8,11 +8,7 @@ const partsPerPage = 1_000;
 /** Maximum number of pages that are read for one trace, because the traces of all other jobs wait meanwhile. */
 const pagesMax = 1_000;
 
-interface PageRequest {
-  readonly limit: number;
-  readonly withDivided: boolean;
-  readonly after: PartId | undefined;
-}
+type PageRequest = Omit<RequestOf<typeof listParts>, 'job'>;
 type ReadPage = (request: PageRequest) => Promise<{ readonly parts: readonly ListedPart[]; readonly more: boolean }>;
 
 /** Reads the parts of an ended job, and returns those that its trace shows. */

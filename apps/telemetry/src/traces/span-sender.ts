@@ -1,5 +1,5 @@
 import { toRemoteContext } from '@das/messaging';
-import { type SpanExport, loadSdk } from '@das/platform';
+import type { SpanExport, loadSdk } from '@das/platform';
 import { type Context, ROOT_CONTEXT, type Span, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { PlannedSpan } from '../core/traces/planned-span.js';
 
@@ -15,15 +15,11 @@ export class SpanSender {
   /** ID of the next span. Undefined for a random ID. */
   #nextId: string | undefined;
 
-  private constructor(
+  constructor(
     private readonly sdk: Awaited<ReturnType<typeof loadSdk>>,
     node: string,
   ) {
     this.#export = sdk.exportSpans({ node, service: 'telemetry' }, () => this.#nextId);
-  }
-
-  static async start(node: string): Promise<SpanSender> {
-    return new SpanSender(await loadSdk(), node);
   }
 
   /** Sends the span of a job with all spans below it. `traceparent` names the parent of this span, or the span itself if it is the root. */
