@@ -19,7 +19,7 @@ import {
   summarizeJobs,
   isAvailable,
 } from '@das/contracts';
-import { type Clock, type JobId, withTimeout } from '@das/kernel';
+import type { Clock, JobId } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
@@ -196,7 +196,8 @@ export class LiveStateService implements OnApplicationShutdown {
 
   /** Resolves with undefined if a read of the event log fails or is slow, because a page is useful without it. */
   #omitIfLate<T>(read: Promise<T>): Promise<T | undefined> {
-    return withTimeout(this.clock, sharedMs, read, () => undefined).catch(() => undefined);
+    const late = new Promise<undefined>((resolve) => this.clock.callAfter(sharedMs, () => resolve(undefined)));
+    return Promise.race([read.catch(() => undefined), late]);
   }
 
   async #readChanges(): Promise<Change[]> {
