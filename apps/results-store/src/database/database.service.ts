@@ -239,7 +239,9 @@ async function queryRows<Row extends QueryResultRow>(client: ClientBase, stateme
   return (await client.query<Row>(toPrepared(statement))).rows;
 }
 
-const throwAsFault = (thrown: unknown): Promise<never> => Promise.reject(toDatabaseFault(thrown));
+function throwAsFault(thrown: unknown): never {
+  throw toDatabaseFault(thrown);
+}
 
 const tryRollback = (client: PoolClient): Promise<boolean> => succeeds(client.query('rollback'));
 

@@ -19,7 +19,7 @@ export {
 } from './core/parts.js';
 export { completesJob, decideAdvance, hasEndedJob, isWholeResult, type PartTally } from './core/advance.js';
 export { decideCancel } from './core/cancel.js';
-export { type Announcement, listAnnouncements, listSplitAnnouncements } from './core/announcements.js';
+export { type Announcement, listAnnouncements, listSplitAnnouncements } from './rules/announcements.js';
 export { createLeaseFailure, decideExpiry, getOverdue, mayStartBlock, toShownCounts } from './core/open-jobs.js';
 export {
   checkKeptResults,
