@@ -5,7 +5,7 @@ import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import type { CheckedSubmission } from './checked-submission.js';
 import { readsLines } from './command.js';
-import { BlockBuilder, type Block, type InputBlocks } from './input/block-builder.js';
+import { BlockBuilder, type Block, type InputBlocks } from './block-builder.js';
 import { createItemTooLargeFault, isItemTooLarge } from './input/blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';

@@ -8,7 +8,7 @@ import { cutBlocks } from './cut-blocks.js';
 import { listFields, peekItems } from './input/fields.js';
 import type { JobDraft } from './spec-builder.service.js';
 import type { SubmitOptions } from './submit-options.js';
-import type { InputBlocks } from './input/block-builder.js';
+import type { InputBlocks } from './block-builder.js';
 
 /** The input of a job before it is stored. */
 interface OpenedInput {

@@ -10,7 +10,7 @@ import { ReuserService } from './reuse/reuser.service.js';
 import { SeriesPlannerService } from './workspace/series/series-planner.service.js';
 import type { SubmitOptions } from './submit-options.js';
 import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
-import type { InputBlocks } from './input/block-builder.js';
+import type { InputBlocks } from './block-builder.js';
 import { RunningUploadsService } from './input/running-uploads.service.js';
 import { Upload } from './input/upload.js';
 

@@ -1,6 +1,6 @@
 import { InputSummary } from '@das/input';
 import { SystemClock } from '@das/platform';
-import type { Block } from '../submission/input/block-builder.js';
+import type { Block } from '../submission/block-builder.js';
 import { type CutOptions, cutInput } from '../submission/input/cut-input.js';
 
 /** Divides an upload of one file into blocks. */

@@ -4,8 +4,9 @@ import { MemoryResultStore } from '@das/store-core/testing';
 import { Scenario } from '@das/store-core/testing/contract';
 import { FakeClock } from '@das/testing';
 import type { StoreClient } from '@das/store-client';
-import { CommandOutputService, type OutputQuery } from './command-output.service.js';
+import { CommandOutputService } from './command-output.service.js';
 import type { JobSignalsService } from '../job-signals.service.js';
+import type { OutputQuery } from '../results/item-outputs.service.js';
 
 describe('the output of a command', () => {
   let clock: FakeClock;

@@ -1,6 +1,6 @@
 import { limits } from '@das/contracts';
 import fc from 'fast-check';
-import { type Block, BlockBuilder } from './block-builder.js';
+import { type Block, BlockBuilder } from '../block-builder.js';
 import { BlockCutter, type LineKind } from './blocks.js';
 import { catchFault } from '../../testing/catch-fault.js';
 

@@ -1,7 +1,7 @@
 import { Fault, limits } from '@das/contracts';
 import { InputError, type InputFile, type InputFormat, type ItemLines, type ReadOptions, readItems } from '@das/input';
 import { withTimeout, type Clock } from '@das/kernel';
-import { type Block, BlockBuilder } from './block-builder.js';
+import { type Block, BlockBuilder } from '../block-builder.js';
 import { BlockCutter } from './blocks.js';
 
 /** Waits for the promise and returns its value. Yields empty lists during the wait, because the store deletes an upload without activity. */

@@ -3,7 +3,7 @@ import { type CommandSpec, Fault } from '@das/contracts';
 import { type FieldUse, findField, findPlaceholders } from '@das/contracts/parallel';
 import { listMembers } from '@das/input';
 import { isSimilar } from '@das/kernel';
-import type { Block, InputBlocks } from './block-builder.js';
+import type { Block, InputBlocks } from '../block-builder.js';
 
 /** Maximum number of fields that an error lists. */
 const shownMax = 40;

@@ -3,7 +3,7 @@ import { type InputFile, type InputSummary, peek } from '@das/input';
 import type { Clock } from '@das/kernel';
 import { type ObjectClient, createObjectNotFoundFault } from '@das/objects';
 import { type ModalSubmission, checkFileMode } from '../workspace/job-modes.js';
-import { type Block, BlockBuilder } from './block-builder.js';
+import { type Block, BlockBuilder } from '../block-builder.js';
 import { createArchiveFault, isTar, readTarItems, tarHeadBytes } from './tar-files.js';
 
 /** Maximum number of files whose objects are requested together. */

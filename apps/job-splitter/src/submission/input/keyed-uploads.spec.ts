@@ -8,7 +8,7 @@ import { FakeClock } from '@das/testing';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
-import type { Block, InputBlocks } from './block-builder.js';
+import type { Block, InputBlocks } from '../block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
 import { JobCreatorService, type NewJob } from '../job-creator.service.js';
 import { RunningUploadsService } from './running-uploads.service.js';

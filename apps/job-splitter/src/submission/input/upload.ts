@@ -4,7 +4,7 @@ import type { TypedReply } from '@das/messaging';
 import type { StoreClient } from '@das/store-client';
 import { createUploadIdleFault } from '../../body/upload-body.js';
 import { apiLimits } from '../../shared/config.js';
-import type { Block, InputBlocks } from './block-builder.js';
+import type { Block, InputBlocks } from '../block-builder.js';
 import type { JobCreatorService, NewJob } from '../job-creator.service.js';
 import { sha256Hex } from '../scripts.service.js';
 import { createKeyReusedFault } from '../idempotency-key.js';

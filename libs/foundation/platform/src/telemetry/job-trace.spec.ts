@@ -43,7 +43,7 @@ describe('the parent of the spans of an attempt', () => {
     generation: 1,
     part: `map:${from}-${from + 1}` as PartId,
     attempt: 1,
-    kind: 'map',
+    kind: 'map' as const,
     from,
     to: from + 1,
   });

@@ -15,7 +15,7 @@ import { createSeriesKeys, splitGroup } from '../../reuse/item-keys.js';
 import { checkReusingJob } from '../../reuse/reuse-rules.js';
 import { SeriesResults } from './series-results.js';
 import { SeriesSearch } from './series-search.js';
-import type { InputBlocks } from '../../input/block-builder.js';
+import type { InputBlocks } from '../../block-builder.js';
 
 export interface SeriesSubmission {
   readonly job: NewJob;
