@@ -477,7 +477,7 @@ export const folders = {
       'submission',
     ],
     grpc: ['api', 'cluster', 'jobs', 'operations', 'shared', 'submission'],
-    leader: ['api', 'cluster', 'shared'],
+    leader: ['cluster', 'shared'],
   },
   'apps/executor': {
     store: [],

@@ -19,7 +19,7 @@ import { Outbox } from './output/outbox.js';
 import { FakeStore } from './testing/fake-store.js';
 import { createAssignment, node, quietLog } from './testing/fixtures.js';
 import { connectFake, startExecutor } from './testing/test-executor.js';
-import { ScriptWorkers } from './workers/script-workers.js';
+import { WorkersService } from './workers/workers.service.js';
 
 const nats = natsServer();
 const steps: string[] = [];
@@ -75,7 +75,7 @@ beforeEach(() => {
   home = createTestFolder();
   steps.length = 0;
   errors.length = 0;
-  record('open workers', ScriptWorkers, 'open');
+  record('open workers', WorkersService.prototype, 'onModuleInit');
   record('open input files', ObjectCache.prototype, 'open');
   record('open code', PackageLayers.prototype, 'open');
   record('open markers', StartMarkers.prototype, 'open');
@@ -86,7 +86,7 @@ beforeEach(() => {
   record('close remote jobs', RemoteJobs.prototype, 'close');
   record('close mounts', MountEnvironments.prototype, 'close');
   record('flush logs', JobLogsService.prototype, 'flush');
-  record('close workers', ScriptWorkers.prototype, 'close');
+  record('close workers', WorkersService.prototype, 'close');
   record('close mount template', MountEnvironments.prototype, 'stopTemplate');
   record('close bundles', JobBundles.prototype, 'close');
   record('close flusher', Flusher.prototype, 'close');
@@ -112,7 +112,7 @@ describe('the start of the executor', () => {
   });
 
   it.each([
-    ['a variable for jobs', { DAS_SCRIPT_ENV: 'ABSENT' }, /^the node must pass ABSENT to jobs/, []],
+    ['a variable for jobs', { DAS_SCRIPT_ENV: 'ABSENT' }, /^the node must pass ABSENT to jobs/, inTurn('open workers')],
     ['its Python', { DAS_PYTHON: '/absent/python' }, /\/absent\/python/, inTurn('open workers')],
   ])('opens nothing else if the node lacks %s', async (_, settings, message, opened) => {
     await expect(start(settings)).rejects.toThrow(message);
@@ -136,7 +136,7 @@ describe('the start of the executor', () => {
 
   it('leaves no workers if the login of an SSH host cannot be read', async () => {
     await expect(start({ DAS_LOGIN_FILE: join(home, 'login') })).rejects.toThrow(/ENOENT.*login/);
-    expect(listSteps(/^close workers: done/)).toHaveLength(listSteps(/^open workers: done/).length);
+    expect(listSteps(/^close workers: done/)).toHaveLength(1);
     expect(errors).toEqual([]);
   });
 });

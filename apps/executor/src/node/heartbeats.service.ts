@@ -78,7 +78,8 @@ export class HeartbeatsService {
   }
 
   #describeWorkers() {
-    const { pools, limits, python, sandbox, sandboxWarning, cgroupLimits } = this.workers;
+    const { pools, limits, python, sandbox, sandboxWarning, tools } = this.workers;
+    const { cgroupLimits } = tools.reaper;
     return {
       limits,
       workerMemoryBytes: limits.total.memoryBytes,

@@ -1,11 +1,11 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { SystemClock, createId, loadConfig } from '@das/platform';
 import { createTestFolder } from '@das/testing/folder';
+import { loadConfig } from '@das/platform';
 import { executorConfig, getScratchFolder } from '../config.js';
-import { ScriptWorkers } from './script-workers.js';
+import { node } from '../testing/fixtures.js';
+import { createWorkers } from '../testing/test-workers.js';
 import { openFolderAccess } from './shared-folders.js';
-import { node, quietLog } from '../testing/fixtures.js';
 
 describe('the folders that scripts can read', () => {
   const root = createTestFolder();
@@ -25,9 +25,8 @@ describe('the folders that scripts can read', () => {
     ]);
     const env = { ...Object.fromEntries(absolute), PATH: '/usr/bin', DAS_SLOTS: '1' } as Record<string, string>;
     jest.replaceProperty(process, 'env', env);
-    const config = loadConfig(executorConfig, env);
-    const context = { node, clock: new SystemClock(), env, createId, log: quietLog };
-    await (await ScriptWorkers.open(context, config, getScratchFolder(config, node))).close();
+    const workers = createWorkers(env);
+    await workers.onModuleInit().finally(() => workers.close());
   }
 
   it.each([

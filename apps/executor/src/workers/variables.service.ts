@@ -1,14 +1,15 @@
-import type { JobSpec } from '@das/contracts';
-import { CommonSettings, ENVIRONMENT, type Env, loadSecretBox } from '@das/platform';
+import { type JobSpec, type Variables, annotateOption } from '@das/contracts';
+import { SecretMask, noMask } from '@das/environments';
+import { CommonSettings, ENVIRONMENT, type Env, type SecretBox, StartError, loadSecretBox } from '@das/platform';
+import { NodeIncompatibleError } from '@das/workers';
 import { Inject, Injectable } from '@nestjs/common';
 import { ExecutorSettings } from '../config.js';
-import { type OpenedVariables, ScriptVariables } from './script-variables.js';
 
-/** Holds the key with which this node decrypts the environment variables of jobs. */
+/** Combines the variables of a job, which it decrypts, with the variables that this node passes to all jobs. */
 @Injectable()
 export class VariablesService {
-  #variables: ScriptVariables | undefined;
-  #clusterId: string | undefined;
+  #ofNode: Variables = {};
+  #box: SecretBox | undefined;
 
   constructor(
     @Inject(ENVIRONMENT) private readonly env: Env,
@@ -18,19 +19,36 @@ export class VariablesService {
 
   /** Reads the key, and the variables that all jobs get. @throws StartError if one of these variables is not set. */
   load(): void {
-    const box = loadSecretBox(this.common);
-    this.#variables = new ScriptVariables(this.settings.DAS_SCRIPT_ENV, this.env, box);
-    this.#clusterId = box?.clusterId;
+    this.#box = loadSecretBox(this.common);
+    const values = this.settings.DAS_SCRIPT_ENV.map((name) => {
+      const value = this.env[name];
+      if (value !== undefined) return [name, value] as const;
+      throw new StartError(`the node must pass ${name} to jobs (--env), but this variable is not set`, {
+        hint: `export ${name}, or start the node without it (--reset forgets the options of the last start)`,
+      });
+    });
+    this.#ofNode = Object.fromEntries(values);
   }
 
   /** Identifies the cluster by its key. Undefined if the node has no secret of its cluster. */
   get clusterId(): string | undefined {
-    return this.#clusterId;
+    return this.#box?.clusterId;
   }
 
-  /** Returns the variables of a sandbox job. @throws the errors of {@link ScriptVariables.open}. */
-  open(spec: JobSpec): OpenedVariables {
-    if (this.#variables === undefined) throw new Error('the executor has not started');
-    return this.#variables.open(spec);
+  /**
+   * Returns the variables of a sandboxed job, and the mask that hides their values. A variable of the job replaces one of the node.
+   * @throws NodeIncompatibleError if this node cannot decrypt the values.
+   */
+  open({ job, sealedEnv }: Pick<JobSpec, 'job' | 'sealedEnv'>): { env?: Variables; mask: SecretMask } {
+    const text = sealedEnv === undefined ? '{}' : this.#box?.open(job, sealedEnv);
+    if (text === undefined)
+      throw new NodeIncompatibleError(
+        'NODE_NONE_FITS',
+        'the variables of the job were not encrypted with the token of this node',
+        'give all nodes the same token, and submit the job again with --env',
+      ).annotate([annotateOption('env')]);
+    const env = { ...this.#ofNode, ...(JSON.parse(text) as Variables) };
+    const values = Object.values(env);
+    return values.length === 0 ? { mask: noMask } : { env, mask: new SecretMask(values) };
   }
 }

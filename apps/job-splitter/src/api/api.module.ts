@@ -15,7 +15,7 @@ import { MetricsMiddleware } from '../shared/metrics.middleware.js';
 import { SharedModule } from '../shared/shared.module.js';
 import { SubmissionModule } from '../submission/submission.module.js';
 
-// The first route that matches wins. PageModule must come first, because `/v1/jobs/summary` and `/v1/jobs?view=row` also match routes of
+// The first route that matches wins. DashboardModule must come first, because `/v1/jobs/summary` and `/v1/jobs?view=row` also match routes of
 // JobsModule.
 const features = [
   DashboardModule,

@@ -6,7 +6,7 @@ import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';
 import type { Caller } from '../shared/caller.js';
 import type { CheckedSubmission } from './checked-submission.js';
-import { CodeInspectorService, type InspectedCode } from './code-inspector.service.js';
+import { CodeInspectorService, type InspectedCode } from './code/code-inspector.service.js';
 import { createJobName } from './command.js';
 import { explainJobs, jobsAnnotations } from './explain-jobs.js';
 import { permitHostPrograms } from './workspace/host-programs.js';

@@ -3,8 +3,8 @@ import { ClusterModule } from '../cluster/cluster.module.js';
 import { JobsModule } from '../jobs/jobs.module.js';
 import { ObjectsModule } from '../objects/objects.module.js';
 import { SharedModule } from '../shared/shared.module.js';
-import { CodeBundlesService } from './code-bundles.service.js';
-import { CodeInspectorService } from './code-inspector.service.js';
+import { CodeBundlesService } from './code/code-bundles.service.js';
+import { CodeInspectorService } from './code/code-inspector.service.js';
 import { OpenJobsService } from './input/open-jobs.service.js';
 import { RunningUploadsService } from './input/running-uploads.service.js';
 import { JobCreatorService } from './job-creator.service.js';
@@ -13,7 +13,7 @@ import { ReuserService } from './reuse/reuser.service.js';
 import { SeriesPlannerService } from './workspace/series/series-planner.service.js';
 import { JobVariablesService } from './job-variables.service.js';
 import { ResubmissionService, StoredSubmissionsService } from './resubmission.service.js';
-import { ScriptsService } from './scripts.service.js';
+import { ScriptsService } from './code/scripts.service.js';
 import { InputReaderService } from './input-reader.service.js';
 import { InputStorerService } from './input-storer.service.js';
 import { OfferedSlotsService } from './offered-slots.service.js';
@@ -23,7 +23,7 @@ import { SubmitterService } from './submitter.service.js';
 import { WorkerPrewarmerService } from './worker-prewarmer.service.js';
 import { OpenJobsController } from './open-jobs.controller.js';
 import { SubmitController } from './submit.controller.js';
-import { ScriptsController } from './scripts.controller.js';
+import { ScriptsController } from './code/scripts.controller.js';
 import { LocalStarterService } from './local-starter.service.js';
 
 /** Checks scripts, stores input, and creates jobs. */

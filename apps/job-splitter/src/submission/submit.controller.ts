@@ -18,7 +18,7 @@ import { Serves } from '../operations/serves.js';
 import { getCaller } from '../shared/caller.js';
 import { MetricsService } from '../shared/metrics.service.js';
 import { prefersText, sendLines } from '../shared/streaming.js';
-import { CodeBundlesService } from './code-bundles.service.js';
+import { CodeBundlesService } from './code/code-bundles.service.js';
 import { parseKey } from './idempotency-key.js';
 import { jsonBodyBytesMax } from './submission.js';
 import { ResubmissionService } from './resubmission.service.js';

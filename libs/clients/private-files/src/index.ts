@@ -1,16 +1,14 @@
-export { credentialPlaces, namesCredentialPlace, searchedBytesMax } from './core/credentials.js';
+export * from './core/index.js';
+export { credentialPlaces, namesCredentialPlace } from './core/credentials.js';
 export { isEnvironmentName } from './core/environment-files.js';
 export {
   cachePlaces,
   downloadPlaces,
   logPlaces,
   parsePlaces,
-  searchPathVariables,
   settingPlaces,
-  sharedInHome,
   softwarePlaces,
 } from './core/home-places.js';
-export { findSystemFolder, temporaryFolders } from './core/system-folders.js';
 export { hasSecretName, isOwnerOnly } from './core/unnamed-files.js';
 export { findCredentials, isCredentialFile, locateInHome } from './find-credentials.js';
 export {

@@ -1,3 +1,4 @@
+export * from './core/index.js';
 export { selectAccounts } from './core/accounts.js';
 export { listCommandWords, splitShellWords } from './core/command-words.js';
 export { type Continuation, type Difference, compareEnvironments } from './core/environment/environment.js';
@@ -18,7 +19,7 @@ export {
   isAbandoned,
 } from './core/manifest.js';
 export { listNamedPrograms } from './core/named-programs.js';
-export { listMentionedVariables, listNamedVariables, shellVariables, toFunctionName } from './core/named-variables.js';
+export { listMentionedVariables, listNamedVariables } from './core/named-variables.js';
 export { toStamp, toTypedPath } from './core/paths.js';
 export {
   type CallerAttributes,
@@ -27,7 +28,7 @@ export {
   listUnmetAttributes,
 } from './core/process-attributes.js';
 export { fitProcessLimits, listLowerLimits, lowerProcessLimit } from './core/process-limits.js';
-export { type Range, type ReplayPlan, type Step, divideIntoBatches } from './core/replay-steps.js';
+export { type ReplayPlan, divideIntoBatches } from './core/replay-steps.js';
 export {
   type Member,
   describeSeries,

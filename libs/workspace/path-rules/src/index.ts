@@ -1,14 +1,6 @@
-export {
-  databaseHeaderBytes,
-  isDatabaseHeader,
-  listJournalPaths,
-  listWriteLockedInodes,
-  pageBytesMin,
-  toDatabaseOfScratchFile,
-  toDatabasePath,
-} from './core/database-files.js';
-export { type AllowedPlace, type NeededPath, isLegible, selectUnresolved } from './core/needed-paths.js';
-export { FallbackError } from './core/fallback-error.js';
+export * from './core/index.js';
+export { databaseHeaderBytes, isDatabaseHeader, listWriteLockedInodes } from './core/database-files.js';
+export { type AllowedPlace, isLegible, selectUnresolved } from './core/needed-paths.js';
 export { explainFallback, findInclude, suggestReturn } from './core/fallbacks.js';
 export { listSharedFolders } from './core/shared-folders.js';
 export {

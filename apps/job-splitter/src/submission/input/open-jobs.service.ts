@@ -9,7 +9,7 @@ import type { Caller } from '../../shared/caller.js';
 import { apiLimits } from '../../shared/config.js';
 import { OwnersService } from '../../shared/owners.service.js';
 import { createAppendKeyFault } from '../workspace/job-modes.js';
-import { sha256Hex } from '../scripts.service.js';
+import { sha256Hex } from '../code/scripts.service.js';
 import { BlockCutter, itemsMax } from './blocks.js';
 import { LocalStarterService } from '../local-starter.service.js';
 

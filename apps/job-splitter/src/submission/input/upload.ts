@@ -6,7 +6,7 @@ import { createUploadIdleFault } from '../../body/upload-body.js';
 import { apiLimits } from '../../shared/config.js';
 import type { Block, InputBlocks } from '../block-builder.js';
 import type { JobCreatorService, NewJob } from '../job-creator.service.js';
-import { sha256Hex } from '../scripts.service.js';
+import { sha256Hex } from '../code/scripts.service.js';
 import { createKeyReusedFault } from '../idempotency-key.js';
 
 /** Time for which a running upload waits for an unavailable store (ms). */

@@ -1,6 +1,6 @@
 import { Fault, workspaceKeyHeader, workspaceKeySchema } from '@das/contracts';
 import type { Request } from 'express';
-import { sha256Hex } from '../scripts.service.js';
+import { sha256Hex } from '../code/scripts.service.js';
 
 /**
  * Returns the ID of the workspace whose key a request presents. The key does not leave this function, so nothing can store or log it.

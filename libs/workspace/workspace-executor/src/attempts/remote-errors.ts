@@ -1,9 +1,8 @@
 import { Fault, isCommandExit, limits } from '@das/contracts';
 import { type AttemptView, ItemsFailedError } from '@das/environments';
-import { type PartOutcome, startedItemsMax, toFailedOnlyOutcome, toSharedCrashOutcome } from '@das/executor-core';
+import { type PartOutcome, startedItemsMax, toSharedCrashOutcome } from '@das/executor-core';
 import { NodeIncompatibleError } from '@das/workers';
 import { PartFallbackError } from '../remote/attempt-file-session.js';
-import { FilesKeptError } from '../remote/files-kept-error.js';
 import { suggestOwnMachine } from '../remote/own-machine-hint.js';
 import type { RemotePart } from '../remote/remote-part.js';
 
@@ -19,8 +18,6 @@ export async function findCause(thrown: unknown, part: RemotePart, attempt: Atte
 /** Converts an error to the failure of items if no other node could avoid it. Returns any other error unchanged. */
 export function toFinalError(error: unknown, attempt: AttemptView): unknown {
   const { assignment } = attempt;
-  if (error instanceof FilesKeptError)
-    return new ItemsFailedError(error.message, toFailedOnlyOutcome(assignment, error.failure));
   if (!(error instanceof PartFallbackError) || assignment.remoteUse !== 'final') return error;
   // The other writer can be a local node that has arrived since the assignment. A larger part is divided, and so runs again anyway.
   const isSingle = assignment.to - assignment.from === 1;

@@ -9,7 +9,8 @@ import type { OwnContext } from './own-environments.js';
 /** Describes this machine to the environments of workspace jobs, and lets them add a note to a job if it differs from the submitter's machine. */
 @Injectable()
 export class MachineService implements OwnContext, OnModuleInit {
-  #login: Login | undefined;
+  /** Only an SSH host has a login: the operator of any other node, for example under Slurm, has not lent its account. */
+  login: Login | undefined;
 
   constructor(
     @Inject(NODE_ID) readonly node: NodeId,
@@ -19,12 +20,7 @@ export class MachineService implements OwnContext, OnModuleInit {
 
   /** @throws file system errors. */
   onModuleInit(): void {
-    this.#login = readLogin(this.env);
-  }
-
-  /** Only an SSH host has a login: the operator of any other node, for example under Slurm, has not lent its account. */
-  get login(): Login | undefined {
-    return this.#login;
+    this.login = readLogin(this.env);
   }
 
   get limits(): NodeLimits {

@@ -1,10 +1,8 @@
 import { type JobSpec, hasTrait } from '@das/contracts';
+import type { ExecutorHost } from '@das/environments';
 
 /** The properties of a node that decide what it can offer instead of a mount. */
-export interface NodeTraits {
-  readonly isSshHost: boolean;
-  readonly hasSandbox: boolean;
-}
+export type NodeTraits = Pick<ExecutorHost, 'isSshHost' | 'hasSandbox'>;
 
 /** Returns the next step for a job that this node cannot mount. An SSH host has no `das` that a person could run. */
 export function suggestWithoutMount(

@@ -3,7 +3,7 @@ import { type Commit, toFailedOnlyOutcome } from '@das/executor-core';
 import { encodeResults } from '@das/local-workspaces';
 import { type FolderStates, listKeptChanges } from '@das/transfer-folders';
 import { suggestReturn } from '@das/path-rules';
-import { FilesKeptError } from '../files-kept-error.js';
+import { ItemsFailedError } from '@das/environments';
 import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import type { RemotePartContext } from '../remote-part.js';
 import { returnChanges } from '../return-changes.js';
@@ -25,7 +25,7 @@ interface FallbackPart {
 export async function keepFiles(
   { job, assignment, signal }: RemotePartContext,
   { error, commit, folder, states }: FallbackPart,
-): Promise<FilesKeptError | undefined> {
+): Promise<ItemsFailedError | undefined> {
   const keptIn = `das-kept-${assignment.job}/item-${assignment.from + 1}`;
   const { folder: jobFolder } = error.settings;
   const kept = listKeptChanges(states, jobFolder, `${jobFolder}/${keptIn}`);
@@ -46,7 +46,7 @@ export async function keepFiles(
       kept.map(({ change, source }) => folder.addContent(change, source)),
       results,
     );
-    return new FilesKeptError(failure);
+    return new ItemsFailedError(failure.message, toFailedOnlyOutcome(assignment, failure));
   } catch {
     return undefined;
   } finally {

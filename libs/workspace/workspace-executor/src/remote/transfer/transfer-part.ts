@@ -13,7 +13,7 @@ import {
 import { type MountChange, WorkerFilesLostError, findLeftover } from '@das/mount';
 import { FallbackError } from '@das/path-rules';
 import type { PooledWorker } from '@das/workers';
-import type { FilesKeptError } from '../files-kept-error.js';
+import type { ItemsFailedError } from '@das/environments';
 import { type PartItems, findCopies, readPartItems } from '../part-items.js';
 import { noPrefetchPaths } from '../prefetch/prefetched-replies.js';
 import { RemotePart } from '../remote-part.js';
@@ -51,7 +51,7 @@ export class TransferPart extends RemotePart {
   #reporting: Promise<unknown> | undefined;
   #hasFailedItem = false;
   #states: FolderStates | undefined;
-  #kept: FilesKeptError | undefined;
+  #kept: ItemsFailedError | undefined;
 
   override get failure(): Error | undefined {
     return this.#kept ?? super.failure;
@@ -161,7 +161,7 @@ export class TransferPart extends RemotePart {
   }
 
   /** If the part was refused because of a file that the job does not name, its files go into a new folder of the submitter. */
-  async #keepFiles(commit: Commit): Promise<FilesKeptError | undefined> {
+  async #keepFiles(commit: Commit): Promise<ItemsFailedError | undefined> {
     const error = this.session.failure;
     const states = this.#states;
     if (!(error instanceof PartFallbackError) || states === undefined || this.#hasFailedItem) return undefined;

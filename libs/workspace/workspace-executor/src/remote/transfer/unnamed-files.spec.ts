@@ -89,7 +89,7 @@ describe('a part that can neither return nor fall back', () => {
   async function expectKept(host: Host, completing: Promise<unknown>, hint: string, text = 'old\n'): Promise<void> {
     const message = expect.stringContaining('are in das-kept-j/item-1');
     await expect(completing).rejects.toMatchObject({
-      failure: { code: 'FILES_KEPT', message, hint: expect.stringContaining(hint) },
+      outcome: { failures: [{ code: 'FILES_KEPT', message, hint: expect.stringContaining(hint) }] },
     });
     expect(host.shell('cat runs/1/m; test ! -e 1.log')).toBe(text);
     expect(host.shell('cd das-kept-j/item-1; cat runs/1/m 1.log')).toBe('new\nlog\n');

@@ -1,21 +1,23 @@
 import { readdir, stat } from 'node:fs/promises';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { SystemClock, loadConfig, createId } from '@das/platform';
+import { loadConfig } from '@das/platform';
 import { type ExecutorConfig, getCodeCacheFolder, executorConfig, getScratchFolder } from '../config.js';
-import { node, quietLog } from '../testing/fixtures.js';
-import { ScriptWorkers } from './script-workers.js';
+import { node } from '../testing/fixtures.js';
+import { createWorkers } from '../testing/test-workers.js';
+import type { WorkersService } from './workers.service.js';
 
 let config: ExecutorConfig;
-let workers: ScriptWorkers | undefined;
+let workers: WorkersService | undefined;
 afterEach(() => workers?.close());
 
-async function openWorkers(): Promise<ScriptWorkers> {
+async function openWorkers(): Promise<WorkersService> {
   needs('python');
   const env = { PATH: process.env['PATH'], DAS_HOME: createTestFolder(), DAS_SLOTS: '1', DAS_SANDBOX: 'none' };
-  config = loadConfig(executorConfig, { ...env, DAS_SANDBOX_START: 'lazy' });
-  const context = { node, clock: new SystemClock(), env, createId, log: quietLog };
-  return (workers = await ScriptWorkers.open(context, config, getScratchFolder(config, node)));
+  config = loadConfig(executorConfig, env);
+  workers = createWorkers({ ...env, DAS_SANDBOX_START: 'lazy' });
+  await workers.onModuleInit();
+  return workers;
 }
 
 it('the folder for bundles exists before the first worker starts, because Landlock ignores missing folders', async () => {

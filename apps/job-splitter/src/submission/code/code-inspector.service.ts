@@ -1,10 +1,10 @@
 import { Injectable } from '@nestjs/common';
 import type { Functions, JobSpec } from '@das/contracts';
 import type { FieldUse } from '@das/contracts/parallel';
-import type { Caller } from '../shared/caller.js';
-import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
+import type { Caller } from '../../shared/caller.js';
+import type { CheckedCode, CheckedSubmission } from '../checked-submission.js';
 import { CodeBundlesService, type StoredBundle } from './code-bundles.service.js';
-import type { ParamsSchema } from './params.js';
+import type { ParamsSchema } from '../params.js';
 import { ScriptsService, sha256Hex } from './scripts.service.js';
 
 /** The code of a job, as stored in its specification. */

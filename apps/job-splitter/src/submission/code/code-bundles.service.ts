@@ -15,9 +15,9 @@ import { LRUCache } from 'lru-cache';
 import { createObjectNotFoundFault } from '@das/objects';
 import { CLOCK } from '@das/platform';
 import { createBundleNotFoundFault } from '@das/store-core';
-import { ArchiveLimiter } from '../body/code-part.js';
-import { UserObjects } from '../objects/user-objects.js';
-import type { Caller } from '../shared/caller.js';
+import { ArchiveLimiter } from '../../body/code-part.js';
+import { UserObjects } from '../../objects/user-objects.js';
+import type { Caller } from '../../shared/caller.js';
 
 /** A bundle that is stored as an object. */
 export interface StoredBundle {

@@ -3,10 +3,10 @@ import { type RequestOf, type ScriptInspection, api, optionFields } from '@das/c
 import { formatExactJson } from '@das/input';
 import { getErrorMessage } from '@das/kernel';
 import type { Response } from 'express';
-import { type Call, Serves } from '../operations/serves.js';
-import { toParamsSchema } from './params.js';
+import { type Call, Serves } from '../../operations/serves.js';
+import { toParamsSchema } from '../params.js';
 import { ScriptsService } from './scripts.service.js';
-import { StoredSubmissionsService } from './resubmission.service.js';
+import { StoredSubmissionsService } from '../resubmission.service.js';
 import { CodeBundlesService } from './code-bundles.service.js';
 
 /** Requests that help to write a script: its functions, the options of a job, and the code of earlier jobs. */

@@ -3,10 +3,10 @@ import { parseNodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import type { Logger } from '@das/platform';
 import { FakeClock, flushPromises } from '@das/testing';
-import { apiLimits } from '../shared/config.js';
+import { apiLimits } from '../../shared/config.js';
 import { ScriptsService } from './scripts.service.js';
-import { type CheckedSubmission } from './checked-submission.js';
-import { planJob } from './submission.js';
+import { type CheckedSubmission } from '../checked-submission.js';
+import { planJob } from '../submission.js';
 
 const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
 const submission = (language: 'python' | 'javascript' = 'python'): CheckedSubmission => ({

@@ -19,12 +19,12 @@ import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
-import { NodesService } from '../cluster/nodes.service.js';
-import { apiLimits } from '../shared/config.js';
-import { listCommandFunctions } from './command.js';
+import { NodesService } from '../../cluster/nodes.service.js';
+import { apiLimits } from '../../shared/config.js';
+import { listCommandFunctions } from '../command.js';
 import { type FailedRequests, findFirstSuccess } from './first-success.js';
-import { type ParamsSchema, toParamsSchema } from './params.js';
-import type { CheckedSubmission } from './checked-submission.js';
+import { type ParamsSchema, toParamsSchema } from '../params.js';
+import type { CheckedSubmission } from '../checked-submission.js';
 
 type Request = RequestOf<typeof inspectScript>;
 type Reply = ReplyOf<typeof inspectScript>;
