@@ -50,7 +50,7 @@ export async function chooseMode(context: Context, plan: ModePlan, script?: stri
   return createWorkspaceMode(context, plan, defaults);
 }
 
-/** Returns the mode of a resubmission, which is that of the old job. @throws UsageError if this user cannot retry the job here. */
+/** Returns the mode of a resubmission, which is the mode of the old job. @throws UsageError if this user cannot retry the job here. */
 export async function inheritMode(
   context: Context,
   plan: ModePlan,

@@ -14,7 +14,7 @@ import { JobLogsService } from '../output/job-logs.service.js';
 import { LogLines } from '../output/log-lines.js';
 import type { AttemptTask, RunState } from './parts/part-context.js';
 
-/** What a worker and its commands print during one attempt. */
+/** The printed output of a worker and its commands during one attempt. */
 export interface WorkerLog {
   /** The output of the items of a command. */
   readonly outputs: ItemOutputs;

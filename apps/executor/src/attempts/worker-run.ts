@@ -27,7 +27,7 @@ interface RunListener {
 
 /** The time in which an attempt has a worker: it acquires one, lets it import the script and run the items, and releases it. */
 export class WorkerRun {
-  /** The limits of the job, within those of the node. */
+  /** The limits of the job, within the limits of the node. */
   readonly bounds: EffectiveLimits;
   readonly stopper: WorkerStopper;
   readonly early: EarlyFinish;
@@ -49,7 +49,7 @@ export class WorkerRun {
     this.early = new EarlyFinish(services.clock, halt?.startsWith('soon'));
   }
 
-  /** Returns the commit of the part. @throws the errors of `WorkerPools.acquire`, and those of {@link toRunCommit}. */
+  /** Returns the commit of the part. @throws the errors of `WorkerPools.acquire` and of {@link toRunCommit}. */
   async run(recall: PartRecall, listener: RunListener): Promise<Commit> {
     recall.current.enter('start');
     const worker = await this.#acquire();

@@ -24,7 +24,7 @@ export interface Environment {
   readonly remote?: RemoteControl | undefined;
 }
 
-/** What an environment can see of its attempt. */
+/** The members of an attempt that its environment can use. */
 export interface AttemptView {
   readonly spec: JobSpec;
   /** The assignment as it has arrived, before any division of the part. */
@@ -66,7 +66,7 @@ export interface Slot {
   free(): void;
 }
 
-/** What earlier attempts of a part have left. */
+/** The traces of earlier attempts of a part. */
 export interface EarlierWork {
   /** The results of an attempt whose changes have reached the submitter. They are committed, and no item runs again. */
   readonly recorded?: RecordedPart | undefined;

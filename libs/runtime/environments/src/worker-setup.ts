@@ -41,7 +41,7 @@ export interface WorkerHooks {
   complete?(commit: Commit, worker: PooledWorker, end: RunResult | undefined): Promise<Commit>;
   /** Called after the release of the worker. The commit waits for it. @throws if no commit may be sent. */
   afterRelease?(): Promise<void>;
-  /** Whether the files of an interrupted item cannot be separated from those of the finished ones, so that none may be committed. */
+  /** Whether the files of an interrupted item cannot be separated from the files of the finished ones, so that none may be committed. */
   readonly mixesFilesOfItems?: boolean;
   /** Returns how many bytes the node has fetched for the attempt. */
   readFetchedBytes?(): number;

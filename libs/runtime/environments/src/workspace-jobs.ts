@@ -27,7 +27,7 @@ export abstract class WorkspaceJobs {
   /** Called when any job has ended that had an attempt here. */
   abstract endJob(job: JobId): void;
 
-  /** The first step of a shutdown: closes the connections to submitters. The workers stop meanwhile. */
+  /** The first step of a shutdown: closes the connections to submitters. The workers stop at the same time. */
   abstract disconnect(): Promise<void>;
 
   /** The last step of a shutdown, when all workers have exited. Like the first one, it also runs after a failed start. */
@@ -39,7 +39,7 @@ export interface WorkspaceParser {
   readonly codeFolder: string | undefined;
 }
 
-/** What the executor offers to its extension. The class is the token. Constructors must not read its members, because they need the start. */
+/** The services that the executor offers to its extension. The class is the token. Constructors must not read its members, because they need the start. */
 export abstract class ExecutorHost {
   /** The limits of this node. No job can exceed them. */
   abstract readonly limits: NodeLimits;

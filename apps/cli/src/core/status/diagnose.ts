@@ -147,7 +147,7 @@ function suggestPrimary(machine: MachineFacts | undefined): string | undefined {
   return `let this machine reach the port 5432 of ${primary}, which has the primary; if it does, run \`das status\` there`;
 }
 
-/** A node of version 0.3.0 says only in words why it is not ready. */
+/** A node of version 0.3.0 reports only a text if it is not ready. */
 export const hasOnlyTexts = ({ reasons = [], annotations }: ClusterFacts): boolean =>
   reasons.length > 0 && annotations === undefined;
 

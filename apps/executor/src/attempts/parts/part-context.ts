@@ -9,7 +9,7 @@ import type { StopReason, WorkerStopper } from '../stopping/worker-stopper.js';
 import type { AttemptLocks } from './attempt-locks.js';
 import type { PartInput } from './part-input.js';
 
-/** What an attempt is asked to run. */
+/** The part that an attempt must run, with its input. */
 export interface AttemptTask {
   readonly spec: JobSpec;
   readonly assignment: Assignment;
@@ -20,7 +20,7 @@ export interface AttemptTask {
   readonly command: CommandRun | undefined;
 }
 
-/** What the helpers of an attempt see of its `WorkerRun`, which describes the members. */
+/** The members of `WorkerRun` that the helpers of an attempt read. That class describes them. */
 export interface RunState {
   readonly bounds: EffectiveLimits;
   readonly stopper: WorkerStopper;

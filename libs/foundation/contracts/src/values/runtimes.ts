@@ -14,7 +14,7 @@ export interface RuntimeDescription {
   readonly extensions: readonly string[];
   /** The program in the PATH of the submitter that runs a script of a workspace job. */
   readonly interpreter?: string;
-  /** What a syntax error says that it has expected. */
+  /** The expected content, as a syntax error names it. */
   readonly syntax: string;
   /** The hint for code that has no function `map`. */
   readonly mapHint: string;
@@ -93,7 +93,7 @@ export function hasTrait(name: string | undefined, trait: Trait): boolean {
 /** The languages of scripts with functions. Only such a script can be the entry of a bundle. */
 export const scriptLanguages = languages.filter((language) => !hasTrait(language, 'runsCommand'));
 
-/** Returns the extensions of a language with their dots. Without a language, returns those of all. */
+/** Returns the extensions of a language with their dots. Without a language, returns all extensions. */
 export const listExtensions = (language?: Language): string[] =>
   (language === undefined ? languages : [language]).flatMap((one) =>
     runtimes[one].extensions.map((ending) => `.${ending}`),

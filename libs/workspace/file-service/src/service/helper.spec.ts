@@ -15,7 +15,10 @@ it('finds out whether a read-only file is open', () => {
     writeFileSync(`${path}.draft`, '');
     return { draft: `${path}.draft`, progress: `${path}.progress`, rewritten: [], saved: [path] };
   });
-  const [program, ...args] = [...withoutOverride, ...createHelperCommand('replay.py', 'file helper').flat()];
+  const [program, ...args] = [
+    ...withoutOverride,
+    ...createHelperCommand('libs/workspace/file-service/python/replay.py', 'file helper').flat(),
+  ];
   const descriptor = openSync(`${folder}/open`, 'r');
 
   const reply = execFileSync(program!, args, { input: JSON.stringify({ ask: 'prepare', parts }), encoding: 'utf8' });

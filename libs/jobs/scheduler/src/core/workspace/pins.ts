@@ -6,7 +6,7 @@ import { JobParts, type PartFacts, type TrackedPart } from '../assigner/tracker/
 
 /* A pin keeps a part on a local node. The part has started locally, or a remote node has given it up (ADR 103). */
 
-/** What the store keeps about the place of a part. */
+/** The stored facts about the place of a part. */
 interface Place {
   /** The field `remoteUse` of the last assignment. */
   remoteUse: OpenPart['remoteUse'];

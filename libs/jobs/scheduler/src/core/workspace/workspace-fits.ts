@@ -5,7 +5,7 @@ import { JobFits } from '../assigner/tracker/job-fits.js';
 import type { LiveAttempt } from '../assigner/tracker/tracked-node.js';
 import { RemoteScores } from './remote-scores.js';
 
-/** What the leader knows in addition about each attempt of a workspace job. */
+/** The further facts that the leader knows about each attempt of a workspace job. */
 export interface AttemptFacts {
   /** The field `remoteUse` of the assignment. */
   readonly remoteUse: Assignment['remoteUse'];
