@@ -115,7 +115,3 @@ export function toErrorText(thrown: unknown): ErrorText {
     return { detail, ...thrown.details };
   return thrown instanceof DasError && thrown.hint !== undefined ? { detail, hint: thrown.hint } : { detail };
 }
-
-/** Returns whether the cluster has refused a request with this code. */
-export const hasCode = (thrown: unknown, code: ProblemError['problem']['code']): thrown is ProblemError =>
-  thrown instanceof ProblemError && thrown.problem.code === code;

@@ -1,6 +1,5 @@
 import type { Clock } from '@das/kernel';
-import type { Address, EngineNote } from '@das/memberlist';
-import { formatAddress, formatIp } from '@das/memberlist';
+import { type Address, type EngineNote, formatAddress, formatIp } from '@das/memberlist';
 import { CLOCK, LOGGER, type Logger } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { NoteLimiter } from './core/note-limiter.js';

@@ -23,7 +23,7 @@ import type { ServiceBus } from '@das/messaging';
 import { MembershipSettings } from './config.js';
 import { membershipLimits } from './limits.js';
 import { Discovery } from './discovery/discovery.js';
-import { GossipMembers } from './gossip/gossip-members.js';
+import { type MemberEventKind, GossipMembers } from './gossip/gossip-members.js';
 import { GossipPortService } from './gossip/gossip-port.service.js';
 import { chooseProfile, type Profile } from './gossip/gossip-options.js';
 import type { KeyRing } from './core/key-ring.js';
@@ -31,7 +31,6 @@ import { KeySourceService } from './keys/key-source.service.js';
 import { GossipKeys } from './keys/keys.js';
 import { RegistrationService } from './keys/registration.service.js';
 import { GossipNotesService } from './gossip-notes.service.js';
-import type { MemberEventKind } from './gossip/member-events.js';
 
 const announcements = {
   joined: memberJoined,
@@ -83,9 +82,9 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
   }
 
   /** NestJS calls this method before the bus closes, so the last events can still be published. */
-  onModuleDestroy(): Promise<void> {
-    this.#stopping ??= this.#stop();
-    return this.#stopping;
+  async onModuleDestroy(): Promise<void> {
+    if (this.#running !== undefined) this.#stopping ??= stopAll(this.#running);
+    await this.#stopping;
   }
 
   listMembers(): Member[] {
@@ -176,10 +175,6 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     const { healthScore, members, notes } = this.getStats();
     const { startedAt } = this.#running.gossip.facts;
     this.bus.publish(membershipMetrics, { node: this.node, startedAt, healthScore, members, notes });
-  }
-
-  async #stop(): Promise<void> {
-    if (this.#running !== undefined) await stopAll(this.#running);
   }
 }
 

@@ -1,20 +1,11 @@
 import { getErrorMessage, formatAddress } from '@das/kernel';
-import { StartError } from '@das/platform';
+import { type HttpListener, StartError, closeServer } from '@das/platform';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
 
-export interface MetricsListener {
-  readonly url: string;
-  close(): Promise<void>;
-}
-
 /** Serves GET /metrics with the result of `text()`. @throws StartError if the server cannot listen on the address. */
-export async function listenForMetrics(
-  host: string,
-  port: number,
-  text: () => Promise<string>,
-): Promise<MetricsListener> {
+export async function listenForMetrics(host: string, port: number, text: () => Promise<string>): Promise<HttpListener> {
   const server = createServer((request, response) => {
     const reply = (status: number, body: string, type = 'text/plain'): void =>
       void response.writeHead(status, { 'content-type': type }).end(body);
@@ -29,12 +20,5 @@ export async function listenForMetrics(
     throw new StartError(`port ${port} on ${host} cannot be used for metrics (${getErrorMessage(error)})`, { hint });
   });
   const bound = (server.address() as AddressInfo).port;
-  return {
-    url: `http://${formatAddress(host, bound)}/metrics`,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        server.closeAllConnections();
-      }),
-  };
+  return { url: `http://${formatAddress(host, bound)}/metrics`, close: () => closeServer(server) };
 }

@@ -8,6 +8,7 @@ import {
   type Logger,
   NODE_ID,
   type Export,
+  type HttpListener,
   isExported,
   loadSdk,
 } from '@das/platform';
@@ -16,7 +17,7 @@ import type { Cancel, NodeId, Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { TelemetrySettings } from './config.js';
 import { TelemetryView } from './core/view.js';
-import { type MetricsListener, listenForMetrics } from './metrics-listener.js';
+import { listenForMetrics } from './metrics-listener.js';
 import { observeMetrics } from './observe-metrics.js';
 import { ReporterService } from './reporter.service.js';
 
@@ -29,7 +30,7 @@ const sampleMs = 1_000;
 /** Samples the {@link TelemetryView}, and exports its metrics to Prometheus and OpenTelemetry collectors. */
 @Injectable()
 export class TelemetryService implements OnApplicationBootstrap, OnApplicationShutdown {
-  #listener: MetricsListener | undefined;
+  #listener: HttpListener | undefined;
   #export: Export | undefined;
   #stopSampling: Cancel = () => undefined;
 

@@ -1,8 +1,7 @@
-import { ClusterClient, Condition, abandonJob } from '@das/api-client';
+import { ClusterClient, Condition, abandonJob, hasCode } from '@das/api-client';
 import { type JobView, api } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
-import { hasCode } from './errors.js';
 import { type Launch, type StartedJob, describeCode, toSandboxSubmission, toStartedJob } from './launcher.js';
 import type { Caller } from './pool/caller.js';
 import type { PoolSource } from './pool/worker-script.js';

@@ -1,4 +1,3 @@
-import { ProblemError } from '@das/api-client';
 import type { Failure } from '@das/contracts';
 import { createError, isError } from './pool/error-values.js';
 
@@ -85,10 +84,6 @@ export class JobError extends RemoteError {
     super(`job ${job} ${state === 'failed' ? 'failed' : 'was cancelled'}`, failure);
   }
 }
-
-/** Returns true if the cluster has rejected a request with this code. @internal */
-export const hasCode = (thrown: unknown, code: string): thrown is ProblemError =>
-  thrown instanceof ProblemError && thrown.problem.code === code;
 
 /** The code cannot run with the files and the rights of this program. Nothing has run. */
 export class WorkspaceError extends Error {

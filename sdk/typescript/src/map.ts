@@ -1,6 +1,6 @@
-import { type CompletedItem, JobFeeder, followCompleted } from '@das/api-client';
+import { type CompletedItem, JobFeeder, followCompleted, hasCode } from '@das/api-client';
 import type { Connection } from './connection.js';
-import { JobError, hasCode } from './errors.js';
+import { JobError } from './errors.js';
 import { toSettled } from './job.js';
 import { checkParams } from './items.js';
 import type { Launch, StartedJob } from './launcher.js';

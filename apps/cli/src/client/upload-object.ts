@@ -2,11 +2,10 @@ import type { ClientRequest } from 'node:http';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { readFileChunks } from '@das/bundles';
-import { type ClusterClient, type RequestOptions, ProblemError } from '@das/api-client';
+import { type ClusterClient, type RequestOptions, ProblemError, hasCode } from '@das/api-client';
 import { type HttpRequest, api, toHttpRequest } from '@das/contracts';
 import pMap from 'p-map';
 import { UsageError } from '../core/parse.js';
-import { hasCode } from '../errors.js';
 import { startRequest } from './cli-client.js';
 
 /** A file, or bytes in memory, that are sent as an object. */

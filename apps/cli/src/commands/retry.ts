@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { ClusterClient } from '@das/api-client';
+import { type ClusterClient, hasCode } from '@das/api-client';
 import {
   type JobView,
   type Origin,
@@ -16,7 +16,6 @@ import { followImports, needsFiles } from '@das/sent-files';
 import { withWaitNotes } from '../client/wait-notes.js';
 import { type Context, withOneClient, withoutFlags } from '../context.js';
 import { UsageError, findGiven } from '../core/parse.js';
-import { hasCode } from '../errors.js';
 import { isArchive, isFolder } from '../input/code.js';
 import {
   createOrigin,

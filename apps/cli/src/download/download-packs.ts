@@ -2,12 +2,11 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { cutFromPack } from '@das/bundles';
-import { type ClusterClient, NoClusterError, ProblemError, readBody } from '@das/api-client';
+import { type ClusterClient, NoClusterError, ProblemError, readBody, hasCode } from '@das/api-client';
 import { type OutputFile, api } from '@das/contracts';
 import { groupBy } from '@das/kernel';
 import { yieldTurn } from '@das/platform/basics';
 import pMap from 'p-map';
-import { hasCode } from '../errors.js';
 import { toOutputError } from '../process-io.js';
 import { toPartPath } from './download-plan.js';
 

@@ -4,14 +4,14 @@ import ui from '../ui/ui.module.css';
 import { type Draft, selectFields } from './draft.js';
 import styles from './submit.module.css';
 
-interface Props {
+export interface FormProps {
   readonly draft: Draft;
   readonly fields: readonly OptionField[];
   readonly change: (changes: Partial<Draft>) => void;
 }
 
 /** A form for the options of a job. The common options are always visible. Each other group is open if it contains a value. */
-export function OptionFields({ draft, fields, change }: Props) {
+export function OptionFields({ draft, fields, change }: FormProps) {
   const set = (path: string, text: string): void => {
     const { [path]: _, ...others } = draft.options;
     change({ options: text === '' ? others : { ...others, [path]: text } });

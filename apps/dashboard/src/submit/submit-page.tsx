@@ -1,4 +1,3 @@
-import type { OptionField } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
 import { useEffect, useEffectEvent, useRef, useState, type DragEvent, type SyntheticEvent } from 'react';
 import { RequestError } from '../api.js';
@@ -8,6 +7,7 @@ import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import { findKind, findRaisingLine, isScript, toInputKind, type Draft } from './draft.js';
 import type { Marked } from './editor.js';
+import type { FormProps } from './option-fields.js';
 import { Options } from './options.js';
 import { ScriptPanel, useInspection } from './script-panel.js';
 import { startJob, startSample, sampleItems } from './start-job.js';
@@ -56,12 +56,6 @@ export function SubmitPage({ query }: { readonly query: URLSearchParams }) {
   if (error !== null) return <Failed error={error} retry={() => void refetch()} />;
   if (fields === undefined) return <Loading />;
   return <SubmitForm draft={draft} fields={fields} change={change} />;
-}
-
-interface FormProps {
-  readonly draft: Draft;
-  readonly fields: readonly OptionField[];
-  readonly change: (changes: Partial<Draft>) => void;
 }
 
 function SubmitForm({ draft, fields, change }: FormProps) {

@@ -56,8 +56,6 @@ export interface EntryQuery {
   readonly encoded?: StoredObject | undefined;
 }
 
-/** Returns the file extensions of a language, the preferred one first. */
-
 /** The code of jobs: a single script or a bundle of files. */
 @Injectable()
 export class JobCode {

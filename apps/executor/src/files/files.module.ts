@@ -1,4 +1,4 @@
-import type { Clock, NodeId } from '@das/kernel';
+import type { NodeId } from '@das/kernel';
 import { DirectPages } from '@das/objects';
 import { CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { StoreClient } from '@das/store-client';
@@ -8,14 +8,6 @@ import { StopSignal } from '../store/stop-signal.js';
 import { WorkersModule } from '../workers/workers.module.js';
 import { FileSpool } from './file-spool.js';
 import { INPUT_OBJECTS, InputFiles, connectForInput } from './input-files.js';
-
-const createInputClient = (
-  clock: Clock,
-  createId: () => string,
-  store: StoreClient,
-  stop: StopSignal,
-  direct: DirectPages,
-) => connectForInput({ clock, createId }, store, stop.signal, direct);
 
 function createFileSpool(
   settings: ExecutorSettings,
@@ -36,7 +28,7 @@ function createFileSpool(
     InputFiles,
     {
       provide: INPUT_OBJECTS,
-      useFactory: createInputClient,
+      useFactory: connectForInput,
       inject: [CLOCK, NEW_ID, StoreClient, StopSignal, DirectPages],
     },
     {

@@ -4,12 +4,13 @@ import type { BundleFile } from '@das/bundles';
 import { type ErrorCode, Fault, readObjectPage } from '@das/contracts';
 import type { Clock, JobId, NodeId } from '@das/kernel';
 import { type DirectPages, ObjectCache, ObjectClient, type ObjectLease } from '@das/objects';
-import { CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID, type ServiceContext } from '@das/platform';
+import { type Logger, CLOCK, LOGGER, NEW_ID, NODE_ID } from '@das/platform';
 import { removeFolder } from '@das/sandbox';
 import { NodeIncompatibleError, type Page, type Pages, type PooledWorker } from '@das/workers';
 import type { StoreClient } from '@das/store-client';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { ExecutorSettings, cacheBytesMax, getCodeCacheFolder, isSshHost } from '../config.js';
+import type { StopSignal } from '../store/stop-signal.js';
 import { WorkersService } from '../workers/workers.service.js';
 import { FilePages, listFirstObjects } from './file-pages.js';
 import type { OpenedObject } from './script-objects.js';
@@ -164,10 +165,11 @@ const waitMs: Partial<Record<ErrorCode, number>> = { OBJECTS_UNAVAILABLE: 2_000,
  * object storage is unavailable, a request throws NodeIncompatibleError after {@link waitMs}, so that other jobs can use the slot.
  */
 export function connectForInput(
-  { clock, createId }: Pick<ServiceContext, 'clock' | 'createId'>,
+  clock: Clock,
+  createId: () => string,
   store: StoreClient,
-  signal: AbortSignal,
-  direct?: DirectPages,
+  { signal }: StopSignal,
+  direct: DirectPages,
 ): ObjectClient {
   // Time of the first failed request since the last successful one. All requests share this time, so that they give up together.
   let failingSince: number | undefined;

@@ -5,7 +5,7 @@ import process from 'node:process';
 import { type ExecutorHeartbeat, type LocalReport, softwareVersion } from '@das/contracts';
 import { CLOCK, localReportChannel } from '@das/platform';
 import { type ExecutorState, decideRetirement } from '@das/executor-core';
-import type { Clock } from '@das/kernel';
+import { type Clock, tryOr } from '@das/kernel';
 import { Inject, Injectable } from '@nestjs/common';
 import { type ExecutorConfig, ExecutorSettings } from '../config.js';
 
@@ -33,14 +33,8 @@ export function describeNodeRequests({
   DAS_AUTOSCALED,
 }: ExecutorConfig): Pick<ExecutorHeartbeat, 'requestsNodes' | 'requestDelay'> {
   if (!existsSync(resolve(DAS_HOME, 'allocators'))) return DAS_AUTOSCALED === 'true' ? { requestsNodes: true } : {};
-  try {
-    return {
-      requestsNodes: true,
-      requestDelay: readFileSync(resolve(DAS_HOME, 'allocation-delay'), 'utf8').slice(0, 250),
-    };
-  } catch {
-    return { requestsNodes: true };
-  }
+  const delay = tryOr(() => readFileSync(resolve(DAS_HOME, 'allocation-delay'), 'utf8'), undefined);
+  return { requestsNodes: true, ...(delay !== undefined && { requestDelay: delay.slice(0, 250) }) };
 }
 
 /** Asks the supervisor to stop a node that is idle, or that has reached its time limit. */

@@ -1,6 +1,5 @@
 import type { JobEvent, Note } from '@das/contracts';
-import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
-import { getErrorMessage } from '@das/kernel';
+import { type Cancel, type Clock, type JobId, withTimeout, getErrorMessage } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG, LOGGER, type Logger } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';

@@ -13,12 +13,21 @@ import { decodeMeta } from '../core/meta.js';
 import { DepartedMembers, type KnownMember } from '../core/presence.js';
 import { RoundTrips } from '../core/round-trips.js';
 import { describeAddress } from './bus-address.js';
-import { createDelegates } from './gossip-delegates.js';
 import { toMemberlistOptions } from './gossip-options.js';
 import { toMember } from './member-view.js';
 import type { GossipNotesService } from '../gossip-notes.service.js';
 import { PublishedAttributes } from './published-attributes.js';
-import type { MemberEventKind, MemberListener } from './member-events.js';
+
+/**
+ * Time after the start of a node in which it does not warn about an older node with the same name (ms). After a restart, this may be the
+ * previous run of the node itself, which other nodes still report.
+ */
+const previousRunMs = 10_000;
+
+/** `updated`: the member has new attributes or refuted a suspicion. */
+export type MemberEventKind = 'joined' | 'suspected' | 'dead' | 'left' | 'updated';
+/** Receives the events of each member once and in order. */
+type MemberListener = (kind: MemberEventKind, member: Member) => void;
 
 /** Runs gossip on this node, and lists the members in the format that all services use. */
 export class GossipMembers {
@@ -98,16 +107,37 @@ export class GossipMembers {
     return [...known, ...this.#departed.list(this.context.clock.monotonic()).filter(({ name }) => !names.has(name))];
   }
 
+  /** Passes the events of the gossip library (memberlist) to this service. */
   #bindDelegates(): Delegates {
-    return createDelegates({
-      self: this.context.node,
-      startedAt: this.facts.startedAt,
-      clock: this.context.clock,
-      notes: this.options.notes,
-      encodeMeta: (limit) => this.facts.encode(limit),
-      onMemberChanged: (kind, member) => this.#onMemberChanged(kind, member),
-      onProbed: (name, rttMs) => this.#roundTrips.recordProbe(name, rttMs),
-    });
+    return {
+      nodeMeta: (limit) => this.facts.encode(limit),
+      onJoin: (member) => this.#onMemberChanged('joined', member),
+      onSuspect: (member) => this.#onMemberChanged('suspected', member),
+      onLeave: (member) => this.#onMemberChanged(member.state === 'left' ? 'left' : 'dead', member),
+      onUpdate: (member) => this.#onMemberChanged('updated', member),
+      onRefute: (member) => this.#onMemberChanged('updated', member),
+      onConflict: (existing, other) => this.#reportConflict(existing, other),
+      onPing: ({ name }, rttMs) => this.#roundTrips.recordProbe(name, rttMs),
+      onNote: ({ code, detail, peer }) => this.options.notes.note(code, detail, peer),
+    };
+  }
+
+  #reportConflict(existing: Gossiped, other: Gossiped): void {
+    const { node, clock } = this.context;
+    const { notes } = this.options;
+    const { startedAt } = this.facts;
+    if (existing.name !== node) {
+      const addresses = `${formatAddress(existing)} and ${formatAddress(other)}`;
+      notes.note(
+        'nameConflict',
+        `two nodes are called ${other.name}, at ${addresses}; the second is ignored`,
+        other.name,
+      );
+      return;
+    }
+    const isPreviousRun = (decodeMeta(other.meta)?.startedAt ?? 0) < startedAt;
+    if (isPreviousRun && clock.now() - startedAt < previousRunMs) return;
+    notes.note('ownName', nameConflictMessage(node, formatAddress(other)));
   }
 
   #onMemberChanged(kind: MemberEventKind, gossiped: Gossiped): void {
@@ -142,3 +172,6 @@ const descriptions: Readonly<Record<MemberEventKind, string>> = {
   left: 'left',
   updated: 'has new attributes',
 };
+
+export const nameConflictMessage = (name: string, address: string): string =>
+  `two processes run as node ${name}: the other one is at ${address}; start one of them with another --name`;

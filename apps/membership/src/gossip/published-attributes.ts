@@ -2,13 +2,12 @@ import { readFile } from 'node:fs/promises';
 import {
   type BodyOf,
   type Labels,
-  type Member,
   type NodeRole,
-  memberSchema,
   type nodeAttributes,
+  memberSchema,
   softwareVersion,
 } from '@das/contracts';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, succeeds } from '@das/kernel';
 import { type ServiceContext, attributesEveryMs } from '@das/platform';
 import { membershipLimits } from '../limits.js';
 import { type MemberFacts, encodeMeta } from '../core/meta.js';
@@ -16,16 +15,6 @@ import { LocalServices } from '../core/local-services.js';
 import type { GossipNotesService } from '../gossip-notes.service.js';
 
 const readEveryMs = 1_000;
-
-/** Reports the route that the relay of this machine writes into a file, now and then repeatedly. Skips a missing or damaged file. */
-function watchRouteFile(file: string, clock: Clock, onRoute: (route: Member['route']) => void): Cancel {
-  const read = (): void =>
-    void readFile(file, 'utf8')
-      .then((text) => onRoute(memberSchema.shape.route.parse(JSON.parse(text))))
-      .catch(() => undefined);
-  read();
-  return clock.callEvery(readEveryMs, read);
-}
 
 /**
  * The attributes that this node publishes in its gossip metadata. The other services of the node report their attributes to the membership
@@ -64,13 +53,14 @@ export class PublishedAttributes {
     this.#cancels.push(clock.callEvery(attributesEveryMs, () => this.#scheduleUpdate()));
   }
 
-  /** Publishes the route in this file, until {@link stop}. */
+  /** Publishes the route that the relay of this machine writes into a file, until {@link stop}. Skips a missing or damaged file. */
   followRoute(file: string): void {
-    const cancel = watchRouteFile(file, this.context.clock, (route) => {
-      this.#route = route;
+    const read = async (): Promise<void> => {
+      this.#route = memberSchema.shape.route.parse(JSON.parse(await readFile(file, 'utf8')));
       this.#scheduleUpdate();
-    });
-    this.#cancels.push(cancel);
+    };
+    void succeeds(read());
+    this.#cancels.push(this.context.clock.callEvery(readEveryMs, () => void succeeds(read())));
   }
 
   stop(): void {

@@ -12,6 +12,10 @@ export class ProblemError extends Error {
   }
 }
 
+/** Returns whether the cluster has rejected a request with this code. */
+export const hasCode = (thrown: unknown, code: Problem['code']): thrown is ProblemError =>
+  thrown instanceof ProblemError && thrown.problem.code === code;
+
 /**
  * No node responded. The caller can repeat the request later. A request that changes data may have been executed, although no response
  * arrived.

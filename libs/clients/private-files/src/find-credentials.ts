@@ -50,11 +50,12 @@ export function isCredentialFile(path: string): boolean {
   return isCredential(path, { bytes: stats.size, readHead: () => tryRead(() => readStart(path, headBytes)) ?? '' });
 }
 
-function readStart(path: string, bytes: number): string {
+/** Returns the first bytes of a file as text. @throws file system errors. */
+export function readStart(path: string, bytes: number, encoding: BufferEncoding = 'latin1'): string {
   const file = openSync(path, 'r');
   const head = Buffer.allocUnsafe(bytes);
   try {
-    return head.toString('latin1', 0, readSync(file, head));
+    return head.toString(encoding, 0, readSync(file, head));
   } finally {
     closeSync(file);
   }

@@ -10,7 +10,7 @@ export {
   softwarePlaces,
 } from './core/home-places.js';
 export { hasSecretName, isOwnerOnly } from './core/unnamed-files.js';
-export { findCredentials, isCredentialFile, locateInHome } from './find-credentials.js';
+export { findCredentials, isCredentialFile, locateInHome, readStart } from './find-credentials.js';
 export {
   installationMarkers,
   listNearEnvironmentFiles,

@@ -16,6 +16,7 @@ export {
   findProgram,
   findShellProgram,
   getInstallFolder,
+  hasRight,
   installCommand,
   listProgramFolders,
 } from './machine/find-program.js';

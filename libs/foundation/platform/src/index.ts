@@ -40,7 +40,7 @@ export {
 } from './service/settings.js';
 export { loadSecretBox, loadVariablesKey } from './credentials/variables-key.js';
 export { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
-export { createListenError } from './service/health.js';
+export { type HttpListener, closeServer, createListenError } from './service/health.js';
 export { type StartOptions, startService } from './service/start-service.js';
 export { limitHeapGrowth } from './service/heap-growth.js';
 export { exitCodes, runMain, describeStartFailure } from './service/run-main.js';

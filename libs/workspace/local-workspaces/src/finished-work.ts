@@ -4,9 +4,8 @@ import { tryOr } from '@das/kernel';
 import { splitRecordedRows } from './core/journal/recorded-part.js';
 import { parseJournal } from './core/journal/records.js';
 import type { JournalScan, FoundJournal } from './core/journal/recovery.js';
+import type { JournalEntry } from './manifests/journal-folder.js';
 import { decodeResults } from './recorded-results.js';
-
-type JournalEntry = Range & { readonly name: string };
 
 interface JournalFiles {
   list(): Promise<{ readonly journals: readonly JournalEntry[]; readonly isLost: boolean }>;

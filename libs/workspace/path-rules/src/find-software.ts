@@ -1,11 +1,10 @@
 import { execFile } from 'node:child_process';
-import { closeSync, openSync, readSync } from 'node:fs';
 import { basename, isAbsolute, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { findShellProgram, getUserFolder } from '@das/platform/basics';
 import { startLimitMs } from '@das/kernel';
 import { type WorkspaceManifest, listCommandWords } from '@das/local-workspaces';
-import { tryRead } from '@das/private-files';
+import { tryRead, readStart } from '@das/private-files';
 
 type Job = Pick<WorkspaceManifest, 'folder' | 'codeFolder' | 'code' | 'interpreter' | 'variables' | 'shellText'>;
 
@@ -50,15 +49,8 @@ function findPythons(words: ReadonlyArray<string | undefined>, folder: string, v
 }
 
 function readShebang(path: string): string | undefined {
-  const file = tryRead(() => openSync(path, 'r'));
-  if (file === undefined) return undefined;
-  const head = Buffer.alloc(256);
-  try {
-    readSync(file, head);
-  } finally {
-    closeSync(file);
-  }
-  return /^#! *(?:\S*\/env +(?:-S +)?)?([^\s\0]+)/.exec(head.toString())?.[1];
+  const head = tryRead(() => readStart(path, 256, 'utf8')) ?? '';
+  return /^#! *(?:\S*\/env +(?:-S +)?)?([^\s\0]+)/.exec(head)?.[1];
 }
 
 /** An interpreter that fails has no places. */

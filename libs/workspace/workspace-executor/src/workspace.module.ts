@@ -1,7 +1,7 @@
 import { ExecutorHost, WorkspaceJobs } from '@das/environments';
 import type { Clock } from '@das/kernel';
 import { Flusher, ManifestFolder } from '@das/local-workspaces';
-import { CLOCK, CommonSettings, ENVIRONMENT, type Env, LOGGER, type Logger } from '@das/platform';
+import { type Env, type Logger, CLOCK, ENVIRONMENT, LOGGER } from '@das/platform';
 import { Global, Module } from '@nestjs/common';
 import { WorkspaceSettings } from './config.js';
 import { MachineService } from './environments/machine.service.js';
@@ -11,7 +11,6 @@ import { SharedStorage } from './environments/shared-storage.js';
 import { TransferEnvironments } from './environments/transfer-environments.js';
 import { Workspaces } from './environments/workspaces.js';
 import { WriteConfiner } from './environments/write-confiner.js';
-import { ApiRoutes } from './remote/dialer.js';
 import { RemoteJobs } from './remote/remote-jobs.js';
 import { WorkspaceJobsService } from './workspace-jobs.service.js';
 
@@ -19,9 +18,6 @@ const createManifestFolder = (env: Env) => new ManifestFolder(env);
 
 const createChecker = (manifests: ManifestFolder, executor: ExecutorHost, clock: Clock) =>
   new ManifestChecker(manifests, executor, clock);
-
-const createRoutes = ({ DAS_JOINED_URLS, DAS_TUNNEL_FOLDER }: CommonSettings) =>
-  new ApiRoutes(DAS_JOINED_URLS?.split(',') ?? [], DAS_TUNNEL_FOLDER);
 
 const createFlusher = (log: Logger) =>
   new Flusher((error) =>
@@ -43,7 +39,6 @@ const createFlusher = (log: Logger) =>
     Workspaces,
     WorkspaceSettings,
     WriteConfiner,
-    { provide: ApiRoutes, useFactory: createRoutes, inject: [CommonSettings] },
     { provide: Flusher, useFactory: createFlusher, inject: [LOGGER] },
     { provide: ManifestFolder, useFactory: createManifestFolder, inject: [ENVIRONMENT] },
     { provide: ManifestChecker, useFactory: createChecker, inject: [ManifestFolder, ExecutorHost, CLOCK] },

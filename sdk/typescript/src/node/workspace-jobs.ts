@@ -1,8 +1,9 @@
+import { hasCode } from '@das/api-client';
 import type { Credentials } from '@das/cluster-home';
 import { type JobView, type ReplyOf, type api, workspaceKeyHeader } from '@das/contracts';
 import { succeeds } from '@das/kernel';
 import type { ProgramFacts } from '@das/local-workspaces';
-import { WorkspaceError, hasCode } from '../errors.js';
+import { WorkspaceError } from '../errors.js';
 import { type Grant, type Launch, type StartedJob, describeCode } from '../launcher.js';
 import { assembleSubmission } from '../submission.js';
 import type { Env } from './discovery.js';

@@ -1,8 +1,8 @@
-import { type CompletedItem, JobFeeder, followCompleted } from '@das/api-client';
+import { type CompletedItem, JobFeeder, followCompleted, hasCode } from '@das/api-client';
 import { type Failure, abortedItemsMax, api } from '@das/contracts';
 import { type Cancel, succeeds } from '@das/kernel';
 import type { Connection } from '../connection.js';
-import { CallError, JobError, hasCode } from '../errors.js';
+import { CallError, JobError } from '../errors.js';
 import { explainCallFailure, explainError } from '../hints.js';
 import type { StartedJob } from '../launcher.js';
 import { isInputClosed, openInput } from '../map.js';

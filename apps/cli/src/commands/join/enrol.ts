@@ -1,5 +1,6 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { hasCode } from '@das/api-client';
 import {
   type JoinReply,
   type NodeCredential,
@@ -14,7 +15,6 @@ import { toReachableUrls } from '@das/supervisor';
 import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
-import { hasCode } from '../../errors.js';
 import type { StartOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
 import { requestCredential } from './request-credential.js';

@@ -1,8 +1,7 @@
 import type { Readable } from 'node:stream';
-import { type ClusterClient, Condition, JobFeeder, abandonJob, followCompletedLines } from '@das/api-client';
+import { type ClusterClient, Condition, JobFeeder, abandonJob, followCompletedLines, hasCode } from '@das/api-client';
 import { type JobView, api, getResultKind, nameItem } from '@das/contracts';
 import type { Context } from '../../context.js';
-import { hasCode } from '../../errors.js';
 import type { Upload } from '../../input/input.js';
 import { liveInput, readLiveItems } from '../../input/live-items.js';
 import type { JobMode } from '../../modes/mode.js';

@@ -1,5 +1,5 @@
 /* A workspace job runs only while the person wants it. Without its client, it is cancelled, or paused if it is detached (ADR 121). */
-import { type ClusterClient, ProblemError } from '@das/api-client';
+import { type ClusterClient, ProblemError, hasCode } from '@das/api-client';
 import { type JobView, api, isJobEnded } from '@das/contracts';
 import {
   type Ending,
@@ -9,7 +9,6 @@ import {
   toWorkspaceId,
 } from '@das/local-workspaces';
 import { endManifest } from '@das/file-service';
-import { hasCode } from '../../errors.js';
 import { readUnflushed } from './unflushed.js';
 
 /** A client that was killed during its submission has not stored the ID of its job. It is searched among this many new jobs. */

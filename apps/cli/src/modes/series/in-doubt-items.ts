@@ -48,7 +48,7 @@ export async function readInDoubtItems(
     for (const line of lines.slice(0, inDoubtItemsMax - doubts.length)) {
       const { item: number } = JSON.parse(line) as { item: number };
       const [text = ''] = await readItems(client, job, { from: number, to: number + 1 });
-      const recorded = selectRecords(records, files.listPossibleInputs(text, number));
+      const recorded = selectRecords(records, files.listPossibleInputs(files.parse(text), number));
       doubts.push({ number, item: files.parse(text), ...compareFiles(recorded) });
     }
   return { doubts, total: group.items };

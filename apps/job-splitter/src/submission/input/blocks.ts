@@ -2,8 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { Fault, limits } from '@das/contracts';
 import { changesAsNumber } from '@das/input';
 import { getErrorMessage, isNestedDeeper } from '@das/kernel';
-import type { BlockBuilder } from '../block-builder.js';
-import type { Block } from '../block-builder.js';
+import type { BlockBuilder, Block } from '../block-builder.js';
 
 /** The content of a line: `json` is a JSON value, and `text` is a string. `guessedJson` is a JSON value that may be meant as text. */
 export type LineKind = 'json' | 'guessedJson' | 'text';

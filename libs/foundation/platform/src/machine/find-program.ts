@@ -64,11 +64,15 @@ export function findShellProgram(word: string, folder: string, path: string | un
   return entries.map((entry) => resolve(folder, entry, word)).find(isExecutable);
 }
 
-function isExecutable(file: string): boolean {
+/** Asks the kernel whether this process has a right, such as `W_OK`. */
+export function hasRight(path: string | Buffer, right: number): boolean {
   try {
-    accessSync(file, constants.X_OK);
-    return statSync(file).isFile();
+    accessSync(path, right);
+    return true;
   } catch {
     return false;
   }
 }
+
+const isExecutable = (file: string): boolean =>
+  hasRight(file, constants.X_OK) && tryOr(() => statSync(file).isFile(), false);

@@ -27,7 +27,7 @@ export async function checkHealth(
   return { ready: reasons.length === 0, reasons };
 }
 
-export interface HealthListener {
+export interface HttpListener {
   readonly url: string;
   close(): Promise<void>;
 }
@@ -40,7 +40,7 @@ export async function listenForHealth(
   host: string,
   port: number,
   health: () => Promise<Health>,
-): Promise<HealthListener> {
+): Promise<HttpListener> {
   const server = createServer((request, response) => {
     const respond = (status: number, body: unknown): void => {
       response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
@@ -53,14 +53,15 @@ export async function listenForHealth(
   await once(server.listen(port, host), 'listening').catch((error: unknown) => {
     throw createListenError(error, host, port, 'DAS_HEALTH_PORT');
   });
-  return {
-    url: getBaseUrl(server, host),
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        server.closeAllConnections();
-      }),
-  };
+  return { url: getBaseUrl(server, host), close: () => closeServer(server) };
+}
+
+/** Stops a server without waiting for its clients. */
+export function closeServer(server: Server): Promise<void> {
+  return new Promise((resolve) => {
+    server.close(() => resolve());
+    server.closeAllConnections();
+  });
 }
 
 /** Creates an error with the reason why the server cannot listen on the address. */

@@ -1,4 +1,4 @@
-import { type ClusterClient, ProblemError } from '@das/api-client';
+import { type ClusterClient, hasCode } from '@das/api-client';
 import { type JoinReply, type NodeView, api, softwareVersion, sshLabel } from '@das/contracts';
 import { splitPin } from '@das/platform/basics';
 import { Obstacle } from '../core/obstacles.js';
@@ -13,9 +13,6 @@ export interface Applicant extends Enrolment {
   /** The node runs only jobs that name it. */
   readonly isReserved: boolean;
 }
-
-const hasCode = (thrown: unknown, code: string): boolean =>
-  thrown instanceof ProblemError && thrown.problem.code === code;
 
 /** Returns the node with this name, if the cluster lists it. @throws the errors of the client. */
 export const findNode = async (client: ClusterClient, name: string): Promise<NodeView | undefined> =>

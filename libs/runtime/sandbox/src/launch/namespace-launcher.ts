@@ -1,5 +1,6 @@
-import { accessSync, constants } from 'node:fs';
+import { constants } from 'node:fs';
 import process from 'node:process';
+import { hasRight } from '@das/platform/basics';
 
 /*
  * Ubuntu gives user namespaces only to programs with an AppArmor profile, and to the programs that they execute. So an administrator
@@ -10,14 +11,7 @@ import process from 'node:process';
 const locateLauncher = (group: number | '*'): string => `/usr/local/libexec/das-node/${group}/env`;
 const profileFile = '/etc/apparmor.d/das-node';
 
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}
+const isExecutable = (path: string): boolean => hasRight(path, constants.X_OK);
 
 /** Prepends the launcher of one of the user's groups to a command that creates user namespaces. Root needs no launcher. */
 export function withNamespaceLauncher(command: readonly [string, ...string[]]): [string, ...string[]] {

@@ -10,10 +10,8 @@ import { ForkServerLauncher, type ModuleLoader } from '../fork-server/fork-serve
 import { listSystemFolders } from './system-folders.js';
 import { listSystemSettings } from './system-settings.js';
 
-export interface BubblewrapOptions {
-  readonly interpreter: string;
-  /** Folders that the interpreter needs. They can be anywhere on the host. */
-  readonly prefixes: readonly string[];
+export interface CommonSandboxOptions {
+  /** The modules of Python workers. */
   readonly loadModules: ModuleLoader;
   /** The folder that contains the workers' folders. */
   readonly root: string;
@@ -21,6 +19,12 @@ export interface BubblewrapOptions {
   readonly codeRoot: string;
   readonly shared: SharedFolders;
   readonly clock: Clock;
+}
+
+export interface BubblewrapOptions extends CommonSandboxOptions {
+  readonly interpreter: string;
+  /** Folders that the interpreter needs. They can be anywhere on the host. */
+  readonly prefixes: readonly string[];
   /** The name or path of bubblewrap. */
   readonly bwrap: string;
   /** True if the sandbox needs its own user namespace, because the node does not run as root. */

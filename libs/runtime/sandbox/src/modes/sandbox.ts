@@ -1,35 +1,26 @@
 import process from 'node:process';
 import type { SandboxMode } from '@das/contracts';
-import { type Clock, getErrorMessage, startLimitMs } from '@das/kernel';
+import { getErrorMessage, startLimitMs } from '@das/kernel';
 import { findProgram } from '@das/platform/basics';
 import { type RefusedSandbox, suggestFix, suggestProcFix, formatRefusals } from '../core/refusals.js';
-import type { SharedFolders } from '../core/bwrap-args.js';
 import { DirectLauncher } from '../launch/direct-launcher.js';
 import { NoSandboxError, NotStartedError } from '../launch/errors.js';
 import type { Launcher } from '../launch/launcher.js';
 import type { FoundPython } from './find-python.js';
-import { ForkServerLauncher, type ModuleLoader } from '../fork-server/fork-server-launcher.js';
+import { ForkServerLauncher } from '../fork-server/fork-server-launcher.js';
 import { systemPaths, withHomeLinks } from './system-folders.js';
 import { LandlockSandbox } from './landlock.js';
-import { BubblewrapSandbox } from './bubblewrap.js';
+import { type CommonSandboxOptions, BubblewrapSandbox } from './bubblewrap.js';
 
 export type SandboxChoice = SandboxMode | 'auto';
 
-export interface SandboxOptions {
+export interface SandboxOptions extends CommonSandboxOptions {
   readonly choice: SandboxChoice;
   /** With `auto`, the mode `none` is the last candidate. @default false */
   readonly isOptional?: boolean;
   /** True in Kubernetes, where the advice differs. @default false */
   readonly isPod?: boolean;
   readonly python: FoundPython;
-  /** The modules of Python workers. */
-  readonly loadModules: ModuleLoader;
-  /** The folder that contains the workers' folders. */
-  readonly root: string;
-  /** The folder of the code cache, which contains the unpacked code and packages of jobs. */
-  readonly codeRoot: string;
-  readonly shared: SharedFolders;
-  readonly clock: Clock;
   /** The name or path of bubblewrap. @default bwrap */
   readonly bwrap?: string;
   /** Starts a worker with the launcher and waits for its reply. Rejects with the reason if that fails. */

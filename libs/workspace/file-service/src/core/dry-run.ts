@@ -1,7 +1,7 @@
 import type { FileEntry, PathFacts, Zone } from '@das/contracts/file-protocol';
 import { getName, getParent, listAncestors, listNamesBelow } from '@das/kernel';
 import type { Identity } from '@das/local-workspaces/core';
-import { FallbackError } from '@das/path-rules/core';
+import { FallbackError, fallBack } from '@das/path-rules/core';
 
 /** An entry on the disk of the submitter. */
 export interface DiskEntry extends Pick<FileEntry, 'kind' | 'links' | 'version' | 'device' | 'mode'> {
@@ -68,7 +68,7 @@ export class DryRun {
     const folder = this.#walk(getParent(path)).at(-1)!;
     const entry = this.#find(folder, getName(path));
     if (entry?.origin !== undefined) this.inspectWork(entry.origin);
-    if (entry?.isFinal) throw new FallbackError({ kind: 'unsupported', path, detail: 'returns a path twice' });
+    if (entry?.isFinal) throw fallBack('returns a path twice', path);
     return { folder, entry };
   }
 
@@ -146,8 +146,7 @@ export class DryRun {
   }
 
   #inspect(path: string): ReturnType<Disk['inspect']> {
-    if (this.#inspections.size >= inspectionsMax)
-      throw new FallbackError({ kind: 'unsupported', path, detail: 'changes too many files at once' });
+    if (this.#inspections.size >= inspectionsMax) throw fallBack('changes too many files at once', path);
     const found = this.#inspections.get(path) ?? this.disk.inspect(path);
     this.#inspections.set(path, found);
     return found;

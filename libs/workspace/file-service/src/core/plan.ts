@@ -2,7 +2,7 @@ import type { FileChange } from '@das/contracts/file-protocol';
 import { contains, getName, getParent } from '@das/kernel';
 import { checkDatabases } from './databases.js';
 import { type Disk, type Entry, DryRun } from './dry-run.js';
-import { FallbackError } from '@das/path-rules/core';
+import { FallbackError, fallBack } from '@das/path-rules/core';
 import type { Range, Step } from '@das/local-workspaces/core';
 
 type Change<Kind> = Extract<FileChange, { kind: Kind }>;
@@ -17,8 +17,6 @@ const sticky = 0o1000;
 /** Limits the time for a log that renames large folders again and again. */
 const movesMax = 400_000;
 
-const fallBack = (detail: string, path: string): FallbackError =>
-  new FallbackError({ kind: 'unsupported', path, detail });
 const deny = (detail: string, path: string): FallbackError =>
   new FallbackError({ kind: 'submitterDisk', path, detail });
 const conflict = (path: string): FallbackError => new FallbackError({ kind: 'changed', path, detail: 'written' });

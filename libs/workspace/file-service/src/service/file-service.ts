@@ -29,7 +29,7 @@ import { type FindNodes, LiveAttempts, toCaller } from './live-attempts.js';
 import { OldVersions } from './old-versions.js';
 import { ReadLog, Reader } from './reader.js';
 import { toFallbackReply } from './fallback.js';
-import { FallbackError } from '@das/path-rules';
+import { FallbackError, fallBack } from '@das/path-rules';
 import { ReturnedParts } from './returned-parts.js';
 import { Snapshots } from './snapshots.js';
 import { Writer } from './writer.js';
@@ -217,7 +217,7 @@ export class FileService {
   async #listInputs(request: Request<'inputs' | 'sentInputs'>, node: string): Promise<FileReply> {
     const { manifest, options } = this;
     if (manifest.transfer === undefined || options.openRenderer === undefined)
-      throw new FallbackError({ kind: 'unsupported', detail: 'may not use the programs of a host' });
+      throw fallBack('may not use the programs of a host');
     const inputs = await this.#openInputs();
     const renderer = await options.openRenderer(request.areFiles);
     return request.ask === 'inputs'
@@ -259,6 +259,6 @@ const formatTokenNote = (names: readonly string[]): string =>
 
 function describe(settings: RemoteSettings, arch: string, obstacle: string | undefined): FileReply {
   const detail = arch === process.arch || settings.transfer ? obstacle : `needs the processor ${process.arch}`;
-  if (detail !== undefined) throw new FallbackError({ kind: 'unsupported', detail });
+  if (detail !== undefined) throw fallBack(detail);
   return { answer: 'describe', settings };
 }

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
-import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
+import { type BigIntStats, constants, readSync, readlinkSync } from 'node:fs';
+import { hasRight } from '@das/platform/basics';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts, Zone } from '@das/contracts/file-protocol';
 import { secretBackupMark } from '@das/kernel';
@@ -165,16 +166,6 @@ export class Inspector {
       (unclear & right) === 0 ? (mode & right) !== 0 : hasRight(walker.locate(path), right),
     );
     return granted.reduce((all, right) => all | (right << 6), mode & 0o77);
-  }
-}
-
-/** Asks the kernel whether this process has a right, such as `W_OK`. */
-export function hasRight(address: Buffer, right: number): boolean {
-  try {
-    accessSync(address, right);
-    return true;
-  } catch {
-    return false;
   }
 }
 

@@ -17,7 +17,7 @@ import type { DatabaseGuard } from './database-guard.js';
 import { type Inspector, holdsData } from './inspector.js';
 import type { JobRules } from './job-rules.js';
 import { getCode, toFallbackReason } from './fallback.js';
-import { FallbackError } from '@das/path-rules';
+import { FallbackError, fallBack } from '@das/path-rules';
 import type { Snapshots } from './snapshots.js';
 import { type Walker, pathErrors, withWalker } from './walker.js';
 
@@ -159,8 +159,7 @@ export class Reader {
       if (zone === 'cache') return 'ENOENT';
       throw new FallbackError({ kind: 'changed', path });
     }
-    if (!stats.isFile())
-      throw new FallbackError({ kind: 'unsupported', path, detail: 'reads a pipe, a socket or a device' });
+    if (!stats.isFile()) throw fallBack('reads a pipe, a socket or a device', path);
     const start = Math.min(extent * fileExtentBytes, size);
     const bytes = Math.min(fileExtentBytes, size - start);
     if (bytes > bytesMax) return 'EMSGSIZE';

@@ -12,7 +12,7 @@ import {
   toWorkspaceId,
 } from '@das/local-workspaces';
 import { LateReplays } from './late-replays.js';
-import { FallbackError } from '@das/path-rules';
+import { FallbackError, fallBack } from '@das/path-rules';
 import { completeReplay } from './replay.js';
 
 type Request<Ask> = Extract<FileRequest, { readonly ask: Ask }>;
@@ -60,8 +60,7 @@ export class ReturnedParts {
 
   /** Adds results to a draft. @throws FallbackError if they are too large, or if the disk lacks space. */
   save(draft: RecordDraft, bytes: Uint8Array): void {
-    if (draft.bytes + bytes.length > recordedBytesMax)
-      throw new FallbackError({ kind: 'unsupported', detail: 'returns too many results' });
+    if (draft.bytes + bytes.length > recordedBytesMax) throw fallBack('returns too many results');
     if (bytes.length > readSpareBytes(this.manifests.path))
       throw new FallbackError({ kind: 'submitterDisk', path: this.manifests.path, detail: 'ENOSPC' });
     draft.append(bytes);

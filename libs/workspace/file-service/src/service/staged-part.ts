@@ -11,7 +11,7 @@ import type { Inspector } from './inspector.js';
 import { type OldVersions, type Replacement, ContentDigest } from './old-versions.js';
 import { blockBytes, openDisk } from './real-disk.js';
 import { actOn } from './fallback.js';
-import { FallbackError } from '@das/path-rules';
+import { FallbackError, fallBack } from '@das/path-rules';
 import { StagedContent } from './staged-content.js';
 import { type Walker, withWalker } from './walker.js';
 
@@ -40,9 +40,6 @@ interface StagedFile {
   readonly ranges: Range[];
   receivedBytes: number;
 }
-
-const fallBack = (detail: string, path?: string): FallbackError =>
-  new FallbackError({ kind: 'unsupported', path, detail });
 
 /** A change of an existing file also needs space in that file, and a write needs space for the old bytes. */
 function measureSpace(change: FileChange): number {

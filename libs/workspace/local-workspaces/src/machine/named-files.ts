@@ -123,7 +123,7 @@ export class NamedFiles {
   /** Returns the existing files among the values of an item. If no value is a regular file, words such as `in/{}.txt` count too. */
   findInputs(json: string, number: number): NamedFile[] {
     const item = this.parse(json);
-    return this.#findFileValues(item) ?? findFiles(this.#listPossibleInputs(item, number));
+    return this.#findFileValues(item) ?? findFiles(this.listPossibleInputs(item, number));
   }
 
   /** Returns the existing files among the values of an item, or undefined if none of them is a regular file. */
@@ -135,7 +135,7 @@ export class NamedFiles {
   /** Returns the present state of an item's files. Folders and further words can be outputs, so only their existence counts. */
   describeInputs(json: string, number: number): InputFile[] {
     const item = this.parse(json);
-    const possible = this.#listPossibleInputs(item, number);
+    const possible = this.listPossibleInputs(item, number);
     const inputs = this.#findFileValues(item) ?? findFiles(possible);
     const files = inputs.filter(({ stats }) => stats.isFile());
     const others = new Set([...possible, ...inputs.flatMap(listFirstEntries)]);
@@ -146,11 +146,8 @@ export class NamedFiles {
     ];
   }
 
-  listPossibleInputs(json: string, number: number): string[] {
-    return this.#listPossibleInputs(this.parse(json), number);
-  }
-
-  #listPossibleInputs(item: unknown, number: number): string[] {
+  /** `item` is a value of {@link parse}. */
+  listPossibleInputs(item: unknown, number: number): string[] {
     const isShellText = typeof item === 'string' && runsItems(this.job.shellText ?? '', this.job.code.command?.values);
     const words = flatten(this.#inputWords.fill(isShellText ? removeOutputRedirections(item) : item, number + 1));
     return [...new Set([...this.#listValues(item), ...this.#toPaths(words).flatMap((path) => this.#expand(path))])];

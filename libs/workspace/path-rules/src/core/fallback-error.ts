@@ -6,3 +6,7 @@ export class FallbackError extends Error {
     super(`the file service refuses the request (${fallback.kind})`);
   }
 }
+
+/** Returns the error for something that only a local node can do. */
+export const fallBack = (detail: string, path?: string): FallbackError =>
+  new FallbackError({ kind: 'unsupported', path, detail });

@@ -6,4 +6,4 @@ export {
   toDatabasePath,
 } from './database-files.js';
 export type { NeededPath } from './needed-paths.js';
-export { FallbackError } from './fallback-error.js';
+export { FallbackError, fallBack } from './fallback-error.js';

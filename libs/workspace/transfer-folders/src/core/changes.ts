@@ -1,6 +1,6 @@
 /* Compares a transfer folder before and after a part, and writes the log that the file service replays (ADR 138). */
 import type { FileChange, FileEntry, TransferInput } from '@das/contracts/file-protocol';
-import { pageBytesMin, toDatabaseOfScratchFile, FallbackError } from '@das/path-rules/core';
+import { pageBytesMin, toDatabaseOfScratchFile, FallbackError, fallBack } from '@das/path-rules/core';
 
 /** An entry of a transfer folder, as the host sees it. */
 export interface HostEntry extends Pick<FileEntry, 'kind' | 'bytes' | 'mode' | 'links' | 'target'> {
@@ -32,9 +32,6 @@ export const isUntouched = (old: HostEntry, now: HostEntry): boolean =>
   old.kind === now.kind &&
   old.inode === now.inode &&
   (now.kind === 'folder' ? old.mode === now.mode : old.changedNs === now.changedNs);
-
-const fallBack = (detail: string, path: string): FallbackError =>
-  new FallbackError({ kind: 'unsupported', path, detail });
 
 /** Returns the new and the changed entries, each folder before its content. */
 export const listChangedEntries = ({ before, after }: FolderStates): (readonly [string, HostEntry])[] =>

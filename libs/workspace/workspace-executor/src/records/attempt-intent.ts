@@ -25,10 +25,6 @@ export interface IntentContext {
   readonly flusher: Flusher;
 }
 
-/** Returns whether a later job can keep the results of single items of this attempt. */
-export const needsIntent = ({ functions }: JobSpec, { kind }: Assignment): boolean =>
-  kind === 'map' && !functions.reduce;
-
 /** The write-ahead record of one local attempt (ADR 131). */
 export class AttemptIntent {
   #writing: Promise<void> | undefined;

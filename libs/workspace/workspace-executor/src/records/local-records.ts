@@ -2,7 +2,7 @@ import type { CommitRequest, Ranges } from '@das/contracts';
 import type { AttemptView, WorkerHooks } from '@das/environments';
 import type { Commit } from '@das/executor-core';
 import type { RunResult } from '@das/workers';
-import { AttemptIntent, type IntentContext, needsIntent } from './attempt-intent.js';
+import { type IntentContext, AttemptIntent } from './attempt-intent.js';
 import { type AttemptJournal, type JournalContext, createJournal } from './attempt-journal.js';
 
 export type RecordsContext = JournalContext & IntentContext;
@@ -20,7 +20,8 @@ export class LocalRecords {
   ) {
     const { spec, assignment, signal, items } = attempt;
     this.#journal = createJournal(context, spec, assignment, signal);
-    if (needsIntent(spec, assignment))
+    // Only then can a later job keep the results of single items of this attempt.
+    if (assignment.kind === 'map' && !spec.functions.reduce)
       this.#intent = new AttemptIntent(context, spec, assignment, items, this.#journal);
   }
 

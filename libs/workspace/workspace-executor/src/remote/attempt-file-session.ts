@@ -9,12 +9,10 @@ import { type RemoteSettings, type FileReply, type FileRequest, fileMessagePaths
 import type { Cancel } from '@das/kernel';
 import { StoppedError, RefusedError } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
-import { explainFallback } from '@das/path-rules';
+import { FallbackError, explainFallback } from '@das/path-rules';
 import { measureClockOffset } from '../core/clock-offset.js';
-import { AccessPendingError } from './access-pending-error.js';
 import type { RemoteJob } from './remote-job.js';
-import { RequestFallbackError } from './fact-batcher.js';
-import { createInvalidError } from './file-link.js';
+import { createInvalidError, AccessPendingError } from './file-link.js';
 import type { PrefetchPaths } from './prefetch/prefetcher.js';
 
 type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
@@ -89,7 +87,7 @@ export class AttemptFileSession {
       if (this.#isClosed) reject(new StoppedError());
       else this.#waiting.add(reject);
     }).catch((error: Error) => {
-      throw error instanceof RequestFallbackError ? this.fallBack(error.fallback) : this.fail(error);
+      throw error instanceof FallbackError ? this.fallBack(error.fallback) : this.fail(error);
     });
   }
 

@@ -1,13 +1,6 @@
-import type { FallbackReason } from '@das/contracts';
 import { type PathFacts, fileMessagePaths } from '@das/contracts/file-protocol';
+import { FallbackError } from '@das/path-rules';
 import { type FileLink, createInvalidError } from './file-link.js';
-
-/** The file service has refused a whole request. It counts only for a part that needs the answer. */
-export class RequestFallbackError extends Error {
-  constructor(readonly fallback: FallbackReason) {
-    super('the file service has refused the request');
-  }
-}
 
 interface Batch {
   readonly paths: string[];
@@ -20,7 +13,7 @@ export class FactBatcher {
 
   constructor(private readonly link: Pick<FileLink, 'ask'>) {}
 
-  /** @throws the errors of the link; RequestFallbackError. */
+  /** @throws the errors of the link; FallbackError if the whole request is refused, which counts only for a part that needs the answer. */
   async ask(path: string): Promise<PathFacts> {
     if (this.#batch === undefined || this.#batch.paths.length === fileMessagePaths) {
       const paths: string[] = [];
@@ -33,7 +26,7 @@ export class FactBatcher {
   async #send(paths: string[]): Promise<readonly PathFacts[]> {
     if (this.#batch?.paths === paths) this.#batch = undefined;
     const reply = await this.link.ask({ ask: 'stat', paths });
-    if (reply.answer === 'refused') throw new RequestFallbackError(reply.refusal);
+    if (reply.answer === 'refused') throw new FallbackError(reply.refusal);
     if (reply.answer !== 'stat' || reply.facts.length !== paths.length) throw createInvalidError();
     return reply.facts;
   }

@@ -176,3 +176,10 @@ export class FileLink {
 /** Creates the error for a message of the file service that makes no sense. */
 export const createInvalidError = (message = 'the file service has sent an invalid reply'): Error =>
   new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Install one version of das on both machines');
+
+/** The node pauses, and its part can run anywhere, because the submitter decides about a path (ADR 139). */
+export class AccessPendingError extends NodeIncompatibleError {
+  constructor() {
+    super('ACCESS_PENDING', 'it needs your permission to read a private path', '');
+  }
+}

@@ -104,11 +104,22 @@ export class PartSource implements MountSource {
     if (!('refusal' in answer)) return answer;
     // Local items rewrite these files at any time, and programs do without them.
     if (answer.refusal.kind === 'changed' && this.#find(path)?.zone === 'cache') return { error: 'ESTALE' };
-    throw this.#fallBack(answer.refusal);
+    throw this.fallBack(answer.refusal);
   }
 
-  fallBack(fallback: FallbackReason): void {
-    this.#fallBack(fallback);
+  /** Adds what the hint needs to know about the path. The part now runs locally, where it can change what this node knows. */
+  fallBack(fallback: FallbackReason): Error {
+    const { kind, path = '' } = fallback;
+    const facts = this.#find(path);
+    if (kind === 'changed' && isCacheableForJob(facts?.zone)) this.job.forgetSoftware();
+    if ((kind === 'write' || kind === 'changed') && facts?.zone === 'software') {
+      this.job.changing.add(path);
+      // Other nodes learn it at once. The next part repeats the request, and gets the new revision.
+      this.job.link.ask({ ask: 'begin', changing: [path], committed: [], ...noPrefetchPaths }).catch(() => undefined);
+    }
+    const isListing = kind === 'read' && facts?.entry?.kind === 'folder';
+    const secret = kind === 'read' || kind === 'write' ? facts?.secret : undefined;
+    return this.session.fallBack({ ...fallback, ...(isListing && { detail: 'folder' }), ...secret });
   }
 
   get #software(): Software {
@@ -141,21 +152,6 @@ export class PartSource implements MountSource {
     const begun = await this.session.begin(questions);
     this.clockOffsetMs = begun.clockOffsetMs;
     return begun;
-  }
-
-  /** Adds what the hint needs to know about the path. The part now runs locally, where it can change what this node knows. */
-  #fallBack(fallback: FallbackReason): Error {
-    const { kind, path = '' } = fallback;
-    const facts = this.#find(path);
-    if (kind === 'changed' && isCacheableForJob(facts?.zone)) this.job.forgetSoftware();
-    if ((kind === 'write' || kind === 'changed') && facts?.zone === 'software') {
-      this.job.changing.add(path);
-      // Other nodes learn it at once. The next part repeats the request, and gets the new revision.
-      this.job.link.ask({ ask: 'begin', changing: [path], committed: [], ...noPrefetchPaths }).catch(() => undefined);
-    }
-    const isListing = kind === 'read' && facts?.entry?.kind === 'folder';
-    const secret = kind === 'read' || kind === 'write' ? facts?.secret : undefined;
-    return this.session.fallBack({ ...fallback, ...(isListing && { detail: 'folder' }), ...secret });
   }
 
   #find(path: string): PathFacts | undefined {

@@ -1,7 +1,7 @@
 import { type FileEntry, type FileReply, type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
-import { AccessPendingError } from './access-pending-error.js';
-import { RequestFallbackError } from './fact-batcher.js';
-import { type FileLink, createInvalidError } from './file-link.js';
+import { shareRuns } from '@das/kernel';
+import { FallbackError } from '@das/path-rules';
+import { type FileLink, createInvalidError, AccessPendingError } from './file-link.js';
 
 /** Limits the requests of one update, whatever the file service answers. A whole project has ten pages. */
 const pagesMax = 100;
@@ -10,29 +10,19 @@ const pagesMax = 100;
 export class ProjectList {
   readonly #entries = new Map<string, FileEntry>();
   #known: { readonly feed?: string; readonly revision: number } = { revision: 0 };
-  #running: Promise<unknown> = Promise.resolve();
-  #waiting: Promise<TransferInput[]> | undefined;
 
   constructor(private readonly link: Pick<FileLink, 'ask'>) {}
 
   /**
    * Returns the entries in a state that is not older than this call. The parts that wait for an update share the next one.
-   * @throws RequestFallbackError; AccessPendingError; the errors of the link.
+   * @throws FallbackError; AccessPendingError; the errors of the link.
    */
-  read(): Promise<TransferInput[]> {
-    if (this.#waiting !== undefined) return this.#waiting;
-    this.#waiting = this.#running.then(() => {
-      this.#waiting = undefined;
-      return this.#update();
-    });
-    this.#running = this.#waiting.catch(() => undefined);
-    return this.#waiting;
-  }
+  readonly read = shareRuns(() => this.#update());
 
   async #update(): Promise<TransferInput[]> {
     for (let pages = 0; pages < pagesMax; pages++) {
       const reply = await this.link.ask({ ask: 'project', ...this.#known });
-      if (reply.answer === 'refused') throw new RequestFallbackError(reply.refusal);
+      if (reply.answer === 'refused') throw new FallbackError(reply.refusal);
       if (reply.answer === 'done' && reply.isPending) throw new AccessPendingError();
       if (reply.answer !== 'project' || this.#entries.size > transferInputsMax) break;
       this.#apply(reply);

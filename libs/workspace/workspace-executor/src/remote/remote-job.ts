@@ -30,6 +30,8 @@ export interface Software extends SoftwareSource {
 /** The state that the parts of one job share on this node. */
 export class RemoteJob {
   readonly link: FileLink;
+  readonly cache: ExtentCache;
+  readonly clock: RemoteJobContext['clock'];
   readonly extents: ExtentFetcher;
   readonly batcher: FactBatcher;
   readonly project: ProjectList;
@@ -52,20 +54,14 @@ export class RemoteJob {
   #software: Software | undefined;
 
   constructor(private readonly context: RemoteJobContext) {
-    const { link, cache, owner } = context;
+    const { link, cache, clock, owner } = context;
     this.link = link;
+    this.cache = cache;
+    this.clock = clock;
     this.extents = new ExtentFetcher(link, cache, owner);
     this.batcher = new FactBatcher(link);
     this.project = new ProjectList(link);
     this.extentPrefixes = this.extents.prefixes.map((prefix) => cache.locate(prefix));
-  }
-
-  get clock(): RemoteJobContext['clock'] {
-    return this.context.clock;
-  }
-
-  get cache(): ExtentCache {
-    return this.context.cache;
   }
 
   get settings(): RemoteSettings | undefined {

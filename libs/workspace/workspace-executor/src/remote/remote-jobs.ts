@@ -23,6 +23,7 @@ const cacheBytesMax = 8 * 1024 ** 3;
 export class RemoteJobs {
   readonly #jobs = new Map<JobId, RemoteJob>();
   readonly #profiles = new Profiles();
+  readonly #routes: ApiRoutes;
   #deleting = Promise.resolve();
   #cache: Promise<ExtentCache> | undefined;
   #onForgotten: ((job: JobId) => void) | undefined;
@@ -32,8 +33,9 @@ export class RemoteJobs {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly settings: CommonSettings,
-    private readonly routes: ApiRoutes,
-  ) {}
+  ) {
+    this.#routes = new ApiRoutes(settings.DAS_JOINED_URLS?.split(',') ?? [], settings.DAS_TUNNEL_FOLDER);
+  }
 
   /** Sets the function that is called when the node forgets a job. */
   watch(onForgotten: (job: JobId) => void): void {
@@ -43,8 +45,8 @@ export class RemoteJobs {
   /** Returns the job for a part that begins. @throws NodeIncompatibleError if the cache cannot be opened. */
   async open(spec: JobSpec): Promise<RemoteJob> {
     const shared = { cache: await this.#getCache(), profiles: this.#profiles, owner: spec.owner ?? '' };
-    const job =
-      this.#jobs.get(spec.job) ?? new RemoteJob({ ...shared, clock: this.clock, link: this.#createLink(spec) });
+    const createLink = () => new FileLink(new RendezvousDialer(this.bus, this.#routes, spec), this.clock);
+    const job = this.#jobs.get(spec.job) ?? new RemoteJob({ ...shared, clock: this.clock, link: createLink() });
     this.#jobs.set(spec.job, job);
     job.idleSince = undefined;
     return job;
@@ -75,10 +77,6 @@ export class RemoteJobs {
   async close(): Promise<void> {
     for (const job of this.#jobs.keys()) this.forget(job);
     await this.#deleting;
-  }
-
-  #createLink(spec: JobSpec): FileLink {
-    return new FileLink(new RendezvousDialer(this.bus, this.routes, spec), this.clock);
   }
 
   #openCache(): Promise<ExtentCache> {

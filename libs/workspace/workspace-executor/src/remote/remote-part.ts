@@ -10,8 +10,8 @@ import { type MountChange, WorkerFilesLostError } from '@das/mount';
 import type { RemoteJob } from './remote-job.js';
 import { holdChanges, returnChanges } from './return-changes.js';
 import { recoverResults } from './recorded-results.js';
-import { AccessPendingError } from './access-pending-error.js';
 import { PartFallbackError, AttemptFileSession } from './attempt-file-session.js';
+import { AccessPendingError } from './file-link.js';
 import type { WaitMeter } from './wait-meter.js';
 
 export interface RemotePartContext {

@@ -1,7 +1,6 @@
-import { concat } from './bytes.js';
+import { concat, writeU32 } from './bytes.js';
 import { compress } from './compress.js';
 import { encrypt, getEncryptedLength } from './encryption.js';
-import { writeU32 } from './bytes.js';
 import { type MessageOf, encodeMessage } from './message.js';
 import { codes, type Fields } from './schema.js';
 import { encodeStruct } from './struct.js';

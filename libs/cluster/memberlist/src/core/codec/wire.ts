@@ -1,8 +1,7 @@
 import type { Cipher } from './cipher.js';
-import type { EncryptionVersion } from './encryption.js';
+import { type EncryptionVersion, getEncryptionOverhead } from './encryption.js';
 import type { Keyring } from './keyring.js';
 import { type LabelPolicy, getLabelOverhead } from './label.js';
-import { getEncryptionOverhead } from './encryption.js';
 
 /** Defines how a node encodes packets and streams, and which packets and streams it accepts. */
 export interface Wire extends LabelPolicy {

@@ -15,7 +15,7 @@ import { LRUCache } from 'lru-cache';
 import { type WorkspaceManifest, explainWithheld } from '@das/local-workspaces';
 import { isOwnPath, namesLoopback, listVariablePaths, selectCertainVariables } from '@das/transfer-folders';
 import { listNames } from '../reader.js';
-import { FallbackError } from '@das/path-rules';
+import { FallbackError, fallBack } from '@das/path-rules';
 import { type Walker, withWalker } from '../walker.js';
 import { type InputContext, InputSet } from './input-set.js';
 import { type CommandRenderer, type InputWord, ItemWords } from './item-words.js';
@@ -121,14 +121,14 @@ export class InputLister {
   /** An item can be a whole command line, whose variables the job does not name. */
   #checkVariables(shellText: string): void {
     const detail = explainWithheld({ ...this.manifest, shellText }, this.#certain, this.tokens);
-    if (detail !== undefined) throw new FallbackError({ kind: 'unsupported', detail });
+    if (detail !== undefined) throw fallBack(detail);
   }
 
   #listWords(renderer: CommandRenderer, json: string, number: number): InputWord[] {
     try {
       return this.#words.list(renderer, json, number);
     } catch {
-      throw new FallbackError({ kind: 'unsupported', detail: 'has too many words for a search of its files' });
+      throw fallBack('has too many words for a search of its files');
     }
   }
 

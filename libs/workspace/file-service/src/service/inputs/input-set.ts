@@ -6,7 +6,7 @@ import { isOfHost } from '@das/transfer-folders';
 import { type Inspector, isScratchFile } from '../inspector.js';
 import { type ReadLog, listNames } from '../reader.js';
 import { actOn } from '../fallback.js';
-import { FallbackError } from '@das/path-rules';
+import { FallbackError, fallBack } from '@das/path-rules';
 import type { Snapshots } from '../snapshots.js';
 import type { Walker } from '../walker.js';
 import type { InputWord } from './item-words.js';
@@ -139,8 +139,7 @@ export class InputSet {
     const entry = this.#describe(path).entry!;
     if (entry.kind === 'folder') return use.opensFolder ? this.#addContent(path, use) : undefined;
     this.#checkOpen(path);
-    if (entry.kind !== 'file')
-      throw new FallbackError({ kind: 'unsupported', path, detail: 'names a pipe, a socket or a device' });
+    if (entry.kind !== 'file') throw fallBack('names a pipe, a socket or a device', path);
     this.#store(path, entry, use.mayChange === true || this.#inputs.get(path)?.mayChange === true);
     this.#checkSize(use);
   }

@@ -1,9 +1,10 @@
 import { constants, existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { hasRight } from '@das/platform/basics';
 import { encodeExactly } from '@das/bundles';
 import type { OwnDisk } from '@das/transfer-folders';
 import { resolveLinks } from '@das/private-files';
-import { type Inspector, hasRight } from '../inspector.js';
+import type { Inspector } from '../inspector.js';
 import { withWalker } from '../walker.js';
 
 /** Returns this machine as the rules for hosts see it. */

@@ -1,11 +1,12 @@
 import { type BigIntStats, constants, opendirSync, readFileSync, statSync } from 'node:fs';
+import { hasRight } from '@das/platform/basics';
 import { decodeExactly, encodeExactly, ignoreFile, parseIgnoreFile } from '@das/bundles';
 import { filePathCharsMax } from '@das/contracts/file-protocol';
 import { contains, listAncestors } from '@das/kernel';
 import { isOwnerOnly, namesCredentialPlace } from '@das/private-files';
 import { isNeverWritable, stagedPrefix } from '@das/path-rules';
 import type { ListedEntry, Omission, ProjectDisk } from '@das/transfer-folders';
-import { type Inspector, hasRight } from '../inspector.js';
+import type { Inspector } from '../inspector.js';
 import { getCode } from '../fallback.js';
 import { type Walker, pathErrors } from '../walker.js';
 

@@ -1,7 +1,7 @@
 import type { FileReply, FileRequest } from '@das/contracts/file-protocol';
 import { type WorkspaceManifest, type ManifestFolder, markAnnounced } from '@das/local-workspaces';
 import { contains } from '@das/kernel';
-import { hasSecretName, isOwnerOnly } from '@das/private-files';
+import { hasSecretName, isOwnerOnly, resolveLinks } from '@das/private-files';
 import {
   type Remainder,
   formatMissingAdvice,
@@ -9,9 +9,8 @@ import {
   omitUnimportant,
   rankOmissions,
 } from '@das/transfer-folders';
-import { resolveLinks } from '@das/private-files';
 import type { JobRules } from '../job-rules.js';
-import { FallbackError } from '@das/path-rules';
+import { fallBack } from '@das/path-rules';
 import { withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
 import { type OmissionContext, PrivateOmissions } from './private-omissions.js';
@@ -46,7 +45,7 @@ export class ProjectSender {
   /** @throws FallbackError; file system errors. */
   async list(request: Extract<FileRequest, { ask: 'project' }>, node: string): Promise<FileReply> {
     const root = findSentProject(this.context.manifest, this.context.rules);
-    if (root === undefined) throw new FallbackError({ kind: 'unsupported', detail: 'may not get the whole project' });
+    if (root === undefined) throw fallBack('may not get the whole project');
     const { feed, privateOmissions } = this.#open(root);
     // This reads the disk again, so the check also sees a file that has just become private.
     const reply = feed.list(request, node);

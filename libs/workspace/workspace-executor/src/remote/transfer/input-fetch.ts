@@ -4,7 +4,7 @@ import type { FallbackReason } from '@das/contracts';
 import { type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
 import { formatBytes, listAncestors } from '@das/kernel';
 import { readSpareBytes } from '@das/platform/basics';
-import { FallbackError } from '@das/path-rules';
+import { FallbackError, fallBack } from '@das/path-rules';
 import { type WantedExtent, listExtents } from '../../core/batches.js';
 import { type PartItems, listBatches, omitContent } from '../part-items.js';
 import type { RemoteJob } from '../remote-job.js';
@@ -109,7 +109,7 @@ export class InputFetch {
     if ('file' in answer) return answer.file;
     if ('refusal' in answer) throw new FallbackError(answer.refusal);
     if (answer.error === 'ENOENT') throw new FallbackError({ kind: 'changed', path });
-    throw new FallbackError({ kind: 'unsupported', path, detail: 'names a file that you cannot read' });
+    throw fallBack('names a file that you cannot read', path);
   }
 }
 
