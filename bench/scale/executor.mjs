@@ -135,7 +135,7 @@ export class SimulatedExecutor {
 
   /**
    * Like the real executor, it repeats a request until the store replies.
-   * @param {import('@das/executor-core').Attempt} attempt
+   * @param {import('@das/executor-core').AttemptEntry} attempt
    */
   async #runAttempt({ key, assignment, slot }) {
     const stop = new AbortController();
