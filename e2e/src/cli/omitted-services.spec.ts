@@ -28,7 +28,7 @@ it.each(serviceNames)(
       expect(printed).toMatchObject({ code: 0, stderr });
       expect(statSync(settingsFile).mode & 0o777).toBe(0o600);
 
-      replacement = startNode(['--env-file', settingsFile, join(repository, 'apps', service, 'dist/main.js')]);
+      replacement = startNode(['--env-file', settingsFile, join(repository, 'apps/node/dist/serve.js'), service]);
       const { DAS_URL } = JSON.parse(printed.stdout) as { DAS_URL: string };
       await until(`${service} is up`, async () => replacement?.stderr().includes(`${service} is up`));
       await until('the node is ready', async () => (await fetch(`${DAS_URL}/health/ready`).catch(() => undefined))?.ok);
