@@ -1,15 +1,19 @@
 import type { ClientRequest } from 'node:http';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { readFileChunks } from '@das/bundles';
+import { type LocalObject, readFileChunks } from '@das/bundles';
 import { type ClusterClient, type RequestOptions, ProblemError, hasCode } from '@das/api-client';
 import { type HttpRequest, api, toHttpRequest } from '@das/contracts';
 import pMap from 'p-map';
 import { UsageError } from '../core/parse.js';
 import { startRequest } from './cli-client.js';
 
-/** A file, or bytes in memory, that are sent as an object. */
-export type ObjectFile = ({ readonly path: string | Buffer } | { readonly content: Buffer }) & {
+/** A file, bytes in memory, or a part of a bundle, that are sent as an object. */
+export type ObjectFile = (
+  | { readonly path: string | Buffer }
+  | { readonly content: Buffer }
+  | Pick<LocalObject, 'read'>
+) & {
   readonly sha256: string;
   readonly bytes: number;
 };
@@ -52,8 +56,17 @@ async function findStart(client: ClusterClient, sha256: string, signal: AbortSig
 async function put(client: ClusterClient, file: ObjectFile, start: number, signal: AbortSignal): Promise<void> {
   const { sha256, bytes } = file;
   const headers = start === 0 ? undefined : { 'content-range': `bytes ${start}-${bytes - 1}/${bytes}` };
-  const stream = 'content' in file ? Readable.from([file.content.subarray(start)]) : readFileChunks(file.path, start);
-  await sendStream(client, toHttpRequest(api.putObject.http, { sha256 }, true), { headers, signal }, stream);
+  await sendStream(
+    client,
+    toHttpRequest(api.putObject.http, { sha256 }, true),
+    { headers, signal },
+    readFrom(file, start),
+  );
+}
+
+function readFrom(file: ObjectFile, start: number): Readable | AsyncIterable<Uint8Array> {
+  if ('read' in file) return file.read(start);
+  return 'content' in file ? Readable.from([file.content.subarray(start)]) : readFileChunks(file.path, start);
 }
 
 /**

@@ -169,9 +169,11 @@ async function recallIncludes(
   const paths = listIncludes(old).map(({ path }) => path);
   const full = resolve(cwd, script);
   if (paths.length === 0 || isArchive(script) || (await isFolder(full))) return {};
-  const hasImports = (): boolean =>
-    hasTrait(detectLanguage(script), 'hasTraceableImports') && existsSync(full) && needsFiles(followImports(full));
-  return old.command === undefined || hasImports() ? { include: paths } : {};
+  const hasImports = async (): Promise<boolean> =>
+    hasTrait(detectLanguage(script), 'hasTraceableImports') &&
+    existsSync(full) &&
+    needsFiles(await followImports(full));
+  return old.command === undefined || (await hasImports()) ? { include: paths } : {};
 }
 
 async function resolveNewCode(

@@ -82,11 +82,11 @@ export async function openBundle(
     }
     const code = whole
       ? await listFolderCode(path, entry, language)
-      : listScriptCode(path, await withScript(path, given, include, note), { cwd, env }, language);
+      : await listScriptCode(path, await withScript(path, given, include, note), { cwd, env }, language);
     if (!whole) entry = code.entry;
     const field = code.entry === undefined ? '--include' : 'SCRIPT';
     const named = [cwd, path, ...include.map((name) => resolve(dirname(path), name))];
-    return readBundle(await addPackageFiles(code, { env, named, field, note }), code.entry);
+    return readBundle(await addPackageFiles(code, { env, named, field, note }), { entry: code.entry });
   });
   for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
@@ -113,11 +113,11 @@ function findScript(
 }
 
 /** Follows the imports of a script in JavaScript. A script in another language needs only itself. */
-function followScript(
+async function followScript(
   script: string | undefined,
   language?: Language,
   isWanted?: (path: string) => boolean,
-): ImportGraph {
+): Promise<ImportGraph> {
   if (script !== undefined && hasTrait(language ?? detectLanguage(script), 'hasTraceableImports'))
     return followImports(script, isWanted && { isWanted });
   return { modules: script === undefined ? [] : [script], configuration: [], packages: [] };
@@ -132,19 +132,20 @@ async function listFolderCode(
   const files = await listFolder(root);
   const script = findScript(files, entry, language);
   const paths = new Set(files.map(({ full }) => full));
-  const { packages } = followScript(script?.full, language, (path) => paths.has(path));
+  const { packages } = await followScript(script?.full, language, (path) => paths.has(path));
   return { root, files, packages, entry: script?.path };
 }
 
 /** A script is sent with its imports, which can be in the folders above it. */
-function listScriptCode(
+async function listScriptCode(
   path: string,
   files: readonly FoundFile[],
   place: Pick<ProcessIo, 'cwd' | 'env'>,
   language?: Language,
-): CodeFiles & Entry {
+): Promise<CodeFiles & Entry> {
   const included = files.filter(({ full }) => full !== path);
-  const code = placeModules(followScript(path, language, createProjectTest(path, place)), dirname(path), included);
+  const graph = await followScript(path, language, createProjectTest(path, place));
+  const code = placeModules(graph, dirname(path), included);
   return { ...code, entry: relative(code.root, path) };
 }
 
@@ -167,7 +168,7 @@ export async function withIncludedFiles(
     // The program itself is the text of the job, and runs from the top of the bundle.
     const isInProject = program && createProjectTest(program.full, { cwd: folder, env });
     const isWanted = (path: string): boolean => !isOutside(relative(folder, path)) && isInProject?.(path) === true;
-    const graph = followScript(program?.full, undefined, isWanted);
+    const graph = await followScript(program?.full, undefined, isWanted);
     const code = placeModules({ ...graph, modules: graph.modules.slice(1) }, folder, files);
     return addPackageFiles(code, { env, named, note, field: program === undefined ? '--include' : 'SCRIPT' });
   };

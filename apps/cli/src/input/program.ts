@@ -61,7 +61,7 @@ export async function resolveProgram(words: readonly string[], plan: ProgramPlan
   if (isWhole) checkScriptArguments(script, more, plan);
   const single = isWhole ? undefined : await resolveFile(script, more, plan, io);
   const file = { path: basename(path), full: path };
-  if (single !== undefined && plan.include === undefined && !hasImports(single, file)) return single;
+  if (single !== undefined && plan.include === undefined && !(await hasImports(single, file))) return single;
   const asCommand = async (program: Program): Promise<Program> => ({
     spec: program.spec,
     code: await withIncludedFiles(program.code, { cwd: dirname(path), env: io.env }, plan, file),
@@ -72,10 +72,10 @@ export async function resolveProgram(words: readonly string[], plan: ProgramPlan
   return { ...single, code, spec: {}, fallback: single?.fallback && (await asCommand(single.fallback)) };
 }
 
-function hasImports({ spec }: Program, file: FoundFile): boolean {
+async function hasImports({ spec }: Program, file: FoundFile): Promise<boolean> {
   const { language } = spec['code'] as { readonly language: string };
   const ofFile = hasTrait(language, 'runsCommand') ? detectLanguage(file.path) : language;
-  return hasTrait(ofFile, 'hasTraceableImports') && needsFiles(followImports(file.full));
+  return hasTrait(ofFile, 'hasTraceableImports') && needsFiles(await followImports(file.full));
 }
 
 /** Returns whether the job runs a command or a program instead of a script with functions. */

@@ -15,7 +15,11 @@ function createProject(files: Record<string, string>) {
   }
   const entry = join(home, Object.keys(files)[0]!);
   const listSent = async (...include: string[]): Promise<string[]> => {
-    const code = placeModules(followImports(entry), dirname(entry), await findIncludedFiles(dirname(entry), include));
+    const code = placeModules(
+      await followImports(entry),
+      dirname(entry),
+      await findIncludedFiles(dirname(entry), include),
+    );
     const sent = await addPackageFiles(code, { env: { HOME: home }, named: [entry], field: 'SCRIPT' });
     return [...new Set(sent.map(({ path }) => path))].sort();
   };
@@ -68,7 +72,7 @@ describe('the files of a module', () => {
   it.each([
     ['downloads/app/src/job.ts', ['downloads/app/lib.json']],
     ['job.ts', []],
-  ])('belong to the project of %s, which can come from a stranger', (script, expected) => {
+  ])('belong to the project of %s, which can come from a stranger', async (script, expected) => {
     const wanted = [
       'downloads/app/lib.json',
       'downloads/other.json',
@@ -84,7 +88,7 @@ describe('the files of a module', () => {
     });
     symlinkSync(join(home, 'documents/taxes.json'), join(home, 'downloads/app/link.json'));
     const isWanted = createProjectTest(join(home, script), { cwd: home, env: { HOME: home } });
-    const { modules, configuration } = followImports(join(home, script), { isWanted });
+    const { modules, configuration } = await followImports(join(home, script), { isWanted });
     expect(modules.slice(1)).toEqual(expected.map((path) => join(home, path)));
     expect(configuration.join()).not.toContain('taxes');
   });

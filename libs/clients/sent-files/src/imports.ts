@@ -6,6 +6,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, resolve } from 'node:path';
+import { yieldIfDue } from '@das/bundles';
 import { detectLanguage, hasTrait } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import { Configuration } from './configuration.js';
@@ -40,15 +41,17 @@ interface Search {
 }
 
 /** Returns what the module at the absolute path `entry` needs. A missing module is omitted. @throws file system errors. */
-export function followImports(entry: string, { text, isWanted = () => true }: Search = {}): ImportGraph {
+export async function followImports(entry: string, { text, isWanted = () => true }: Search = {}): Promise<ImportGraph> {
   const modules = new Set([entry]);
   const packages: Array<ImportGraph['packages'][number]> = [];
   const configuration = new Configuration();
   // The loop also visits the modules that it adds.
   for (const by of modules) {
     if (by !== entry && !hasTrait(detectLanguage(by), 'hasTraceableImports')) continue;
+    await yieldIfDue();
     configuration.addModule(by);
     for (const specifier of listSpecifiers((by === entry ? text : undefined) ?? readFileSync(by, 'utf8'))) {
+      await yieldIfDue();
       const module = findModule(listPaths(specifier, by, configuration));
       const name = packagePattern.exec(specifier)?.[0];
       if (module !== undefined && isWanted(module)) modules.add(module);

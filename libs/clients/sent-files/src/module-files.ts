@@ -1,6 +1,6 @@
 /* Converts what a module needs to the files of a bundle. */
 import { dirname, relative } from 'node:path';
-import { type FoundFile, isOutside } from '@das/bundles';
+import { type FoundFile, isOutside, mapPaced } from '@das/bundles';
 import { type Env, getUserFolder } from '@das/platform/basics';
 import type { ImportGraph } from './imports.js';
 import { findPackageFiles } from './npm-packages.js';
@@ -49,8 +49,10 @@ export async function addPackageFiles(
   { root, files, packages }: CodeFiles,
   { env, named, field, note }: Sending,
 ): Promise<FoundFile[]> {
-  for (const { name, by } of packages) checkPlugAndPlay(name, dirname(by));
-  const imports = packages.map(({ name, by }) => ({ name, by: { path: relative(root, by), full: by } }));
+  const imports = await mapPaced(packages, ({ name, by }) => {
+    checkPlugAndPlay(name, dirname(by));
+    return { name, by: { path: relative(root, by), full: by } };
+  });
   const packageFiles = await findPackageFiles(imports, { home: followLinks(getUserFolder(env)), note });
   const sent = [...packageFiles, ...files];
   const search = { named, packages: new Set(packageFiles.map(({ full }) => full)) };

@@ -24,7 +24,7 @@ const install = (folder: string, needs: readonly string[] = []): void =>
 /** Returns the folder on disk for each package of the bundle. The first of the sources in `app` is the script. */
 async function findLayout(sources: Record<string, string>): Promise<Record<string, string>> {
   for (const [path, text] of Object.entries(sources)) write(`app/${path}`, text);
-  const code = placeModules(followImports(join(root, 'app', Object.keys(sources)[0]!)), join(root, 'app'), []);
+  const code = placeModules(await followImports(join(root, 'app', Object.keys(sources)[0]!)), join(root, 'app'), []);
   const found = await addPackageFiles({ ...code, files: [] }, { env: { HOME: root }, named: [], field: '' });
   return Object.fromEntries(
     found.map(({ path, full }) => [dirname(path), JSON.parse(readFileSync(full, 'utf8')).folder]),
@@ -81,7 +81,7 @@ describe('the npm packages of a script', () => {
     const notes: string[] = [];
 
     async function listSent(): Promise<string[]> {
-      const code = placeModules(followImports(join(root, 'app/job.js')), join(root, 'app'), []);
+      const code = placeModules(await followImports(join(root, 'app/job.js')), join(root, 'app'), []);
       const sending = { env: { HOME: root }, named: [], field: '', note: (text: string) => notes.push(text) };
       const found = await addPackageFiles({ ...code, files: [] }, sending);
       return found.map(({ path }) => path.replace('node_modules/a/', '')).sort();

@@ -45,8 +45,8 @@ export async function findPackageFiles(
         'a package with a folder of its own',
       );
     for (const name of await listDependencies(real)) await placeDependency(layout, name, path, real);
-    const { sent, withheld } = listPackageFiles(real);
-    for (const file of sent) found.push({ path: `${path}/${file}`, full: join(real, file) });
+    const { sent, withheld } = await listPackageFiles(real);
+    for (const file of sent) found.push({ path: `${path}/${file}`, full: `${real}/${file}` });
     if (withheld.length > 0) note?.(describeWithheld(real, withheld));
   }
   return found;

@@ -1,7 +1,7 @@
 /* Selects the files of one npm package. No import has asked for most of them, so the rules for unnamed files apply (ADR 148). */
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { defaultRules, ignoreFile } from '@das/bundles';
+import { defaultRules, ignoreFile, mapPaced, yieldIfDue } from '@das/bundles';
 import { tryOr, listAncestors } from '@das/kernel';
 import { hasSecretName, isCredentialFile, isOwnerOnly, toInodeKey } from '@das/private-files';
 import ignore from 'ignore';
@@ -28,14 +28,15 @@ const shownMax = 5;
  * Returns the files of the package in the real folder `root`, without its dependencies, which are placed separately. Follows no link.
  * @throws file system errors.
  */
-export function listPackageFiles(root: string): PackageFiles {
+export async function listPackageFiles(root: string): Promise<PackageFiles> {
   // The modes and the content of an installed package are no sign of a secret: the umask can be 077, and tests contain keys.
   const isLinked = !root.includes('/node_modules/');
-  const entries = [...listEntries(root, '')];
+  const entries = await mapPaced(listEntries(root, ''), (entry) => entry);
   const isWithheld = isLinked ? createLinkedTest(root, entries) : () => false;
   const sent: string[] = [];
   const withheld: string[] = [];
   for (const { path } of entries.filter(({ isFile }) => isFile)) {
+    await yieldIfDue();
     // Package managers also install a copy of a local folder, with all its files. So this rule applies to installed packages too.
     if (hasSecretName(path)) withheld.push(path);
     else if (!hiddenNames.has(basename(path))) (isWithheld(path) ? withheld : sent).push(path);

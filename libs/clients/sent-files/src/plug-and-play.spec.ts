@@ -6,22 +6,24 @@ import { addPackageFiles, placeModules } from './module-files.js';
 
 describe("a project with Yarn's Plug'n'Play", () => {
   const folder = createTestFolder();
-  const pack = (text: string) => {
+  const pack = async (text: string) => {
     // Yarn 4 lists a package in this form.
     writeFileSync(join(folder, '.pnp.cjs'), `'{"packageRegistryData": [["ms", [["npm:2.1.3", {}]]]]}'`);
     writeFileSync(join(folder, 'job.js'), text);
-    const graph = followImports(join(folder, 'job.js'));
-    const files = addPackageFiles(placeModules(graph, folder, []), { env: {}, named: [folder], field: 'include' });
-    return { graph, files };
+    const graph = await followImports(join(folder, 'job.js'));
+    const addFiles = () =>
+      addPackageFiles(placeModules(graph, folder, []), { env: {}, named: [folder], field: 'include' });
+    return { graph, addFiles };
   };
 
   it('cannot send its packages, and learns of the setting that helps', async () => {
-    const { graph, files } = pack("require('ms');");
+    const { graph, addFiles } = await pack("require('ms');");
     expect(needsFiles(graph)).toBe(true);
-    await expect(files).rejects.toThrow(`"nodeLinker: node-modules" to ${folder}/.yarnrc.yml`);
+    await expect(addFiles()).rejects.toThrow(`"nodeLinker: node-modules" to ${folder}/.yarnrc.yml`);
   });
 
   it('can send a module whose optional package is not installed', async () => {
-    expect(await pack("try { require('bufferutil'); } catch {}").files).toHaveLength(1);
+    const { addFiles } = await pack("try { require('bufferutil'); } catch {}");
+    expect(await addFiles()).toHaveLength(1);
   });
 });

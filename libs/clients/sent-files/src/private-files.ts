@@ -1,5 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
+import { yieldIfDue } from '@das/bundles';
 import { UsageError, tryOr, listAncestors } from '@das/kernel';
 import { type Env, getUserFolder } from '@das/platform/basics';
 import {
@@ -37,6 +38,7 @@ export async function checkSentFiles(
 ): Promise<void> {
   const findRefusal = await createSendingTest(env, search);
   for (const path of paths) {
+    await yieldIfDue();
     const refusal = findRefusal(path);
     if (refusal === undefined) continue;
     throw new UsageError(refusal.reason, { field, hint: refusal.hint });

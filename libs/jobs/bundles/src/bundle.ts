@@ -8,6 +8,8 @@ export interface InputFile {
   readonly path: string;
   readonly executable: boolean;
   readonly data: Uint8Array;
+  /** The SHA-256 of `data`, if it is known already. */
+  readonly digest?: string;
 }
 
 /** The code of a job as a set of files. The digest identifies the bundle. */
@@ -41,11 +43,11 @@ export function createBundle(inputs: ReadonlyArray<InputFile | BundleFile>): Bun
   return { digest: hashManifest(manifest), manifest, files, contents };
 }
 
-const describeFile = ({ path, executable, data }: InputFile): BundleFile => ({
+const describeFile = ({ path, executable, data, digest = sha256(data) }: InputFile): BundleFile => ({
   path,
   executable,
   bytes: data.length,
-  digest: sha256(data),
+  digest,
 });
 
 /** Converts an error in a bundle to a fault for clients. */

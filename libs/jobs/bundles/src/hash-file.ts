@@ -27,14 +27,20 @@ export async function* readFileChunks(path: string | Buffer, from = 0): AsyncGen
   }
 }
 
+interface Hashed {
+  readonly sha256: string;
+  readonly bytes: number;
+}
+
 /** Reads a file once, and returns its SHA-256 and the number of bytes that were read. @throws file system errors. */
-export async function hashFile(
-  path: string | Buffer,
-  signal?: AbortSignal,
-): Promise<{ sha256: string; bytes: number }> {
+export const hashFile = (path: string | Buffer, signal?: AbortSignal): Promise<Hashed> =>
+  hashChunks(readFileChunks(path), signal);
+
+/** Returns the SHA-256 and the size of a stream. @throws its errors. */
+export async function hashChunks(chunks: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<Hashed> {
   const hash = createHash('sha256');
   let bytes = 0;
-  for await (const chunk of readFileChunks(path)) {
+  for await (const chunk of chunks) {
     signal?.throwIfAborted();
     hash.update(chunk);
     bytes += chunk.length;

@@ -5,7 +5,7 @@ import { type Launch, type StartedJob, describeCode, isGenerated, isText, toStar
 import { readTraceHeaders } from '../pool/tracing.js';
 import type { ConnectOptions } from '../types.js';
 import { watchJob } from './job-watcher.js';
-import { createSandboxSubmission } from './sandbox-submission.js';
+import { SandboxJobs } from './sandbox-jobs.js';
 import { type ProcessContext, selectVariables } from './process-context.js';
 import { Warnings } from './warnings.js';
 import { type JobDefaults, type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
@@ -21,6 +21,7 @@ const sandboxWarning =
 export class NodeLauncher {
   readonly #warnings: Warnings;
   readonly #workspaceJobs: WorkspaceJobs;
+  readonly #sandboxJobs: SandboxJobs;
   #hosts: { readonly slots: Hosts | undefined; readonly atMs: number } | undefined;
 
   constructor(
@@ -30,6 +31,7 @@ export class NodeLauncher {
   ) {
     this.#warnings = new Warnings(options.onWarning);
     this.#workspaceJobs = new WorkspaceJobs(cluster, this.#warnings.warn);
+    this.#sandboxJobs = new SandboxJobs(connection);
   }
 
   /** Waits until each host is ready or has failed. Returns the option `hosts` of a job. @throws TypeError; the error of `das`. */
@@ -67,11 +69,11 @@ export class NodeLauncher {
       return job;
     };
     this.#checkVariables(launch, processContext);
-    const packing = { connection: this.connection, processContext, warn: this.#warnings.warn, signal };
+    const packing = { processContext, warn: this.#warnings.warn };
     let defaults: Promise<JobDefaults> | undefined;
     const readDefaults = () => (defaults ??= this.connection.call(api.getJobDefaults, {}, { signal }));
     const job = (await this.#needsSandbox(launch, readDefaults))
-      ? toStartedJob(await submit(await createSandboxSubmission(launch, packing)), describeCode(launch.code, true))
+      ? toStartedJob(await this.#sandboxJobs.submit(launch, packing, submit, signal), describeCode(launch.code, true))
       : await this.#workspaceJobs.start(launch, processContext, submit, readDefaults);
     if (launch.lifetime === 'detached') return job;
     // A text can come from a stranger, whose output does not belong into the log of this program.
@@ -79,8 +81,13 @@ export class NodeLauncher {
     return watchJob(this.connection, job, { showsOutput, warn: this.#warnings.warn });
   }
 
-  close(): Promise<void> {
-    return this.#workspaceJobs.close();
+  /** Frees the code that the sandbox jobs of a pool have shared. Never rejects. */
+  async forget(code: Launch['code']): Promise<void> {
+    if (isGenerated(code)) await this.#sandboxJobs.forget(code);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#workspaceJobs.close(), this.#sandboxJobs.close()]);
   }
 
   /** A variable that the code lacks can silently give way to a default. */

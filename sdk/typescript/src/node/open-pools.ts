@@ -35,6 +35,7 @@ export class OpenPools {
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
     this.#all.add(pool);
     void pool.closed.then(() => this.#forget(pool));
+    void pool.closed.then(() => this.launcher.forget(launch.code));
     return pool;
   }
 

@@ -1,6 +1,5 @@
 /* The large buffers of calls and results are objects: bytes in the cluster, named by their SHA-256. */
 import { subtle } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { type ClusterClient, readWithFailover } from '@das/api-client';
 import { api } from '@das/contracts';
 
@@ -11,17 +10,6 @@ export async function storeObject(client: ClusterClient, bytes: Uint8Array, sign
   if (await isMissing(client, sha256, signal))
     await client.call(api.putObject, { sha256 }, { upload: new Blob([bytes]), signal });
   return sha256;
-}
-
-/** Stores a file with a known digest. It is read only if the cluster lacks it. @throws ProblemError, NoClusterError; file system errors. */
-export async function storeFile(
-  client: ClusterClient,
-  sha256: string,
-  path: string,
-  signal: AbortSignal,
-): Promise<void> {
-  if (await isMissing(client, sha256, signal))
-    await client.call(api.putObject, { sha256 }, { upload: new Blob([await readFile(path)]), signal });
 }
 
 /** The request also renews the lifetime of an object that exists. */

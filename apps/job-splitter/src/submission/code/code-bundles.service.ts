@@ -73,7 +73,7 @@ export class CodeBundlesService {
     return toStoredBundle(await objects.get(digest), files.length, this.#remember(digest, files));
   }
 
-  /** @throws Fault OBJECT_NOT_FOUND if an object of the bundle is not stored. */
+  /** @throws Fault OBJECT_NOT_FOUND if an object of the bundle is missing or reported as damaged, so that the client sends it again. */
   async checkObjects(bundle: StoredBundle, caller: Caller): Promise<void> {
     const missing = await this.#findMissingObject(bundle, caller);
     if (missing !== undefined)
@@ -82,7 +82,7 @@ export class CodeBundlesService {
 
   async #findMissingObject({ objects }: StoredBundle, caller: Caller): Promise<BundleFile | undefined> {
     const stored = await this.objects.open(caller).find(objects.map(({ digest }) => digest));
-    const found = new Set(stored.map(({ sha256 }) => sha256));
+    const found = new Set(stored.filter(({ doubted }) => doubted !== true).map(({ sha256 }) => sha256));
     return objects.find(({ digest }) => !found.has(digest));
   }
 

@@ -1,0 +1,56 @@
+import { randomUUID } from 'node:crypto';
+import { type FileHandle, open, unlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { getErrorMessage } from '@das/kernel';
+import { readChunks } from '../hash-file.js';
+
+/** Bytes that can be read several times. */
+export interface ByteSource {
+  readonly bytes: number;
+  /** Yields the bytes from the position `from` on. A chunk is valid only until the caller asks for the next one. @throws file system errors. */
+  readonly read: (from?: number) => AsyncIterable<Uint8Array>;
+}
+
+/**
+ * A temporary file without a name. No other user can open it, and the system frees it when this process ends, even by SIGKILL. The first
+ * write creates it.
+ */
+export class UnlinkedFile {
+  #opening: Promise<FileHandle> | undefined;
+  #bytes = 0;
+
+  /** Writes bytes to the end of the file. Calls must not overlap. @throws the errors of `chunks`; Error if the file cannot be written. */
+  async append(chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<ByteSource> {
+    const file = await (this.#opening ??= createFile().catch(explainFailure));
+    const start = this.#bytes;
+    for await (const chunk of chunks) await this.#write(file, chunk).catch(explainFailure);
+    const end = this.#bytes;
+    return { bytes: end - start, read: (from = 0) => readChunks(file, start + from, end) };
+  }
+
+  /** Frees the file. Later reads fail. Never rejects. */
+  async close(): Promise<void> {
+    await this.#opening?.then((file) => file.close()).catch(() => undefined);
+  }
+
+  async #write(file: FileHandle, chunk: Uint8Array): Promise<void> {
+    for (let at = 0; at < chunk.length;) {
+      const { bytesWritten } = await file.write(chunk, at, chunk.length - at, this.#bytes);
+      at += bytesWritten;
+      this.#bytes += bytesWritten;
+    }
+  }
+}
+
+async function createFile(): Promise<FileHandle> {
+  const path = join(tmpdir(), `das-code-${randomUUID()}`);
+  const file = await open(path, 'wx+', 0o600);
+  await unlink(path);
+  return file;
+}
+
+function explainFailure(cause: unknown): never {
+  const advice = 'set TMPDIR to a writable folder with enough space';
+  throw new Error(`the packed code cannot be written to ${tmpdir()} (${getErrorMessage(cause)}); ${advice}`, { cause });
+}

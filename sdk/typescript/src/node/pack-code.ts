@@ -1,0 +1,86 @@
+/* Packs the code of a sandbox job with the files that it needs, by the same rules as `das run --sandbox`. It needs no `das`. */
+import { join, relative } from 'node:path';
+import { type LocalObject, type UnlinkedFile, encodeBundle, readBundle } from '@das/bundles';
+import {
+  type ImportGraph,
+  addPackageFiles,
+  findIncludedFiles,
+  followImports,
+  needsFiles,
+  placeModules,
+} from '@das/sent-files';
+import { functionFile, toSubmittedCode } from '../code.js';
+import { type GeneratedScript, type Launch, isGenerated, isUrl } from '../launcher.js';
+import type { Script } from '../types.js';
+import { findModuleFile } from './module-file.js';
+import { type ProcessContext, resolveIncludes } from './process-context.js';
+import type { Warn } from './warnings.js';
+
+/** The context in which code is packed. */
+export interface Packing {
+  readonly processContext: ProcessContext;
+  readonly warn: Warn;
+}
+
+/** A bundle that can be uploaded several times. */
+export interface PackedBundle {
+  readonly digest: string;
+  readonly encode: () => Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  readonly objects: readonly LocalObject[];
+}
+
+/** One version of the code. */
+export interface CodeVersion {
+  /** The field `code` of a submission, without the digest of the bundle. */
+  readonly fields: object;
+  /** Undefined if the code is a single text. */
+  readonly bundle?: PackedBundle;
+}
+
+/**
+ * Reads the code. For the script of a pool, all bytes are copied to `file`, because a rebuild can replace the files while the pool lives.
+ * @throws TypeError, UsageError if a file cannot or may not be sent.
+ */
+export async function packCode(
+  given: Exclude<Launch['code'], Script>,
+  include: readonly string[],
+  { processContext, warn }: Packing,
+  file: UnlinkedFile,
+): Promise<CodeVersion> {
+  const { folder, variables } = processContext;
+  const code = isUrl(given) ? findModuleFile(given) : toGenerated(given);
+  const module = typeof code === 'string' ? code : code.module?.file;
+  const graph = await (typeof code === 'string' ? followImports(code) : followGenerated(code, folder));
+  const fields = { language: 'javascript', filename: functionFile };
+  if (typeof code !== 'string' && graph.modules.length + graph.packages.length + include.length === 0)
+    return { fields: { ...fields, text: code.createText('') } };
+  const paths = resolveIncludes({ include }, processContext);
+  const placed = placeModules(graph, folder, await findIncludedFiles(folder, paths, warn));
+  const named = [folder, ...(module === undefined ? [] : [module]), ...paths];
+  const files = await addPackageFiles(placed, { env: variables, named, field: 'include', note: warn });
+  const entry = relative(placed.root, typeof code === 'string' ? code : join(folder, functionFile));
+  const texts = typeof code === 'string' ? [] : [code.createText(relative(folder, module ?? folder))];
+  const generated = texts.map((text) => ({ path: entry, executable: false, data: Buffer.from(text) }));
+  const copies = isGenerated(given) ? file : undefined;
+  const bundle = await readBundle(files, { entry, generated, copies });
+  const encode = copies ? (await copies.append(encodeBundle(bundle))).read : encodeBundle.bind(undefined, bundle);
+  return { fields: { ...fields, entry }, bundle: { digest: bundle.digest, objects: bundle.objects, encode } };
+}
+
+function toGenerated(code: GeneratedScript | ((...args: never) => unknown)): GeneratedScript {
+  if (isGenerated(code)) return code;
+  const { text } = toSubmittedCode(code);
+  return { source: text, createText: () => text };
+}
+
+/** A generated script has no file. It finds its imports as if it were in `folder`. */
+async function followGenerated({ module, source = '' }: GeneratedScript, folder: string): Promise<ImportGraph> {
+  if (module !== undefined) {
+    const graph = await followImports(module.file);
+    return { ...graph, packages: [...graph.packages, ...module.packages.map((name) => ({ name, by: module.file }))] };
+  }
+  const graph = await followImports(join(folder, functionFile), { text: source });
+  return needsFiles(graph)
+    ? { ...graph, modules: graph.modules.slice(1) }
+    : { modules: [], configuration: [], packages: [] };
+}

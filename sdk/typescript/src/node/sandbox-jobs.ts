@@ -1,0 +1,52 @@
+/* Starts sandbox jobs. A pool packs its code once, and any other job packs its own. */
+import type { JobView } from '@das/contracts';
+import type { Connection } from '../connection.js';
+import { type GeneratedScript, type Launch, isGenerated, isText } from '../launcher.js';
+import { assembleSubmission, createSubmission } from '../submission.js';
+import { type Packing, packCode } from './pack-code.js';
+import { selectVariables } from './process-context.js';
+import { SandboxCode } from './sandbox-code.js';
+
+/** Submits the sandbox jobs of one client, and keeps the code of its pools. */
+export class SandboxJobs {
+  readonly #kept = new Map<GeneratedScript, SandboxCode>();
+
+  constructor(private readonly connection: Connection) {}
+
+  /**
+   * Creates a job with `send`. All jobs with the same generated script get the files that the first one has packed, until {@link forget}.
+   * @throws TypeError, UsageError if a file cannot or may not be sent; the errors of `send`.
+   */
+  async submit(
+    { code, options: given, lines }: Launch,
+    packing: Packing,
+    send: (body: object) => Promise<JobView>,
+    signal: AbortSignal,
+  ): Promise<JobView> {
+    const { sandbox: _, include = [], env, ...others } = given;
+    const options = { ...others, ...(env && { env: selectVariables(env, packing.processContext).values }) };
+    // A text can come from a stranger, so its imports select no file of this machine.
+    if (isText(code) && include.length > 0)
+      throw new TypeError('a text in a sandbox takes its files from its field `files`, not from `include`');
+    if (isText(code)) return send(createSubmission(options, code, lines));
+    const known = isGenerated(code) ? this.#kept.get(code) : undefined;
+    const own = known ?? new SandboxCode(this.connection, (file) => packCode(code, include, packing, file));
+    if (isGenerated(code)) this.#kept.set(code, own);
+    try {
+      return await own.submit((packed) => send(assembleSubmission(options, packed, lines)), signal);
+    } finally {
+      if (!isGenerated(code)) await own.close();
+    }
+  }
+
+  /** Frees the packed code of a script, as soon as no submission uses it. Never rejects. */
+  async forget(script: GeneratedScript): Promise<void> {
+    const code = this.#kept.get(script);
+    this.#kept.delete(script);
+    await code?.close();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#kept.keys()].map((script) => this.forget(script)));
+  }
+}
