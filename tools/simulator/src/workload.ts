@@ -28,6 +28,8 @@ export interface JobPlan {
   readonly cancelAfterMs: number | undefined;
   /** Time between the submission and a pause of the job (ms). The user later resumes the job with other options. */
   readonly pauseAfterMs?: number | undefined;
+  /** Mean pause between two additions to an open job (ms). By default, it is 1.5 times `msPerItem`. */
+  readonly addEveryMs?: number;
   /** Set for an open job. With `nobody`, its lease runs out. */
   readonly sealedBy?: 'user' | 'store' | 'nobody' | undefined;
 }
@@ -244,7 +246,15 @@ function toOpenJob(plan: JobPlan, variant: number): JobPlan {
   if (plan.spec.options.halt !== undefined) return plan;
   const { sealedBy, ...open } = openEnds[variant % openEnds.length] as (typeof openEnds)[number];
   const blockItems = variant % 5 < 3 ? 1 : plan.blockItems;
-  return { ...plan, spec: { ...plan.spec, input: { kind: 'blocks', open } }, blockItems, sealedBy };
+  const input = { kind: 'blocks', open: { ...open, exclusive: variant % 7 < 5 } } as const;
+  return { ...plan, spec: { ...plan.spec, input }, blockItems, sealedBy };
+}
+
+/** Creates the session of a pool. Its user adds one call after the other. */
+export function createPool(name: string, contact: NodeId, atMs: number, calls: number, msPerCall: number): JobPlan {
+  const { spec, ...plan } = createPlainJob(contact, atMs, calls, msPerCall);
+  const input = { kind: 'blocks', open: { idleMs: neverMs, leaseMs: neverMs, exclusive: true } } as const;
+  return { ...plan, spec: { ...spec, ...toBasicSpec(name, contact), input }, blockItems: 1, sealedBy: 'user' };
 }
 
 /** Gives half of the jobs a slow item. It is often slow enough for a speculative attempt, and it then sometimes fails in its first try. */

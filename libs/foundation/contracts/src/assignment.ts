@@ -12,8 +12,12 @@ export const occupied = {
     .min(0)
     .optional()
     .describe(
-      'number of slots that the attempt occupies; a fraction if workers share them, 0 in a lent slot (default: 1)',
+      'number of slots that the attempt occupies; a fraction if workers share them, 0 in a lent slot or in an extra attempt (default: 1)',
     ),
+  isExtra: z
+    .boolean()
+    .optional()
+    .describe('the attempt of a pool runs without a slot; a node runs at most as many of these as it has slots'),
   jobSlot: z.int().min(1).optional().describe('number that no other live attempt of the command has (default: 1)'),
   gpus: count('number of GPUs that the attempt occupies (default: 0)').optional(),
 };

@@ -237,6 +237,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   usesLocks: z.boolean().optional().describe('the script has requested a lock'),
   remoteProgress: remoteProgressSchema.optional(),
   slots: occupied.slots,
+  isExtra: occupied.isExtra,
   slot: count('number of the slot; omitted for a queued attempt').optional(),
   jobSlot: occupied.jobSlot,
 });

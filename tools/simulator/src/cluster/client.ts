@@ -88,7 +88,7 @@ export class Client {
 
   /** Adds the blocks to an open job with pauses, until the job accepts no more. */
   #add([next, ...rest]: ReturnType<typeof createBlocks>): void {
-    const { spec, sealedBy, msPerItem } = this.plan;
+    const { spec, sealedBy, msPerItem, addEveryMs = 1.5 * msPerItem } = this.plan;
     const open = { job: spec.job, generation: 1, isOpen: true };
     this.cancelling ||= sealedBy === 'nobody';
     if (next === undefined && sealedBy !== 'user') return this.#follow();
@@ -100,7 +100,7 @@ export class Client {
         this.cluster.checker.fail('no input is lost or stored twice', `${spec.job}: a block is ${reply.outcome}`);
       this.added = next.head.to;
       this.#startJob(spec.contact, reply);
-      this.cluster.runAfter(this.cluster.rng() * 3 * msPerItem, () => this.#add(rest));
+      this.cluster.runAfter(this.cluster.rng() * 2 * addEveryMs, () => this.#add(rest));
     };
     this.#request(
       'appendBlock',

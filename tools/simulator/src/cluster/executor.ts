@@ -186,8 +186,11 @@ export class Executor {
     run?.start(chooseWork(run));
   }
 
-  #listRunning(): AttemptRun[] {
-    return [...this.runs].flatMap(([key, run]) => (this.state.attempts.get(key)?.state === 'running' ? [run] : []));
+  #listRunning(): Array<Pick<AttemptRun, 'spec' | 'assignment'>> {
+    return [...this.runs].flatMap(([key, { spec }]) => {
+      const attempt = this.state.attempts.get(key);
+      return attempt?.state === 'running' ? [{ spec, assignment: attempt.assignment }] : [];
+    });
   }
 
   #continue(divided: AttemptKey, key: AttemptKey): void {

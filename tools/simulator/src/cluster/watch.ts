@@ -1,4 +1,11 @@
-import { type Assignment, type JobSpec, countNeededSlots, benignEndReasons, toAttemptKey } from '@das/contracts';
+import {
+  type Assignment,
+  type JobSpec,
+  countNeededSlots,
+  benignEndReasons,
+  getOpenInput,
+  toAttemptKey,
+} from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
 import type { MemoryData } from '@das/store-core/testing';
 import type { VirtualTime } from '@das/memberlist/testing';
@@ -16,6 +23,9 @@ const attemptsKept = 32;
 
 /** Checks the actions of leaders and executors. `InvariantChecker` checks the store. */
 export class Watch {
+  /** The highest number of extra attempts that a node has run at the same time. */
+  extrasMax = 0;
+
   /** Attempts that each executor process has started. */
   readonly #started = new WeakMap<Process, Set<string>>();
 
@@ -64,11 +74,26 @@ export class Watch {
     let slots = 0;
     let gpus = 0;
     for (const { spec, assignment } of running) {
-      slots += Math.max(assignment.slots ?? 1, countNeededSlots(spec.options, capacity));
+      if (assignment.isExtra !== true)
+        slots += Math.max(assignment.slots ?? 1, countNeededSlots(spec.options, capacity));
       gpus += spec.options.gpus ?? 0;
     }
+    this.#checkExtras(
+      process,
+      running.flatMap(({ spec, assignment }) => (assignment.isExtra === true ? [spec] : [])),
+    );
     if (slots > capacity.slots || gpus > capacity.gpus)
       this.checker.fail('no node is overbooked', `the attempts of ${process.name} use ${slots} slots and ${gpus} GPUs`);
+  }
+
+  /** Only a start adds a running attempt, so a check at each start holds at every step. */
+  #checkExtras({ name }: Process, specs: readonly JobSpec[]): void {
+    this.extrasMax = Math.max(this.extrasMax, specs.length);
+    if (specs.length > this.slots)
+      this.checker.fail('a node runs no more extra attempts than it has slots', `${name} runs ${specs.length}`);
+    for (const spec of specs)
+      if (getOpenInput(spec)?.exclusive !== true || spec.command !== undefined || (spec.options.cpus ?? 1) > 1)
+        this.checker.fail('only a pool without reserved cores gets an extra attempt', `${name} runs ${spec.job}`);
   }
 
   recordExit(attempt: string): void {

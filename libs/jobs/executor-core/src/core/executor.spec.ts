@@ -252,3 +252,24 @@ describe('an attempt with several slots or with GPUs', () => {
     expect(listStarts(run(createExecutor(2, 1), assign(map(0, { slots: 3, gpus: 1 }), map(1))))).toEqual(['start j 0']);
   });
 });
+
+describe('an extra attempt', () => {
+  const extra = (from: number, more: Partial<Assignment> = {}) => map(from, { slots: 0, isExtra: true, ...more });
+  const apply = (state: ExecutorState, event: ExecutorEvent) => step(state, event).state;
+
+  it('needs no slot, but waits while the node runs as many of them as it has slots', () => {
+    const state = apply(createExecutor(1, 1), assign(map(0), map(1), extra(2), extra(3), map(4, { slots: 0 })));
+    expect(phases(state)).toEqual(['0 running', '1 queued', '2 running', '3 queued', '4 running']);
+    expect(phases(apply(state, { kind: 'finished', key: key(extra(2)) }))).toContain('3 running');
+  });
+
+  it('replaces the same attempt that waits for a slot', () => {
+    const state = apply(createExecutor(1, 1), assign(map(0), map(1)));
+    expect(phases(apply(state, assign(extra(0), extra(1))))).toEqual(['0 running', '1 running']);
+  });
+
+  it('waits for its GPUs', () => {
+    const attempts = [extra(0, { gpus: 1 }), extra(1, { gpus: 1 }), extra(2)];
+    expect(phases(apply(createExecutor(3, 1, 1), assign(...attempts)))).toEqual(['0 running', '1 queued', '2 running']);
+  });
+});

@@ -72,14 +72,19 @@ function onAssigned(before: ExecutorState, term: number, assignments: readonly A
   return prependEffects([...effects, ...added], startNext({ ...state, attempts }));
 }
 
-/** Adds an attempt. Does nothing if the attempt is already open. If the attempt has already ended, sends its report again. */
+/**
+ * Adds an attempt. If it is already open, the assignment can only turn a queued attempt into an extra attempt. If it has already ended,
+ * sends its report again.
+ */
 function addAttempt(
   state: ExecutorState,
   attempts: Map<AttemptKey, AttemptEntry>,
   assignment: Assignment,
 ): ExecutorEffect[] {
   const key = toAttemptKey(assignment);
-  if (attempts.has(key)) return [];
+  const open = attempts.get(key);
+  if (open?.state === 'queued' && assignment.isExtra === true) attempts.set(key, { ...open, assignment });
+  if (open !== undefined) return [];
   if (state.ended.includes(key)) return [{ kind: 'repeatReport', key }];
   const attempt: AttemptEntry = { key, state: 'queued', assignment };
   attempts.set(key, attempt);

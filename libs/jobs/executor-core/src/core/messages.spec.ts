@@ -33,6 +33,11 @@ describe('the messages of an executor', () => {
     expect(mustRefuseByReport('draining', {} as JobSpec)).toBe(false);
   });
 
+  it('list an extra attempt as such, for a new leader', () => {
+    const extra = { ...assignment, slots: 0, isExtra: true };
+    expect(toNodeAttempt({ key: 'k', state: 'running', assignment: extra })).toMatchObject({ slots: 0, isExtra: true });
+  });
+
   it.each(['queued', 'running', 'committing'] as const)('list an attempt that is %s', (state) => {
     expect(toNodeAttempt({ key: 'k', state, assignment, slot: 1 })).toMatchObject({ phase: state, items: 0, slot: 1 });
   });

@@ -29,9 +29,20 @@ export function toNodeAttempt(
   { state, assignment, slot }: AttemptEntry,
   progress: Pick<NodeAttempt, 'items' | 'runningMs'> = { items: 0, runningMs: 0 },
 ): NodeAttempt {
-  const { job, generation, part, attempt, slots, jobSlot } = assignment;
+  const { job, generation, part, attempt, slots, isExtra, jobSlot } = assignment;
   const phase = state === 'queued' || state === 'running' ? state : 'committing';
-  return { job, generation, part, attempt, phase, ...progress, slot, slots, jobSlot };
+  return {
+    job,
+    generation,
+    part,
+    attempt,
+    phase,
+    ...progress,
+    slot,
+    slots,
+    jobSlot,
+    ...(isExtra === true && { isExtra }),
+  };
 }
 
 /**

@@ -212,7 +212,7 @@ describe('the outcome of a recall', () => {
 describe('the attempt of the kept items', () => {
   const find = (live: OpenPart['live'] | undefined, request: Partial<CommitRequest> = { node, kept: range(3, 4) }) =>
     findKeptAttempt(
-      { ...divided, kind: 'map', slots: 2, lines: 'a\n' },
+      { ...divided, kind: 'map', slots: 2, isExtra: true, lines: 'a\n' },
       {
         commit: { request: request as CommitRequest, items: 3 },
         reply: { outcome: 'committed', failed: [], children: live ? [{ part: kept.part, live } as OpenPart] : [] },
@@ -220,7 +220,7 @@ describe('the attempt of the kept items', () => {
     );
 
   it('exists only if the store lists it as live on this node', () => {
-    expect(find([{ attempt: 1, node }])).toEqual({ ...kept, slots: 2 });
+    expect(find([{ attempt: 1, node }])).toEqual({ ...kept, slots: 2, isExtra: true });
     expect(find([{ attempt: 1, node }], { node })).toBeUndefined();
     for (const live of [undefined, [{ attempt: 2, node }], [{ attempt: 1, node: parseNodeId('n2') }]])
       expect(find(live)).toBeUndefined();

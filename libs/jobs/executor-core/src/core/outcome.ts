@@ -198,10 +198,11 @@ export function toRecallOutcome(range: Range, kept: Range, failures: readonly It
 export function findKeptAttempt(divided: Assignment, { commit, reply }: CommitResult): Assignment | undefined {
   const { kept, node } = commit.request;
   if (kept === undefined || divided.kind !== 'map') return undefined;
-  const { job, generation, kind, tries, items, slots, gpus, jobSlot, mayEndJob } = divided;
+  const { job, generation, kind, tries, items, slots, isExtra, gpus, jobSlot, mayEndJob } = divided;
+  const occupied = { slots, ...(isExtra === true && { isExtra }), gpus, jobSlot };
   const timeSlice = divided.isSpeculative === true ? undefined : divided.timeSlice;
   const part = formatPartId(kind, kept.from, kept.to, tries);
   const live = reply.children.find((child) => child.part === part)?.live ?? [];
   if (!live.some((one) => one.attempt === 1 && one.node === node)) return undefined;
-  return { job, generation, part, attempt: 1, kind, ...kept, tries, items, slots, gpus, jobSlot, mayEndJob, timeSlice };
+  return { job, generation, part, attempt: 1, kind, ...kept, tries, items, ...occupied, mayEndJob, timeSlice };
 }

@@ -15,11 +15,12 @@ export function startNext(state: ExecutorState): Step {
   const attempts = new Map(state.attempts);
   const busy = new Set(running.map(({ slot }) => slot));
   let free = subtract(state, running);
+  let extras = running.filter(isExtra).length;
   for (const queued of state.attempts.values()) {
     if (queued.state !== 'queued') continue;
     free = subtract(state, [queued], free);
-    // An attempt in a lent slot waits for nothing, because the attempts before it may wait for its job.
-    if ((free.slots < 0 || free.gpus < 0) && queued.assignment.slots !== 0) continue;
+    if (!mayStart(queued, free, state.slots - extras)) continue;
+    if (isExtra(queued)) extras += 1;
     let slot = 0;
     while (busy.has(slot)) slot += 1;
     busy.add(slot);
@@ -31,6 +32,16 @@ export function startNext(state: ExecutorState): Step {
 }
 
 type Room = Pick<ExecutorState, 'slots' | 'gpus'>;
+
+const isExtra = ({ assignment }: AttemptEntry): boolean => assignment.isExtra === true;
+
+/** `free` is the room that the attempt would leave. The node limits extra attempts itself, because a new leader may not know all of them. */
+function mayStart(attempt: AttemptEntry, free: Room, freeExtras: number): boolean {
+  const { slots, gpus = 0 } = attempt.assignment;
+  if (isExtra(attempt)) return freeExtras > 0 && (gpus === 0 || free.gpus >= 0);
+  // An attempt in a lent slot waits for nothing, because the attempts before it may wait for its job.
+  return slots === 0 || (free.slots >= 0 && free.gpus >= 0);
+}
 
 /**
  * Returns the room that is left next to the attempts. An attempt that exceeds the node, which can happen after a restart with other

@@ -117,7 +117,14 @@ export class Scenario {
   }
   listAttempts(node: NodeId): NodeAttempt[] {
     const live = [...(this.state.nodes.get(node)?.live.values() ?? [])];
-    return live.map(({ ref, slots }) => ({ ...ref, slots, phase: 'running', items: 0, runningMs: 0 }));
+    return live.map(({ ref, slots, isExtra }) => ({
+      ...ref,
+      slots,
+      ...(isExtra && { isExtra }),
+      phase: 'running',
+      items: 0,
+      runningMs: 0,
+    }));
   }
   finish(attempt: Attempt, overrides: Partial<AttemptFinished> = {}): Plan {
     const { node, ...ref } = attempt;

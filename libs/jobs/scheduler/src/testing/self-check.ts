@@ -22,6 +22,11 @@ export function listInconsistencies(state: AssignerState): string[] {
   const comparisons: Comparison[] = [
     ['liveAttempts', state.nodes.liveAttempts, live.length],
     ['slots', ...countTwice(state, () => state.nodes.slots)],
+    [
+      'extra attempts',
+      jobs.reduce((sum, { attempts }) => sum + attempts.extras, 0),
+      [...state.nodes.values()].reduce((sum, { extras }) => sum + extras.size, 0),
+    ],
     ...jobs.flatMap((job) => compareJob(state, job)),
     ...compareNodes(state, live),
   ];

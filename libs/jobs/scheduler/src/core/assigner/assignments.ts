@@ -59,6 +59,7 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     tries,
     ...(job.record.sealed && { items: job.record.items }),
     ...(live.slots !== 1 && { slots: live.slots }),
+    ...(live.isExtra && { isExtra: true }),
     ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
     ...(live.gpus > 0 && { gpus: live.gpus }),
     ...job.extension?.describeAttempt(live).sent,

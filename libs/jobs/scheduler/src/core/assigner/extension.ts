@@ -68,8 +68,11 @@ export type JobChange =
   /** The commit is new, and its part is about to be removed. */
   | { readonly kind: 'partCommitted'; readonly commit: CommittedAttempt; readonly live: LiveAttempt };
 
-/** A plan gives a pending part a slot, or one that another job lends. All `other` attempts continue or repeat an earlier assignment. */
-export type Source = 'slot' | 'loan' | 'other';
+/**
+ * A plan gives a pending part a slot, one that another job lends, or an extra attempt. All `other` attempts continue or repeat an earlier
+ * assignment.
+ */
+export type Source = 'slot' | 'loan' | 'extra' | 'other';
 
 export interface NodeTerms {
   /** The node gets a part only if no other node has a free slot. */

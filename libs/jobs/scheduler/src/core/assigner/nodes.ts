@@ -2,7 +2,7 @@ import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toAttemptKey, typ
 import type { NodeId } from '@das/kernel';
 import type { AssignerState } from './state.js';
 import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
-import { adoptAttempt, endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
+import { adoptAttempt, endAttempt, markExtra, mayReturn, resizeAttempt, runsOnce } from './parts.js';
 import { watchAttempt } from './speculative-attempts.js';
 import { needsJobSlots } from './conditions/usable-slots.js';
 import { findRepair } from './conditions/repairs.js';
@@ -104,6 +104,7 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   if (job === undefined) return;
   if (live.jobSlot === undefined && needsJobSlots(job)) state.dirtyJobs.add(reported.job);
   job.attempts.number(live, reported.jobSlot ?? 1);
+  if (reported.isExtra === true) markExtra(state, job, live);
   const terms = job.extension?.describeAttempt(live);
   if (!terms?.isInconclusive && showsRun(job, live, reported))
     recordRun(state, job, { node: live.node, attempt: live.ref }, now);

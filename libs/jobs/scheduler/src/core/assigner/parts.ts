@@ -2,12 +2,13 @@ import { type CommittedAttempt, type OpenPart, mayOverlap, toAttemptKey } from '
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerState } from './state.js';
 import type { TrackedJob } from './tracker/tracked-job.js';
-import type { LiveAttempt } from './tracker/tracked-node.js';
+import { type LiveAttempt, getSlotBytes } from './tracker/tracked-node.js';
 import type { TrackedPart, PartFacts } from './tracker/job-parts.js';
 import type { EndCause } from './metric-events.js';
 import type { Source } from './extension.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { outdateReads } from './conditions/repairs.js';
+import { isPool } from './queues/pool-queue.js';
 import { countAttemptSlots } from './slots.js';
 
 /** Adds an open part. If the part is already known, returns the known one unchanged. */
@@ -75,7 +76,10 @@ export function addAttempt(
 ): LiveAttempt {
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
   const tracked = state.nodes.track(node, now);
-  const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
+  const slots = countAttemptSlots(job, tracked, part);
+  const { gpus = 0, limits } = job.record.spec.options;
+  const memoryBytes = Math.max(limits?.memoryBytes ?? 0, part.needsMemory ? slots * getSlotBytes(tracked) : 0);
+  const size = { slots, isExtra: false, gpus, memoryBytes };
   const unreported = { absent: 0, isCompared: false, committing: false, slot: undefined, itemMs: 0 };
   const live: LiveAttempt = { ref, node, isSpeculative: part.live.size > 0, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
@@ -97,6 +101,14 @@ export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: nu
   state.nodes.recountSlots(live);
 }
 
+/** Makes an attempt an extra attempt, which occupies no slot. */
+export function markExtra(state: AssignerState, job: TrackedJob, live: LiveAttempt): void {
+  if (live.isExtra) return;
+  state.nodes.markExtra(live);
+  job.attempts.extras += 1;
+  resizeAttempt(state, live, 0);
+}
+
 /** Adds a part that the store has assigned. Its attempt continues `before`, or is the only one of its job. */
 export function addStartedPart(
   state: AssignerState,
@@ -108,6 +120,8 @@ export function addStartedPart(
   for (const live of addPart(state, job, open, now).live.values()) {
     job.attempts.number(live, before === undefined ? 1 : before.jobSlot);
     resizeAttempt(state, live, before?.slots ?? live.slots);
+    if (before === undefined) job.attempts.direct.add(live);
+    else if (before.isExtra) markExtra(state, job, live);
   }
 }
 
@@ -202,6 +216,7 @@ export function removeJob(state: AssignerState, id: JobId, now: number, stopping
     removePart(state, job, part);
   }
   state.jobs.remove(id);
+  if (isPool(job.record.spec)) state.pools.delete(job.record.spec);
   state.outbox.loads.delete(id);
   forgetReady(state, id, now);
   if (stopping) state.stopping.recordStop(id, nodes);

@@ -8,6 +8,7 @@ import {
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { NodeChooser } from './capacity/choose-node.js';
+import { planExtraAttempts } from './capacity/extra-attempts.js';
 import { planLoans } from './capacity/loans.js';
 import { countNextItems } from './capacity/next-items.js';
 import { needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
@@ -19,13 +20,14 @@ import type { LiveAttempt, TrackedNode } from './tracker/tracked-node.js';
 import type { JobNote, StopRequest } from './tracker/outbox.js';
 import type { RangeRead } from './tracker/job-reads.js';
 import type { TrackedPart } from './tracker/job-parts.js';
-import { addAttempt, addPart, resizeAttempt } from './parts.js';
+import { addAttempt, addPart, markExtra, resizeAttempt } from './parts.js';
 import { toAssignment } from './assignments.js';
 import { applyFit } from './fit/reports.js';
 import { reviewFits } from './fit/verdict.js';
 import { finishDeferred } from './deferred.js';
 import { forgetReady, findNextPending, updateReady } from './conditions/ready-jobs.js';
 import { takeRangeReads } from './conditions/repairs.js';
+import { isPool } from './queues/pool-queue.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { type Located, planSpeculativeAttempts } from './speculative-attempts.js';
@@ -76,7 +78,7 @@ export function plan(state: AssignerState, now: number): Plan {
   resend(state, planned);
   const extended = reviewJobs(state, planned, now);
   const nodes = new NodeChooser(state, now);
-  fillSlots(state, planned, nodes, extended, now);
+  assignParts(state, planned, nodes, extended, now);
   const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
   planned.drops.push(...state.outbox.takeStops());
   planSpeculativeAttempts(state, nodes, now, assign, () => isFull(state, planned));
@@ -114,22 +116,45 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): TrackedJo
   return extended;
 }
 
+/** Starts attempts: first in lent slots, then in free slots, and then without a slot. */
+function assignParts(
+  state: AssignerState,
+  planned: Plan,
+  nodes: NodeChooser,
+  extended: TrackedJob[],
+  now: number,
+): void {
+  const cutJobs = new Set<TrackedJob>();
+  const assignNext = (job: TrackedJob, node: TrackedNode, source: Source): boolean => {
+    if (isFull(state, planned)) return false;
+    const pending = job.extension ? job.extension.findPending(node.node) : findNextPending(job);
+    if (pending === undefined) cutJobs.add(job);
+    const part = pending ?? cutPart(state, job, countNextItems(state, job, node, source), planned, now);
+    addToPlan(state, planned, job, part, startAttempt(state, job, part, { node, source }, now), now);
+    return true;
+  };
+  planLoans(state, now, (job, node) => assignNext(job, node, 'loan'));
+  fillSlots(state, planned, nodes, now, (job, node) => assignNext(job, node, 'slot'));
+  planExtraAttempts(state, nodes, now, (job, node, displaced) =>
+    displaced === undefined ? assignNext(job, node, 'extra') : resendAsExtra(state, planned, job, displaced, now),
+  );
+  for (const job of extended) job.extension?.finishPlan((node) => assignNext(job, node, 'slot'), now);
+  for (const { record } of cutJobs)
+    planned.cuts.push({ job: record.spec.job, generation: record.generation, cut: record.cut });
+}
+
 /**
  * Assigns parts to free slots. Each slot goes to the job that has used the least slot time in relation to its priority. If the next part of
  * this job fits nowhere, one node is reserved for it, and other work uses the other nodes.
  */
-function fillSlots(state: AssignerState, planned: Plan, nodes: NodeChooser, extended: TrackedJob[], now: number): void {
-  const cutJobs = new Set<TrackedJob>();
+function fillSlots(
+  state: AssignerState,
+  planned: Plan,
+  nodes: NodeChooser,
+  now: number,
+  assign: (job: TrackedJob, node: TrackedNode) => void,
+): void {
   const passed = new Map<TrackedPart, TrackedJob>();
-  const assignNext = (job: TrackedJob, node: TrackedNode, source: Source = 'slot'): void => {
-    const pending = job.extension ? job.extension.findPending(node.node) : findNextPending(job);
-    if (pending === undefined) cutJobs.add(job);
-    const part = pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now);
-    const live = startAttempt(state, job, part, { node, source }, now);
-    if (source === 'loan') resizeAttempt(state, live, 0);
-    addToPlan(state, planned, job, part, live, now);
-  };
-  planLoans(state, now, (job, node) => isFull(state, planned) || assignNext(job, node, 'loan'));
   while (!state.ready.isEmpty && nodes.hasRoom && !isFull(state, planned)) {
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
@@ -137,7 +162,7 @@ function fillSlots(state: AssignerState, planned: Plan, nodes: NodeChooser, exte
     updateWorkersPerSlot(state, job);
     const next = findNextPending(job);
     const node = nodes.choose(job, next);
-    if (node !== undefined) assignNext(job, node);
+    if (node !== undefined) assign(job, node);
     else if (nodes.reserve(job, next) && next?.needsMemory === true) {
       // Only this retry is so wide. The other parts of the job and of its group may still fit.
       passed.set(next, job);
@@ -150,9 +175,6 @@ function fillSlots(state: AssignerState, planned: Plan, nodes: NodeChooser, exte
     updateReady(state, job, now);
   }
   state.ready.endSkips(now);
-  for (const job of extended) job.extension?.finishPlan((node) => isFull(state, planned) || assignNext(job, node), now);
-  for (const { record } of cutJobs)
-    planned.cuts.push({ job: record.spec.job, generation: record.generation, cut: record.cut });
 }
 
 /**
@@ -162,17 +184,32 @@ function fillSlots(state: AssignerState, planned: Plan, nodes: NodeChooser, exte
 function resend(state: AssignerState, planned: Plan): void {
   for (const live of state.outbox.resend.splice(0)) {
     const job = state.jobs.get(live.ref.job);
-    if (job === undefined || job.reads.isReloading || job.reads.repairs.has(live.ref.part)) continue;
-    if (job.stop.isWaiting) continue;
+    if (job === undefined || isBeingRead(job, live) || job.stop.isWaiting) continue;
     const part = job.parts.get(live.ref.part);
     const node = state.nodes.get(live.node);
     if (node === undefined || part?.live.get(live.ref.attempt) !== live) continue;
-    // The job slot of a loaded attempt is unknown. It ends after the next heartbeat, and its part gets a new one.
-    if (live.jobSlot === undefined && needsJobSlots(job)) continue;
+    // The job slot of a loaded attempt is unknown, and so is whether it had a slot. It ends after the next heartbeat, and its part gets a
+    // new one.
+    if (live.jobSlot === undefined && (needsJobSlots(job) || mayLackSlot(state, job))) continue;
     if (live.slots > 0) resizeAttempt(state, live, countAttemptSlots(job, node, part));
     addSend(state, planned, job, part, live);
   }
 }
+
+/** Lets an attempt that waits on its node start without a slot. Returns false if the attempt must not be sent now. */
+function resendAsExtra(state: AssignerState, planned: Plan, job: TrackedJob, live: LiveAttempt, now: number): boolean {
+  if (isBeingRead(job, live) || job.stop.isWaiting) return false;
+  markExtra(state, job, live);
+  addSend(state, planned, job, job.parts.get(live.ref.part)!, live);
+  updateReady(state, job, now);
+  return true;
+}
+
+const isBeingRead = ({ reads }: TrackedJob, { ref }: LiveAttempt): boolean =>
+  reads.isReloading || reads.repairs.has(ref.part);
+
+const mayLackSlot = ({ jobs }: AssignerState, { record: { spec } }: TrackedJob): boolean =>
+  isPool(spec) || jobs.nested.has(spec.job);
 
 /**
  * Records that the assignments of a saved plan are sent now. The leader then ignores that earlier heartbeats do not list the new attempts.
@@ -213,9 +250,12 @@ function startAttempt(
 ): LiveAttempt {
   const { spec } = job.record;
   job.pending.delete(part);
-  node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
+  // A pool can be far ahead of its share when it gets an extra attempt, which must not advance the virtual time of the queue.
+  if (source !== 'extra') node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
   const live = addAttempt(state, job, part, { attempt: part.lastAttempt + 1, node: node.node, source }, now);
   applyFit(state, job, node.node, { kind: 'assigned', attempt: toAttemptKey(live.ref) }, now);
+  if (source === 'loan') resizeAttempt(state, live, 0);
+  if (source === 'extra') markExtra(state, job, live);
   return live;
 }
 

@@ -3,6 +3,7 @@ import type { JobId } from '@das/kernel';
 import type { AssignerConfig } from './config.js';
 import type { MetricEvent } from './metric-events.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
+import { PoolQueue } from './queues/pool-queue.js';
 import { DirtyJobs } from './tracker/dirty-jobs.js';
 import { FailureDetector } from './tracker/failure-detector.js';
 import { NodeRequests, NodeTable } from './tracker/node-table.js';
@@ -28,6 +29,7 @@ export class AssignerState {
   readonly dirtyJobs = new DirtyJobs();
   /** Jobs with a part that a node could run now, in the order in which they get slots. */
   readonly ready = new GroupedQueue<JobId>();
+  readonly pools = new PoolQueue();
   /** Stragglers and speculative attempts that heartbeats have listed since the last plan. */
   readonly watched = new Map<LiveAttempt, ItemProgress>();
   readonly outbox = new PlanOutbox();

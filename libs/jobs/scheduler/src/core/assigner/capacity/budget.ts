@@ -50,6 +50,11 @@ export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
   };
 }
 
+/** Like {@link getCutConfig}, for an extra attempt. Its part is short even with a large backlog, because other pools wait for their turn. */
+export function getExtraCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
+  return { ...getCutConfig(state, job), targetMs: Math.max(openTargetMs, getBudgetMs(state, job)) };
+}
+
 /** Long parts would delay the output of a command or an open job, another job, and a stop after a failure. A limited node can be slow. */
 function mayGrowParts({ jobs }: AssignerState, { record: { spec }, fits }: TrackedJob): boolean {
   const isClosedFunction = spec.command === undefined && getOpenInput(spec) === undefined;

@@ -1,6 +1,8 @@
+import type { JobId } from '@das/kernel';
 import { canAssign } from '../fit/admission.js';
 import { hasWork } from '../conditions/ready-jobs.js';
 import { hasAllWorkers } from '../conditions/room.js';
+import { isPool } from '../queues/pool-queue.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedNode } from '../tracker/tracked-node.js';
@@ -31,6 +33,7 @@ function findLender(state: AssignerState, job: TrackedJob, now: number): Tracked
   // An attempt that waits keeps its GPUs.
   if (named === undefined || parent === undefined || parent.record.spec.owner !== owner || (options.gpus ?? 0) > 0)
     return undefined;
+  if (isPool(job.record.spec) && isTooDeep(state, job)) return undefined;
   const own = state.nodes.get(named.node);
   const nodes = own !== undefined && canAssign(job, own, now) ? [own] : [...state.nodes.values()];
   const borrowers = nodes.map((node) => listBorrowers(state, parent, node));
@@ -41,10 +44,23 @@ function findLender(state: AssignerState, job: TrackedJob, now: number): Tracked
   return nodes.find((node, at) => mayLend(node, at) && canAssign(job, node, now) && !hasAllWorkers(job, node));
 }
 
+/** A module that calls its own pool while it is loaded would otherwise start workers without end. */
+const poolDepthMax = 8;
+
+/** Returns whether more than {@link poolDepthMax} unfinished jobs are above this one. */
+function isTooDeep({ jobs }: AssignerState, job: TrackedJob): boolean {
+  let above: TrackedJob | undefined = job;
+  for (let depth = 0; above !== undefined && depth <= poolDepthMax; depth += 1) {
+    const id: JobId | undefined = above.record.spec.options.origin?.parent?.job;
+    above = id && jobs.get(id);
+  }
+  return above !== undefined;
+}
+
 /** Returns the jobs that have an attempt in a slot of `parent` on the node. */
 function listBorrowers({ jobs }: AssignerState, parent: TrackedJob, { live }: TrackedNode): TrackedJob[] {
-  return [...live.values()].flatMap(({ slots, ref }) => {
-    const job = slots === 0 ? jobs.get(ref.job) : undefined;
+  return [...live.values()].flatMap(({ slots, isExtra, ref }) => {
+    const job = slots === 0 && !isExtra ? jobs.get(ref.job) : undefined;
     return job?.record.spec.options.origin?.parent?.job === parent.record.spec.job ? [job] : [];
   });
 }

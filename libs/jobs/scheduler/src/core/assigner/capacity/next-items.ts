@@ -1,14 +1,20 @@
 import { getOpenInput } from '@das/contracts';
 import { canStopBetweenItems } from '../assignments.js';
 import { countUsableSlots } from '../conditions/usable-slots.js';
+import type { Source } from '../extension.js';
 import { type CutInput, calculatePartItems } from '../part-size.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedNode } from '../tracker/tracked-node.js';
-import { getBudgetMs, getGrownCutConfig } from './budget.js';
+import { getBudgetMs, getExtraCutConfig, getGrownCutConfig } from './budget.js';
 
 /** Returns the number of items of the job's next part on a node. It collects the facts for the rules of {@link calculatePartItems}. */
-export function countNextItems(state: AssignerState, job: TrackedJob, { node }: TrackedNode): number {
+export function countNextItems(
+  state: AssignerState,
+  job: TrackedJob,
+  { node }: TrackedNode,
+  source: Source = 'slot',
+): number {
   const { record } = job;
   const { itemsPerPart, itemsPerSlot } = record.spec.options;
   const { pace = 1, startsSlowly = false } = job.extension?.describeNode(node) ?? {};
@@ -25,7 +31,7 @@ export function countNextItems(state: AssignerState, job: TrackedJob, { node }: 
     itemsPerSlot,
     open: describeOpenJob(state, job),
   };
-  return calculatePartItems(input, getGrownCutConfig(state, job));
+  return calculatePartItems(input, (source === 'extra' ? getExtraCutConfig : getGrownCutConfig)(state, job));
 }
 
 function describeOpenJob(state: AssignerState, job: TrackedJob): CutInput['open'] {

@@ -3,8 +3,10 @@ import { getAttemptsMax, needsJobSlots, updateWorkersPerSlot } from './usable-sl
 import { canAssign, toPlacementKey } from '../fit/admission.js';
 import { findNextFitReview } from '../fit/verdict.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
+import { isPool } from '../queues/pool-queue.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
+import { type LiveAttempt, countFree } from '../tracker/tracked-node.js';
 import type { TrackedPart } from '../tracker/job-parts.js';
 
 /** Updates the dirty jobs and `ready` after the job was checked. */
@@ -17,7 +19,10 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   job.extension?.observe({ kind: 'readyUpdated' }, now);
   state.dirtyJobs.settle(spec.job, findNextReview(state, job, now));
   const { priority } = spec.options;
-  const demand = { priority, running: job.attempts.slots, isWaiting, order: job.order };
+  const { count, slots, extras } = job.attempts;
+  if (isPool(spec)) state.pools.set(spec, count === 0 ? isWaiting : findDisplaced(state, job) !== undefined);
+  // An extra attempt counts like a slot, so a pool does not get its full share of the slots in addition.
+  const demand = { priority, running: slots + extras, isWaiting, order: job.order };
   state.ready.set(spec.job, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
 }
 
@@ -47,6 +52,18 @@ function findLevel(state: AssignerState, job: TrackedJob, now: number): number {
   let level = 0;
   for (const node of state.nodes.values()) if (node.level > level && canAssign(job, node, now)) level = node.level;
   return level;
+}
+
+/**
+ * A node starts a single call without the leader if it has a free slot. If the leader fills that slot at the same moment, the call waits in
+ * the queue of the node. Returns such an attempt, unless the job has another one that may run.
+ */
+export function findDisplaced({ nodes }: AssignerState, { attempts }: TrackedJob): LiveAttempt | undefined {
+  if (attempts.extras > 0 || attempts.direct.size < attempts.count) return undefined;
+  const isQueued = ({ node, slot, committing }: LiveAttempt): boolean =>
+    slot === undefined && !committing && countFree(nodes.get(node)!) < 0;
+  const direct = [...attempts.direct];
+  return direct.every(isQueued) ? direct[0] : undefined;
 }
 
 /** Returns the pending part of the job that starts next. */

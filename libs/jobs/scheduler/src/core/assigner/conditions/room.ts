@@ -5,7 +5,7 @@ import type { TrackedPart } from '../tracker/job-parts.js';
 
 /**
  * - `fits`: the attempt can start at once.
- * - `full`: too few slots are free. The attempt fits if the node gets no other work for some time.
+ * - `full`: too few slots are free, or extra attempts have the memory. The attempt fits if the node gets no other work for some time.
  * - `blocked`: the attempt needs GPUs that are in use, or the slots of an attempt that is at least as wide. It gets them all at once when
  *   such an attempt ends, so other jobs can use the free slots. Or the job has all workers or slots that it may have on the node.
  */
@@ -17,7 +17,7 @@ export function getCapacityStatus(node: TrackedNode, job: TrackedJob, part: Trac
   const slots = countAttemptSlots(job, node, part);
   if (gpus > 0 && gpus > countFreeGpus(node)) return 'blocked';
   if (hasAllWorkers(job, node) || slots > countHostRoom(job, node)) return 'blocked';
-  if (countFree(node) >= slots) return 'fits';
+  if (countFree(node) >= slots) return lacksMemory(node, job) ? 'full' : 'fits';
   const wideSlots = slots <= 1 ? 0 : sumRunning(node, (live) => (live.slots >= slots ? live.slots : 0));
   return wideSlots + slots > node.slots ? 'blocked' : 'full';
 }
@@ -33,6 +33,17 @@ export function countHostRoom(job: TrackedJob, node: TrackedNode): number {
 }
 
 export const countFreeGpus = (node: TrackedNode): number => node.gpus - sumRunning(node, ({ gpus }) => gpus);
+
+/** Returns the memory of the node that no running attempt has reserved (bytes). */
+export const countUnreservedBytes = (node: TrackedNode): number =>
+  (node.workerMemoryBytes ?? Number.MAX_SAFE_INTEGER) - sumRunning(node, ({ memoryBytes }) => memoryBytes);
+
+/** Free slots stand for free memory, unless extra attempts have reserved it. */
+function lacksMemory(node: TrackedNode, job: TrackedJob): boolean {
+  const bytes = job.record.spec.options.limits?.memoryBytes;
+  if (bytes === undefined || ![...node.extras].some(({ memoryBytes }) => memoryBytes > 0)) return false;
+  return bytes > countUnreservedBytes(node);
+}
 
 const sumRunning = (node: TrackedNode, count: (live: LiveAttempt) => number): number =>
   [...node.live.values()].reduce((sum, live) => (live.committing ? sum : sum + count(live)), 0);

@@ -9,6 +9,10 @@ export class JobAttempts {
   count = 0;
   /** Sum of the slots that the attempts occupy. */
   slots = 0;
+  /** Number of extra attempts. They occupy no slot. */
+  extras = 0;
+  /** The attempts that the store has assigned without the leader, because their nodes had a free slot. */
+  readonly direct = new Set<LiveAttempt>();
   readonly #onNode = new Map<NodeId, number>();
   readonly #used = new Set<number>();
   /** No lower number is free. */
@@ -45,7 +49,10 @@ export class JobAttempts {
     live.slots = slots;
   }
 
-  delete({ node, slots, jobSlot }: LiveAttempt): void {
+  delete(live: LiveAttempt): void {
+    const { node, slots, isExtra, jobSlot } = live;
+    this.direct.delete(live);
+    if (isExtra) this.extras -= 1;
     this.count -= 1;
     this.slots -= slots;
     if (this.countOn(node) > 1) this.#onNode.set(node, this.countOn(node) - 1);

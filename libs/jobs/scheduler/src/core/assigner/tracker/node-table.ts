@@ -63,6 +63,11 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
     this.recountSlots(live);
   }
 
+  markExtra(live: LiveAttempt): void {
+    live.isExtra = true;
+    this.get(live.node)?.extras.add(live);
+  }
+
   /** Must be called when the number of slots that an attempt uses has changed. */
   recountSlots(live: LiveAttempt): void {
     const node = this.get(live.node);
@@ -72,6 +77,7 @@ export class NodeTable extends Table<NodeId, TrackedNode> {
   deleteAttempt(live: LiveAttempt): void {
     const node = this.get(live.node);
     if (node?.live.delete(toAttemptKey(live.ref)) === true) this.rooms.markChanged(node);
+    node?.extras.delete(live);
     this.liveAttempts -= 1;
   }
 

@@ -16,11 +16,15 @@ export interface LiveAttempt {
   isCompared: boolean;
   /** The attempt has finished on its node and waits for its commit. */
   committing: boolean;
-  /** Number of slots that the attempt occupies. It is 0 in a slot that another job has lent. */
+  /** Number of slots that the attempt occupies. It is 0 in a slot that another job has lent, and for an extra attempt. */
   slots: number;
+  /** The attempt of a pool runs in addition to those in the slots of its node (ADR 164). */
+  isExtra: boolean;
   /** See {@link JobAttempts}. */
   jobSlot?: number | undefined;
   readonly gpus: number;
+  /** Memory that the attempt reserves (bytes). The retry of an item that was stopped for memory reserves that of its slots. */
+  readonly memoryBytes: number;
   /** Slot of the attempt in the latest heartbeat. */
   slot: number | undefined;
   /** Time for which its current item had run at the latest heartbeat (ms). */
@@ -56,6 +60,8 @@ export class TrackedNode extends NodeCapacity {
   labelled: LabelledNode;
   /** Live attempts on the node, by {@link toAttemptKey}. */
   readonly live = new Map<string, LiveAttempt>();
+  /** The extra attempts among them. */
+  readonly extras = new Set<LiveAttempt>();
   /** The result of `countOpen`. Undefined after a change of the node. */
   open: number | undefined;
   readonly reports: NodeReports;
@@ -95,6 +101,10 @@ function sumOpen({ live, slots }: TrackedNode): number {
 
 /** Returns the number of free slots. It is negative if the node has received attempts that the leader did not expect. */
 export const countFree = (node: TrackedNode): number => node.slots - countOpen(node);
+
+/** Returns the share of the node's memory that one slot stands for (bytes), or 0 if the memory is unknown. */
+export const getSlotBytes = ({ workerMemoryBytes = 0, slots }: TrackedNode): number =>
+  Math.floor(workerMemoryBytes / Math.max(1, slots));
 
 /** Returns whether the node can receive a part. */
 export const hasRoom = (node: TrackedNode): boolean => !node.draining && countFree(node) > 0;
