@@ -62,7 +62,6 @@ CASES = {
     'unpickle exception in client': ((lambda: throw(OnlyInWorker('there')),), RemoteError, 'OnlyInWorker: there'),
     'exit': ((sys.exit, 3), SystemExit, '3'),
     'interrupt': ((throw, KeyboardInterrupt('inside')), KeyboardInterrupt, 'inside'),
-    'nested cluster': ((Cluster,), DasError, 'cannot be nested'),
 }
 
 
@@ -91,7 +90,7 @@ def test_an_error_of_pickling_names_its_item_and_leaves_the_others(cluster):
 
 
 def test_a_function_cannot_use_its_cluster(cluster):
-    with pytest.raises(DasError, match='cannot be nested'):
+    with pytest.raises(DasError, match='cannot use the Cluster of its caller'):
         cluster.submit(lambda: cluster.slots).result(TIMEOUT)
 
 

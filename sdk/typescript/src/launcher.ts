@@ -37,6 +37,8 @@ export interface StartedJob {
   readonly facts: CodeFacts;
   /** For the job of a pool: the values of the option `env`. */
   readonly secrets?: Secrets;
+  /** For the job of a pool: returns whether its parent is no longer the job that this worker runs. */
+  readonly hasFormerParent?: () => boolean;
   /** The headers of the requests that add items. */
   readonly headers: Readonly<Record<string, string>>;
   /** Permits other machines to use the paths that items name. Call it before the items are sent. Never fails. */

@@ -62,6 +62,8 @@ export class Script {
     Object.defineProperty(this.das, 'default', { value: this.das });
     Object.defineProperty(this.das, 'startUp', { value: (load) => this.#start(load) });
     state.ending.watch(sources);
+    // The TypeScript client names the current job as the parent of the jobs that it submits. As a package, it cannot import `das`.
+    Object.defineProperty(globalThis, Symbol.for('das-node.worker'), { value: this.das, configurable: true });
   }
 
   /**

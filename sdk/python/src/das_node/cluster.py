@@ -12,7 +12,6 @@ from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 
-from . import worker
 from ._client.api.connection import Connection, retry_until
 from ._client.api.discovery import find_cluster
 from ._client.api.objects import Objects
@@ -25,6 +24,7 @@ from ._client.jobs.workspace import WorkspaceMode
 from ._client.lifetime import reset_now_and_after_fork, shut_down
 from ._client.pools.feeder import Feeder, count_calls
 from ._client.pools.launcher import Launcher
+from ._client.pools.parent import refuse_during_import
 from ._client.pools.pickling import encode
 from ._client.pools.pool import Pool
 from ._client.pools.results import Results, format_table
@@ -66,10 +66,7 @@ class Cluster:
         name: str | None = None,
         **options: Unpack[Options],
     ) -> None:
-        if worker.is_worker():
-            raise DasError(
-                'clusters cannot be nested: this code already runs in a worker', hint='return the work instead'
-            )
+        refuse_during_import()
         self._given = check_keywords({**options, 'max_workers': max_workers, 'name': name})
         self._connection = Connection(find_cluster(url, token))
         self._connection.list_nodes()
@@ -233,7 +230,7 @@ class Cluster:
         self._close(abort=isinstance(error, KeyboardInterrupt))
 
     def __reduce__(self) -> tuple[Any, ...]:
-        raise DasError('clusters cannot be nested: a call uses the Cluster', hint='return the work instead')
+        raise DasError('a call cannot use the Cluster of its caller', hint='create a new Cluster in the function')
 
     def __repr__(self) -> str:
         nodes = self._connection.list_nodes()

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { Connection } from '../connection.js';
-import { type Launch, isUrl } from '../launcher.js';
+import { type Launch, type StartedJob, isUrl } from '../launcher.js';
 import { openInput } from '../map.js';
 import { Dispatcher } from '../pool/dispatcher.js';
 import type { Caller } from '../pool/caller.js';
@@ -8,7 +8,8 @@ import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
 import { findModuleFile } from './module-file.js';
 import type { NodeLauncher } from './node-launcher.js';
-import { readProcessContext, selectVariables } from './process-context.js';
+import { findParentJob } from './parent-job.js';
+import { type ProcessContext, readProcessContext, selectVariables } from './process-context.js';
 
 /** The pools of one client. */
 export class OpenPools {
@@ -29,7 +30,7 @@ export class OpenPools {
     const launch = describeSession(source, options);
     const pool = new Dispatcher(
       this.connection,
-      async (signal) => ({ ...(await this.launcher.launch(launch, processContext, signal)), secrets }),
+      async (signal) => ({ ...(await this.#startSession(launch, processContext, signal)), secrets }),
       options,
     );
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
@@ -43,6 +44,13 @@ export class OpenPools {
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([...this.#all].map((pool) => pool.close(0)));
+  }
+
+  async #startSession(launch: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
+    const parent = findParentJob(processContext.variables);
+    const options = { ...launch.options, ...parent.options };
+    const job = await this.launcher.launch({ ...launch, options }, processContext, signal);
+    return { ...job, hasFormerParent: parent.hasChanged };
   }
 
   /** A program that just ends still shows the last output of its calls, and its jobs succeed instead of being cancelled. */

@@ -64,6 +64,11 @@ export class Session {
     return !this.#feeder.signal.aborted;
   }
 
+  /** True if the slot that the job may borrow is not that of the item which makes the calls now. */
+  get hasFormerParent(): boolean {
+    return this.job.hasFormerParent?.() === true;
+  }
+
   /** Adds calls to the job. The upload of a large argument does not delay other calls. */
   send(calls: readonly Call[]): void {
     const small: Array<[Call, StoredValue]> = [];

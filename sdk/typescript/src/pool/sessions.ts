@@ -76,7 +76,7 @@ export class Sessions {
   #isUsable({ session, startedAtMs }: { readonly session: Session; readonly startedAtMs: number }): boolean {
     const ageMs = this.connection.clock.monotonic() - startedAtMs;
     const isLarge = session.totals.calls >= retirement.calls || session.totals.bytes >= retirement.bytes;
-    return session.isOpen && ageMs < (isLarge ? retirement.ageMsMin : retirement.ageMsMax);
+    return session.isOpen && !session.hasFormerParent && ageMs < (isLarge ? retirement.ageMsMin : retirement.ageMsMax);
   }
 
   async #cleanUp(session: Session, job: StartedJob): Promise<void> {

@@ -44,7 +44,7 @@ def submit_job(
 ) -> JobView:
     """Submits a job of a folder, with further headers such as `traceparent`. Raises `Refused` or `NotReachable`."""
     key = os.urandom(16).hex()
-    spec = {'origin': {'client': '', 'folder': _to_unicode(folder), 'sources': []}, **spec}
+    spec = {**spec, 'origin': {'client': '', 'folder': _to_unicode(folder), 'sources': [], **spec.get('origin', {})}}
     body: list[bytes] = []
     for name, filename, content in [('spec', '', [json.dumps(spec).encode()]), *parts]:
         escaped = filename.translate({ord('"'): '%22', ord('\r'): ' ', ord('\n'): ' '})

@@ -10,6 +10,7 @@ from das_node.errors import Refused
 from .calls import Call, fail_all
 from .inbox import Inbox
 from .launcher import Launcher
+from .parent import find_parent
 from .session import CLOSED_CODES, Session
 
 
@@ -22,7 +23,8 @@ class Sessions:
         self.has_abandoned = False
         self._launcher = launcher
         self._on_change = on_change
-        # The session that gets new calls, with the digest of its bundle and the rest of the moment of its calls.
+        # The session that gets new calls, with the digest of its bundle, the rest of the moment of its calls, and its
+        # parent. The parent changes if this process is a worker that several jobs share.
         self._current: Session | None = None
         self._identity: tuple[object, ...] = ()
 
@@ -44,7 +46,7 @@ class Sessions:
         # The code of the calls can import modules that the caller has not loaded.
         needed = self._launcher.mode.get_bundle({code for call in calls if call.item for code in call.item.code})
         moment = moment._replace(bundle=moment.bundle.extend(needed))
-        identity = (moment.bundle.digest, moment.process_context, moment.preparation)
+        identity = (moment.bundle.digest, moment.process_context, moment.preparation, find_parent())
         self._remove_abandoned()
         if self._current and (self._identity != identity or not self._current.is_usable):
             self._current = None

@@ -39,7 +39,8 @@ describe('a pool on a node without a free slot', () => {
 
   it('takes a free slot instead', () => {
     const plan = Scenario.withNode(1).load(createPool('pool'));
-    expect([plan.attempts.length, listExtras(plan)]).toEqual([1, []]);
+    expect(plan.attempts).toHaveLength(1);
+    expect(listExtras(plan)).toEqual([]);
   });
 
   it.each<[string, Options, Partial<JobSpec>]>([
@@ -83,7 +84,8 @@ describe('a pool on a node without a free slot', () => {
       return listAssigned(cluster.do({ kind: 'itemsAdded', job: parseJobId('pool'), from, to: from + 1, part }));
     };
     const [first] = add(0);
-    expect([first, add(1)]).toMatchObject([{ from: 0, attempt: 1, slots: 0, isExtra: true }, []]);
+    expect(first).toMatchObject({ from: 0, attempt: 1, slots: 0, isExtra: true });
+    expect(add(1)).toEqual([]);
     expect(listAssigned(cluster.finish({ ...first!, node }))).toMatchObject([{ from: 1, isExtra: true }]);
   });
 
@@ -181,7 +183,8 @@ describe('a pool that a worker has opened', () => {
     const cluster = createBusyCluster(1);
     cluster.load(createPool('outer'));
     const inner = cluster.load(nest('inner', 'outer'));
-    expect([listAssigned(inner), listExtras(inner)]).toMatchObject([[{ job: 'inner', slots: 0 }], []]);
+    expect(listAssigned(inner)).toMatchObject([{ job: 'inner', slots: 0 }]);
+    expect(listExtras(inner)).toEqual([]);
   });
 
   it('gets an extra attempt if its parent has nothing to lend, which leaves the loans as they are', () => {

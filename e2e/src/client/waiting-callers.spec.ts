@@ -1,0 +1,96 @@
+// @tier release
+/* The only node has one slot. No test measures a time: a call that waits for that slot would wait forever. */
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { pythonClusterForTests, pythons } from '../python/pytest.js';
+import { until, writeFiles } from '../support/harness.js';
+import { Project } from './project.js';
+
+const work = `
+import { connect } from '@das-node/client';
+export const double = (n) => 2 * n;
+let inner;
+export async function callInner(n, depth) {
+  inner ??= (await connect()).pool(new URL(import.meta.url));
+  return 1 + (await (depth > 1 ? inner.run('callInner', n, depth - 1) : inner.run('double', n)));
+}`;
+
+const typescript = `
+import { connect } from '@das-node/client';
+const das = await connect();
+const pool = das.pool(new URL('./work.js', import.meta.url));
+const sandboxed = das.pool((n) => 2 * n, { sandbox: true, env: [] });
+console.log(await pool.run('double', 1), await sandboxed.run(2), await pool.run('callInner', 3, 2));
+await das.close();`;
+
+const python = `
+from das_node import Cluster
+
+def double(n):
+    return 2 * n
+
+def call_inner(n, depth):
+    with Cluster() as inner:
+        return 1 + (inner.submit(call_inner, n, depth - 1) if depth > 1 else inner.submit(double, n)).result()
+
+with Cluster() as cluster, Cluster(sandbox=True) as sandboxed:
+    print(cluster.submit(double, 1).result(), *sandboxed.map(double, [2]), cluster.submit(call_inner, 3, 2).result())`;
+
+/** Each worker of this module would open a cluster whose workers import it again. */
+const endless = `
+from das_node import Cluster
+
+def double(n):
+    return 2 * n
+
+with Cluster() as cluster:
+    print(cluster.submit(double, 1).exception())`;
+
+const { getEnv } = pythonClusterForTests(pythons.debian, { nodes: 1, slots: 1 });
+const project = new Project(createTestFolder());
+const clients = [
+  ['TypeScript', ['node', 'main.js']],
+  ['Python', [pythons.debian, 'main.py']],
+] as const;
+
+beforeAll(async () => {
+  await project.install();
+  await writeFiles(project.folder, {
+    'work.js': work,
+    'main.js': typescript,
+    'main.py': python,
+    'endless.py': endless,
+  });
+});
+
+/** Runs `act` while an item of a background job occupies the slot. */
+async function runWhileBusy(act: () => Promise<void>): Promise<void> {
+  const started = join(project.folder, 'started');
+  const gate = join(project.folder, 'gate');
+  for (const path of [started, gate]) rmSync(path, { force: true });
+  const command = 'touch started; until [ -e gate ]; do sleep 0.05; done; : {}';
+  const background = project.start(['das', 'run', '--range', '0:2', '--command', command], getEnv());
+  try {
+    await until('the background job has the slot', async () => existsSync(started));
+    await act();
+  } finally {
+    writeFileSync(gate, '');
+  }
+  expect(await background.ended).toMatchObject({ code: 0 });
+}
+
+describe.each(clients)('a pool of the %s client', (_, words) => {
+  const expectResults = async () => expect(await project.run([...words], getEnv())).toBe('2 4 8\n');
+
+  it('runs its calls and those of nested pools while a background job has all slots', () =>
+    runWhileBusy(expectResults));
+  it('lends its slot to the pools that its calls open', expectResults);
+});
+
+describe('a Python worker', () => {
+  it('opens no cluster while it imports a module', async () => {
+    const output = await project.run([pythons.debian, '-c', 'import endless'], getEnv());
+    expect(output).toContain('a worker cannot create a Cluster while it imports a module');
+  });
+});
