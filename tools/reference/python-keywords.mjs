@@ -4,7 +4,7 @@ import { getOptionName, optionFields } from '../../libs/foundation/contracts/dis
 /** Calls are Python, and are never reduced. */
 const needsOfOthers = new Set(['command', 'lines', 'reduce', 'steps']);
 /** The client decides these options itself, because they concern the job as a whole, or its results as JSON. */
-const withoutKeyword = new Set(['python', 'outputFiles', 'strictJson', 'resume', 'tolerate', 'halt', 'deadlineMs']);
+const withoutKeyword = new Set('python outputFiles shareWorkers strictJson resume tolerate halt deadlineMs'.split(' '));
 /** These keywords are parameters of their own, because their position or meaning differs among the classes. */
 const parameters = new Set(['name', 'max_workers']);
 

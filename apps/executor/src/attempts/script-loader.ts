@@ -92,6 +92,7 @@ async function bindScript(
   worker.codeFolder = folders.folder;
   return {
     job,
+    context: spec.options.context,
     language,
     filename,
     text: code.text,

@@ -1,10 +1,10 @@
 import { isAbsolute } from 'node:path';
 import type { OutputPiece } from '@das/contracts';
-import type { Clock, NodeId } from '@das/kernel';
+import type { Clock, JobId, NodeId } from '@das/kernel';
 import { FolderObjectStorage, OutputStorage, type WritePage } from '@das/objects';
 import { CLOCK, NEW_ID, NODE_ID } from '@das/platform';
 import { freeMemory } from '@das/platform/basics';
-import type { PooledWorker } from '@das/workers';
+import type { EvictionCause, LogListener, PooledWorker } from '@das/workers';
 import { Inject, Injectable } from '@nestjs/common';
 import { ItemOutputs } from '../commands/item-outputs.js';
 import { LiveOutput } from '../commands/live-output.js';
@@ -22,6 +22,13 @@ export interface WorkerLog {
   stored?: Promise<void>;
   readonly close: () => void;
 }
+
+const evictionTexts: Record<EvictionCause, string> = {
+  memory:
+    'Other work needs the memory of the idle ones. Use fewer different pools and scripts at a time, or give the node more memory (DAS_MEMORY_MB)',
+  count:
+    'The node has too many idle workers. Use fewer different pools and scripts at a time, and put values that vary into the items instead of the parameters',
+};
 
 /** Adds all that a worker and its commands print to the log of the job. */
 @Injectable()
@@ -46,20 +53,31 @@ export class WorkerLogs {
     const { spec, assignment } = task;
     const { mask, hooks } = run.setup;
     // An exclusive job belongs to one program, which copies the log to its own streams. Older nodes would reject a new field for that.
-    const hasPartialLines = spec.input.kind === 'blocks' && spec.input.open?.exclusive === true;
-    const lines = new LogLines({ node, clock, logs, assignment, bounds: run.bounds, hasPartialLines }, mask);
-    worker.onPrint = (stream, text) => {
+    const isExclusive = spec.input.kind === 'blocks' && spec.input.open?.exclusive === true;
+    const context = { node, clock, logs, assignment, bounds: run.bounds, hasPartialLines: isExclusive };
+    const lines = new LogLines(context, mask);
+    const onPrint: LogListener = (stream, text) => {
       if (stream === 'stderr') hooks?.watchStderr?.(mask.hideInText(text));
       lines.addLogText(stream, text);
     };
+    worker.onPrint = onPrint;
+    // The log of a pool is that of its program, which also wants to see an error that a timer causes between two calls.
+    const endsWithPart = spec.workerKey !== undefined && !isExclusive;
     const log: WorkerLog = {
       outputs: this.#openOutputs(task, run, lines),
       close() {
+        if (endsWithPart && worker.onPrint === onPrint) worker.onPrint = undefined;
         log.outputs.close();
         log.stored = lines.finish();
       },
     };
     return log;
+  }
+
+  /** Adds a note to a job whose workers this node stops and starts again repeatedly. */
+  warnOfRestarts(job: JobId, cause: EvictionCause): void {
+    const event = `on ${this.node}, workers of this code are stopped and started again repeatedly, which costs time`;
+    void this.logs.note(job, 'restarts', `${event}. ${evictionTexts[cause]}`);
   }
 
   /** Connects the output of a command's items to the storage, the log and the events of its job. */

@@ -4,7 +4,14 @@ import type { Commit } from '@das/executor-core';
 import { withSpan } from '@das/platform';
 import { type Exit, drainEventLoop } from '@das/sandbox';
 import { throwIfStopped } from '@das/store-client';
-import { type EffectiveLimits, type PooledWorker, type RunResult, combineLimits } from '@das/workers';
+import {
+  type EffectiveLimits,
+  type PooledWorker,
+  type RunResult,
+  type ScriptFailure,
+  combineLimits,
+  sharedIdleMs,
+} from '@das/workers';
 import { createLostFailure } from '../commands/command-failures.js';
 import type { AttemptServices } from './attempt-services.js';
 import { failJob } from './parts/commit-request.js';
@@ -37,6 +44,9 @@ export class WorkerRun {
   worker: PooledWorker | undefined;
   /** Undefined before the run. */
   log: WorkerLog | undefined;
+  /** Another job has used the worker, and can have left something in it. */
+  hasReusedWorker = false;
+  #hasExceededLimit = false;
 
   constructor(
     private readonly services: Pick<AttemptServices, 'clock' | 'workers' | 'scripts' | 'logs'>,
@@ -53,6 +63,8 @@ export class WorkerRun {
   async run(recall: PartRecall, listener: RunListener): Promise<Commit> {
     recall.current.enter('start');
     const worker = await this.#acquire();
+    this.hasReusedWorker = worker.isReused;
+    this.#releaseIfStopped(worker);
     // The log stays open until the worker is released, because a command can print until it has ended.
     this.log = this.services.logs.open(worker, this.task, this);
     const commit = await this.#hold(worker, () => this.#use(worker, recall, listener)).finally(this.log.close);
@@ -69,6 +81,18 @@ export class WorkerRun {
     await command.abandon();
   }
 
+  /** Must be called for each failure that the worker reports itself. */
+  noteFailure({ code, isExhausted }: ScriptFailure): void {
+    this.#hasExceededLimit ||= code === 'ITEM_LIMIT' || code === 'ITEM_TIMEOUT' || isExhausted === true;
+  }
+
+  /** A warm worker that has not begun the part can still serve other jobs. @throws StoppedError. */
+  #releaseIfStopped(worker: PooledWorker): void {
+    if (!this.task.signal.aborted || !worker.isReused) return;
+    this.services.workers.pools.release(worker);
+    throwIfStopped(this.task.signal);
+  }
+
   #acquire(): Promise<PooledWorker> {
     const { spec, assignment } = this.task;
     return this.services.workers.pools.acquire({
@@ -78,7 +102,11 @@ export class WorkerRun {
       generation: assignment.generation,
       python: spec.options.python,
       gpus: spec.options.gpus,
-      keepMs: getOpenInput(spec)?.idleMs,
+      key: spec.workerKey,
+      keepMs: spec.workerKey === undefined ? getOpenInput(spec)?.idleMs : sharedIdleMs,
+      // Only a failure in a reused worker causes a try beyond the retries of the job.
+      needsNewWorker: assignment.tries > spec.options.retries,
+      onRestarts: (cause) => this.services.logs.warnOfRestarts(assignment.job, cause),
       share: Math.min(1, assignment.slots ?? 1),
     });
   }
@@ -94,8 +122,7 @@ export class WorkerRun {
       const commit = await use();
       await drainEventLoop();
       if (this.early.isRequested) await this.early.end(worker);
-      else if (worker.loaded && command === undefined) this.services.workers.pools.release(worker);
-      else worker.kill();
+      else this.#release(worker);
       await command?.end();
       return commit;
     } catch (error) {
@@ -108,6 +135,16 @@ export class WorkerRun {
       this.worker = undefined;
       input.close();
     }
+  }
+
+  #release(worker: PooledWorker): void {
+    const { spec, command } = this.task;
+    if (!worker.loaded || command !== undefined) return worker.kill();
+    if (spec.workerKey === undefined) return this.services.workers.pools.release(worker);
+    // From now on, the worker can belong to another job, which nothing of this attempt may stop.
+    this.stopper.setWorker(undefined);
+    if (this.#hasExceededLimit) worker.retire();
+    else this.services.workers.pools.release(worker);
   }
 
   async #use(worker: PooledWorker, recall: PartRecall, listener: RunListener): Promise<Commit> {
@@ -171,7 +208,8 @@ export class WorkerRun {
     const isCut = this.task.input.files?.isCut === true;
     const stop = { reason: stopper.reason, finishesEarly: early.isRequested, diedInShutdown, isCut };
     const commit = await toRunCommit(results, end, { busyMs, item, startedUpTo, memory, ...stop });
-    return results.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
+    // A file in a reused worker can come from another job.
+    return results.addFiles(commit, worker, end.kind === 'ended' && !worker.isReused ? end.left : undefined);
   }
 
   /** Slurm and systemd signal all processes, one after the other. A worker that dies of this has not crashed. @throws StoppedError. */

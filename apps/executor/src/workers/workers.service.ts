@@ -1,3 +1,4 @@
+import { freemem } from 'node:os';
 import process from 'node:process';
 import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
 import { CLOCK, ENVIRONMENT, type Env, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
@@ -162,7 +163,9 @@ export class WorkersService implements OnModuleInit {
     };
     const workspacePool = new WorkspacePool(withoutSandbox, new WorkspaceRuntimes(python));
     const findVenv = createVenvFinder(sandbox, this.folders, settings);
-    const pools = new WorkerPools(families, findVenv, workspacePool, start.gpus.all.length, refusal);
+    const totalBytes = this.limits.total.memoryBytes;
+    const memory = { clock, reaper: start.reaper, totalBytes, readAvailableBytes: freemem };
+    const pools = new WorkerPools(families, findVenv, workspacePool, memory, start.gpus.all.length, refusal);
     if (settings.DAS_SANDBOX_START === 'eager' && this.slots > 0 && !refusal) pool.warmSandboxes();
     return pools;
   }

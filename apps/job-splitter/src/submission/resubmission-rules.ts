@@ -134,7 +134,7 @@ const pick = {
     [code, bundle && filename, commandText, options.venv],
     [command?.words, command?.items, command?.values],
   ],
-  parameters: ({ params, exactParams }: JobSpec) => exactParams ?? { ...params },
+  parameters: ({ params, exactParams, options }: JobSpec) => [exactParams ?? { ...params }, options.context],
 };
 
 function checkKeptResults(old: JobSpec, now: JobSpec): void {

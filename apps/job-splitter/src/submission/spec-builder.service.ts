@@ -22,6 +22,7 @@ import { type ValidatedSubmission, listObjects } from './submission-validator.se
 import { type JobPlan, getDefaultBuckets, planJob } from './submission.js';
 import type { SubmitOptions } from './submit-options.js';
 import { listTypeNotes } from './type-notes.js';
+import { checkSharing, deriveWorkerKey } from './worker-sharing.js';
 
 /** The slots that a reducing job is planned for if the cluster reports none. */
 const assumedSlots = 4;
@@ -36,6 +37,8 @@ export interface JobDraft extends ValidatedSubmission {
   /** The names in braces in a command, which can be fields of the items. */
   readonly fieldUses: readonly FieldUse[];
   readonly sealedEnv: JobSpec['sealedEnv'];
+  /** The keyed hash of the values in `sealedEnv`. */
+  readonly envDigest: string | undefined;
   readonly keyed: KeyedBody | undefined;
 }
 
@@ -60,6 +63,7 @@ export class SpecBuilderService {
     const earlierSpec = validated.earlier?.record.spec;
     const buckets = earlierSpec?.options.buckets ?? (defined.reduce ? await this.chooseBuckets(withLanguage) : 1);
     const plan = planJob(withLanguage, defined, buckets, earlierSpec);
+    checkSharing({ ...plan, language: inspected.code.language, workspace: withLanguage.workspace });
     const permitted = permitHostPrograms(withLanguage.hostPrograms, withLanguage.code.language, caller);
     const fieldUses = selectFieldUses(inspected.fieldUses, withLanguage.command);
     const keyed = key === undefined ? undefined : new KeyedBody(parseKey(key), withBundleDigest, digest, caller.user);
@@ -72,6 +76,7 @@ export class SpecBuilderService {
       permitted,
       fieldUses,
       sealedEnv,
+      envDigest: digest,
       keyed,
     };
   }
@@ -84,7 +89,8 @@ export class SpecBuilderService {
     const { submission, inspected, earlier, sealedEnv, keyed } = draft;
     const { fields, notes: fieldNotes } = resolveFields(draft.fieldUses, itemFields);
     const described = await this.listNotes(draft, fieldNotes, options.caller);
-    const own = { ...this.toSpec(draft, options), fields, sealedEnv, ...described };
+    const spec = { ...this.toSpec(draft, options), fields, sealedEnv, ...described };
+    const own = { ...spec, workerKey: deriveWorkerKey(spec, draft.envDigest) };
     const retry = earlier && toResubmission(earlier, own, this.variables.haveEqualValues(earlier.record.spec, own));
     return {
       spec: retry === undefined ? own : { ...own, retry },

@@ -14,13 +14,14 @@ import {
   languages,
   limits,
   submissionSchema,
+  createFieldFault,
   createValidationFault,
   defaultLanguage,
   hasTrait,
   runtimes,
   scriptLanguages,
 } from '@das/contracts';
-import { formatExactJson } from '@das/input';
+import { formatExactJson, hasExactNumber } from '@das/input';
 import { itemsMax } from './input/blocks.js';
 import { checkInputFormat, checkOptions } from './check-options.js';
 import { toFilename, listCommandFunctions, withCommand } from './command.js';
@@ -29,6 +30,8 @@ import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 
 /** Maximum size of the parameters as JSON. Each assignment contains them, so large data must be sent as items. */
 export const paramsBytesMax = 64 * 1024;
+/** Maximum size of the context as JSON. A worker parses it for each part. */
+const contextBytesMax = 4 * 1024;
 
 /**
  * Validates a submission.
@@ -47,6 +50,7 @@ export function parseSubmission(value: unknown, archive = false): CheckedSubmiss
   if (submission.command !== undefined || (!archive && submission.code.bundle === undefined))
     checkText(submission.code);
   checkParams(submission.params);
+  checkContext(submission);
   checkInputFormat(submission);
   if (submission.input !== undefined && 'range' in submission.input) checkRange(submission.input.range);
   return submission;
@@ -147,6 +151,22 @@ function checkParams(params: Submission['params']): void {
     expected: `at most ${paramsBytesMax} bytes`,
     hint: 'send the data as items, or store it where every node can read it',
   });
+}
+
+function checkContext({ context, command }: Submission): void {
+  if (context === undefined) return;
+  if (command !== undefined)
+    throw createFieldFault('context', 'only a script can read `das.context`', { hint: 'give a command `params`' });
+  if (hasExactNumber(context))
+    throw createFieldFault('context', 'it contains a number that JavaScript would change', {
+      hint: 'send this number as a string',
+    });
+  const bytes = Buffer.byteLength(JSON.stringify(context));
+  if (bytes > contextBytesMax)
+    throw createFieldFault('context', `it has ${bytes} bytes as JSON`, {
+      expected: `at most ${contextBytesMax} bytes`,
+      hint: 'send the data in the items, or as an object',
+    });
 }
 
 function checkRange([from, to]: readonly [number, number]): void {

@@ -106,6 +106,13 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'these numbers become null',
     needs: 'python',
   }),
+  shareWorkers: defineOption(z.boolean(), {
+    flag: '--set share-workers',
+    unit: 'switch',
+    group: 'code',
+    help: 'with --sandbox: use the idle workers of your earlier jobs with the same script and settings',
+    fallback: 'each job starts its own workers',
+  }),
   resume: defineOption(z.boolean(), {
     flag: '--resume',
     unit: 'switch',
@@ -164,6 +171,12 @@ export const jobOptionsSchema = z.strictObject({
   limits: resourceLimitsSchema.optional(),
   // The following options have no flag.
   hosts: hostsSchema.optional(),
+  context: z
+    .record(z.string(), z.unknown())
+    .optional()
+    .describe(
+      'a small JSON object that a script reads as `das.context`. Unlike `params`, it travels with each part, so jobs with different values can share workers',
+    ),
   reuse: jobIdSchema
     .optional()
     .describe(

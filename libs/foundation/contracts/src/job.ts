@@ -176,6 +176,9 @@ export const jobSpecSchema = z.object({
     .describe('the job becomes `cancelled` when its running parts have committed their finished items'),
   revision: count('number of changes since the creation').optional(),
   sealedEnv: z.string().optional().describe('encrypted values of the option `env`, which contains only their names'),
+  workerKey: digestSchema
+    .optional()
+    .describe('for the option `shareWorkers`: jobs with the same key may use the same workers; no client sees it'),
   contact: nodeIdSchema.describe('node that received the submission; steps run there if possible'),
   retry: resubmissionSchema.optional(),
   inDoubt: rangesSchema

@@ -11,7 +11,7 @@ import errno
 import os
 
 import file_locks
-from cgroup_files import count, empty, folders, members, remove, write
+from cgroup_files import count, empty, folders, lines, members, remove, write
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -41,6 +41,8 @@ class Group:
 
     # Files for the memory limit, for the common limit of memory and swap, and for the number of killed processes.
     MEMORY, SWAP, KILLED = 'memory.limit_in_bytes', 'memory.memsw.limit_in_bytes', 'memory.oom_control'
+    # The lines of memory.stat for the memory that the kernel cannot drop: that of processes, and files in memory.
+    HELD = ('rss', 'shmem')
 
     def __init__(self, base: str, controllers: list[str], locks: str) -> None:
         self.base = base
@@ -91,6 +93,11 @@ class Group:
         if 'memory' in self.controllers:
             write(self.home, self.MEMORY, str(memory + MEMORY_MORE))
 
+    def measure(self, worker: int) -> int:
+        """Returns the memory of a worker and its child processes (bytes)."""
+        pairs = (line.partition(' ') for line in lines(os.path.join(self.path(worker), 'memory.stat')))
+        return sum(int(value) for name, _, value in pairs if name in self.HELD)
+
     def swap(self, memory: int) -> int:
         """Returns the value for the SWAP file. In cgroups v1, this file limits memory and swap together."""
         return memory
@@ -121,6 +128,7 @@ class UnifiedGroup(Group):
     """The cgroup of an executor in cgroups v2."""
 
     MEMORY, SWAP, KILLED = 'memory.max', 'memory.swap.max', 'memory.events'
+    HELD = ('anon', 'shmem')
 
     def __init__(self, base: str, controllers: list[str], locks: str) -> None:
         # If another executor has moved this process to `das-members`, the base is the cgroup that contains

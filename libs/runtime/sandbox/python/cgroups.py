@@ -11,6 +11,8 @@ from cgroup_files import empty, family, lines, write
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from das_sandbox.json_types import JsonObject
 
 
@@ -27,6 +29,9 @@ class Cgroups:
         self._failed = []
         # Cgroups of ended workers that still contain processes.
         self._left = []
+        # The limit for all workers together, and the memory of the idle workers, by which it is higher (bytes).
+        self._total = None
+        self._idle_bytes = 0
 
     def list_limited(self) -> list[str]:
         """Returns the resources that cgroups limit for every worker and its child processes."""
@@ -42,9 +47,11 @@ class Cgroups:
         """Moves a worker to a new cgroup with limits in each hierarchy. If this fails in a hierarchy, its resources no
         longer count as limited. Returns True if a hierarchy has failed for the first time."""
         failed = len(self._failed)
+        if 'total' in limits:
+            self._total = limits['total']['memoryBytes']
         for group in self._groups:
             try:
-                enter(group, pid, limits)
+                enter(group, pid, limits, self._idle_bytes)
             except OSError as fault:
                 if group not in self._failed:
                     self._failed.append(group)
@@ -55,6 +62,21 @@ class Cgroups:
         for group in self._groups:
             with contextlib.suppress(OSError):
                 group.limit(pid, limits)
+
+    def measure(self, pids: Iterable[int]) -> dict[int, int]:
+        """Returns the memory of each worker and its child processes (bytes)."""
+        groups = [group for group in self._groups if 'memory' in group.controllers]
+        return {pid: sum(group.measure(pid) for group in groups) for pid in pids}
+
+    def raise_total(self, idle_bytes: int) -> None:
+        """Lets all workers together use this much more than their limit. Cgroups v1 refuse a limit below the current
+        use. The old one then stays until the next call."""
+        if self._total is None or idle_bytes == self._idle_bytes:
+            return
+        with contextlib.suppress(OSError):
+            for group in self._groups:
+                group.limit_total(self._total + idle_bytes)
+            self._idle_bytes = idle_bytes
 
     def limit_hits(self, pid: int) -> dict[str, int]:
         """Returns how often a limit was exceeded: {'memory': n, 'processes': n}."""
@@ -102,13 +124,13 @@ def reason(group: Group, fault: OSError) -> str:
     )
 
 
-def enter(group: Group, pid: int, limits: JsonObject) -> None:
+def enter(group: Group, pid: int, limits: JsonObject, idle_bytes: int) -> None:
     """Moves a process and its child processes to a new cgroup. Raises OSError if that is not possible."""
     with contextlib.suppress(FileExistsError):
         os.mkdir(group.path(pid))
     group.limit(pid, limits)
     if 'total' in limits:
-        group.limit_total(limits['total']['memoryBytes'])
+        group.limit_total(limits['total']['memoryBytes'] + idle_bytes)
     for member in family(pid):
         # The process may have exited.
         with contextlib.suppress(ProcessLookupError):

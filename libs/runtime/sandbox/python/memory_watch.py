@@ -15,6 +15,8 @@ from resident_memory import ProcessTable, estimate_memory
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from das_sandbox.json_types import JsonObject
 
 # The next check is due when a worker that grows at this speed would reach a limit. One core fills about half as much.
@@ -30,6 +32,8 @@ class MemoryWatch:
         self._total = math.inf
         self._table = None
         self._due = math.inf
+        # The memory of the idle workers, by which the limit of all workers is higher.
+        self.idle_bytes = 0
         # For each worker, the number of its processes that were killed.
         self.kills: Counter[int] = Counter()
 
@@ -54,11 +58,16 @@ class MemoryWatch:
             self._due = monotonic() + calculate_pause(room, process_time() - began)
         return max(0, self._due - monotonic())
 
+    def estimate(self, workers: Iterable[int]) -> dict[int, int]:
+        """Returns an upper bound for the memory of each worker and its child processes (bytes)."""
+        table = self._table = ProcessTable(self._table)
+        return {worker: sum(map(estimate_memory, table.find_family(worker))) for worker in workers}
+
     def check(self) -> float:
         """Enforces all limits once. Returns the estimated distance to the nearest one (bytes)."""
-        table = self._table = ProcessTable(self._table)
-        used = {worker: sum(map(estimate_memory, table.find_family(worker))) for worker in self._limits}
-        groups = [*(([worker], limit) for worker, limit in self._limits.items()), (list(used), self._total)]
+        used = self.estimate(self._limits)
+        total = self._total + self.idle_bytes
+        groups = [*(([worker], limit) for worker, limit in self._limits.items()), (list(used), total)]
         nearest = math.inf
         for workers, limit in groups:
             room = limit - sum(used[worker] for worker in workers)

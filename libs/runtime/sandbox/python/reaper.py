@@ -6,10 +6,11 @@ two workers of the machine have the same user ID.
 stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "mark": text, "limits":
 {"memoryBytes": n, "processes": n, "total": {"memoryBytes": n}}} |
 {"limit": pid, "limits": …, "perProcess": {"NOFILE": [soft, hard]}, "scheduling": {"nice": n}} |
-{"limitHits": pid} | {"spare": pid} | {"end": pid} | {"release": uid}
+{"limitHits": pid} | {"measure": [idle pids]} | {"spare": pid} | {"end": pid} | {"release": uid}
 stdout, lines of JSON. First, and after each change: {"cgroupLimits": the limited ones of "memory" and "processes",
 "reason": [why the others are not limited]}. Replies: {"claimed": id, "uid": n or null} | {"limited": pid} |
-{"limitHits": pid, "memory": n, "processes": n} | {"ended": pid, "memory": n, "processes": n}"""
+{"limitHits": pid, "memory": n, "processes": n} | {"measured": [[pid, bytes]]} |
+{"ended": pid, "memory": n, "processes": n}"""
 
 from __future__ import annotations
 
@@ -122,6 +123,8 @@ class Reaper:
             send({'limited': request['limit']})
         elif 'limitHits' in request:
             send({'limitHits': request['limitHits'], **self._count_limit_hits(request['limitHits'])})
+        elif 'measure' in request:
+            send({'measured': list(self._measure(request['measure']).items())})
         elif 'end' in request:
             # Reads the counters of exceeded limits first, because they are deleted with the worker.
             limit_hits = self._count_limit_hits(request['end'])
@@ -146,6 +149,15 @@ class Reaper:
     def _watch_memory(self, pid: int, limits: JsonObject) -> None:
         if pid in self._watched and 'memory' not in self._cgroups.list_limited():
             self._memory.limit(pid, limits)
+
+    def _measure(self, idle: list[int]) -> dict[int, int]:
+        """Returns the memory of each worker (bytes), and raises the limit of all by the memory of the idle ones."""
+        has_cgroups = 'memory' in self._cgroups.list_limited()
+        used = self._cgroups.measure(self._watched) if has_cgroups else self._memory.estimate(self._watched)
+        idle_bytes = sum(used.get(pid, 0) for pid in idle)
+        self._cgroups.raise_total(idle_bytes)
+        self._memory.idle_bytes = idle_bytes
+        return used
 
     def _count_limit_hits(self, pid: int) -> dict[str, int]:
         hits = self._cgroups.limit_hits(pid)

@@ -20,7 +20,10 @@ declare module 'das' {
 
   /** The parameters of the job. */
   export const params: Readonly<Record<string, unknown>>;
+  /** The job of the current part. In a shared worker, it changes between two parts, like `context`. */
   export const job: string;
+  /** The option `context` of the job, or an empty object. */
+  export const context: Readonly<Record<string, unknown>>;
   export const node: string;
   /** Null while the script is imported, like `attempt` and `traceparent`. */
   export const part: string | null;

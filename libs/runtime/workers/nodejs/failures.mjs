@@ -74,6 +74,9 @@ function tracebackOf(thrown, sources, depth = 0) {
   return cause === undefined ? text : `${text}\nCaused by: ${cause}`;
 }
 
+/** The error codes with which the system refuses disk space or memory. */
+const exhaustionCodes = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'ENOMEM', 'ERR_MEMORY_ALLOCATION_FAILED']);
+
 function hintOf(thrown) {
   const text = String(thrown?.message);
   if (thrown instanceof RangeError && text.includes('call stack')) return 'nested too deeply';
@@ -92,6 +95,7 @@ export function describe(thrown, sources, message) {
   try {
     traceback = message === undefined ? tracebackOf(thrown, sources) : undefined;
     hint = hintOf(thrown);
+    if (exhaustionCodes.has(thrown?.code)) failure.isExhausted = true;
   } catch {
     // The value has a getter that throws an error, so some details are missing.
   }

@@ -1,4 +1,4 @@
-/** The worker's main loop. It waits for a script, and then runs parts of that script's job until the executor stops the worker. */
+/** The worker's main loop. It waits for a script, and then runs parts with that script until the executor stops the worker. */
 import { accessSync } from 'node:fs';
 import { setPackageFolder } from './addons.mjs';
 import { Channel, Closed, messages } from './channel.mjs';

@@ -16,9 +16,11 @@ export class ObjectError extends Error {
 /** Returns the functions for the module `das`. */
 export function makeObjects(state) {
   const { locks } = state;
-  const ask = async (what, question, key) => {
+  const check = (what) => {
     if (!locks.running)
       throw new ObjectError(`${what} works only while a function of the script runs, not while the script is imported`);
+  };
+  const ask = async (question, key) => {
     const answer = await locks.channel.ask(question).answered;
     if (key in answer) return answer[key];
     throw new ObjectError(answer.reason ?? 'the object is unavailable');
@@ -29,16 +31,19 @@ export function makeObjects(state) {
     object: async (sha256) => {
       if (!/^[0-9a-f]{64}$/.test(sha256))
         throw new RangeError('das.object: expected a SHA-256 with 64 hexadecimal digits');
-      return ask('das.object', { op: 'open', sha256 }, 'path');
+      check('das.object');
+      return ask({ op: 'open', sha256 }, 'path');
     },
     /** Stores bytes and returns their SHA-256. `data` is a Uint8Array or the path of a file. The object is kept as long as the job. */
     put: async (data) => {
+      // Pages that are sent between two parts would become the beginning of the next object, possibly of another job.
+      check('das.put');
       // All pages are sent without an `await`, so that the pages of concurrent calls do not mix.
       for (const page of typeof data === 'string' ? readPages(data) : cutPages(data)) {
         locks.channel.send(messages.objectBytes, page);
         state.advance();
       }
-      return ask('das.put', { op: 'store', item: state.findActiveItem() }, 'sha256');
+      return ask({ op: 'store', item: state.findActiveItem() }, 'sha256');
     },
   };
 }

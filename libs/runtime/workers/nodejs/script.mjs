@@ -18,11 +18,12 @@ export const definedAmong = (names) => Object.fromEntries(functionNames.map((nam
 export class Missing extends Error {}
 
 /** The module `das`, which describes the current job to the script: `import das from 'das'`. */
-function makeDas({ params, node, job }, state) {
+function makeDas({ params, node, job, context = {} }, state) {
   return {
     params,
     node,
     job,
+    context,
     part: null,
     attempt: null,
     traceparent: null,
@@ -60,7 +61,7 @@ export class Script {
     this.das = { ...makeDas(head, state), importModule: (file) => this.#loader.importModule(file) };
     // Without `esModuleInterop`, TypeScript compiles a default import to this property.
     Object.defineProperty(this.das, 'default', { value: this.das });
-    Object.defineProperty(this.das, 'startUp', { value: (load) => this.#start(load) });
+    Object.defineProperty(this.das, 'startUp', { value: (load, options) => this.#start(load, options) });
     state.ending.watch(sources);
     // The TypeScript client names the current job as the parent of the jobs that it submits. As a package, it cannot import `das`.
     Object.defineProperty(globalThis, Symbol.for('das-node.worker'), { value: this.das, configurable: true });
@@ -68,11 +69,13 @@ export class Script {
 
   /**
    * The script of a pool loads the user's module with this function. The load then counts as part of the import, and not of the first item.
-   * Unlike a failed import, its failure does not fail the job. It ends only this worker, because Node.js caches the error of a module.
+   * With `isFatal`, its failure fails the job, like any failed import. Otherwise, it ends only this worker after its first part, because
+   * Node.js caches the error of a module.
    */
-  #start(load) {
+  #start(load, { isFatal = false } = {}) {
     const loading = this.#state.ending.waitForImport(Promise.resolve().then(load));
-    this.#startUp = loading.catch(() => this.#state.ending.begin());
+    const settled = loading.catch(() => this.#state.ending.begin());
+    this.#startUp = isFatal ? loading : settled;
     return loading;
   }
 
@@ -94,8 +97,8 @@ export class Script {
   }
 
   /** Sets the properties of the module `das` that describe the current part. */
-  begin({ part, attempt, traceparent = null }) {
-    Object.assign(this.das, { part, attempt, traceparent });
+  begin({ job, context = {}, part, attempt, traceparent = null }) {
+    Object.assign(this.das, { job, context, part, attempt, traceparent });
     this.#loader?.updateDasExports();
     if (traceparent === null) delete process.env.TRACEPARENT;
     else process.env.TRACEPARENT = traceparent;

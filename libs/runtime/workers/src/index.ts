@@ -37,6 +37,8 @@ export type {
   WorkerJournal,
 } from './ports/work.js';
 export type { Inspection, ScriptJob, ScriptText, WorkerWorkspace } from './ports/script.js';
+export type { EvictionCause } from './core/evictions.js';
+export { sharedIdleMs } from './core/pool-plan.js';
 export { probeWorker } from './pool/probe-worker.js';
 export { type Venv, findVenv } from './python/find-venv.js';
 export { VenvClosedError } from './python/venv-errors.js';

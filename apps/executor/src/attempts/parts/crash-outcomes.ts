@@ -69,6 +69,18 @@ export function withMemoryRetry(
   return withWiderRetry(failure, (assignment.slots ?? 1) >= workers.slots);
 }
 
+/**
+ * Gives one more try to an item that has crashed or run out of a resource in a worker of several jobs, because an earlier job may be the
+ * cause. That try gets a new worker. An item with ordinary retries uses them first.
+ */
+export function withNewWorkerRetry<F extends Pick<ItemFailure, 'message' | 'retry'>>(
+  { run, spec, assignment }: PartContext,
+  failure: F,
+): F {
+  const isLastTry = assignment.tries >= spec.options.retries;
+  return run.hasReusedWorker && isLastTry && failure.retry !== false ? { ...failure, retry: 'newWorker' } : failure;
+}
+
 /** Returns the outcome of a crash that each of several started items can have caused. Returns undefined for any other crash. */
 function toSharedOutcome(
   context: PartContext,
@@ -90,6 +102,8 @@ function explainExit(context: PartContext, item: number, exit: Exit, cause: Exit
     ...createExitFailure(context.assignment.kind, item, exit, cause, context.run.bounds.words),
     ...(itemText !== undefined && { itemText }),
   };
+  if (cause.ended === 'scratch' || cause.ended === 'disk') return withNewWorkerRetry(context, failure);
+  if (cause.ended !== undefined) return failure;
   // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.
-  return withMemoryRetry(context, failure, cause.ended === undefined && (cause.memory || exit.signal === 'SIGKILL'));
+  return withNewWorkerRetry(context, withMemoryRetry(context, failure, cause.memory || exit.signal === 'SIGKILL'));
 }

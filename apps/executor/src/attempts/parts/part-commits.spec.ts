@@ -1,18 +1,21 @@
-import type { RunResult } from '@das/workers';
+import { testNodeLimits } from '@das/sandbox/testing';
+import { type RunResult, type ScriptFailure, combineLimits } from '@das/workers';
 import { emptySetup } from '../../testing/attempt-fakes.js';
 import { toRecallCommit, toRunCommit } from './part-commits.js';
 import type { PartContext, RunDetails } from './part-context.js';
 import { PartSink } from './part-sink.js';
 
 /** Returns a part of four items. */
-function createPart(command: object | undefined, timeSlice?: object) {
+function createPart(command: object | undefined, timeSlice?: object, { hasReusedWorker = false, retries = 0 } = {}) {
+  const stopper = { abortedItems: new Set() };
+  const bounds = combineLimits({}, testNodeLimits);
   const context = {
-    spec: { functions: {}, options: {}, command },
-    assignment: { kind: 'map', part: 'map:0-4', from: 0, to: 4, attempt: 1, timeSlice },
+    spec: { functions: {}, options: { retries }, command },
+    assignment: { kind: 'map', part: 'map:0-4', from: 0, to: 4, attempt: 1, tries: 0, timeSlice },
     input: { findText: () => undefined },
     locks: {},
     workers: { sandbox: {} },
-    run: { bounds: {}, stopper: { abortedItems: new Set() }, setup: emptySetup, log: { outputs: new Set() } },
+    run: { bounds, stopper, setup: emptySetup, log: { outputs: new Set() }, hasReusedWorker, noteFailure() {} },
     signal: new AbortController().signal,
   } as unknown as PartContext;
   return { context, sink: new PartSink(context, {} as never) };
@@ -46,4 +49,45 @@ it.each([
   await part.sink.addFailure(0, { ...failure, message: 'failed' });
 
   expect(toRecallCommit(part, 2, 1, 1) !== undefined).toBe(isDivided);
+});
+
+describe('the last try of an item in a worker that other jobs have used', () => {
+  const reused = { hasReusedWorker: true };
+  const readRetries = async (
+    part: ReturnType<typeof createPart>,
+    end: RunResult,
+    details: Partial<RunDetails> = {},
+  ) => {
+    const { request } = await toRunCommit(part, end, { busyMs: 1, item: 0, ...details } as RunDetails);
+    return request.failures.map(({ retry }) => retry);
+  };
+
+  it.each<[Partial<RunDetails>, string | false | undefined]>([
+    [{}, 'newWorker'],
+    [{ memory: true }, 'newWorker'],
+    [{ reason: 'scratch' }, 'newWorker'],
+    [{ reason: 'disk' }, 'newWorker'],
+    [{ reason: 'wall' }, undefined],
+    [{ reason: 'stuck' }, undefined],
+    [{ reason: 'aborted' }, false],
+  ])('is repeated after the end of the worker with %j: %s', async (details, retry) => {
+    expect(await readRetries(createPart(undefined, undefined, reused), gone, details)).toEqual([retry]);
+  });
+
+  it.each<[Partial<ScriptFailure>, string | false | undefined]>([
+    [{ isExhausted: true }, 'newWorker'],
+    [{ isExhausted: true, retry: false }, false],
+    [{ code: 'ITEM_LIMIT' }, undefined],
+    [{}, undefined],
+  ])('is repeated after the failure %j: %s', async (reported, retry) => {
+    const failure = { message: 'failed', ...reported };
+    const part = createPart(undefined, undefined, reused);
+    await part.sink.addFailure(0, failure);
+    expect(await readRetries(part, ended)).toEqual([retry]);
+    expect(await readRetries(createPart(undefined, undefined, reused), { kind: 'failed', failure })).toEqual([retry]);
+  });
+
+  it.each([{ hasReusedWorker: false }, { ...reused, retries: 1 }])('needs no further try with %j', async (state) => {
+    expect(await readRetries(createPart(undefined, undefined, state), gone)).toEqual([undefined]);
+  });
 });

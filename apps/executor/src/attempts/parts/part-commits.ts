@@ -12,12 +12,18 @@ import {
   toUnstartedOutcome,
 } from '@das/executor-core';
 import { assertNever } from '@das/kernel';
-import { type RunResult, createAbortFailure, createImportFailure, createScriptFailure } from '@das/workers';
+import {
+  type RunResult,
+  type ScriptFailure,
+  createAbortFailure,
+  createImportFailure,
+  createScriptFailure,
+} from '@das/workers';
 import { createCommandFailure } from '../../commands/command-failures.js';
 import { createRefusalFailure, isPermanent } from '../../output/store-faults.js';
 import { NothingFinishedError } from '../stopping/early-finish.js';
 import { addOrigin, createCommit, failJob, findItemText, toFailedOutcome } from './commit-request.js';
-import { losesFiles, toExitOutcome } from './crash-outcomes.js';
+import { losesFiles, toExitOutcome, withNewWorkerRetry } from './crash-outcomes.js';
 import type { PartContext, RunDetails } from './part-context.js';
 import type { PartSink } from './part-sink.js';
 
@@ -33,11 +39,7 @@ export async function toRunCommit(part: Part, end: RunResult, about: RunDetails)
     case 'ended':
       return toEndedCommit(part, end, about);
     case 'failed':
-      return createCommit(
-        context,
-        toFailedOutcome(context, createScriptFailure(end.failure), end.failure.retry),
-        about.busyMs,
-      );
+      return createCommit(context, toFailedStepOutcome(context, end.failure), about.busyMs);
     case 'fatal':
       return failJob(context, createImportFailure(end.failure));
     case 'differs':
@@ -47,6 +49,12 @@ export async function toRunCommit(part: Part, end: RunResult, about: RunDetails)
     default:
       return assertNever(end);
   }
+}
+
+function toFailedStepOutcome(context: PartContext, reported: ScriptFailure): PartOutcome {
+  context.run.noteFailure(reported);
+  const { retry } = reported.isExhausted === true ? withNewWorkerRetry(context, reported) : reported;
+  return toFailedOutcome(context, createScriptFailure(reported), retry);
 }
 
 async function toEndedCommit(part: Part, end: RunResult & { kind: 'ended' }, about: RunDetails): Promise<Commit> {

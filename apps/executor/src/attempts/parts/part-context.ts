@@ -1,6 +1,6 @@
 import type { Assignment, JobSpec } from '@das/contracts';
 import type { WorkerSetup } from '@das/environments';
-import type { EffectiveLimits, PooledWorker } from '@das/workers';
+import type { EffectiveLimits, PooledWorker, ScriptFailure } from '@das/workers';
 import type { CommandRun } from '../../commands/command-run.js';
 import type { ItemOutputs } from '../../commands/item-outputs.js';
 import type { WorkersService } from '../../workers/workers.service.js';
@@ -27,7 +27,9 @@ export interface RunState {
   readonly early: EarlyFinish;
   readonly setup: WorkerSetup;
   readonly worker: PooledWorker | undefined;
+  readonly hasReusedWorker: boolean;
   readonly log: { readonly outputs: ItemOutputs } | undefined;
+  noteFailure(failure: ScriptFailure): void;
 }
 
 /** All from which the commit of a part is built. After a division, the kept items get a copy with their own assignment and locks. */

@@ -29,7 +29,7 @@ import type { ScriptObjects } from '../../files/script-objects.js';
 import { OutputLimit } from '../../output/output-limit.js';
 import { Output, type OutputBudget } from '../../output/output.js';
 import { addOrigin, findItemText, toAttemptRef } from './commit-request.js';
-import { withMemoryRetry } from './crash-outcomes.js';
+import { withMemoryRetry, withNewWorkerRetry } from './crash-outcomes.js';
 import type { PartContext } from './part-context.js';
 import type { StartPermits } from './start-times.js';
 
@@ -114,6 +114,7 @@ export class PartSink implements WorkSink {
     if (item >= this.context.assignment.to) return rejectSurplus();
     this.#skip(item);
     this.#hasGivenUp ||= failure.isGivenUp === true;
+    this.context.run.noteFailure(failure);
     if (this.context.spec.command === undefined && failure.unexplained !== true)
       return void this.failures.push(this.#describe(item, failure));
     return this.#complete(async () => {
@@ -149,11 +150,12 @@ export class PartSink implements WorkSink {
       failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.context.spec.options.timeoutMs ?? 0);
     // The worker begins the message of an exceeded limit with the item.
     const subject = failure.code === 'ITEM_LIMIT' && { annotations: [annotateItem(item)] };
-    return {
+    const described = {
       ...addOrigin(this.context, { ...createScriptFailure(failure), ...subject, ...timeout }),
       item,
       ...(retry !== undefined && { retry }),
     };
+    return failure.isExhausted === true ? withNewWorkerRetry(this.context, described) : described;
   }
 
   /** Adds a reason that the worker cannot see, such as a limit of its cgroup. */
@@ -161,7 +163,8 @@ export class PartSink implements WorkSink {
     const limitHits = await this.context.run.stopper.readLimitHits();
     const explained = explainFailure(item, failure, limitHits, this.context.run.bounds.words);
     const wasKilled = limitHits.memory || failure.retry === 'memory';
-    return { ...addOrigin(this.context, withMemoryRetry(this.context, explained, wasKilled)), item };
+    const retried = withNewWorkerRetry(this.context, withMemoryRetry(this.context, explained, wasKilled));
+    return { ...addOrigin(this.context, retried), item };
   }
 
   /** Adds what the command of a failed item has printed. */

@@ -28,6 +28,8 @@ interface Inputs {
 export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
   const { store, signal } = inputs;
   const base = {
+    job: part.job,
+    context: spec.options.context,
     part: part.part,
     // A failed item is retried as a new part, and the attempts of the new part start at 1 again. `tries` counts the earlier parts.
     attempt: part.tries + part.attempt,

@@ -31,7 +31,7 @@ export function createReuseFault(
 const ignoredOptions: readonly (keyof StoredOptions)[] = [
   ...(['name', 'reuse', 'sample', 'origin', 'network', 'read', 'write', 'limits', 'timeoutMs', 'deadlineMs'] as const),
   ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'placement', 'priority', 'concurrency', 'itemsPerPart'] as const),
-  ...(['cpus', 'gpus', 'itemsPerSlot', 'rate', 'speculativeAttempts', 'resume', 'hosts'] as const),
+  ...(['cpus', 'gpus', 'itemsPerSlot', 'rate', 'speculativeAttempts', 'resume', 'hosts', 'shareWorkers'] as const),
 ];
 
 const pickCode = ({ language, code, bundle, filename, commandText, command }: JobSpec) => [

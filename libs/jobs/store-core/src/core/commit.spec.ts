@@ -93,15 +93,15 @@ function isConsistent(id: PartId, part: StoredPart): boolean {
   return named && stateMatches && part.tries <= retries;
 }
 
-/** `refused`: the item failed, and the script does not allow a retry. */
-type Fate = 'done' | 'failed' | 'refused' | 'unfinished';
+/** `refused`: the item failed, and the script does not allow a retry. `shared`: it failed in a worker of several jobs. */
+type Fate = 'done' | 'failed' | 'refused' | 'shared' | 'unfinished';
 
 function createRequest(part: StoredPart, attempt: number, fates: readonly Fate[]): CommitRequest {
   const runs: { fate: Fate; from: number; to: number }[] = [];
   for (let item = part.from; item < part.to; item++) {
     const fate = fates[(item - part.from) % fates.length] ?? 'done';
     const last = runs.at(-1);
-    if (last?.fate === fate && fate !== 'failed' && fate !== 'refused') last.to++;
+    if (last?.fate === fate && (fate === 'done' || fate === 'unfinished')) last.to++;
     else runs.push({ fate, from: item, to: item + 1 });
   }
   const of = (fate: Fate) => runs.filter((run) => run.fate === fate).map(({ from, to }) => ({ from, to }));
@@ -113,6 +113,7 @@ function createRequest(part: StoredPart, attempt: number, fates: readonly Fate[]
     failures: [
       ...of('failed').map(({ from }) => ({ item: from, code: 'X', message: 'x' })),
       ...of('refused').map(({ from }) => ({ item: from, code: 'X', message: 'x', retry: false as const })),
+      ...of('shared').map(({ from }) => ({ item: from, code: 'X', message: 'x', retry: 'newWorker' as const })),
     ],
     unfinished: of('unfinished'),
     busyMs: 1,
@@ -206,6 +207,19 @@ describe('the rules of commits', () => {
     table.commit(table.open[0]!, 1, ['done', 'failed', 'refused']);
     expect(table.open).toMatchObject([{ part: 'map:1-2~1' }]);
     expect(table.parts.get('map:2-3' as PartId)).toMatchObject({ state: 'failed', failure: { item: 2 } });
+  });
+
+  it('give an item that fails in a shared worker one try beyond its retries, however often a node asks', () => {
+    const table = new Table();
+    table.cutNext(1);
+    const tried: number[] = [];
+    for (let [part] = table.open; part !== undefined && tried.length < 9; [part] = table.open) {
+      tried.push(part.tries);
+      table.now += 60_000;
+      table.save({ attempts: [[part.part, 1, 0]] });
+      table.commit(table.open[0]!, 1, ['shared']);
+    }
+    expect(tried).toEqual([0, 1, 2, retries + 1]);
   });
 
   it('divide the duration of an attempt among the pieces of its part, without changing the sum', () => {

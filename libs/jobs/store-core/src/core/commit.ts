@@ -264,9 +264,12 @@ function spread(pieces: readonly StoredPart[], busyMs: number): StoredPart[] {
 
 type FinalFailure = Failure & { readonly item: number };
 
-/** Returns whether a failed item is tried again. A script can prevent the retry with `das.Fail`. */
+/**
+ * Returns whether a failed item is tried again. A script can prevent the retry with `das.Fail`. A shared worker can cause one further try,
+ * and no more (ADR 162).
+ */
 const isRetried = (job: JobFacts, part: StoredPart, { retry }: ItemFailure): boolean =>
-  part.tries < job.retries && retry !== false;
+  part.tries < job.retries + (retry === 'newWorker' ? 1 : 0) && retry !== false;
 
 function listFinalFailures(job: JobFacts, part: StoredPart, request: CommitRequest): FinalFailure[] {
   const final = request.failures.filter((failure) => !isRetried(job, part, failure));

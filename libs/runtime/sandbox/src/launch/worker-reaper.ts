@@ -17,8 +17,10 @@ const replySchema = z.union([
   z.object({ ended: z.int(), ...counts }),
   z.object({ limitHits: z.int(), ...counts }),
   z.object({ limited: z.int() }),
+  z.object({ measured: z.array(z.tuple([z.int(), z.int()])) }),
   cgroupReplySchema,
 ]);
+type Reply = z.output<typeof replySchema>;
 
 /**
  * How often a worker has hit its limits. `memory`: number of processes that the kernel or the reaper killed; `processes`: number of
@@ -54,10 +56,10 @@ interface Claim {
   readonly resolve: (uid: number) => void;
   readonly reject: (error: Error) => void;
 }
-/** A request to set or read the limits of a worker. */
+/** A request to set or read the limits of workers. It has no reply if the reaper is lost or closed. */
 interface LimitRequest {
   readonly message: unknown;
-  readonly resolve: (limitHits: LimitHits) => void;
+  readonly resolve: (reply?: Reply) => void;
 }
 const createNoUserIdError = (): Error => new NotStartedError('no user ID is free for the worker');
 
@@ -166,8 +168,18 @@ export class WorkerReaper {
   }
 
   /** Returns how often a running worker has hit its limits. */
-  limitHits(pid: number): Promise<LimitHits> {
-    return this.#watched.has(pid) ? this.#request({ limitHits: pid }) : Promise.resolve(noLimitHits);
+  async limitHits(pid: number): Promise<LimitHits> {
+    const reply = this.#watched.has(pid) ? await this.#request({ limitHits: pid }) : undefined;
+    return reply !== undefined && 'limitHits' in reply ? reply : noLimitHits;
+  }
+
+  /**
+   * Returns the memory of each worker and its child processes, by the ID of its process (bytes). Until the next call, the limit for all
+   * workers together is higher by the memory of the `idle` ones, so that no running item is killed for them.
+   */
+  async measure(idle: readonly number[]): Promise<Map<number, number>> {
+    const reply = await this.#request({ measure: idle });
+    return new Map(reply !== undefined && 'measured' in reply ? reply.measured : []);
   }
 
   /** Lets the processes that have left the process group of a worker outlive it. This has no effect on a worker with its own user ID. */
@@ -239,7 +251,7 @@ export class WorkerReaper {
       return;
     }
     if ('limited' in reply) this.#limited.add(reply.limited);
-    if (!('ended' in reply)) return this.#requests.shift()?.resolve('limitHits' in reply ? reply : noLimitHits);
+    if (!('ended' in reply)) return this.#requests.shift()?.resolve(reply);
     this.#watched.delete(reply.ended);
     this.#limited.delete(reply.ended);
     this.#ended.get(reply.ended)?.(reply);
@@ -266,15 +278,15 @@ export class WorkerReaper {
 
   #abandon(): void {
     this.#lost = true;
-    for (const { resolve } of this.#requests.splice(0)) resolve(noLimitHits);
+    for (const { resolve } of this.#requests.splice(0)) resolve();
     for (const resolve of this.#ended.values()) resolve(noLimitHits);
     for (const { reject } of this.#claimed.values()) reject(createNoUserIdError());
     this.#ended.clear();
     this.#claimed.clear();
   }
 
-  #request(message: unknown): Promise<LimitHits> {
-    if (this.#lost || this.#closing) return Promise.resolve(noLimitHits);
+  #request(message: unknown): Promise<Reply | undefined> {
+    if (this.#lost || this.#closing) return Promise.resolve(undefined);
     return new Promise((resolve) => {
       this.#requests.push({ message, resolve });
       this.#send(message);

@@ -3,6 +3,7 @@ and its module to a child process, which then imports the module."""
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import sys
@@ -11,7 +12,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from types import ModuleType
 
-    from .heads import ScriptHead
+    from .heads import PartHead, ScriptHead
 
 FOLDER = '.das-import'
 DATA = 'job.json'
@@ -39,7 +40,7 @@ import os as _os
 
 with open(_os.path.join(_os.path.dirname(__file__), 'job.json'), encoding='utf-8') as _file:
     _job = _json.load(_file)
-params, job, node = _job['params'], _job['job'], _job['node']
+params, job, context, node = _job['params'], _job['job'], _job['context'], _job['node']
 part = attempt = None
 traceparent = _os.environ.get('TRACEPARENT')
 
@@ -69,19 +70,30 @@ def cancelled():
 '''
 
 
-def offer(head: ScriptHead, text: str, module: ModuleType) -> None:
+class ChildImports:
     """Writes the script to the worker's folder, and adds that folder to the module search path. Child processes
     inherit the path."""
-    job: dict[str, object] = {name: head[name] for name in ('params', 'job', 'node', 'filename')}
-    job.update(text=text, file=module.__file__, package=module.__package__)
-    try:
-        os.makedirs(FOLDER, mode=0o700, exist_ok=True)
-        for name, content in ((DATA, json.dumps(job)), ('das_job.py', SCRIPT), ('das.py', DAS)):
-            with open(os.path.join(FOLDER, name), 'w', encoding='utf-8') as file:
-                file.write(content)
-    except OSError:
+
+    def __init__(self, head: ScriptHead, text: str, module: ModuleType) -> None:
+        self._data: dict[str, object] = {name: head[name] for name in ('params', 'job', 'node', 'filename')}
+        self._data.update(context=head.get('context', {}), text=text, file=module.__file__, package=module.__package__)
+        self._folder = FOLDER
         # Only child processes need these files, so the script runs without them.
-        return
-    path = os.path.join(os.getcwd(), FOLDER)
-    # The user account of the worker possibly cannot access the folder by its absolute path.
-    sys.path.append(path if os.access(path, os.X_OK) else '/proc/self/cwd/' + FOLDER)
+        with contextlib.suppress(OSError):
+            os.makedirs(FOLDER, mode=0o700, exist_ok=True)
+            for name, content in ((DATA, json.dumps(self._data)), ('das_job.py', SCRIPT), ('das.py', DAS)):
+                self._write(name, content)
+            path = os.path.join(os.getcwd(), FOLDER)
+            # The user account of the worker possibly cannot access the folder by its absolute path.
+            self._folder = path if os.access(path, os.X_OK) else '/proc/self/cwd/' + FOLDER
+            sys.path.append(self._folder)
+
+    def change_job(self, head: PartHead) -> None:
+        """Describes another job to the child processes that a shared worker starts from now on."""
+        self._data.update(job=head['job'], context=head.get('context', {}))
+        with contextlib.suppress(OSError):
+            self._write(DATA, json.dumps(self._data))
+
+    def _write(self, name: str, content: str) -> None:
+        with open(os.path.join(self._folder, name), 'w', encoding='utf-8') as file:
+            file.write(content)

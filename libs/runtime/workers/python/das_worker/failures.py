@@ -137,7 +137,8 @@ def hint_of(thrown: BaseException) -> str | None:
 
 
 def describe(thrown: BaseException, message: str | None = None, with_traceback: bool = True) -> JsonObject:
-    limit = by_limit(limit_of(thrown), None if isinstance(thrown, Limit) else message_of(thrown))
+    kind = limit_of(thrown)
+    limit = by_limit(kind, None if isinstance(thrown, Limit) else message_of(thrown))
     failure: JsonObject = limit or {'message': scrub(message or message_of(thrown))}
     trace = traceback_of(thrown) if with_traceback else None
     if trace:
@@ -145,6 +146,8 @@ def describe(thrown: BaseException, message: str | None = None, with_traceback: 
     hint = None if limit else hint_of(thrown)
     if hint:
         failure['hint'] = hint
+    if kind in ('scratch', 'file', 'processes') or isinstance(thrown, MemoryError):
+        failure['isExhausted'] = True
     if reports_killed_process(thrown):
         failure.update(unexplained=True, retry='memory')
     wish = retry_wish(thrown)

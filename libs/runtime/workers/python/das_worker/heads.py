@@ -20,11 +20,11 @@ EffectiveLimits = TypedDict('EffectiveLimits', {'commandOutputBytes': Opt[int], 
     'itemOutputBytes': int, 'logBytes': int, 'logLinesPerSecond': int, 'memoryBytes': int, 'outputFileBytes': int,
     'processes': int, 'scratchBytes': int, 'stepOutputBytes': Opt[int], 'total': Total, 'wallMs': Opt[float],
     'words': dict[str, LimitMessage]})
-ScriptHead = TypedDict('ScriptHead', {'codeFolder': Opt[str], 'env': Opt[dict[str, str]], 'exactParams': Opt[str],
-    'fields': Opt[list[str]], 'filename': str, 'files': Opt[str], 'folder': Opt[str], 'job': str,
-    'language': Literal['command', 'javascript', 'python'], 'limits': Opt[EffectiveLimits], 'node': str,
-    'output': Opt[str], 'packages': Opt[str], 'params': dict[str, Any], 'strictJson': Opt[bool], 'text': str,
-    'umask': Opt[int], 'workspace': Opt[WorkerWorkspace]})
+ScriptHead = TypedDict('ScriptHead', {'codeFolder': Opt[str], 'context': Opt[dict[str, Any]],
+    'env': Opt[dict[str, str]], 'exactParams': Opt[str], 'fields': Opt[list[str]], 'filename': str, 'files': Opt[str],
+    'folder': Opt[str], 'job': str, 'language': Literal['command', 'javascript', 'python'],
+    'limits': Opt[EffectiveLimits], 'node': str, 'output': Opt[str], 'packages': Opt[str], 'params': dict[str, Any],
+    'strictJson': Opt[bool], 'text': str, 'umask': Opt[int], 'workspace': Opt[WorkerWorkspace]})
 Spellings = TypedDict('Spellings', {'name': str, 'text': str})
 Values = TypedDict('Values', {'blocks': Opt[Literal['file', 'input']], 'count': Opt[int],
     'fields': Opt[Literal['possible', 'required']], 'names': Opt[list[str]],
@@ -34,9 +34,9 @@ Command = TypedDict('Command', {'graceMs': Opt[float], 'items': Literal['json', 
     'skip': Opt[list[list[int]]], 'stdin': Opt[str], 'timed': Opt[bool], 'values': Opt[Values], 'words': list[str]})
 Placeholder = TypedDict('Placeholder', {'base': Opt[int], 'field': Opt[str], 'mayBeEvaluated': Opt[bool], 'name': str,
     'position': Opt[int], 'use': Literal['argument', 'bound', 'integer', 'text']})
-CommandHead = TypedDict('CommandHead', {'codeFolder': Opt[str], 'command': Command, 'env': Opt[dict[str, str]],
-    'exactParams': Opt[str], 'fields': Opt[list[str]], 'filename': str, 'files': Opt[str], 'folder': Opt[str],
-    'groups': Opt[list[str]], 'job': str, 'language': Literal['command', 'javascript', 'python'],
+CommandHead = TypedDict('CommandHead', {'codeFolder': Opt[str], 'command': Command, 'context': Opt[dict[str, Any]],
+    'env': Opt[dict[str, str]], 'exactParams': Opt[str], 'fields': Opt[list[str]], 'filename': str, 'files': Opt[str],
+    'folder': Opt[str], 'groups': Opt[list[str]], 'job': str, 'language': Literal['command', 'javascript', 'python'],
     'limits': Opt[EffectiveLimits], 'node': str, 'output': Opt[str], 'packages': Opt[str], 'params': dict[str, Any],
     'runsItems': Opt[bool], 'strictJson': Opt[bool], 'text': str, 'umask': Opt[int],
     'variables': dict[str, Placeholder], 'words': list[list[Union[Placeholder, str]]],
@@ -44,16 +44,17 @@ CommandHead = TypedDict('CommandHead', {'codeFolder': Opt[str], 'command': Comma
 Overlap = TypedDict('Overlap', {'failuresMax': int, 'runningMax': int, 'startedMax': int, 'timeoutMs': Opt[float],
     'wallMs': Opt[float]})
 WorkerJournal = TypedDict('WorkerJournal', {'isShared': bool, 'path': str, 'replay': Opt[str], 'stopFile': str})
-MapHead = TypedDict('MapHead', {'attempt': int, 'base': Opt[int], 'buckets': int, 'endsAtFailure': Opt[bool],
-    'from': int, 'jobSlot': Opt[int], 'journal': Opt[WorkerJournal], 'kind': Literal['map'], 'overlap': Opt[Overlap],
-    'part': str, 'runMs': Opt[float], 'startsAhead': Opt[int], 'to': int, 'traceparent': Opt[str]})
-SplitHead = TypedDict('SplitHead', {'attempt': int, 'from': int, 'itemsMax': Opt[int], 'kind': Literal['split'],
-    'part': str, 'to': int, 'traceparent': Opt[str]})
-ReduceHead = TypedDict('ReduceHead', {'attempt': int, 'from': int, 'kind': Literal['reduce'], 'part': str, 'to': int,
-    'traceparent': Opt[str]})
-GatherHead = TypedDict('GatherHead', {'attempt': int, 'from': int, 'keyed': bool, 'kind': Literal['gather'],
-    'merge': bool, 'part': str, 'to': int, 'traceparent': Opt[str]})
-MainHead = TypedDict('MainHead', {'attempt': int, 'from': int, 'hasInput': bool, 'kind': Literal['main'], 'part': str,
+MapHead = TypedDict('MapHead', {'attempt': int, 'base': Opt[int], 'buckets': int, 'context': Opt[dict[str, Any]],
+    'endsAtFailure': Opt[bool], 'from': int, 'job': str, 'jobSlot': Opt[int], 'journal': Opt[WorkerJournal],
+    'kind': Literal['map'], 'overlap': Opt[Overlap], 'part': str, 'runMs': Opt[float], 'startsAhead': Opt[int],
     'to': int, 'traceparent': Opt[str]})
+SplitHead = TypedDict('SplitHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'itemsMax': Opt[int],
+    'job': str, 'kind': Literal['split'], 'part': str, 'to': int, 'traceparent': Opt[str]})
+ReduceHead = TypedDict('ReduceHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'job': str,
+    'kind': Literal['reduce'], 'part': str, 'to': int, 'traceparent': Opt[str]})
+GatherHead = TypedDict('GatherHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'job': str,
+    'keyed': bool, 'kind': Literal['gather'], 'merge': bool, 'part': str, 'to': int, 'traceparent': Opt[str]})
+MainHead = TypedDict('MainHead', {'attempt': int, 'context': Opt[dict[str, Any]], 'from': int, 'hasInput': bool,
+    'job': str, 'kind': Literal['main'], 'part': str, 'to': int, 'traceparent': Opt[str]})
 StoredBlock = TypedDict('StoredBlock', {'digest': str, 'from': int, 'no': int, 'to': int})
 PartHead = Union[GatherHead, MainHead, MapHead, ReduceHead, SplitHead]

@@ -1,4 +1,4 @@
-"""The worker's main loop. It waits for a script, and then runs parts of that script's job until the executor stops the
+"""The worker's main loop. It waits for a script, and then runs parts with that script until the executor stops the
 worker."""
 
 from __future__ import annotations

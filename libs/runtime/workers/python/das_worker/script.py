@@ -47,7 +47,7 @@ class Script:
         name = self.module.__file__ if find_code_folder(head) else head['filename']
         # Without a modification time, linecache uses these lines for tracebacks and does not look for a file.
         linecache.cache[name] = (len(text), None, text.splitlines(True), name)
-        child_imports.offer(head, text, self.module)
+        self._children = child_imports.ChildImports(head, text, self.module)
         enter_folder(head)
         exec(compile(text, name, 'exec', dont_inherit=True), self.module.__dict__)
         self.functions = defined_functions(self.module, text, head)
@@ -57,6 +57,10 @@ class Script:
 
     def begin(self, head: PartHead) -> None:
         """Sets the properties of the module `das` that describe the current part."""
+        if head['job'] != self.das.job:
+            self._children.change_job(head)
+        self.das.job = head['job']
+        self.das.context = head.get('context', {})
         self.das.part = head['part']
         self.das.attempt = head['attempt']
         self.das.traceparent = head.get('traceparent')
@@ -188,6 +192,7 @@ def make_das(head: ScriptHead, state: State) -> Any:
     das.params = head['params']
     das.node = head['node']
     das.job = head['job']
+    das.context = head.get('context', {})
     das.part = None
     das.attempt = None
     das.traceparent = None

@@ -49,6 +49,8 @@ export interface ScriptFailure {
    * but the executor can.
    */
   readonly unexplained?: boolean | undefined;
+  /** True if the worker has run out of memory, disk space or processes. Earlier items can have used them up. */
+  readonly isExhausted?: boolean | undefined;
   /** True if the worker no longer waits for the item, but cannot stop its code. The item must not run again before the worker is killed. */
   readonly isGivenUp?: boolean | undefined;
   /** Set if the script has decided with `das.Fail` or `das.Retry` whether the item is tried again. `memory`: a child process was killed. */

@@ -1,9 +1,11 @@
 import {
   boundIdleMs,
   expectedMs,
+  countIdleMax,
   countMissingWorkers,
   pickWorker,
   countStandbyWorkers,
+  listExpiredWorkers,
   listSurplusFreshWorkers,
   listSurplusWorkers,
 } from './pool-plan.js';
@@ -18,17 +20,23 @@ describe('the worker pool', () => {
     expect(pickWorker(workers, 'c')).toBe('f1');
     expect(pickWorker(workers.slice(1), 'c')).toBeUndefined();
   });
-  it('stops the least recently used bound workers beyond one per slot', () => {
-    expect(listSurplusWorkers(workers, 2, 10)).toEqual(['a1']);
+  it('keeps many more bound workers than slots, and then stops the least recently used ones', () => {
+    const many = Array.from({ length: countIdleMax(2) + 2 }, (_, n) => idle(`w${n}`, `job ${n}`, n));
+    expect(listSurplusWorkers(workers, 1)).toEqual([]);
+    expect(listSurplusWorkers([...many, idle('f1', undefined, 0)], 2)).toEqual(['w1', 'w0']);
+  });
+  it('counts a worker by its share of a slot', () => {
+    const halves = Array.from({ length: 2 * countIdleMax(2) }, (_, n) => ({ ...idle(`w${n}`, 'a', n), share: 0.5 }));
+    expect(listSurplusWorkers(halves, 2)).toEqual([]);
   });
   it('stops bound workers that were idle for too long, but no fresh ones', () => {
-    expect(listSurplusWorkers(workers, 8, 5 + boundIdleMs)).toEqual(['a2', 'a1']);
-    expect(listSurplusWorkers([idle('f1', undefined, 0)], 1, 1e9)).toEqual([]);
+    expect(listExpiredWorkers(workers, 5 + boundIdleMs)).toEqual(['a1', 'a2']);
+    expect(listExpiredWorkers([idle('f1', undefined, 0)], 1e9)).toEqual([]);
   });
-  it('keeps the worker of an open job for longer, unless another job needs its place', () => {
+  it('keeps the worker of an open job for longer', () => {
     const kept = { ...idle('o1', 'o', 0), keepMs: 5 * boundIdleMs };
-    expect(listSurplusWorkers([kept], 1, 2 * boundIdleMs)).toEqual([]);
-    expect(listSurplusWorkers([kept, idle('b1', 'b', 9)], 1, 10)).toEqual(['o1']);
+    expect(listExpiredWorkers([kept], 2 * boundIdleMs)).toEqual([]);
+    expect(listExpiredWorkers([kept], 5 * boundIdleMs)).toEqual(['o1']);
   });
   it('keeps one fresh worker per slot while jobs are expected, and fewer otherwise', () => {
     expect(countStandbyWorkers(4, 1, undefined)).toBe(1);

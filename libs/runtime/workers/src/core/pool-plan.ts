@@ -2,8 +2,8 @@
 export interface IdleWorker<Id> {
   readonly id: Id;
   /**
-   * The job and generation for which the worker has already run. The worker is then "bound", and never used for another job. Undefined for
-   * a fresh worker.
+   * The job and generation for which the worker has already run, or the key of the jobs that share it. The worker is then "bound", and
+   * never used for anything else. Undefined for a fresh worker.
    */
   readonly binding: string | undefined;
   readonly idleSinceMs: number;
@@ -15,25 +15,29 @@ export interface IdleWorker<Id> {
 
 /** Time after which an unused bound worker is stopped (ms). */
 export const boundIdleMs = 10_000;
+/** The same for a shared worker (ms). It has an end, because old code must not keep its timers and passwords. */
+export const sharedIdleMs = 300_000;
 
-/** Returns the most recently used worker of the same job. If there is no such worker, returns a fresh one. */
+/** Returns how many idle workers a runtime keeps, in slots. Memory normally limits them first, so this number only bounds the processes. */
+export const countIdleMax = (slots: number): number => 2 * slots + 32;
+
+/** Returns the most recently used worker with the same binding. If there is no such worker, returns a fresh one. */
 export function pickWorker<Id>(idle: readonly IdleWorker<Id>[], binding: string): Id | undefined {
   const bound = sortNewestFirst(idle.filter((worker) => worker.binding === binding));
   return (bound[0] ?? idle.find((worker) => worker.binding === undefined))?.id;
 }
 
-/**
- * Returns the bound workers to stop: workers that were idle for too long and, if there are more bound workers than slots, the least
- * recently used ones.
- */
-export function listSurplusWorkers<Id>(idle: readonly IdleWorker<Id>[], slots: number, nowMs: number): Id[] {
+/** Returns the bound workers that were idle for too long. */
+export const listExpiredWorkers = <Id>(idle: readonly IdleWorker<Id>[], nowMs: number): Id[] =>
+  idle
+    .filter(({ binding, idleSinceMs, keepMs = boundIdleMs }) => binding !== undefined && nowMs - idleSinceMs >= keepMs)
+    .map(({ id }) => id);
+
+/** Returns the least recently used bound workers beyond {@link countIdleMax}. */
+export function listSurplusWorkers<Id>(idle: readonly IdleWorker<Id>[], slots: number): Id[] {
   const bound = sortNewestFirst(idle.filter((worker) => worker.binding !== undefined));
   let used = 0;
-  return bound
-    .filter(
-      ({ share = 1, idleSinceMs, keepMs = boundIdleMs }) => (used += share) > slots || nowMs - idleSinceMs >= keepMs,
-    )
-    .map(({ id }) => id);
+  return bound.filter(({ share = 1 }) => (used += share) > countIdleMax(slots)).map(({ id }) => id);
 }
 
 /** Time for which more jobs of a runtime are expected after one of its jobs has started (ms). */

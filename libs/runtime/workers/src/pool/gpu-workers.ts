@@ -13,7 +13,7 @@ interface Source {
 }
 
 /**
- * Returns an idle worker of the same job, or starts a worker with `count` GPUs. Waits while busy workers have the GPUs.
+ * Returns an idle worker with the same binding, or starts a worker with `count` GPUs. Waits while busy workers have the GPUs.
  * @throws NotStartedError; NodeIncompatibleError if the node has too few GPUs.
  */
 export async function obtainWithGpus(

@@ -35,7 +35,9 @@ export interface ExceededLimit {
 export interface WorkerUse {
   readonly job: string;
   readonly generation: number;
-  /** Time for which the worker waits for the next part of the job, if no other job needs its place (ms). @default 10,000 */
+  /** Set if the job shares its workers with the other jobs that have this key (ADR 162). */
+  readonly key?: string | undefined;
+  /** Time for which the worker waits for the next part, if no running item needs its memory (ms). @default 10,000 */
   readonly keepMs?: number | undefined;
   /** The share of a slot that the worker uses. @default 1 */
   readonly share?: number | undefined;
@@ -47,13 +49,15 @@ export interface WorkerUse {
 
 /** A worker process and its state in the pool. */
 export class PooledWorker {
-  /** The job and generation for which the worker is used. Undefined until its first use. */
+  /** The job and generation, or the worker key, for which the worker is used. Undefined until its first use. */
   binding: string | undefined;
   use: WorkerUse | undefined;
   idleSinceMs = 0;
   /** Time when a job took the worker. Undefined for a fresh worker. */
   takenAtMs: number | undefined;
   loaded = false;
+  /** The worker has run parts of more than one job. */
+  isReused = false;
   /** The worker runs its exit handlers, and is killed if they take too long. */
   isRetiring = false;
   /** The path of the job's bundle in the sandbox. Undefined if the job has no bundle. */
@@ -91,6 +95,11 @@ export class PooledWorker {
     return this.#alive;
   }
 
+  /** True if the worker must get no further part. */
+  get isSpent(): boolean {
+    return !this.#alive || this.exceeded !== undefined || this.runtime.isEnding === true;
+  }
+
   /**
    * Stops the delivery of the worker's output if `held` is true, and continues it if `held` is false. Meanwhile, the output fills the
    * worker's pipes. When they are full, the worker must wait.
@@ -122,6 +131,12 @@ export class PooledWorker {
     const now = this.#alive ? await this.group.readLimitHits() : await this.group.ended;
     this.#limitHits = now;
     return { memory: now.memory > before.memory, processes: now.processes > before.processes };
+  }
+
+  /** Returns whether the worker or one of its child processes has ever hit a limit of its cgroup. */
+  async hasHitLimit(): Promise<boolean> {
+    const { memory, processes } = await this.group.readLimitHits();
+    return memory + processes > 0;
   }
 
   kill(): void {

@@ -1,6 +1,6 @@
 import type { Cancel } from '@das/kernel';
-import { type IdleWorker, pickWorker, listSurplusFreshWorkers, listSurplusWorkers } from '../core/pool-plan.js';
 import { type JobFolders, NotStartedError } from '@das/sandbox';
+import type { EvictionCause } from '../core/evictions.js';
 import type { Inspection, ScriptText } from '../ports/script.js';
 import { checkPythonVersion } from '../python/python-runtime.js';
 import {
@@ -11,6 +11,7 @@ import {
   type StartFailures,
 } from './fresh-workers.js';
 import { obtainWithGpus } from './gpu-workers.js';
+import { IdleWorkers } from './idle-workers.js';
 import type { PooledWorker, WorkerUse } from './pooled-worker.js';
 import { isPermanentStartFailure } from './probe-worker.js';
 
@@ -26,6 +27,10 @@ export interface Binding extends WorkerUse {
   readonly own?: OwnStart | undefined;
   /** Number of GPUs that only this worker may use, until it exits. @default 0 */
   readonly gpus?: number | undefined;
+  /** The part must run in a worker that has run no other part. @default false */
+  readonly needsNewWorker?: boolean | undefined;
+  /** Called once if the workers of the job or its key are stopped and started again repeatedly. */
+  readonly onRestarts?: ((cause: EvictionCause) => void) | undefined;
 }
 
 /** Pause after the failed start of a worker (ms). */
@@ -39,14 +44,16 @@ const inspectMs = 20_000;
  */
 const replenishMs = 25;
 const sweepMs = 1_000;
+/** No bound worker has this name, so a search for it finds only fresh ones. */
+const noBinding = '';
 
 /**
  * Starts nothing before its first use. From then on, it keeps fresh workers ready, so that the first part of a job does not wait for the
- * start of an interpreter. A worker that was used for a job is never used for another one.
+ * start of an interpreter. A worker that was used for a job is used for another one only if both have the same worker key.
  */
 export class WorkerPool {
   readonly #running: RunningWorkers = { all: new Set(), closed: false, onExit: (worker) => this.#onExit(worker) };
-  readonly #idle = new Set<PooledWorker>();
+  readonly #idle: IdleWorkers;
   readonly #kinds: readonly [FreshWorkers, FreshWorkers];
   #pausing: Promise<void> | undefined;
   #endPause: (() => void) | undefined;
@@ -54,6 +61,7 @@ export class WorkerPool {
   #cancelSweeps: Cancel | undefined;
 
   constructor(private readonly options: PoolOptions) {
+    this.#idle = new IdleWorkers(options.clock, options.slots);
     this.#kinds = [new FreshWorkers(false, options, this.#running), new FreshWorkers(true, options, this.#running)];
   }
 
@@ -62,14 +70,21 @@ export class WorkerPool {
     return this.#running.all.size;
   }
 
+  /** True if a worker runs a part. */
+  get isBusy(): boolean {
+    const isRunning = (worker: PooledWorker): boolean =>
+      worker.alive && !worker.isRetiring && !this.#idle.all.has(worker);
+    return [...this.#running.all].some((worker) => worker.binding !== undefined && isRunning(worker));
+  }
+
   /** The failed starts since the last successful one. Undefined while the pool has a fresh worker. */
   get startFailures(): StartFailures | undefined {
-    return this.#countFresh(this.#kinds[0]) > 0 ? undefined : this.#kinds[0].failures;
+    return this.#idle.countFresh(false) > 0 ? undefined : this.#kinds[0].failures;
   }
 
   /**
-   * Returns a worker for the job. Prefers the most recently used worker of the same job, then a fresh worker, then one that is already
-   * being started. Otherwise, starts a new one.
+   * Returns a worker for the job. Prefers the most recently used worker of the same job or key, then a fresh worker, then one that is
+   * already being started. Otherwise, starts a new one.
    * The caller must pass the worker to {@link release} or kill it.
    * A worker with GPUs or folders is never a fresh one. It starts when its GPUs are free.
    * @throws NotStartedError after several failed starts; NodeIncompatibleError if the node has too few GPUs.
@@ -77,17 +92,20 @@ export class WorkerPool {
   async acquire(binding: Binding): Promise<PooledWorker> {
     this.#startSweeps();
     const { gpus = 0, revision = 0 } = binding;
-    const name = [binding.job, binding.generation, gpus, revision].join('/');
+    const name = binding.key ?? [binding.job, binding.generation, gpus, revision].join('/');
     const kind = this.#kinds[binding.network === true ? 1 : 0];
     const nowMs = this.options.clock.monotonic();
     if (binding.own === undefined) kind.jobMs = nowMs;
-    this.#retireEnding();
-    const worker = await this.#obtain(name, kind, binding);
+    const worker = await this.#obtainUsable(binding.needsNewWorker === true ? noBinding : name, kind, binding);
     const isNew = worker.takenAtMs === undefined;
     worker.takenAtMs ??= nowMs;
+    worker.isReused ||= !isNew && worker.use?.job !== binding.job;
     worker.binding = name;
     worker.use = binding;
-    if (isNew) this.#replenishSoon(kind);
+    if (!isNew) return worker;
+    this.#replenishSoon(kind);
+    const cause = this.#idle.evictions.addStart(name, nowMs);
+    if (cause !== undefined) binding.onRestarts?.(cause);
     return worker;
   }
 
@@ -103,11 +121,11 @@ export class WorkerPool {
     this.#replenish();
   }
 
-  /** Returns a worker to the pool, which keeps it for the next part of the same job. */
+  /** Returns a worker to the pool, which keeps it for the next part of the same job or key. */
   release(worker: PooledWorker): void {
-    if (!worker.alive || worker.runtime.isEnding === true || this.#running.closed) return worker.retire();
-    this.#addIdle(worker);
-    this.#sweep();
+    if (worker.isSpent || this.#running.closed) return worker.retire();
+    this.#idle.add(worker);
+    this.#idle.sweep(this.#kinds);
     this.options.gpus?.wake();
   }
 
@@ -118,14 +136,14 @@ export class WorkerPool {
    */
   async inspect(code: ScriptText, folder?: string, python?: string, own?: OwnStart): Promise<Inspection> {
     this.#startSweeps();
-    const worker = (own ? undefined : this.#pick('', false)) ?? (await this.#kinds[0].launch({}, own));
+    const worker = (own ? undefined : this.#idle.take(noBinding, false)) ?? (await this.#kinds[0].launch({}, own));
     const stop = this.options.clock.callAfter(inspectMs, () => worker.kill());
     try {
       checkPythonVersion(worker.runtime.python, python);
       const seen = folder === undefined ? undefined : await worker.process.bind(folder, 'code');
       const inspection = await worker.runtime.inspect(code, seen);
       // A worker that has seen the files of this bundle must not be used for another job.
-      if (worker.alive && (folder ?? own) === undefined) this.#addIdle(worker);
+      if (worker.alive && (folder ?? own) === undefined) this.#idle.add(worker);
       else worker.kill();
       return inspection;
     } catch (error) {
@@ -139,22 +157,23 @@ export class WorkerPool {
 
   /** Returns whether a worker of the job waits for its next part. */
   hasIdle(job: string): boolean {
-    return [...this.#idle].some((worker) => worker.use?.job === job);
+    return this.#idle.hasJob(job);
   }
 
-  /** Stops the idle workers of a job. Workers that run a part must be stopped by the callers that have acquired them. */
+  /** Returns the workers that have run a part, and now wait for another one or run their exit handlers. */
+  listUnused(): PooledWorker[] {
+    const isUnused = (worker: PooledWorker): boolean => worker.isRetiring || this.#idle.all.has(worker);
+    return [...this.#running.all].filter((worker) => worker.binding !== undefined && isUnused(worker));
+  }
+
+  /** Stops the idle workers of a job, unless they are shared. Workers that run a part must be stopped by the callers that have acquired them. */
   endJob(job: string, belowGeneration = Number.POSITIVE_INFINITY, isCancelled = false): void {
-    for (const worker of this.#idle) {
-      if (worker.use?.job !== job || worker.use.generation >= belowGeneration) continue;
-      this.#idle.delete(worker);
-      if (isCancelled && worker.use.sparesChildren === true) worker.kill();
-      else worker.retire();
-    }
+    this.#idle.endJob(job, belowGeneration, isCancelled);
   }
 
-  /** Stops the idle workers of all jobs, so that their memory becomes free. */
-  stopIdle(): void {
-    for (const { use } of [...this.#idle]) if (use !== undefined) this.endJob(use.job);
+  /** Stops a worker, so that its memory becomes free. Does nothing if it is no idle worker of this pool. */
+  evict(worker: PooledWorker): void {
+    this.#idle.evict(worker, 'memory');
   }
 
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
@@ -162,11 +181,22 @@ export class WorkerPool {
     this.#running.closed = true;
     for (const cancel of [this.#cancelSweeps, this.#cancelSoon]) cancel?.();
     this.#endPause?.();
-    for (const worker of this.#idle) worker.retire();
+    for (const worker of this.#idle.all) worker.retire();
     // Workers that are still being started are killed as soon as they run.
     for (const worker of this.#running.all) if (!worker.isRetiring) worker.kill();
     await Promise.all(this.#kinds.map((kind) => kind.waitUntilIdle()));
     await Promise.all([...this.#running.all].map(({ gone }) => gone));
+  }
+
+  /** A child process can hit a limit without any failed item. So the counters are read before another job gets the worker. */
+  async #obtainUsable(name: string, kind: FreshWorkers, binding: Binding): Promise<PooledWorker> {
+    for (;;) {
+      this.#idle.retireSpent();
+      const worker = await this.#obtain(name, kind, binding);
+      if (worker.use === undefined || worker.use.job === binding.job) return worker;
+      if (!(await worker.hasHitLimit()) && !worker.isSpent) return worker;
+      worker.retire();
+    }
   }
 
   async #obtain(binding: string, kind: FreshWorkers, { gpus = 0, grantFolders, own }: Binding): Promise<PooledWorker> {
@@ -174,9 +204,10 @@ export class WorkerPool {
       kind.launch({ ...access, folders: await grantFolders?.() }, own);
     for (let tries = 1; ; tries += 1) {
       try {
-        if (gpus > 0) return await obtainWithGpus(this.options.gpus, gpus, { binding, idle: this.#idle, start });
-        if ((grantFolders ?? own) !== undefined) return this.#pick(binding, kind.network, false) ?? (await start());
-        return this.#pick(binding, kind.network) ?? (await (takeFirst(kind.starting) ?? kind.launch()));
+        if (gpus > 0) return await obtainWithGpus(this.options.gpus, gpus, { binding, idle: this.#idle.all, start });
+        if ((grantFolders ?? own) !== undefined)
+          return this.#idle.take(binding, kind.network, false) ?? (await start());
+        return this.#idle.take(binding, kind.network) ?? (await (takeFirst(kind.starting) ?? kind.launch()));
       } catch (error) {
         if (!(error instanceof NotStartedError) || tries === startTriesMax || this.#running.closed) throw error;
         if (own !== undefined && isPermanentStartFailure(error)) throw error;
@@ -185,60 +216,16 @@ export class WorkerPool {
     }
   }
 
-  #pick(binding: string, network: boolean, mayBeFresh = true): PooledWorker | undefined {
-    const worker = pickWorker(
-      this.#listIdle().filter(({ id }) => id.network === network && (mayBeFresh || id.binding !== undefined)),
-      binding,
-    );
-    if (worker !== undefined) this.#idle.delete(worker);
-    return worker;
-  }
-
-  #listIdle(): IdleWorker<PooledWorker>[] {
-    // Each part lists hundreds of workers twice, and a spread of `use` would be much slower than these fields.
-    return Array.from(this.#idle, (id) => {
-      const { binding, idleSinceMs, use } = id;
-      return { id, binding, idleSinceMs, keepMs: use?.keepMs, share: use?.share };
+  #startSweeps(): void {
+    if (this.#running.closed) return;
+    this.#cancelSweeps ??= this.options.clock.callEvery(sweepMs, () => {
+      this.#idle.sweep(this.#kinds);
+      this.#replenish();
     });
   }
 
-  #addIdle(worker: PooledWorker): void {
-    worker.idleSinceMs = this.options.clock.monotonic();
-    this.#idle.add(worker);
-  }
-
-  #startSweeps(): void {
-    if (this.#running.closed) return;
-    this.#cancelSweeps ??= this.options.clock.callEvery(sweepMs, () => (this.#sweep(), this.#replenish()));
-  }
-
-  /** A timer of a script can end its worker between two parts. */
-  #retireEnding(): void {
-    for (const worker of this.#idle) if (worker.runtime.isEnding === true && this.#idle.delete(worker)) worker.retire();
-  }
-
-  #sweep(): void {
-    this.#retireEnding();
-    const idle = this.#listIdle();
-    const surplus = listSurplusWorkers(idle, this.options.slots, this.options.clock.monotonic());
-    const surplusFresh = this.#kinds.flatMap((kind) =>
-      listSurplusFreshWorkers(
-        idle.filter(({ id }) => id.network === kind.network),
-        kind.standby,
-      ),
-    );
-    for (const worker of [...surplus, ...surplusFresh]) {
-      this.#idle.delete(worker);
-      worker.retire();
-    }
-  }
-
-  #countFresh({ network }: FreshWorkers): number {
-    return [...this.#idle].filter((worker) => worker.binding === undefined && worker.network === network).length;
-  }
-
   #replenishSoon(kind: FreshWorkers): void {
-    if (this.#countFresh(kind) === 0) return this.#replenish();
+    if (this.#idle.countFresh(kind.network) === 0) return this.#replenish();
     this.#cancelSoon ??= this.options.clock.callAfter(replenishMs, () => this.#replenish());
   }
 
@@ -247,7 +234,7 @@ export class WorkerPool {
     this.#cancelSoon = undefined;
     if (this.#running.closed || this.#pausing !== undefined) return;
     for (const kind of this.#kinds) {
-      const wanted = kind.countMissing(this.#countFresh(kind));
+      const wanted = kind.countMissing(this.#idle.countFresh(kind.network));
       for (let n = 0; n < wanted; n += 1) void this.#startAhead(kind);
     }
   }
@@ -259,7 +246,7 @@ export class WorkerPool {
       const worker = await starting;
       if (!kind.starting.delete(starting)) return;
       if (this.#running.closed || !worker.alive) worker.kill();
-      else this.#addIdle(worker);
+      else this.#idle.add(worker);
     } catch (error) {
       if (kind.starting.delete(starting)) void this.#pause(error);
     }
@@ -284,7 +271,7 @@ export class WorkerPool {
   }
 
   #onExit(worker: PooledWorker): void {
-    if (this.#idle.delete(worker)) this.#replenish();
+    if (this.#idle.all.delete(worker)) this.#replenish();
     else if (worker.takenAtMs !== undefined) this.#replenishSoon(this.#kinds[worker.network ? 1 : 0]);
   }
 }

@@ -1,12 +1,19 @@
 import { FakeClock, until } from '@das/testing';
 import { expectedMs, takenMs } from '../core/pool-plan.js';
 import { type FakeStart, FakeProcess, fakeStart } from '../testing/fake-launch.js';
+import type { NodeMemory } from './idle-memory-watch.js';
 import type { WorkspacePool } from './workspace-pool.js';
 import { WorkerPool } from './worker-pool.js';
 import { WorkerPools } from './worker-pools.js';
 
 const noVenvs = (): Promise<never> => Promise.reject(new Error('there are no virtual environments'));
-const noWorkspaces = { size: 0, endJob: () => undefined, close: () => undefined } as unknown as WorkspacePool;
+const noWorkspaces = { size: 0, endJob() {}, evict() {}, listUnused: () => [], close() {} } as unknown as WorkspacePool;
+const ampleMemory = (clock: FakeClock): NodeMemory => ({
+  clock,
+  reaper: { measure: async () => new Map() },
+  totalBytes: 2 ** 40,
+  readAvailableBytes: () => 2 ** 40,
+});
 
 describe('the pools of a node', () => {
   let clock: FakeClock;
@@ -24,7 +31,7 @@ describe('the pools of a node', () => {
     const first = { languages: ['python'] as const, pool: new WorkerPool({ ...python, slots }) };
     nodePool = new WorkerPool({ ...node, slots, atRest: 1 });
     const second = { languages: ['javascript', 'command'] as const, pool: nodePool };
-    pools = new WorkerPools([first, second], noVenvs, noWorkspaces);
+    pools = new WorkerPools([first, second], noVenvs, noWorkspaces, ampleMemory(clock));
   });
   afterEach(async () => {
     await pools.close();
@@ -73,6 +80,7 @@ describe('a node that cannot run a language', () => {
       ],
       noVenvs,
       noWorkspaces,
+      ampleMemory(clock),
     );
     const words = `this node has no workers for javascript: ${missing}`;
     const failure = { failure: 'LANGUAGE_MISSING', message: words };

@@ -3,6 +3,7 @@ import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, ScriptText } from '../ports/script.js';
 import { checkPythonVersion } from '../python/python-runtime.js';
 import type { StartFailures } from './fresh-workers.js';
+import { IdleMemoryWatch, type NodeMemory } from './idle-memory-watch.js';
 import type { WorkspaceBinding, WorkspacePool } from './workspace-pool.js';
 import type { PooledWorker } from './pooled-worker.js';
 import { type FindVenvStart, VenvWorkers } from './venv-workers.js';
@@ -30,17 +31,20 @@ export interface LanguageBinding extends WorkspaceBinding {
 export class WorkerPools {
   readonly #owners = new WeakMap<PooledWorker, WorkerPool>();
   readonly #venvs: VenvWorkers;
+  readonly #memory: IdleMemoryWatch;
 
   constructor(
     private readonly runtimes: readonly [RuntimePool, ...RuntimePool[]],
     findVenvStart: FindVenvStart,
     readonly workspacePool: WorkspacePool,
+    memory: NodeMemory,
     /** Number of GPUs that the pools share. */
     readonly gpus = 0,
     /** Is set if the node has no sandbox. Only the workspace pool then starts workers. */
     readonly sandboxRefusal?: NodeIncompatibleError,
   ) {
     this.#venvs = new VenvWorkers(runtimes[0].pool, findVenvStart);
+    this.#memory = new IdleMemoryWatch(this.#all, memory);
   }
 
   get #all(): readonly WorkerPool[] {
@@ -66,6 +70,7 @@ export class WorkerPools {
     const pool = isWorkspaceJob === true ? this.workspacePool : this.#findPool(binding.language);
     const worker = await (venv === undefined ? pool.acquire(binding) : this.#venvs.acquire(venv, binding));
     this.#owners.set(worker, pool);
+    this.#memory.schedule();
     try {
       checkPythonVersion(worker.runtime.python, python);
       return worker;
@@ -86,6 +91,7 @@ export class WorkerPools {
     const owner = this.#owners.get(worker);
     if (owner === undefined) worker.kill();
     else owner.release(worker);
+    this.#memory.schedule();
   }
 
   /**
@@ -106,12 +112,14 @@ export class WorkerPools {
     return this.#all.some((pool) => pool.hasIdle(job));
   }
 
+  /** Stops the idle workers of all jobs, so that their memory becomes free. */
   stopIdle(): void {
-    for (const pools of this.#all) pools.stopIdle();
+    for (const pool of this.#all) for (const worker of pool.listUnused()) pool.evict(worker);
   }
 
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
   async close(): Promise<void> {
+    this.#memory.close();
     await Promise.all(this.#all.map((pools) => pools.close()));
   }
 

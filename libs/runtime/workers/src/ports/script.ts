@@ -44,7 +44,9 @@ export interface WorkerWorkspace {
 
 /** A script and the job that uses it. */
 export interface ScriptJob extends ScriptText {
+  /** The first job of the worker, like `context`. Each part replaces both. */
   readonly job: string;
+  readonly context?: Readonly<Record<string, unknown>> | undefined;
   readonly node: string;
   /**
    * For a bundle: the folder where the worker finds the files of the bundle, including `filename`. The folder is read-only, and exists

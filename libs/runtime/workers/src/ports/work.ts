@@ -43,6 +43,10 @@ export interface WorkerJournal {
 }
 
 interface WorkBase {
+  /** A shared worker runs the parts of several jobs. */
+  readonly job: string;
+  /** The option `context` of the job. */
+  readonly context?: Readonly<Record<string, unknown>> | undefined;
   readonly part: string;
   readonly range: Range;
   readonly attempt: number;

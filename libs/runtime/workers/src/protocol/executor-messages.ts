@@ -54,8 +54,8 @@ export function encodeMessage(message: ExecutorMessage): Buffer[] {
 
 /** Returns the fields of a part that the worker reads in `main.py` or `main.mjs`. */
 export function toWorkHead(work: Work): WorkHead {
-  const { kind, part, attempt, traceparent, range } = work;
-  const head = { part, attempt, traceparent, from: range.from, to: range.to };
+  const { kind, job, context, part, attempt, traceparent, range } = work;
+  const head = { job, context, part, attempt, traceparent, from: range.from, to: range.to };
   if (kind === 'gather') return { kind, ...head, merge: work.merge, keyed: work.keyed };
   if (kind === 'main') return { kind, ...head, hasInput: work.pages !== undefined };
   if (kind === 'split') return { kind, ...head, itemsMax: work.itemsMax };

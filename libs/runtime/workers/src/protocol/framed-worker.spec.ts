@@ -38,8 +38,8 @@ function worker(): {
   };
 }
 const range = { from: 0, to: 4 };
-const mapWork = { kind: 'map' as const, part: '0-4', attempt: 1, range, buckets: 2, items: { base: 0 } };
-const mainWork = { kind: 'main' as const, part: 'main:0-1', attempt: 1, range: { from: 0, to: 1 } };
+const mapWork = { kind: 'map' as const, job: 'job', part: '0-4', attempt: 1, range, buckets: 2, items: { base: 0 } };
+const mainWork = { kind: 'main' as const, job: 'job', part: 'main:0-1', attempt: 1, range: { from: 0, to: 1 } };
 const code = { language: 'python', filename: 'job.py', text: '' } as const;
 const script = { ...code, job: 'j', node: 'n', params: {} };
 

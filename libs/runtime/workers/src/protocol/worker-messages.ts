@@ -27,6 +27,7 @@ const scriptFailureSchema = z.object({
   hint: text(1_000).optional(),
   itemText: text(1_000).optional(),
   unexplained: z.boolean().optional(),
+  isExhausted: z.boolean().optional(),
   isGivenUp: z.boolean().optional(),
   limit: failureSchema.shape.limit,
   retry: retryDirectiveSchema.optional(),

@@ -99,7 +99,7 @@ export const createPages = (...pages: Array<Partial<Page> & { text: string }>): 
 };
 
 /** Properties of `Work` that are the same for all parts. */
-export const base = { part: 'map:0-1', attempt: 1 };
+export const base = { job: 'j', part: 'map:0-1', attempt: 1 };
 /** Returns the work of a `map` part whose items are integers. */
 export const mapRange = (from: number, to: number, buckets = 0, runMs?: number): Work => ({
   ...base,

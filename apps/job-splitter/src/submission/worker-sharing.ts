@@ -1,0 +1,59 @@
+/* Decides which jobs may use the same workers (ADR 162). */
+import { createHash } from 'node:crypto';
+import { type JobSpec, type StoredOptions, createFieldFault, getMode, hasTrait } from '@das/contracts';
+
+/**
+ * The fields that no worker gets at its start. All others are part of the key, so a field that is added later separates workers until
+ * somebody lists it here.
+ */
+const fieldsOutsideKey: readonly (keyof JobSpec)[] = [
+  ...(['job', 'name', 'contact', 'traceparent', 'notes', 'annotations', 'feederToken', 'workerKey'] as const),
+  ...(['input', 'functions', 'retry', 'inDoubt', 'paused', 'cancelling', 'revision'] as const),
+  // The ciphertext differs for each job. A keyed hash of the values takes its place.
+  'sealedEnv',
+];
+
+/** The same for options. They decide when an item runs or what happens to its result, or they travel with each part. */
+const optionsOutsideKey: readonly (keyof StoredOptions)[] = [
+  ...(['name', 'origin', 'keep', 'sample', 'reuse', 'resume', 'context', 'objects', 'buckets'] as const),
+  ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'timeoutMs', 'deadlineMs'] as const),
+  ...(['placement', 'hosts', 'priority', 'concurrency', 'rate', 'speculativeAttempts', 'itemsPerPart'] as const),
+];
+
+/**
+ * Returns the worker key of a job, or undefined if the job does not share workers. `envDigest` is the keyed hash of the values of its
+ * environment variables.
+ */
+export function deriveWorkerKey({ options, ...fields }: JobSpec, envDigest: string | undefined): string | undefined {
+  if (options.shareWorkers !== true) return undefined;
+  const start = [listEntries(fields, fieldsOutsideKey), listEntries(options, optionsOutsideKey), envDigest];
+  return createHash('sha256').update(JSON.stringify(start)).digest('hex');
+}
+
+/** Only the outer names are sorted. A script can see the order of the names in its parameters. */
+function listEntries(values: object, omitted: readonly string[]): [string, unknown][] {
+  const entries = Object.entries(values).filter(([name, value]) => value !== undefined && !omitted.includes(name));
+  return entries.sort(([one], [other]) => (one < other ? -1 : 1));
+}
+
+type SharingJob = Pick<JobSpec, 'language' | 'input' | 'options'> & Parameters<typeof getMode>[0];
+
+/** @throws Fault REQUEST_INVALID if the job asks for shared workers, but needs its own. */
+export function checkSharing(job: SharingJob): void {
+  const obstacle = job.options.shareWorkers === true ? findObstacle(job) : undefined;
+  if (obstacle !== undefined)
+    throw createFieldFault('shareWorkers', obstacle, { hint: 'submit the job without this option' });
+}
+
+function findObstacle(job: SharingJob): string | undefined {
+  const { language, input, options } = job;
+  if (hasTrait(language, 'runsCommand'))
+    return 'a command starts anew for its items, so only Python and JavaScript scripts can share workers';
+  if (getMode(job) !== 'sandbox')
+    return 'only jobs in a sandbox can share workers, because other workers have the environment of one submitter';
+  if (input.kind === 'blocks' && input.files === true)
+    return 'a job whose items are files cannot share workers, because a later job would see these files';
+  if (options.outputFiles === true)
+    return 'a job that keeps its files cannot share workers, because it could get the files of an earlier job';
+  return undefined;
+}
