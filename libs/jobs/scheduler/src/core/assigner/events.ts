@@ -217,6 +217,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   removePart(state, job, part);
   for (const child of finished.children) addStartedPart(state, job, child, now, live);
   updateCounts(job, addSender(finished), !job.extension?.describeAttempt(live).isUntypical);
+  state.earlierTimes.record(job.record.spec, job.times.msPerItem);
 }
 
 const isCommitted = (finished: AttemptFinished): finished is CommittedAttempt =>

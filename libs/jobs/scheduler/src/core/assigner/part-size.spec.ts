@@ -14,7 +14,7 @@ const input = (overrides: Partial<CutInput>): CutInput => ({
   ...overrides,
 });
 
-const open = { idleSlots: 4, budgetMs: 0 };
+const burst = { idleSlots: 4, budgetMs: 0, msPerItem: 1 };
 
 describe('calculatePartItems', () => {
   it.each<[string, Partial<CutInput>, number]>([
@@ -32,9 +32,9 @@ describe('calculatePartItems', () => {
     ['has enough slow items for all that run at once', { itemsPerSlot: 25, msPerItem: 60_000 }, 25],
     ['lasts for four rounds of items that run at once', { itemsPerSlot: 25, msPerItem: 200 }, 100],
     ['fills a slot before the time per item is known', { itemsPerSlot: 25, remaining: 120 }, 25],
-    ['divides a small backlog of an open job among the idle slots', { open, msPerItem: 1, remaining: 120 }, 30],
-    ['then keeps to the budget', { open: { ...open, budgetMs: 50 }, msPerItem: 1, remaining: 120 }, 50],
-    ['has the usual size if that backlog is large', { open, msPerItem: 1, remaining: 1_800 }, 240],
+    ['divides a small backlog of an open job among the idle slots', { burst, msPerItem: 1, remaining: 120 }, 30],
+    ['then keeps to the budget', { burst: { ...burst, budgetMs: 50 }, msPerItem: 1, remaining: 120 }, 50],
+    ['has the usual size if that backlog is large', { burst, msPerItem: 1, remaining: 1_800 }, 240],
     ['uses the size that the user chose', { fixed: 7, msPerItem: 0.001, measuredItems: 16 }, 7],
     ['never takes more than the remaining items', { fixed: 7, remaining: 3 }, 3],
     ['accepts a time per item of 0', { msPerItem: 0, measuredItems: 1_000_000 }, 1_000_000],

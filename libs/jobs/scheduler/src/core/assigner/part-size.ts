@@ -45,8 +45,17 @@ export interface CutInput {
   readonly fixed: number | undefined;
   /** Number of items that a slot runs at the same time. The default is 1. */
   readonly itemsPerSlot?: number | undefined;
-  /** Set for an open job: the idle slots that it can use, and the shortest duration of a part that the budget permits (ms). */
-  readonly open?: { readonly idleSlots: number; readonly budgetMs: number } | undefined;
+  /** Set for an open job, and for a new job whose time per item is known from earlier jobs. */
+  readonly burst?: Burst | undefined;
+}
+
+/** The facts for dividing a small backlog at once. */
+interface Burst {
+  /** The idle slots that the job can use. */
+  readonly idleSlots: number;
+  /** The shortest duration of a part that the budget permits (ms). */
+  readonly budgetMs: number;
+  readonly msPerItem: number;
 }
 
 /** Returns the number of items of the next part, from 1 to `remaining`. `remaining` must be at least 1. */
@@ -83,14 +92,15 @@ const burstMsMin = 10;
 const burstMsMax = 160;
 
 /**
- * Divides a small backlog of an open job evenly among the idle slots, because its client often waits for all results before it sends more.
+ * Divides a small backlog evenly among the idle slots, because its client often waits for all results before it sends more.
  * Returns undefined if the usual size applies.
  */
-function countBurstItems({ open, remaining, msPerItem, canStop }: CutInput): number | undefined {
-  if (open === undefined || msPerItem === undefined || !canStop) return undefined;
-  const share = Math.ceil(remaining / Math.max(1, open.idleSlots));
+function countBurstItems({ burst, remaining, canStop }: CutInput): number | undefined {
+  if (burst === undefined || !canStop) return undefined;
+  const { idleSlots, budgetMs, msPerItem } = burst;
+  const share = Math.ceil(remaining / Math.max(1, idleSlots));
   if (share * msPerItem > burstMsMax) return undefined;
-  const leastMs = Math.max(burstMsMin, open.budgetMs);
+  const leastMs = Math.max(burstMsMin, budgetMs);
   return Math.max(share, Math.round(leastMs / msPerItem));
 }
 

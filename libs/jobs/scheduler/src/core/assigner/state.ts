@@ -5,6 +5,7 @@ import type { MetricEvent } from './metric-events.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
 import { PoolQueue } from './queues/pool-queue.js';
 import { DirtyJobs } from './tracker/dirty-jobs.js';
+import { EarlierTimes } from './tracker/earlier-times.js';
 import { FailureDetector } from './tracker/failure-detector.js';
 import { NodeRequests, NodeTable } from './tracker/node-table.js';
 import { PlanOutbox } from './tracker/outbox.js';
@@ -32,6 +33,7 @@ export class AssignerState {
   readonly pools = new PoolQueue();
   /** Stragglers and speculative attempts that heartbeats have listed since the last plan. */
   readonly watched = new Map<LiveAttempt, ItemProgress>();
+  readonly earlierTimes = new EarlierTimes();
   readonly outbox = new PlanOutbox();
   readonly stopping = new StopConfirmations(this.outbox);
   /** The remaining work of the last event, in pieces. It must be done before the next event or plan. */

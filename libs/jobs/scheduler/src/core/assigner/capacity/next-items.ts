@@ -29,14 +29,21 @@ export function countNextItems(
     canStop: canStopBetweenItems(record.spec),
     fixed: itemsPerPart ?? (startsSlowly ? (itemsPerSlot ?? 1) : undefined),
     itemsPerSlot,
-    open: describeOpenJob(state, job),
+    burst: describeBurst(state, job),
   };
   return calculatePartItems(input, (source === 'extra' ? getExtraCutConfig : getGrownCutConfig)(state, job));
 }
 
-function describeOpenJob(state: AssignerState, job: TrackedJob): CutInput['open'] {
-  if (getOpenInput(job.record.spec) === undefined) return undefined;
+/** A job that is not open has one burst at most, at its start. */
+function findBurstMsPerItem(state: AssignerState, { record: { spec }, times }: TrackedJob): number | undefined {
+  if (getOpenInput(spec) !== undefined) return times.msPerItem;
+  return times.msPerItem === undefined ? state.earlierTimes.find(spec) : undefined;
+}
+
+function describeBurst(state: AssignerState, job: TrackedJob): CutInput['burst'] {
+  const msPerItem = findBurstMsPerItem(state, job);
+  if (msPerItem === undefined) return undefined;
   const freeSlots = state.nodes.slots * job.crowding - state.nodes.liveAttempts;
   const idleSlots = Math.min(freeSlots, countUsableSlots(state, job) - job.attempts.count);
-  return { idleSlots, budgetMs: getBudgetMs(state, job) };
+  return { idleSlots, budgetMs: getBudgetMs(state, job), msPerItem };
 }
