@@ -3,7 +3,8 @@ import { type JobView, api } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
 import { type Launch, type StartedJob, describeCode, toSandboxSubmission, toStartedJob } from './launcher.js';
-import type { Caller } from './pool/caller.js';
+import type { OpenPool } from './pool/caller.js';
+import type { Envelope } from './pool/job-format.js';
 import type { PoolSource } from './pool/worker-script.js';
 import type { ConnectOptions, PoolOptions } from './types.js';
 
@@ -54,8 +55,13 @@ export class Connection extends ClusterClient {
   }
 
   /** @throws TypeError, because pools need Node.js. */
-  openPool(_source: PoolSource | URL | string, _options: PoolOptions): Caller {
+  openPool(_source: PoolSource | URL | string, _options: PoolOptions): OpenPool {
     throw new TypeError('a pool needs Node.js; in a browser, use `map` or `run`');
+  }
+
+  /** Returns the value in a result of `Pool.submit`. @throws TypeError, because its decoder needs Node.js. */
+  openEnvelope(_envelope: Envelope, _signal: AbortSignal): Promise<unknown> {
+    throw new TypeError('a result of the job is not plain JSON, so only Node.js can read it');
   }
 
   /** Learns the addresses of new nodes, unless it has done so recently. Never fails. */

@@ -1,9 +1,9 @@
 import type { Connection } from './connection.js';
 import { EndedJobs, type EndedJobsOptions } from './ended-jobs.js';
-import { checkParams, readLines } from './items.js';
+import { checkParams, readItems, toLine } from './items.js';
 import { Job } from './job.js';
 import { mapItems } from './map.js';
-import type { Launch, StartedJob } from './launcher.js';
+import { type Launch, type StartedJob, abandonIfAborted } from './launcher.js';
 import { type AnyFunction, FunctionPool, Pool } from './pool/pool.js';
 import type {
   JsonCode,
@@ -139,11 +139,8 @@ export class Das {
     signal: AbortSignal,
   ): Promise<StartedJob> {
     checkParams(launch.options.params);
-    const lines = items === undefined ? undefined : await readLines(items, signal);
+    const lines = items === undefined ? undefined : await readItems(items, toLine, signal);
     const started = await this.#connection.launch({ ...launch, lines }, signal);
-    if (!signal.aborted) return started;
-    await this.#connection.abandon(started.id);
-    await started.finish();
-    throw signal.reason;
+    return abandonIfAborted(this.#connection, started, signal);
   }
 }

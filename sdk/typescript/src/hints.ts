@@ -7,6 +7,8 @@ export interface CodeFacts {
   readonly functionGets?: 'params' | 'arguments' | undefined;
   /** Set if a function or a module runs in a sandbox. */
   readonly isSandboxed?: boolean | undefined;
+  /** Set if this program has submitted the job with `Pool.submit`. */
+  readonly isPoolJob?: true;
 }
 
 const sandboxHints: ReadonlyArray<readonly [RegExp, string]> = [

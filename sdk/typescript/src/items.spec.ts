@@ -1,23 +1,25 @@
 import { Readable } from 'node:stream';
-import { checkParams, readLines, toLine } from './items.js';
+import { checkParams, readItems, toLine } from './items.js';
 
 describe('the items of a job', () => {
   const { signal } = new AbortController();
 
   it('can come from a stream, until the signal aborts', async () => {
-    expect(await readLines(Readable.from(['a', 2]), signal)).toEqual(['"a"', '2']);
-    await expect(readLines(Readable.from(['a']), AbortSignal.abort(new Error('enough')))).rejects.toThrow('enough');
+    expect(await readItems(Readable.from(['a', 2]), toLine, signal)).toEqual(['"a"', '2']);
+    await expect(readItems(Readable.from(['a']), toLine, AbortSignal.abort(new Error('enough')))).rejects.toThrow(
+      'enough',
+    );
   });
 
   it('are copied at once from an array, which the caller may then reuse', async () => {
     const batch = [1, 2];
-    const lines = readLines(batch, signal);
+    const lines = readItems(batch, toLine, signal);
     batch.length = 0;
     expect(await lines).toEqual(['1', '2']);
   });
 
   it.each([[Promise.resolve([1])], [{ a: 1 }], [5], [null]])('must be iterable (%p)', (items) =>
-    expect(readLines(items as never, signal)).rejects.toThrow('must be an array or another iterable'),
+    expect(readItems(items as never, toLine, signal)).rejects.toThrow('must be an array or another iterable'),
   );
 
   it.each([[new Map()], [new Set()], [Promise.resolve()], [Buffer.from('a')], [new Float64Array(1)], [NaN]])(

@@ -7,21 +7,22 @@ import { getTag } from './pool/records.js';
 const lossyKind =
   /^(?:(?:Weak)?(?:Map|Set)|Promise|RegExp|Error|Blob|File|DataView|\w*ArrayBuffer|\w+Array|\w*Generator|.* Iterator)$/;
 
-/** Returns all items as JSON. Reads a synchronous input before it returns. @throws TypeError if it is not iterable; ItemError. */
-export async function readLines(
+/** Converts all items. Reads a synchronous input before it returns. @throws TypeError if it is not iterable; the errors of `convert`. */
+export async function readItems<Converted>(
   items: Iterable<unknown> | AsyncIterable<unknown>,
+  convert: (item: unknown, index: number) => Converted,
   signal: AbortSignal,
-): Promise<string[]> {
+): Promise<Converted[]> {
   const input = Object(items) as object;
-  if (Symbol.iterator in input) return Array.from(items as Iterable<unknown>, toLine);
+  if (Symbol.iterator in input) return Array.from(items as Iterable<unknown>, convert);
   if (!(Symbol.asyncIterator in input))
     throw new TypeError(`the items must be an array or another iterable, but their type is ${getTag(items)}`);
-  const lines: string[] = [];
+  const converted: Converted[] = [];
   for await (const item of items) {
     signal.throwIfAborted();
-    lines.push(toLine(item, lines.length));
+    converted.push(convert(item, converted.length));
   }
-  return lines;
+  return converted;
 }
 
 /** Returns an item as JSON. @throws ItemError if JSON cannot express it, or it is too large. */

@@ -1,21 +1,34 @@
-import { type CompletedItem, followCompleted, followJob, readWithFailover, splitLines } from '@das/api-client';
+import {
+  type CompletedItem,
+  ProblemError,
+  followCompleted,
+  followJob,
+  readWithFailover,
+  splitLines,
+} from '@das/api-client';
 import { type Failure, type JobEvent, type JobView, api } from '@das/contracts';
 import type { Connection } from './connection.js';
 import { ItemError, JobError } from './errors.js';
 import { type CodeFacts, explainFailure } from './hints.js';
+import { isEnvelope, isPoolJob } from './pool/job-format.js';
 import type { Settled, WaitOptions } from './types.js';
+
+/** After this time, a wait for results follows the events of the job (ms). */
+const smallJobMsMax = 5_000;
 
 /** A job in the cluster. It runs without this process, and any client can get it by its ID. */
 export class Job<Result = unknown> {
   readonly id: string;
   readonly #connection: Connection;
   readonly #facts: CodeFacts;
+  #isPoolJob: boolean | undefined;
 
   /** @internal */
   constructor(connection: Connection, id: string, facts: CodeFacts = {}) {
     this.id = id;
     this.#connection = connection;
     this.#facts = facts;
+    this.#isPoolJob = facts.isPoolJob;
   }
 
   /** Returns the current state of the job. @throws ProblemError, NoClusterError. */
@@ -60,7 +73,7 @@ export class Job<Result = unknown> {
    * @throws ItemError at an item whose failure the job has tolerated; the errors of `wait`.
    */
   results(options: WaitOptions = {}): AsyncGenerator<Result, void> {
-    return this.#connection.stream(options.signal, (signal) => this.#readResults({ ...options, signal }));
+    return this.#connection.stream(options.signal, (signal) => this.#readResults(options, signal));
   }
 
   /**
@@ -87,22 +100,55 @@ export class Job<Result = unknown> {
     for await (const line of splitLines(body)) onLog(line);
   }
 
-  async *#readResults(options: WaitOptions): AsyncGenerator<Result, void> {
-    const { items } = await this.wait(options);
-    const body = readWithFailover(this.#connection, api.getResults, { job: this.id }, { signal: options.signal });
-    for await (const line of splitLines(body)) {
-      const value: unknown = JSON.parse(line);
-      const failure = items.failed > 0 ? (value as { $error?: Failure } | null)?.$error : undefined;
-      if (failure?.item !== undefined) throw new ItemError(failure.item, explainFailure(failure, this.#facts));
-      yield value as Result;
+  async *#readResults(options: WaitOptions, signal: AbortSignal): AsyncGenerator<Result, void> {
+    const isWatched = (options.onProgress ?? options.onLog) !== undefined;
+    if (this.#facts.isPoolJob && !isWatched && (yield* this.#readIfEndingSoon(signal))) return;
+    const { items } = await this.wait({ ...options, signal });
+    const body = readWithFailover(this.#connection, api.getResults, { job: this.id }, { signal });
+    for await (const line of splitLines(body)) yield await this.#parseResult(line, items.failed > 0, signal);
+  }
+
+  /**
+   * Most jobs of a pool are small, so one request waits for the end and gets the results. Returns false if the job has not succeeded by then.
+   * In such a job, only a failure has the key `$error`.
+   */
+  async *#readIfEndingSoon(signal: AbortSignal): AsyncGenerator<Result, boolean> {
+    const request = { job: this.id, waitMs: smallJobMsMax };
+    const lines = splitLines(readWithFailover(this.#connection, api.getResults, request, { signal }));
+    const first = await lines.next().catch((thrown: unknown) => {
+      if (!(thrown instanceof ProblemError)) throw thrown;
+    });
+    if (first === undefined) return false;
+    try {
+      for (let next = first; next.done !== true; next = await lines.next())
+        yield await this.#parseResult(next.value, true, signal);
+    } finally {
+      await lines.return();
     }
+    return true;
+  }
+
+  #parseResult(line: string, mayHaveFailed: boolean, signal: AbortSignal): Promise<Result> {
+    const value: unknown = JSON.parse(line);
+    const failure = mayHaveFailed ? (value as { $error?: Failure } | null)?.$error : undefined;
+    if (failure?.item !== undefined) throw new ItemError(failure.item, explainFailure(failure, this.#facts));
+    return this.#decode(value, signal);
   }
 
   async *#readSettled(signal: AbortSignal): AsyncGenerator<Settled<Result>, void> {
     for await (const line of followCompleted(this.#connection, this.id, signal)) {
-      if (!('end' in line)) yield toSettled(line, line.item, this.#facts);
+      if ('value' in line)
+        yield { status: 'fulfilled', index: line.item, value: await this.#decode(line.value, signal) };
+      else if ('error' in line) yield toSettled(line, line.item, this.#facts);
       else if (line.end.state !== 'succeeded') throw this.#createError(line.end.state, line.end.error);
     }
+  }
+
+  /** A handle that was created from an ID must ask whether an object that looks like an envelope is one. */
+  async #decode(value: unknown, signal: AbortSignal): Promise<Result> {
+    if (!isEnvelope(value)) return value as Result;
+    this.#isPoolJob ??= isPoolJob(await this.#connection.call(api.getJob, { job: this.id }, { signal }));
+    return (this.#isPoolJob ? await this.#connection.openEnvelope(value, signal) : value) as Result;
   }
 
   #createError(state: JobError['state'], failure: Failure | undefined): JobError {

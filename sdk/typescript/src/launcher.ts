@@ -56,6 +56,18 @@ export const toStartedJob = ({ id }: { readonly id: string }, facts: CodeFacts):
   finish: () => Promise.resolve(),
 });
 
+/** Returns the job, unless the signal has aborted during its submission. @throws the reason of the signal, after cancelling the job. */
+export async function abandonIfAborted(
+  client: { abandon(job: string): Promise<void> },
+  job: StartedJob,
+  signal: AbortSignal,
+): Promise<StartedJob> {
+  if (!signal.aborted) return job;
+  await client.abandon(job.id);
+  await job.finish();
+  throw signal.reason;
+}
+
 export const isUrl = (code: unknown): code is URL => getTag(code) === 'URL';
 
 /** Data from outside has no methods, so it cannot pass for a generated script. */

@@ -105,7 +105,10 @@ export interface PoolOptions
       | 'rate'
       | 'itemsPerSlot'
     > {
-  /** Number of times that a call is repeated after it has thrown an error (default: 0). A call whose worker dies is always repeated once. */
+  /**
+   * Number of times that a call is repeated after it has thrown an error (default: 0). A call whose worker dies is always repeated once.
+   * It also applies to the items of `submit`, whose default is 2.
+   */
   readonly retries?: number;
   /** Maximum number of workers (default: one for each slot of the cluster). */
   readonly concurrency?: number;
@@ -125,6 +128,24 @@ export interface PoolMapOptions extends CallOptions {
   readonly ordered?: boolean | undefined;
   /** Maximum number of items that are read before their results are consumed (default: 10,000). */
   readonly readAhead?: number | undefined;
+}
+
+/** The options of `Pool.submit`. They replace those of the pool. Options for the workers, such as `env` and `limits`, belong to the pool. */
+export interface PoolSubmitOptions extends Pick<
+  JobOptions,
+  | 'name'
+  | 'tolerate'
+  | 'halt'
+  | 'retries'
+  | 'retryDelayMs'
+  | 'timeoutMs'
+  | 'deadlineMs'
+  | 'priority'
+  | 'concurrency'
+  | 'rate'
+> {
+  /** Stops the submission, which then fails with the reason of the signal. It has no effect once `submit` has resolved. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The options of closing a pool. */

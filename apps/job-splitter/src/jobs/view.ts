@@ -38,6 +38,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(spec.options.venv === undefined ? {} : { venv: spec.options.venv }),
     placement: spec.options.placement,
     hosts: spec.options.hosts,
+    context: spec.options.context,
     functions: spec.functions,
     ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     ...(open && { open }),

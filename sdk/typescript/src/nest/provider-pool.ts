@@ -87,6 +87,6 @@ async function openPool(
   const source = { file: findModuleFile(file), nestModule: module.name };
   const caller = root?.local
     ? await startingModule.run(module.name, () => LocalCaller.create(module))
-    : Das.getConnection(das).openPool(source, options);
+    : Das.getConnection(das).openPool(source, options).caller;
   return new ProviderPool(caller, shutdownMs);
 }

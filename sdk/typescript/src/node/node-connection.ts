@@ -4,7 +4,10 @@ import type { Cancel } from '@das/kernel';
 import { SystemClock, readEnvironment, requestHttp } from '@das/platform/basics';
 import { Connection, type HoldPurpose } from '../connection.js';
 import type { Launch, StartedJob } from '../launcher.js';
-import type { Caller } from '../pool/caller.js';
+import type { OpenPool } from '../pool/caller.js';
+import type { Envelope } from '../pool/job-format.js';
+import { openValue } from '../pool/job-values.js';
+import { loadObject } from '../pool/objects.js';
 import type { PoolSource } from '../pool/worker-script.js';
 import type { ConnectOptions, PoolOptions } from '../types.js';
 import { type Env, findCluster } from './discovery.js';
@@ -70,8 +73,12 @@ class NodeConnection extends Connection {
     return this.#launcher.launch(launch, readProcessContext(), signal);
   }
 
-  override openPool(source: PoolSource | URL | string, options: PoolOptions): Caller {
+  override openPool(source: PoolSource | URL | string, options: PoolOptions): OpenPool {
     return this.#pools.open(source, options);
+  }
+
+  override openEnvelope(envelope: Envelope, signal: AbortSignal): Promise<unknown> {
+    return openValue(envelope, (digest) => loadObject(this, digest, signal));
   }
 
   override async close(): Promise<void> {

@@ -61,8 +61,8 @@ export class NodeLauncher {
   async launch(given: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
     const hosts = await this.connectHosts();
     const launch = { ...given, options: { ...(hosts && { hosts }), ...given.options } };
-    // The job of a pool serves many callers, so it belongs to the trace of none of them.
-    const trace = isGenerated(launch.code) ? undefined : readTraceHeaders();
+    // The session of a pool serves many callers, so it belongs to the trace of none of them.
+    const trace = isGenerated(launch.code) && launch.lifetime === 'session' ? undefined : readTraceHeaders();
     const submit: Submit = async (body, headers) => {
       const job = await this.connection.submit(body, signal, { ...trace, ...headers });
       for (const note of job.notes ?? []) this.#warnings.warn(note, job.annotations);
@@ -72,7 +72,9 @@ export class NodeLauncher {
     const packing = { processContext, warn: this.#warnings.warn };
     let defaults: Promise<JobDefaults> | undefined;
     const readDefaults = () => (defaults ??= this.connection.call(api.getJobDefaults, {}, { signal }));
-    const job = (await this.#needsSandbox(launch, readDefaults))
+    const isSandboxed = await this.#needsSandbox(launch, readDefaults);
+    if (isGenerated(launch.code)) launch.options = adaptToPool(launch, isSandboxed);
+    const job = isSandboxed
       ? toStartedJob(await this.#sandboxJobs.submit(launch, packing, submit, signal), describeCode(launch.code, true))
       : await this.#workspaceJobs.start(launch, processContext, submit, readDefaults);
     if (launch.lifetime === 'detached') return job;
@@ -106,4 +108,14 @@ export class NodeLauncher {
     if (isSandbox && !isExpected) this.#warnings.warn(sandboxWarning);
     return isSandbox;
   }
+}
+
+/** Only a sandboxed pool can share its workers, and only its code is stored. @throws TypeError for a job of any other pool. */
+function adaptToPool({ options, lifetime }: Launch, isSandboxed: boolean): Launch['options'] {
+  if (isSandboxed) return { ...options, shareWorkers: true };
+  if (lifetime !== 'detached') return options;
+  throw new TypeError(
+    'a job of a pool continues without this program, so the cluster must store its code and run it in a sandbox. ' +
+      "Open the pool with the option sandbox: true, and grant what the code needs with network: true and env: ['NAME']",
+  );
 }

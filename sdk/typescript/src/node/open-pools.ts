@@ -3,13 +3,17 @@ import type { Connection } from '../connection.js';
 import { type Launch, type StartedJob, isUrl } from '../launcher.js';
 import { openInput } from '../map.js';
 import { Dispatcher } from '../pool/dispatcher.js';
-import type { Caller } from '../pool/caller.js';
+import type { OpenPool } from '../pool/caller.js';
+import { PoolJobs } from '../pool/pool-jobs.js';
+import type { SessionContext } from '../pool/wire.js';
 import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
 import { findModuleFile } from './module-file.js';
 import type { NodeLauncher } from './node-launcher.js';
 import { findParentJob } from './parent-job.js';
 import { type ProcessContext, readProcessContext, selectVariables } from './process-context.js';
+
+type PoolLaunch = Pick<Launch, 'code' | 'options'>;
 
 /** The pools of one client. */
 export class OpenPools {
@@ -22,12 +26,13 @@ export class OpenPools {
   ) {}
 
   /** @throws TypeError if the module does not exist, or the function has no source; AbortError if the client is closed. */
-  open(given: PoolSource | URL | string, options: PoolOptions): Caller {
+  open(given: PoolSource | URL | string, options: PoolOptions): OpenPool {
     if (this.#isClosed) throw new DOMException('the client is closed', 'AbortError');
     const source = typeof given === 'object' && !isUrl(given) ? given : { file: findModuleFile(given) };
     const processContext = readProcessContext();
     const secrets = selectVariables(options.env, processContext).values;
-    const launch = describeSession(source, options);
+    const common = describePool(source, options);
+    const launch = describeSession(common);
     const pool = new Dispatcher(
       this.connection,
       async (signal) => ({ ...(await this.#startSession(launch, processContext, signal)), secrets }),
@@ -36,8 +41,13 @@ export class OpenPools {
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
     this.#all.add(pool);
     void pool.closed.then(() => this.#forget(pool));
-    void pool.closed.then(() => this.launcher.forget(launch.code));
-    return pool;
+    const submitter = new PoolJobs(this.connection, ({ options: own, lines }, signal) => {
+      const job: Launch = { ...common, options: { ...common.options, ...own }, lines, lifetime: 'detached' };
+      return this.launcher.launch(job, processContext, signal);
+    });
+    // A submission that has begun can still need the packed code.
+    void pool.closed.then(() => submitter.close()).then(() => this.launcher.forget(launch.code));
+    return { caller: pool, submitter };
   }
 
   /** Lets all unsettled calls fail. */
@@ -64,7 +74,8 @@ export class OpenPools {
   }
 }
 
-function describeSession(source: PoolSource, { retries = 0, maxQueue: _, ...given }: PoolOptions): Launch {
+/** Returns what the sessions and the jobs of a pool have in common. It includes all of the worker key, so they can share their workers. */
+function describePool(source: PoolSource, { maxQueue: _, ...given }: PoolOptions): PoolLaunch {
   const options = {
     name: 'file' in source ? basename(source.file) : source.function.name || 'pool',
     // Without this, more workers than slots cause a note with advice for `das run`.
@@ -72,14 +83,21 @@ function describeSession(source: PoolSource, { retries = 0, maxQueue: _, ...give
     ...given,
     // Short calls can print all the lines that an attempt may have within one second.
     limits: { logLinesPerSecond: 20_000, ...given.limits },
-    // The cluster repeats a call whose worker has died. The script decides about exceptions, and reads the parameter for that.
-    retries: Math.max(retries, 1),
-    params: { retries },
-    tolerate: '100%',
     speculativeAttempts: false,
+  };
+  return { code: createWorkerScript(source), options };
+}
+
+function describeSession({ code, options: { retries = 0, ...common } }: PoolLaunch): Launch {
+  const options = {
+    ...common,
+    // The cluster repeats a call whose worker has died. The script decides about exceptions, and reads the context for that.
+    retries: Math.max(retries, 1),
+    context: { poolSession: { retries } } satisfies SessionContext,
+    tolerate: '100%',
     // The items of another token could forge the outcomes of this pool.
     input: { open: { ...openInput, exclusive: true } },
     keep: false,
   };
-  return { code: createWorkerScript(source), options, lifetime: 'session' };
+  return { code, options, lifetime: 'session' };
 }

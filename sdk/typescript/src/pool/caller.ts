@@ -1,3 +1,6 @@
+import type { Job } from '../job.js';
+import type { PoolSubmitOptions } from '../types.js';
+
 /** Runs the calls of a pool. It sends them to the cluster, or runs them in this process for a test. */
 export interface Caller {
   /** Number of calls that keep all workers busy. */
@@ -7,4 +10,17 @@ export interface Caller {
   call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown>;
   /** Waits at most `graceMs` for the unsettled calls, lets the others fail, and stops the workers. */
   close(graceMs: number): Promise<void>;
+}
+
+/** Stores the jobs of a pool. */
+export interface Submitter {
+  submit(name: string, items: Iterable<unknown> | AsyncIterable<unknown>, options: PoolSubmitOptions): Promise<Job>;
+  /** Refuses further jobs, and waits until those that are being sent are stored. */
+  close(): Promise<void>;
+}
+
+/** The two ways to use the workers of a pool. */
+export interface OpenPool {
+  readonly caller: Caller;
+  readonly submitter: Submitter;
 }

@@ -6,6 +6,7 @@ import { Connection } from '../connection.js';
 import { toStartedJob } from '../launcher.js';
 import type { PoolOptions } from '../types.js';
 import { Dispatcher } from './dispatcher.js';
+import { PoolJobs } from './pool-jobs.js';
 import { Pool } from './pool.js';
 import { toTarget } from './targets.js';
 import type { CallItem } from './wire.js';
@@ -17,7 +18,7 @@ const functions = {
 };
 const workerApi: WorkerApi = {
   attempt: 1,
-  params: { retries: 0 },
+  context: { poolSession: { retries: 0 } },
   Fail: RangeError,
   startUp: (load) => load(),
   put: jest.fn(),
@@ -103,7 +104,8 @@ async function passTurns(): Promise<void> {
 function setUp(options: PoolOptions = {}) {
   const cluster = new FakeCluster();
   const startJob = jest.fn(async () => toStartedJob({ id: String(cluster.jobs.push(new FakeJob()) - 1) }, {}));
-  return { cluster, startJob, pool: new Pool<typeof functions>(new Dispatcher(cluster, startJob, options)) };
+  const open = { caller: new Dispatcher(cluster, startJob, options), submitter: new PoolJobs(cluster, jest.fn()) };
+  return { cluster, startJob, pool: new Pool<typeof functions>(open) };
 }
 
 const settle = (call: Promise<unknown>): Promise<unknown> => call.catch((error: unknown) => error);

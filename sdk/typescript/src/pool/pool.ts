@@ -1,5 +1,6 @@
-import type { CallOptions, CloseOptions, PoolMapOptions } from '../types.js';
-import type { Caller } from './caller.js';
+import type { Job } from '../job.js';
+import type { CallOptions, CloseOptions, PoolMapOptions, PoolSubmitOptions } from '../types.js';
+import type { OpenPool } from './caller.js';
 import { mapCalls } from './map-calls.js';
 
 // oxlint-disable-next-line no-explicit-any -- Only `any` accepts all functions, and still lets a caller pass arguments.
@@ -19,12 +20,12 @@ const defaultGraceMs = 30_000;
  * idle pool uses no slot, and lets the program exit.
  */
 export class Pool<Module = Record<string, AnyFunction>> {
-  readonly #caller: Caller;
+  readonly #open: OpenPool;
   readonly #signal: AbortSignal | undefined;
 
   /** @internal */
-  constructor(caller: Caller, signal?: AbortSignal) {
-    this.#caller = caller;
+  constructor(open: OpenPool, signal?: AbortSignal) {
+    this.#open = open;
     this.#signal = signal;
   }
 
@@ -38,7 +39,7 @@ export class Pool<Module = Record<string, AnyFunction>> {
     name: Name,
     ...args: ArgumentsOf<Module[Name]>
   ): Promise<ResultOf<Module[Name]>> {
-    return this.#caller.call(name, args, this.#signal) as Promise<ResultOf<Module[Name]>>;
+    return this.#open.caller.call(name, args, this.#signal) as Promise<ResultOf<Module[Name]>>;
   }
 
   /**
@@ -50,7 +51,22 @@ export class Pool<Module = Record<string, AnyFunction>> {
     items: Iterable<ArgumentsOf<Module[Name]>[0]> | AsyncIterable<ArgumentsOf<Module[Name]>[0]>,
     options: PoolMapOptions = {},
   ): AsyncGenerator<ResultOf<Module[Name]>, void> {
-    return mapCalls(this.#caller, name, items, { signal: this.#signal, ...options });
+    return mapCalls(this.#open.caller, name, items, { signal: this.#signal, ...options });
+  }
+
+  /**
+   * Starts a job that calls one function for each item, in the workers of this pool. Resolves when the cluster has stored all items. The job
+   * then continues without this program, so the pool must run in a sandbox. Items and results are copied as for {@link run}.
+   * @example const job = await imports.submit('save', rows, { tolerate: '1%' });
+   * @throws TypeError if the pool has no sandbox; ItemError if an item cannot be sent; RangeError; ProblemError, NoClusterError.
+   */
+  submit<Name extends FunctionName<Module>>(
+    name: Name,
+    items: Iterable<ArgumentsOf<Module[Name]>[0]> | AsyncIterable<ArgumentsOf<Module[Name]>[0]>,
+    options: PoolSubmitOptions = {},
+  ): Promise<Job<ResultOf<Module[Name]>>> {
+    const job = this.#open.submitter.submit(name, items, { signal: this.#signal, ...options });
+    return job as Promise<Job<ResultOf<Module[Name]>>>;
   }
 
   /**
@@ -58,12 +74,12 @@ export class Pool<Module = Record<string, AnyFunction>> {
    * @example await images.with({ signal: AbortSignal.timeout(5_000) }).run('thumbnail', 'a.jpg');
    */
   with({ signal }: CallOptions): Pool<Module> {
-    return new Pool(this.#caller, signal);
+    return new Pool(this.#open, signal);
   }
 
-  /** Waits for the unsettled calls, and stops the workers. Later calls fail. A program can also just end. */
-  close({ graceMs = defaultGraceMs }: CloseOptions = {}): Promise<void> {
-    return this.#caller.close(graceMs);
+  /** Waits for the unsettled calls and submissions. Later ones fail, but the jobs of `submit` continue. A program can also just end. */
+  async close({ graceMs = defaultGraceMs }: CloseOptions = {}): Promise<void> {
+    await Promise.all([this.#open.submitter.close(), this.#open.caller.close(graceMs)]);
   }
 }
 
@@ -87,6 +103,14 @@ export class FunctionPool<F extends AnyFunction> {
     options?: PoolMapOptions,
   ): AsyncGenerator<ResultOf<F>, void> {
     return this.#pool.map('default', items, options) as AsyncGenerator<ResultOf<F>, void>;
+  }
+
+  /** See {@link Pool.submit}. */
+  submit(
+    items: Iterable<ArgumentsOf<F>[0]> | AsyncIterable<ArgumentsOf<F>[0]>,
+    options?: PoolSubmitOptions,
+  ): Promise<Job<ResultOf<F>>> {
+    return this.#pool.submit('default', items, options) as Promise<Job<ResultOf<F>>>;
   }
 
   /** See {@link Pool.with}. */

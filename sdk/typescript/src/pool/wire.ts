@@ -1,4 +1,7 @@
-/* The items and results of the jobs of a pool. The client and the worker come from one package, so this format has no versions. */
+/*
+ * The items and results of the sessions of a pool. The client and the worker come from one package, so this format has no versions. Only
+ * `StoredValue` must stay readable, because the jobs of job-format.ts contain it.
+ */
 import type { MaskedSpans } from './secrets.js';
 import type { TraceHeaders } from './tracing.js';
 import type { EncodedValue } from './values.js';
@@ -13,6 +16,9 @@ export interface StoredValue {
   readonly base64?: string;
   readonly bytesObject?: string;
 }
+
+/** The option `context` of a session. `retries` says how often a call is repeated before its exception becomes its result. */
+export type SessionContext = { readonly poolSession: { readonly retries: number } };
 
 /** The item for a call. Its value is the list of arguments. */
 export interface CallItem extends StoredValue {
@@ -35,6 +41,10 @@ export function inlineValue({ text, bytes }: EncodedValue): StoredValue | undefi
   if (text.length > inlineBytesMax || bytes.length > inlineBytesMax) return undefined;
   return bytes.length === 0 ? { text } : { text, base64: bytes.toString('base64') };
 }
+
+/** Returns the number of objects that {@link storeValue} stores. */
+export const countObjects = ({ text, bytes }: EncodedValue): number =>
+  [text, bytes].filter(({ length }) => length > inlineBytesMax).length;
 
 /** Stores the large parts of a value. `store` returns the digest of an object. @throws the errors of `store`. */
 export async function storeValue(

@@ -1,47 +1,82 @@
-/* Runs the calls of a pool in a worker: it decodes the arguments, calls the target, and encodes the outcome. */
+/* Runs the items of a pool in a worker: it decodes the arguments, calls the target, and encodes the outcome. */
 import { readFileSync } from 'node:fs';
 import { readEnvironment } from '@das/platform/basics';
-import { maskSecrets, selectSecrets } from './secrets.js';
+import type { Envelope, JobContext } from './job-format.js';
+import { openValue, toPlainJson } from './job-values.js';
+import { type Secrets, maskSecrets, selectSecrets } from './secrets.js';
 import type { Target } from './targets.js';
 import { runInTrace } from './tracing.js';
 import { type EncodedValue, decodeValue, encodeThrown, encodeValue } from './values.js';
-import { type CallItem, type Outcome, loadValue, storeValue } from './wire.js';
+import { type CallItem, type Outcome, type SessionContext, type StoredValue, loadValue, storeValue } from './wire.js';
+
+/** A larger result of a job becomes an object. The cluster accepts results of 16 MiB. */
+const plainResultBytesMax = 16 * 2 ** 20;
 
 /** The members of the workers' module `das` that a pool uses. */
 export interface WorkerApi {
   /** The number of the attempt, from 1. */
   readonly attempt: number;
-  readonly params: { readonly retries: number };
+  /** It changes from part to part, because the sessions and the jobs of a pool share their workers. */
+  readonly context: SessionContext | JobContext;
   readonly Fail: new () => Error;
-  /** Runs `load` as part of the worker's start. If it fails, the worker ends after its first call. */
-  startUp(load: () => Promise<Target>): Promise<Target>;
+  /** Runs `load` as part of the worker's start. Its failure fails the job if it `isFatal`. Otherwise the worker ends after its first call. */
+  startUp(load: () => Promise<Target>, options: { readonly isFatal: boolean }): Promise<Target>;
   put(bytes: Uint8Array): Promise<string>;
   /** Returns the path of a file with the object. */
   object(digest: string): Promise<string>;
 }
 
-/** Returns the function `map` of the script. `load` runs once, before the first call. */
-export function createMap(das: WorkerApi, load: () => Promise<Target>): (item: CallItem) => Promise<Outcome> {
+/** Returns the function `map` of the script. `load` runs once, before the first item. */
+export function createMap(das: WorkerApi, load: () => Promise<Target>): (item: unknown) => Promise<unknown> {
   // The module can change its variables, but the client has only these values.
   const secrets = selectSecrets(readEnvironment());
-  const loading = das.startUp(load);
-  const readObject = async (digest: string) => readFileSync(await das.object(digest));
-  const store = (value: EncodedValue) => storeValue(value, (bytes) => das.put(bytes));
-  return async (item) => {
+  // A session outlives a failed load, because its later calls get a new worker. A job would start one worker for each item.
+  const loading = das.startUp(load, { isFatal: 'poolJob' in das.context });
+  const runner = new ItemRunner(das, loading, secrets);
+  return (item) => {
+    const { context } = das;
+    return 'poolJob' in context
+      ? runner.runJobItem(item, context.poolJob.name)
+      : runner.runCall(item as CallItem, context.poolSession.retries);
+  };
+}
+
+class ItemRunner {
+  constructor(
+    private readonly das: WorkerApi,
+    private readonly loading: Promise<Target>,
+    private readonly secrets: Secrets,
+  ) {}
+
+  /** An exception is an ordinary failure of the item. So the cluster decides about a retry, and masks the secrets in it. */
+  async runJobItem(item: unknown, name: string): Promise<unknown> {
+    const argument = await openValue(item, this.#readObject);
+    const result = await (await this.loading).call(name, [argument]);
+    if (toPlainJson(result, plainResultBytesMax) !== undefined) return result;
+    return { $value: await this.#store(encodeValue(result, 'result')) } satisfies Envelope;
+  }
+
+  async runCall(item: CallItem, retries: number): Promise<Outcome> {
     // The cluster's own errors are thrown, so that it tries the call again.
-    const encoded = await loadValue(item, readObject);
+    const encoded = await loadValue(item, this.#readObject);
     let result: EncodedValue;
     let isOfLoad = true;
     try {
-      const target = await loading;
+      const target = await this.loading;
       isOfLoad = false;
       const args = decodeValue(encoded) as unknown[];
       result = encodeValue(await runInTrace(item.trace, () => target.call(item.name, args)), 'result');
     } catch (thrown) {
-      if (das.attempt <= das.params.retries && !(thrown instanceof das.Fail)) throw thrown;
-      const { value, spans } = maskSecrets(encodeThrown(thrown), secrets);
-      return { ...(await store(value)), isThrown: true, masked: spans, ...(isOfLoad && { isOfLoad }) };
+      if (this.das.attempt <= retries && !(thrown instanceof this.das.Fail)) throw thrown;
+      const { value, spans } = maskSecrets(encodeThrown(thrown), this.secrets);
+      return { ...(await this.#store(value)), isThrown: true, masked: spans, ...(isOfLoad && { isOfLoad }) };
     }
-    return store(result);
-  };
+    return this.#store(result);
+  }
+
+  readonly #readObject = async (digest: string): Promise<Buffer> => readFileSync(await this.das.object(digest));
+
+  #store(value: EncodedValue): Promise<StoredValue> {
+    return storeValue(value, (bytes) => this.das.put(bytes));
+  }
 }

@@ -88,7 +88,7 @@ export class ResultsController {
     const signal = this.signals.expect(job);
     try {
       const { record } = await this.store.readJob(job);
-      return isJobEnded(record.state) ? record : (await this.jobs.waitForEnd(job, signal, waitMs)).record;
+      return isJobEnded(record.state) ? record : await this.jobs.waitForEndedRecord(record, signal, waitMs);
     } finally {
       signal.close();
     }

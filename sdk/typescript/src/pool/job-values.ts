@@ -1,0 +1,47 @@
+/* Converts the items and results of `Pool.submit`. Plain JSON stays as it is, so that people and other languages can read it. */
+import { type Envelope, isEnvelope } from './job-format.js';
+import { getTag } from './records.js';
+import { decodeValue } from './values.js';
+import { loadValue } from './wire.js';
+
+/** The cluster refuses JSON with more than 500 levels. The text of an envelope is flat. */
+const depthMax = 400;
+/** The cluster writes an object with `$error` in place of the result of a failed item. */
+const reservedKeys = ['$value', '$error'];
+
+/** Returns the JSON of a value, or undefined if it needs an envelope: JSON would change it, or would have more than `bytesMax`. */
+export function toPlainJson(value: unknown, bytesMax: number): string | undefined {
+  if (!isPlain(value, new Set(), depthMax)) return undefined;
+  if (reservedKeys.some((key) => Object.hasOwn(Object(value) as object, key))) return undefined;
+  const json = JSON.stringify(value);
+  return Buffer.byteLength(json) <= bytesMax ? json : undefined;
+}
+
+/** JSON would turn two references to one object into two objects, so no object may occur twice. */
+function isPlain(value: unknown, seen: Set<object>, depth: number): boolean {
+  if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
+  if (typeof value !== 'object' || value === null)
+    return value === null || ['string', 'boolean'].includes(typeof value);
+  if (depth === 0 || seen.has(value) || !hasPlainShape(value)) return false;
+  seen.add(value);
+  return Object.values(value).every((element) => isPlain(element, seen, depth - 1));
+}
+
+function hasPlainShape(value: object): boolean {
+  if ('toJSON' in value || Object.hasOwn(value, '__proto__')) return false;
+  if (Array.isArray(value)) return hasOnlyElements(value);
+  // Unlike a comparison with `Object.prototype`, this also works for the objects of another context, as in Jest.
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  return getTag(value) === 'Object' && (prototype === null || Object.getPrototypeOf(prototype) === null);
+}
+
+/** Returns false for an array with holes or named properties. The names follow the indexes. */
+function hasOnlyElements(array: readonly unknown[]): boolean {
+  const keys = Object.keys(array);
+  return keys.length === array.length && (keys.at(-1) ?? '-1') === String(array.length - 1);
+}
+
+/** Returns the value for which an item or a result stands. @throws the errors of `load`; Error if an envelope is invalid. */
+export async function openValue(stored: unknown, load: (digest: string) => Promise<Buffer>): Promise<unknown> {
+  return isEnvelope(stored) ? decodeValue(await loadValue(Object(stored.$value) as Envelope['$value'], load)) : stored;
+}

@@ -1,0 +1,83 @@
+import type { Connection } from '../connection.js';
+import { readItems } from '../items.js';
+import { Job } from '../job.js';
+import { type Launch, type StartedJob, abandonIfAborted } from '../launcher.js';
+import type { PoolSubmitOptions } from '../types.js';
+import type { Submitter } from './caller.js';
+import type { JobContext } from './job-format.js';
+import { encodeItem, storeItems } from './job-items.js';
+import { storeObject } from './objects.js';
+
+/** These options are no part of the worker key. With any other, a job could not use the workers of its pool. */
+const optionNames: Readonly<Record<keyof PoolSubmitOptions, true>> = {
+  name: true,
+  tolerate: true,
+  halt: true,
+  retries: true,
+  retryDelayMs: true,
+  timeoutMs: true,
+  deadlineMs: true,
+  priority: true,
+  concurrency: true,
+  rate: true,
+  signal: true,
+};
+
+/** Starts a job with the script and the options of the pool. */
+export type LaunchJob = (job: Pick<Launch, 'options' | 'lines'>, signal: AbortSignal) => Promise<StartedJob>;
+
+/** Submits the jobs of one pool. They are ordinary jobs, which need nothing of this program once they are stored. */
+export class PoolJobs implements Submitter {
+  readonly #running = new Set<Promise<unknown>>();
+  #isClosed = false;
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly launch: LaunchJob,
+  ) {}
+
+  async submit(
+    name: string,
+    items: Iterable<unknown> | AsyncIterable<unknown>,
+    { signal, ...options }: PoolSubmitOptions,
+  ): Promise<Job> {
+    if (this.#isClosed) throw new DOMException('the pool is closed', 'AbortError');
+    checkOptions(options);
+    const running = this.connection.run(signal, (stop) => this.#store(name, items, options, stop.signal));
+    this.#running.add(running);
+    return running.finally(() => this.#running.delete(running));
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.allSettled(this.#running);
+  }
+
+  async #store(
+    name: string,
+    items: Iterable<unknown> | AsyncIterable<unknown>,
+    given: Omit<PoolSubmitOptions, 'signal'>,
+    signal: AbortSignal,
+  ): Promise<Job> {
+    const { connection } = this;
+    const encoded = await readItems(items, encodeItem, signal);
+    const { lines, objects } = await storeItems(encoded, (bytes) => storeObject(connection, bytes, signal));
+    const context: JobContext = { poolJob: { name } };
+    const options = { ...omitUndefined(given), context, ...(objects.length > 0 && { objects }) };
+    const started = await abandonIfAborted(connection, await this.launch({ options, lines }, signal), signal);
+    await started.finish();
+    return new Job(connection, started.id, { ...started.facts, isPoolJob: true });
+  }
+}
+
+/** An undefined option must not hide the value that the pool has. */
+const omitUndefined = <T extends object>(options: T): T =>
+  Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as T;
+
+function checkOptions(options: object): void {
+  const unknown = Object.keys(options).find((name) => !Object.hasOwn(optionNames, name));
+  if (unknown !== undefined)
+    throw new TypeError(
+      `submit has no option ${unknown}; it takes ${Object.keys(optionNames).join(', ')}. Options for the workers, such as env and limits, belong to the pool`,
+    );
+}
