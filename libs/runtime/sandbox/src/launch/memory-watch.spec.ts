@@ -24,8 +24,9 @@ def start(mib, act=lambda: None):
         signal.pause()
     os.close(told)
     return ready
-def check(limit_mib, total_mib):
+def check(limit_mib, total_mib, idle_mib=0):
     watch = MemoryWatch()
+    watch.idle_bytes = idle_mib << 20
     try:
         for pid in workers: watch.limit(pid, {'memoryBytes': limit_mib << 20, 'total': {'memoryBytes': total_mib << 20}})
         watch.check()
@@ -43,6 +44,7 @@ open('a', 'w')`;
 it.each([
   ['kills only the worker above its limit', `${twoWorkers}; check(30, 50)`, [0, 1]],
   ['kills the largest worker if all together exceed the total', `${twoWorkers}; check(70, 50)`, [0, 1]],
+  ['kills no worker for the memory of an idle one', `${twoWorkers}; check(70, 50, 40)`, [0, 0]],
   ['counts pages once that forks share', 'os.read(start(60, lambda: (os.fork(), os.fork())), 1); check(70, 70)', [0]],
   ['counts a worker once while it starts a program', `${inVfork}; check(70, 70)`, [0]],
 ])('the memory watch %s', async (_, program, kills) => {

@@ -19,14 +19,16 @@ type WatchedPool = Pick<WorkerPool, 'listUnused' | 'isBusy' | 'evict'>;
 const delayMs = 10;
 
 /**
- * Stops idle workers when the running ones need their memory (ADR 163). It measures only while a node has workers of both kinds. An item
- * can grow faster than this watch reacts, so each measurement also raises the limit of the node by the memory of its idle workers.
+ * Stops idle workers when the running ones need their memory (ADR 163). It measures only if a node has idle workers, and only while
+ * or just after an item runs. An item can grow faster than this watch reacts, so each measurement also raises the limit of the node by the memory of its idle workers.
  */
 export class IdleMemoryWatch {
   /** Set from the time at which a check is planned until it has ended. */
   #cancel: Cancel | undefined;
   #dueMs = 0;
   #isLimitRaised = false;
+  /** A part has begun or ended since the last measurement. */
+  #hasChanged = false;
   #isClosed = false;
 
   constructor(
@@ -35,10 +37,9 @@ export class IdleMemoryWatch {
   ) {}
 
   /** Must be called when a worker has begun or ended a part. */
-  schedule(): void {
-    const { clock } = this.node;
-    if (this.#isClosed) return;
-    this.#cancel ??= clock.callAfter(Math.max(delayMs, this.#dueMs - clock.monotonic()), () => void this.#check());
+  noteChange(): void {
+    this.#hasChanged = true;
+    this.#schedule();
   }
 
   close(): void {
@@ -46,15 +47,23 @@ export class IdleMemoryWatch {
     this.#cancel?.();
   }
 
+  #schedule(): void {
+    const { clock } = this.node;
+    if (this.#isClosed) return;
+    this.#cancel ??= clock.callAfter(Math.max(delayMs, this.#dueMs - clock.monotonic()), () => void this.#check());
+  }
+
   async #check(): Promise<void> {
     const unused = this.#listUnused();
-    const isNeeded = unused.length > 0 ? this.pools.some(({ isBusy }) => isBusy) : this.#isLimitRaised;
+    const mayHaveGrown = this.#hasChanged || this.pools.some(({ isBusy }) => isBusy);
+    const isNeeded = unused.length > 0 ? mayHaveGrown : this.#isLimitRaised;
+    this.#hasChanged = false;
     if (isNeeded) {
       this.#isLimitRaised = unused.length > 0;
       this.#makeRoom(await this.node.reaper.measure(unused.map(({ process }) => process.pid)));
     }
     this.#cancel = undefined;
-    if (isNeeded) this.schedule();
+    if (isNeeded) this.#schedule();
   }
 
   /** Lists the workers again, because one of them can have got a part during the measurement. */

@@ -121,12 +121,12 @@ describe('idle workers', () => {
     expect(measurements.at(-1)).toEqual([]);
   });
 
-  it('are not measured while nothing runs, and running workers not while none is idle', async () => {
+  it('are measured once after the last part, and running workers not while none is idle', async () => {
     const worker = await acquire('a');
     await clock.advanceAsync(3_000);
     pools.release(worker);
     await clock.advanceAsync(3_000);
-    expect(measurements).toEqual([]);
+    expect(measurements).toEqual([[worker.process.pid]]);
   });
 
   it('cause one warning for a job whose workers are replaced again and again', async () => {
