@@ -37,6 +37,40 @@ def call_inner(n, depth):
 with Cluster() as cluster, Cluster(sandbox=True) as sandboxed:
     print(cluster.submit(double, 1).result(), *sandboxed.map(double, [2]), cluster.submit(call_inner, 3, 2).result())`;
 
+/** The inner pool outlives the job for which it was opened, because the next job gets the same worker. */
+const sharedWork = `
+import { connect } from '@das-node/client';
+let inner;
+let calls = 0;
+export async function callInner(url, token) {
+  inner ??= (await connect({ url, token })).pool((n) => 2 * n, { sandbox: true, env: [] });
+  return inner.run((calls += 1));
+}`;
+
+const sharedTypescript = `
+import { connect } from '@das-node/client';
+const das = await connect();
+for (let job = 0; job < 2; job += 1) {
+  const pool = das.pool(new URL('./shared-work.js', import.meta.url), { sandbox: true, env: [], network: true, shareWorkers: true });
+  console.log(await pool.run('callInner', process.env.DAS_URL, process.env.DAS_TOKEN));
+  await pool.close();
+}`;
+
+const sandboxedPython = `
+import os, sys
+from das_node import Cluster
+
+def call_inner(url, token):
+    worker = sys.modules['das']
+    if not hasattr(worker, 'inner'):
+        worker.inner, worker.calls = Cluster(url, token=token, sandbox=True), 0
+    worker.calls += 1
+    return worker.inner.submit(lambda n: 2 * n, worker.calls).result()
+
+with Cluster(sandbox=True, network=True) as cluster:
+    for _ in range(2):
+        print(cluster.submit(call_inner, os.environ['DAS_URL'], os.environ['DAS_TOKEN']).result())`;
+
 /** Each worker of this module would open a cluster whose workers import it again. */
 const endless = `
 from das_node import Cluster
@@ -61,6 +95,9 @@ beforeAll(async () => {
     'main.js': typescript,
     'main.py': python,
     'endless.py': endless,
+    'shared-work.js': sharedWork,
+    'shared.js': sharedTypescript,
+    'sandboxed.py': sandboxedPython,
   });
 });
 
@@ -86,6 +123,14 @@ describe.each(clients)('a pool of the %s client', (_, words) => {
   it('runs its calls and those of nested pools while a background job has all slots', () =>
     runWhileBusy(expectResults));
   it('lends its slot to the pools that its calls open', expectResults);
+});
+
+describe('a pool in a sandbox', () => {
+  const expectResults = (words: readonly string[]) =>
+    runWhileBusy(async () => expect(await project.run(words, getEnv())).toBe('2\n4\n'));
+
+  it('borrows from each job that its shared JavaScript worker serves', () => expectResults(['node', 'shared.js']));
+  it('borrows from the job of its Python worker', () => expectResults([pythons.debian, 'sandboxed.py']));
 });
 
 describe('a Python worker', () => {
