@@ -51,7 +51,7 @@ const sharedTypescript = `
 import { connect } from '@das-node/client';
 const das = await connect();
 for (let job = 0; job < 2; job += 1) {
-  const pool = das.pool(new URL('./shared-work.js', import.meta.url), { sandbox: true, env: [], network: true, shareWorkers: true });
+  const pool = das.pool(new URL('./shared-work.js', import.meta.url), { sandbox: true, env: [], network: true });
   console.log(await pool.run('callInner', process.env.DAS_URL, process.env.DAS_TOKEN));
   await pool.close();
 }`;

@@ -107,7 +107,8 @@ export class WorkerRun {
       // Only a failure in a reused worker causes a try beyond the retries of the job.
       needsNewWorker: assignment.tries > spec.options.retries,
       onRestarts: (cause) => this.services.logs.warnOfRestarts(assignment.job, cause),
-      share: Math.min(1, assignment.slots ?? 1),
+      // The worker of an attempt without a slot is as large as any other.
+      share: Math.min(1, assignment.slots || 1),
     });
   }
 

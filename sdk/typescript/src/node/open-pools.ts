@@ -35,7 +35,7 @@ export class OpenPools {
     const launch = describeSession(common);
     const pool = new Dispatcher(
       this.connection,
-      async (signal) => ({ ...(await this.#startSession(launch, processContext, signal)), secrets }),
+      async (signal) => ({ ...(await this.#startJob(launch, processContext, signal)), secrets }),
       options,
     );
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
@@ -43,7 +43,7 @@ export class OpenPools {
     void pool.closed.then(() => this.#forget(pool));
     const submitter = new PoolJobs(this.connection, ({ options: own, lines }, signal) => {
       const job: Launch = { ...common, options: { ...common.options, ...own }, lines, lifetime: 'detached' };
-      return this.launcher.launch(job, processContext, signal);
+      return this.#startJob(job, processContext, signal);
     });
     // A submission that has begun can still need the packed code.
     void pool.closed.then(() => submitter.close()).then(() => this.launcher.forget(launch.code));
@@ -56,7 +56,8 @@ export class OpenPools {
     await Promise.all([...this.#all].map((pool) => pool.close(0)));
   }
 
-  async #startSession(launch: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
+  /** In a worker, the running item may wait for the job, so it lends its slot. */
+  async #startJob(launch: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
     const parent = findParentJob(processContext.variables);
     const options = { ...launch.options, ...parent.options };
     const job = await this.launcher.launch({ ...launch, options }, processContext, signal);
