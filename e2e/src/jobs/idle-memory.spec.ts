@@ -10,7 +10,9 @@ const run = (script: string, order: string | number) =>
 const findWorker = async (script: string, order: string | number) => (await run(script, order)).reports[0]?.worker;
 
 it('idle workers give way to a running item, which is not killed for them', async () => {
-  const oldest = await findWorker('oldest', 'keep 300');
+  // Each is smaller than the item, so the kernel would choose the item.
+  const oldest = await findWorker('oldest', 'keep 120');
+  for (const script of ['older', 'old']) await findWorker(script, 'keep 120');
   const newest = await findWorker('newest', 'keep 20');
 
   const large = await run('large', 'use 400');
@@ -24,8 +26,9 @@ it('idle workers give way to a running item, which is not killed for them', asyn
 it('one warning explains why the workers of two scripts replace each other', async () => {
   const notes: string[] = [];
   for (let round = 0; round < 6; round++) {
-    const [first, second] = [await run('first', 'keep 350'), await run('second', 'keep 350')];
-    expect([first.state, second.state]).toEqual(['succeeded', 'succeeded']);
+    const first = await run('first', 'keep 350');
+    expect(first.state).toBe('succeeded');
+    expect((await run('second', 'keep 350')).state).toBe('succeeded');
     const events = await (await running.node(1).get(`/v1/jobs/${first.id}/events`)).text();
     notes.push(...(events.match(/stopped and started again[^"]*/g) ?? []));
   }

@@ -15,9 +15,12 @@ let params = { test: 0 };
 beforeAll(async () => {
   const signIn = async (user: string) =>
     running.node(1, (await running.node(1).call(api.createToken, { user, scopes: ['submit'] })).token);
-  [ann, eve] = [await signIn('ann'), await signIn('eve')];
+  ann = await signIn('ann');
+  eve = await signIn('eve');
 });
-beforeEach(() => void (params = { test: params.test + 1 }));
+beforeEach(() => {
+  params = { test: params.test + 1 };
+});
 
 describe.each(Object.entries(scripts))('shared workers of %s', (_, code) => {
   const run = (items: (number | string)[], options: object = {}, user = ann) =>
@@ -83,8 +86,10 @@ describe.each(Object.entries(scripts))('shared workers of %s', (_, code) => {
     ['memory', { memoryBytes: 256 * mib }, 'keep 150'],
     ['disk', { scratchBytes: 3 * mib }, 'write 2'],
   ])('let an item run once more if an earlier job has used up their %s', async (_, limits, order) => {
-    const [first, second] = [await run([order], { limits }), await run([order], { limits })];
-    expect([first.state, second.state]).toEqual(['succeeded', 'succeeded']);
+    const first = await run([order], { limits });
+    const second = await run([order], { limits });
+    expect(first.state).toBe('succeeded');
+    expect(second.state).toBe('succeeded');
     expect(second.reports[0]?.worker).not.toBe(first.reports[0]?.worker);
   });
 

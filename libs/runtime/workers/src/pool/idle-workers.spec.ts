@@ -22,13 +22,18 @@ let memoryHits: number;
 
 beforeEach(async () => {
   clock = new FakeClock();
-  [memory, measurements, memoryHits] = [new Map(), [], 0];
+  memory = new Map();
+  measurements = [];
+  memoryHits = 0;
   let pid = 4_000_000;
   start = await fakeStart(clock, () => new FakeProcess((pid += 1)));
   const reaper = {
     ...start.reaper,
     limitHits: async () => ({ memory: memoryHits, processes: 0 }),
-    measure: async (idle: readonly number[]) => (measurements.push(idle), memory),
+    measure: async (idle: readonly number[]) => {
+      measurements.push(idle);
+      return memory;
+    },
   };
   const pool = new WorkerPool({ ...start, reaper, slots: 1 });
   const node = { clock, reaper, totalBytes: 800 * mib, readAvailableBytes: () => 2 ** 40 };
@@ -74,7 +79,12 @@ describe('a shared worker', () => {
   });
 
   it.each<[string, (worker: PooledWorker) => void]>([
-    ['a limit of its cgroup', () => void (memoryHits = 1)],
+    [
+      'a limit of its cgroup',
+      () => {
+        memoryHits = 1;
+      },
+    ],
     ['the limit of its folder', (worker) => worker.stopAtLimit({ limit: 'scratch' })],
   ])('serves no further job after it has exceeded %s', async (_, exceed) => {
     const worker = await runPart('a', shared);
@@ -107,16 +117,16 @@ describe('idle workers', () => {
     await clock.advanceAsync(betweenPartsMs);
     const running = await acquire('c', {}, 100);
     await clock.advanceAsync(500);
-    expect([older.alive, newer.alive]).toEqual([true, true]);
+    expect([older, newer].filter(({ alive }) => !alive)).toEqual([]);
     expect(measurements.at(-1)).toEqual([older.process.pid, newer.process.pid]);
 
     memory.set(running.process.pid, 350 * mib);
     await clock.advanceAsync(500);
-    expect([older.alive, newer.alive, running.alive]).toEqual([false, true, true]);
+    expect([older, newer, running].filter(({ alive }) => !alive)).toEqual([older]);
 
     memory.set(running.process.pid, 790 * mib);
     await clock.advanceAsync(500);
-    expect([newer.alive, running.alive]).toEqual([false, true]);
+    expect([newer, running].filter(({ alive }) => !alive)).toEqual([newer]);
     // The limit of the node is the original one again.
     expect(measurements.at(-1)).toEqual([]);
   });
