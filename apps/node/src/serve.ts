@@ -1,6 +1,11 @@
 // `nx serve SERVICE` runs this program. It starts one service as a node would, with its extensions, but without a supervisor.
 import 'reflect-metadata';
-import { type ServiceName, runMain } from '@das/platform';
+import { exitCodes, runMain, serviceNames } from '@das/platform';
 import { loadService } from './composition.js';
 
-await runMain(await loadService(process.argv[2] as ServiceName));
+const name = serviceNames.find((known) => known === process.argv[2]);
+if (name === undefined) {
+  process.stderr.write(`name the service to start, which is one of: ${serviceNames.join(', ')}\n`);
+  process.exit(exitCodes.config);
+}
+await runMain(await loadService(name));

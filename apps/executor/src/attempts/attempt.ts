@@ -37,10 +37,11 @@ export class Attempt {
     assignment: Assignment,
   ) {
     const { signal } = this.#stop;
+    const { workers, clock, store, markers } = services;
     const input = (this.#input = new PartInput(services, spec, assignment));
     if (spec.command?.once === true && assignment.kind === 'main')
       this.#command = new CommandRun(
-        { ...services, node: services.workers.node },
+        { node: workers.node, clock, store, markers },
         assignment,
         spec.options.limits?.stepOutputBytes,
       );
@@ -48,8 +49,8 @@ export class Attempt {
     const run = (this.#workerRun = new WorkerRun(services, task));
     this.environment = services.environments.create(this.#createView(assignment));
     const results = services.results.create(task, run, this.environment);
-    this.#recall = new PartRecall(results, services.clock, signal);
-    this.aborter = new ItemAborter(services.clock, run.stopper, () => this.working);
+    this.#recall = new PartRecall(results, clock, signal);
+    this.aborter = new ItemAborter(clock, run.stopper, () => this.working);
   }
 
   /** If the part was divided, these are the results of the items that the worker has kept. */
