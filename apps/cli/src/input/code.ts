@@ -4,6 +4,7 @@ import {
   type FoundFile,
   type LocalBundle,
   InvalidBundleError,
+  UnlinkedFile,
   chooseEntry,
   findCaseConflicts,
   isOutside,
@@ -58,6 +59,9 @@ interface Entry {
   readonly entry: string | undefined;
 }
 
+/** Holds the packed packages of all bundles of this command, until the process ends. */
+const layer = new UnlinkedFile();
+
 /** Returns whether the name of a file is the name of an archive. */
 export const isArchive = (path: string): boolean => /\.(zip|tar|tgz|tar\.gz)$/i.test(path);
 
@@ -78,7 +82,7 @@ export async function openBundle(
     if (!whole && isArchive(path)) {
       const archive = await readArchive(await readArchiveBytes(path, given));
       checkArchivedFiles(given, archive.files);
-      return { ...archive, objects: [] };
+      return { ...archive, objects: [], paths: archive.files.map((file) => file.path) };
     }
     const code = whole
       ? await listFolderCode(path, entry, language)
@@ -86,9 +90,9 @@ export async function openBundle(
     if (!whole) entry = code.entry;
     const field = code.entry === undefined ? '--include' : 'SCRIPT';
     const named = [cwd, path, ...include.map((name) => resolve(dirname(path), name))];
-    return readBundle(await addPackageFiles(code, { env, named, field, note }), { entry: code.entry });
+    return readBundle(await addPackageFiles(code, { env, named, field, note }), { entry: code.entry, layer });
   });
-  for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
+  for (const [a, b] of findCaseConflicts(bundle.paths))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
   return { filename: basename(path), bundle, remarks, entry, ...(language && { language }) };
 }
@@ -178,7 +182,7 @@ export async function withIncludedFiles(
 /** Adds files to the bundle of a command. The caller has checked that they may be sent. `field` has selected them. @throws UsageError. */
 export async function withFiles(code: Code, files: readonly FoundFile[], field: string): Promise<Code> {
   const sources = [...files, ...(code.sources ?? [])];
-  const bundle = await withUsageError(field, () => readBundle(sources), field);
+  const bundle = await withUsageError(field, () => readBundle(sources, { layer }), field);
   return { ...code, bundle, sources, language: 'command' };
 }
 

@@ -42,7 +42,7 @@ export class ScriptLoader {
     const { spec, signal, run } = context;
     const { bounds, stopper } = run;
     void worker.gone.then(new FolderWatch(worker, bounds, this.clock).start());
-    const taking = this.code.take(spec);
+    const taking = this.code.take(spec, worker.process.addLayer !== undefined);
     // Release the code when the worker has exited. This is also necessary if the attempt is stopped before the code has arrived.
     taking.then(({ release }) => worker.gone.then(release)).catch(() => undefined);
     const code = await waitUnlessStopped(signal, taking);
@@ -89,6 +89,7 @@ async function bindScript(
     ...(code.folder !== undefined && { folder: await worker.process.bind(code.folder, 'code') }),
     ...(code.packages !== undefined && { packages: await worker.process.bind(code.packages, 'packages') }),
   };
+  if (code.layer !== undefined) await worker.process.addLayer?.(code.layer);
   worker.codeFolder = folders.folder;
   return {
     job,

@@ -6,6 +6,7 @@ import { CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { ExecutorSettings, cacheBytesMax, getCodeCacheFolder } from '../config.js';
 import { INPUT_OBJECTS, InputFiles } from '../files/input-files.js';
+import { BundleLayers } from './bundle-layers.js';
 import { JobBundles } from './job-bundles.js';
 
 /** The bundles on the disk of this node. */
@@ -17,6 +18,7 @@ export class BundleCaches {
   readonly large: BundleCache;
   /** The bundles with files from the project of a submitter on another machine. */
   readonly ofJobs: JobBundles;
+  readonly layers: BundleLayers;
   readonly #cacheOfJobs: BundleCache;
 
   constructor(
@@ -41,6 +43,13 @@ export class BundleCaches {
     // With this limit, the cache deletes what a crash has left.
     this.#cacheOfJobs = new BundleCache({ ...base, bytesMax: 0, folder: join(folder, 'jobs'), placeObject });
     this.ofJobs = new JobBundles(this.#cacheOfJobs);
+    const fetchLayer: FetchBundle = async (digest) => {
+      const [object] = await objects.find([digest]);
+      if (object) await files.checkSpace('node_modules', object.bytes);
+      return object && objects.read(object);
+    };
+    const layers = new BundleCache({ ...base, kind: 'layer', folder: join(folder, 'layers'), fetch: fetchLayer });
+    this.layers = new BundleLayers(layers, join(folder, 'merged'), createId);
   }
 
   /** @throws the system error if a folder cannot be created. */
@@ -48,5 +57,6 @@ export class BundleCaches {
     await this.small.open();
     await this.large.open();
     await this.#cacheOfJobs.open();
+    await this.layers.open();
   }
 }

@@ -24,6 +24,7 @@ import { NODE_ID } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { INPUT_OBJECTS } from '../files/input-files.js';
 import { BundleCaches } from './bundle-caches.js';
+import type { CodeFolders } from './bundle-layers.js';
 import { CodeCache } from './code-cache.js';
 import { PackageLayers } from './package-layers.js';
 
@@ -32,6 +33,8 @@ export interface LoadedCode {
   readonly text: string;
   /** The folder with the other files of a bundle. */
   readonly folder?: string;
+  /** The folder of the bundle's layer, which the worker must add to `folder`. */
+  readonly layer?: string;
   /** The folder with the installed packages of the job's requirements.txt. */
   readonly packages?: string;
   /** Releases the folders. Must be called when the worker has exited. Can be called more than once. */
@@ -71,25 +74,30 @@ export class JobCode {
   async ensure({ job, code, bundle, workspace }: JobSpec): Promise<void> {
     if (bundle === undefined) await this.texts.get(code);
     else if (this.#isRemote(workspace)) await this.#reportIfDamaged(code, this.bundles.ofJobs.hold(job, code));
-    else await this.#reportIfDamaged(code, this.#chooseCache(bundle).ensure(code));
+    else {
+      const layer = await this.#reportIfDamaged(code, this.#chooseCache(bundle).ensure(code));
+      if (layer) await this.#reportIfDamaged(layer.digest, this.bundles.layers.ensure(layer));
+    }
   }
 
   /**
-   * Returns the code of a job for a worker.
+   * Returns the code of a job for a worker. `canAddLayer` says whether its sandbox can add the layer of a bundle.
    * @throws Fault if no node can get the code: CODE_NOT_FOUND, CODE_CORRUPT, CODE_INVALID or REQUIREMENTS_UNAVAILABLE; StoppedError if the
    * service stops.
    */
-  async take({ code, bundle, filename, language, commandText = '', options, workspace }: JobSpec): Promise<LoadedCode> {
+  async take(spec: JobSpec, canAddLayer: boolean): Promise<LoadedCode> {
+    const { code, bundle, filename, language, commandText = '', options, workspace } = spec;
     if (bundle === undefined) return { text: await this.texts.get(code), release: () => undefined };
     const cache = this.#isRemote(workspace) ? this.bundles.ofJobs : this.#chooseCache(bundle);
     const lease = await this.#reportIfDamaged(code, cache.lease(code));
+    const folders = await withRelease(lease, () => this.#addLayer(lease, canAddLayer));
     // A bundle of a command has no entry. It contains only the files that the command uses.
-    if (hasTrait(language, 'runsCommand')) return { ...lease, text: commandText };
-    return withRelease(lease, async () => {
+    if (hasTrait(language, 'runsCommand')) return { ...folders, text: commandText };
+    return withRelease(folders, async () => {
       const text = await readEntryText(lease, filename, language);
       const layer = await this.layers.lease(await readRequirements(lease, language, options.venv));
-      if (layer === undefined) return { ...lease, text };
-      return { text, folder: lease.folder, packages: layer.folder, release: callOnce(lease.release, layer.release) };
+      if (layer === undefined) return { ...folders, text };
+      return { ...folders, text, packages: layer.folder, release: callOnce(folders.release, layer.release) };
     });
   }
 
@@ -104,8 +112,20 @@ export class JobCode {
     return withRelease(lease, async () => {
       const { entry, language } = selectEntry(lease, wanted, given);
       this.layers.check(await readRequirements(lease, language, venv));
-      return { ...lease, entry, language, text: await readEntryText(lease, entry, language) };
+      return {
+        folder: lease.folder,
+        release: lease.release,
+        entry,
+        language,
+        text: await readEntryText(lease, entry, language),
+      };
     });
+  }
+
+  async #addLayer(lease: BundleLease, canAddLayer: boolean): Promise<CodeFolders> {
+    const { folder, layer, release } = lease;
+    if (layer === undefined) return { folder, release };
+    return this.#reportIfDamaged(layer.digest, this.bundles.layers.lease(lease, layer, canAddLayer));
   }
 
   #isRemote(workspace: JobSpec['workspace']): boolean {
@@ -130,7 +150,7 @@ export class JobCode {
   }
 }
 
-async function withRelease<T>(lease: BundleLease, act: () => Promise<T>): Promise<T> {
+async function withRelease<T>(lease: Pick<BundleLease, 'release'>, act: () => Promise<T>): Promise<T> {
   try {
     return await act();
   } catch (error) {

@@ -113,6 +113,15 @@ export class InputFiles implements OnModuleInit {
     }
   }
 
+  /** Makes room on the disk for a part of a bundle. @throws NodeIncompatibleError if that is not possible. */
+  async checkSpace(name: string, bytes: number): Promise<void> {
+    try {
+      await this.#cache.space.use(bytes, () => Promise.resolve());
+    } catch (error) {
+      throw error instanceof Fault ? toBundleError(name, error) : error;
+    }
+  }
+
   #bind(worker: PooledWorker): Promise<BoundFiles> {
     const bound = this.#workers.get(worker) ?? this.#create(worker);
     this.#workers.set(worker, bound);

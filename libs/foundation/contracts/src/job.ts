@@ -110,7 +110,7 @@ export const getOpenInput = ({ input }: { readonly input: InputKind }): OpenInpu
  * defines the functions.
  */
 export const bundleSchema = z.object({
-  files: count('number of files'),
+  files: count('number of files; a folder of installed npm packages counts as one'),
   bytes: count('total size of the files (bytes)'),
   objects: count('number of files that are stored as separate objects; omitted if there are none').optional(),
 });

@@ -63,13 +63,9 @@ export const bundleMagic = 'DASB';
  * compressed, so that the same bundle always has the same bytes. Yields chunks with the size of a page. The last chunk can be smaller.
  */
 export function* encodeBundle({ manifest, contents }: Bundle): Generator<Uint8Array, void> {
-  const text = Buffer.from(manifest);
-  const head = Buffer.alloc(8);
-  head.write(bundleMagic, 'latin1');
-  head.writeUInt32LE(text.length, 4);
   let pieces: Uint8Array[] = [];
   let bytes = 0;
-  for (const piece of [head, text, ...contents]) {
+  for (const piece of [encodeHead(manifest), ...contents]) {
     for (let at = 0; at < piece.length;) {
       const part = piece.subarray(at, at + limits.pageBytesMax - bytes);
       pieces.push(part);
@@ -82,4 +78,13 @@ export function* encodeBundle({ manifest, contents }: Bundle): Generator<Uint8Ar
     }
   }
   if (bytes > 0) yield Buffer.concat(pieces);
+}
+
+/** Returns the bytes of an encoded bundle that precede the contents of its files. */
+export function encodeHead(manifest: string): Uint8Array {
+  const text = Buffer.from(manifest);
+  const head = Buffer.alloc(8);
+  head.write(bundleMagic, 'latin1');
+  head.writeUInt32LE(text.length, 4);
+  return Buffer.concat([head, text]);
 }

@@ -1,5 +1,5 @@
 export { type Bundle, createBundle, toInvalidCodeFault, encodeBundle, sha256 } from './bundle.js';
-export { type BundleFile, InvalidBundleError, countBytes } from './core/manifest.js';
+export { type BundleFile, type BundleLayer, InvalidBundleError, countBytes } from './core/manifest.js';
 export { chooseEntry } from './core/entry.js';
 export { parseRequirements, requirementsFile } from './core/requirements.js';
 export { findCaseConflicts, findPathProblem } from './core/paths.js';

@@ -2,7 +2,14 @@ import { createHash } from 'node:crypto';
 import { limits } from '@das/contracts';
 import { Readable } from 'node:stream';
 import { type InputFile, hashManifest, bundleMagic } from './bundle.js';
-import { type BundleFile, InvalidBundleError, listEmbedded, manifestBytesMax, parseManifest } from './core/manifest.js';
+import {
+  type BundleFile,
+  type BundleKind,
+  InvalidBundleError,
+  listEmbedded,
+  manifestBytesMax,
+  parseManifest,
+} from './core/manifest.js';
 
 /** Reads exact numbers of bytes from a stream of chunks. */
 class ByteReader {
@@ -55,10 +62,11 @@ export async function unpack(
   chunks: AsyncIterable<Uint8Array>,
   digest: string | undefined,
   open: (file: BundleFile) => Promise<FileSink>,
+  kind?: BundleKind,
 ): Promise<{ readonly manifest: string; readonly files: readonly BundleFile[] }> {
   const reader = new ByteReader(chunks);
   const manifest = await readManifestText(reader, digest);
-  const files = parseManifest(manifest);
+  const files = parseManifest(manifest, kind);
   for (const file of listEmbedded(files)) await unpackFile(reader, file, await open(file));
   if (!(await reader.isAtEnd())) throw new InvalidBundleError('it has more bytes than its manifest states');
   return { manifest, files };

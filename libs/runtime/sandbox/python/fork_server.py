@@ -9,7 +9,7 @@
 # To start a worker: {"fork": id, "folder": path, "uid": n or null, "env": {…}, "exec": [file, …] or none,
 # "sharedMemoryBytes": n, "limits": {…}}
 # For a worker in a sandbox: {"bind": folder, "as": "code", "packages", "files" or "output", "of": id} |
-# {"resize": bytes, "of": id}
+# {"layer": folder, "of": id} | {"resize": bytes, "of": id}
 # Replies and reports go to stdout, as lines of JSON: {"forked": id, "pid": n} | {"failed": id, "reason": text} |
 # {"exited": pid, "code": n or null, "signal": n or null} | {"answered": id, "reason": text or null}
 #

@@ -42,6 +42,7 @@ export { BubblewrapSandbox } from './modes/bubblewrap.js';
 export { DirectLauncher, spawnProcess } from './launch/direct-launcher.js';
 export { ForkServerLauncher } from './fork-server/fork-server-launcher.js';
 export { ForkServerSockets, type StreamKind } from './fork-server/fork-server-sockets.js';
+export { WorkerView } from './modes/worker-view.js';
 export { LandlockSandbox } from './modes/landlock.js';
 export { readLandlockVersion } from './modes/landlock-version.js';
 export { type JobFolders, type ShownFolder, isInsideFolder, listOutermost } from './core/job-folders.js';

@@ -38,7 +38,7 @@ export interface CodeVersion {
 }
 
 /**
- * Reads the code. For the script of a pool, all bytes are copied to `file`, because a rebuild can replace the files while the pool lives.
+ * Reads the code. `file` gets the layer with the packages. For a pool, it gets all other bytes too, because a rebuild can replace the files while the pool lives.
  * @throws TypeError, UsageError if a file cannot or may not be sent.
  */
 export async function packCode(
@@ -62,7 +62,7 @@ export async function packCode(
   const texts = typeof code === 'string' ? [] : [code.createText(relative(folder, module ?? folder))];
   const generated = texts.map((text) => ({ path: entry, executable: false, data: Buffer.from(text) }));
   const copies = isGenerated(given) ? file : undefined;
-  const bundle = await readBundle(files, { entry, generated, copies });
+  const bundle = await readBundle(files, { entry, generated, copies, layer: file });
   const encode = copies ? (await copies.append(encodeBundle(bundle))).read : encodeBundle.bind(undefined, bundle);
   return { fields: { ...fields, entry }, bundle: { digest: bundle.digest, objects: bundle.objects, encode } };
 }

@@ -1,3 +1,4 @@
+import { text } from 'node:stream/consumers';
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import type { UnlinkedFile } from '@das/bundles';
 import { api } from '@das/contracts';
@@ -15,7 +16,7 @@ function setUp() {
   const call = async (operation: unknown, _: unknown, { upload }: { upload: Blob }) => {
     requests.push(operation === api.putObject ? 'put' : 'ask');
     if (operation === api.findCode) return stored.has('bundle') ? {} : refuse('CODE_NOT_FOUND');
-    if (operation === api.putObject) stored.set('font', await upload.text());
+    if (operation === api.putObject) stored.set('font', await text(upload.stream()));
     return { sha256: stored.has('font') ? [] : ['font'] };
   };
   const send = async ({ archive }: PackedCode) => {
@@ -25,7 +26,7 @@ function setUp() {
     return stored.has('font') ? `${stored.get('bundle')} ${stored.get('font')}` : refuse('OBJECT_NOT_FOUND');
   };
   const pack = jest.fn(async (file: UnlinkedFile) => {
-    const font = { name: 'font', sha256: 'font', ...(await file.append([Buffer.from('serif')])) };
+    const font = { name: 'font', sha256: 'font', isCopy: true, ...(await file.append([Buffer.from('serif')])) };
     const { read } = await file.append([Buffer.from(`version ${pack.mock.calls.length}`)]);
     return { fields: {}, bundle: { digest: 'bundle', encode: read, objects: [font] } };
   }) as jest.Mock;

@@ -16,8 +16,11 @@ export async function storeObjects(
     const batch = objects.slice(at, at + batchMax);
     const reply = await client.call(api.findMissingObjects, { sha256: batch.map(({ sha256 }) => sha256) }, { signal });
     const missing = new Set(reply.sha256);
-    for (const { sha256, read } of batch.filter((object) => missing.delete(object.sha256)))
-      await client.call(api.putObject, { sha256 }, { upload: await readIntoBlob(read()), signal });
+    for (const object of batch.filter(({ sha256 }) => missing.delete(sha256))) {
+      // A file of the user can shrink or disappear. During a request, that would look like a failure of the node.
+      const upload = object.isCopy ? new StreamedBlob(object) : await readIntoBlob(object.read());
+      await client.call(api.putObject, { sha256: object.sha256 }, { upload, signal });
+    }
   }
 }
 
@@ -29,4 +32,15 @@ export async function readIntoBlob(chunks: Iterable<Uint8Array> | AsyncIterable<
     await yieldIfDue();
   }
   return new Blob(parts);
+}
+
+/** A body that is not in memory. It has only what `requestHttp` uses. `openAsBlob` of Node.js would need a file with a name. */
+class StreamedBlob extends Blob {
+  constructor(object: LocalObject) {
+    super([]);
+    async function* copyChunks(): AsyncGenerator<Uint8Array, void> {
+      for await (const chunk of object.read()) yield Buffer.from(chunk);
+    }
+    Object.defineProperties(this, { size: { value: object.bytes }, stream: { value: copyChunks } });
+  }
 }

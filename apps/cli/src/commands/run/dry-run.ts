@@ -150,7 +150,7 @@ function describeNodes(nodes: readonly Pick<NodeView, 'name' | 'slots'>[] | unde
 
 function describeSent(program: Program, upload: Upload | undefined, isSandbox: boolean): string {
   const { bundle, bytes } = program.code;
-  const code = bundle ? formatCount(bundle.files.length, 'file') : formatBytes(bytes?.length ?? 0);
+  const code = bundle ? formatCount(bundle.paths.length, 'file') : formatBytes(bytes?.length ?? 0);
   const what = `the ${isCommand(program) ? 'command' : 'script'} (${code})`;
   if (!isSandbox) return `${what} and the items; other machines fetch the files that the items open`;
   return `${what} and ${upload?.list ? formatCount(upload.list.files.length, 'input file') : 'the items'}; the sandbox has no other files`;

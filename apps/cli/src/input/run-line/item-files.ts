@@ -44,7 +44,7 @@ export async function withItemFiles(context: ItemContext, work: Work): Promise<W
   const { program, upload: given } = work;
   if (context.options.sandbox === true || given?.isCut !== true || !isCommand(program)) return work;
   const { values, upload } = await readValues(given, context.note);
-  const files = await selectFiles(context, values, program.code.bundle?.files ?? []);
+  const files = await selectFiles(context, values, program.code.bundle?.paths ?? []);
   if (files.length === 0) return { program, upload };
   const size = formatBytes(files.reduce((sum, { full }) => sum + statSync(full).size, 0));
   context.note(
@@ -68,12 +68,12 @@ async function readValues(upload: Upload, note: ItemContext['note']) {
 async function selectFiles(
   context: ItemContext,
   values: Iterable<string>,
-  included: readonly { readonly path: string }[],
+  included: readonly string[],
 ): Promise<FoundFile[]> {
   const { io, options, note } = context;
   const { read = [], write = [] } = resolveFolders(options, io);
   const ofNodes = new Set([...read, ...write]);
-  const present = new Set(included.flatMap(({ path }) => listAncestors(resolve(io.cwd, path))));
+  const present = new Set(included.flatMap((path) => listAncestors(resolve(io.cwd, path))));
   const findRefusal = await createSendingTest(io.env, { named: [io.cwd], packages: new Set() });
   const files = new Map<string, FoundFile>();
   const skipped = new Map<Obstacle, { readonly first: string; count: number }>();

@@ -24,7 +24,7 @@ export interface StoredBundle {
   readonly digest: string;
   readonly encoded: StoredObject;
   readonly size: NonNullable<JobSpec['bundle']>;
-  /** The files that are separate objects. */
+  /** The files that are separate objects, and one entry for the layer. */
   readonly objects: readonly BundleFile[];
 }
 
@@ -77,7 +77,10 @@ export class CodeBundlesService {
   async checkObjects(bundle: StoredBundle, caller: Caller): Promise<void> {
     const missing = await this.#findMissingObject(bundle, caller);
     if (missing !== undefined)
-      throw createObjectNotFoundFault(missing.digest, `the file ${missing.path} of the bundle`);
+      throw createObjectNotFoundFault(
+        missing.digest,
+        `the ${missing.isLayer ? 'folder' : 'file'} ${missing.path} of the bundle`,
+      );
   }
 
   async #findMissingObject({ objects }: StoredBundle, caller: Caller): Promise<BundleFile | undefined> {
@@ -105,17 +108,19 @@ export class CodeBundlesService {
 
   /** Returns the files that are objects, and keeps their list. */
   #remember(digest: string, files: readonly BundleFile[]): readonly BundleFile[] {
-    const objects = files.filter(({ isObject }) => isObject);
+    const layer = files.find(({ isLayer }) => isLayer);
+    const objects = files.filter((file) => file.isObject && (!file.isLayer || file === layer));
     this.#known.set(digest, objects);
     return objects;
   }
 }
 
 function toStoredBundle(encoded: StoredObject, files: number, objects: readonly BundleFile[]): StoredBundle {
+  const large = objects.filter(({ isLayer }) => !isLayer).length;
   const size = {
     files,
     bytes: encoded.bytes + countBytes(objects),
-    ...(objects.length > 0 && { objects: objects.length }),
+    ...(large > 0 && { objects: large }),
   };
   return { digest: encoded.sha256, encoded, size, objects };
 }

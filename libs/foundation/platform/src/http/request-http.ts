@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { type Duplex, PassThrough, type Readable, pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ConnectionOptions } from 'node:tls';
+import { yieldTurn } from '../waiting.js';
 
 /**
  * Returns the name of a protocol (ALPN) with which a client says which CA it trusts. A node that has a certificate of the user then presents
@@ -14,6 +15,9 @@ export const getCaMark = (ca: string): string =>
 
 /** Maximum time for which a server may send nothing (ms). `fetch` has the same limit. */
 const silenceMsMax = 300_000;
+
+/** After a chunk of this size (bytes), the encoding of a form lets other work run. */
+const largeChunkBytes = 256 * 1024;
 
 /** How a client knows that it talks to the right server. */
 export interface Trust {
@@ -98,14 +102,23 @@ export async function requestHttp(url: string, options: HttpOptions = {}): Promi
   return { url, ok: status >= 200 && status < 300, status, headers: { get }, body, text: () => text(body) };
 }
 
-type EncodedOptions = HttpOptions & { readonly body?: string | Uint8Array | undefined };
+type EncodedOptions = Omit<HttpOptions, 'body'> & { readonly body?: string | Uint8Array | Blob | undefined };
 
-/** Only a form or a blob loads the code of `fetch`. */
+/** Only a form loads the code of `fetch`. A large body is never copied in one piece, which would block the event loop. */
 async function encodeBody({ body, ...options }: HttpOptions): Promise<EncodedOptions> {
-  if (typeof body !== 'object' || ArrayBuffer.isView(body)) return { ...options, body };
+  if (typeof body !== 'object' || ArrayBuffer.isView(body) || body instanceof Blob) return { ...options, body };
   const encoded = new Response(body);
   const headers = { ...Object.fromEntries(encoded.headers), ...options.headers };
-  return { ...options, headers, body: new Uint8Array(await encoded.arrayBuffer()) };
+  const parts: Blob[] = [];
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of encoded.body ?? []) {
+    chunks.push(chunk);
+    if (chunk.length < largeChunkBytes) continue;
+    parts.push(new Blob(chunks.splice(0)));
+    await yieldTurn();
+  }
+  // A small form is sent faster without a stream.
+  return { ...options, headers, body: parts.length === 0 ? Buffer.concat(chunks) : new Blob([...parts, ...chunks]) };
 }
 
 /** After a suspension, overdue timers fire before any input is read. So the decision follows the next read. */
@@ -122,7 +135,8 @@ function send(url: string, options: EncodedOptions): Promise<IncomingMessage> {
   const { method, headers, body, signal } = options;
   return new Promise((resolve, reject) => {
     let response: IncomingMessage | undefined;
-    const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
+    const length =
+      body === undefined ? {} : { 'content-length': body instanceof Blob ? body.size : Buffer.byteLength(body) };
     const request = startHttpRequest(
       url,
       { method, headers: { ...length, ...headers }, signal, timeout: silenceMsMax },
@@ -138,6 +152,7 @@ function send(url: string, options: EncodedOptions): Promise<IncomingMessage> {
       if (wasIdle) resolve(send(url, options));
       else reject(error);
     });
-    request.end(body);
+    if (body instanceof Blob) pipeline(body.stream(), request, () => undefined);
+    else request.end(body);
   });
 }

@@ -1,8 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault } from '@das/contracts';
-import { type BundleFile, InvalidBundleError, quotePath, countBytes, listEmbedded } from '../core/manifest.js';
 import {
+  type BundleFile,
+  type BundleKind,
+  type BundleLayer,
+  InvalidBundleError,
+  quotePath,
+  countBytes,
+  findLayer,
+  listRegularFiles,
+} from '../core/manifest.js';
+import {
+  type FolderContent,
   type PlaceObject,
   getCodeFolder,
   readManifest,
@@ -11,6 +21,7 @@ import {
   verifyBytes,
 } from './cached-folder.js';
 import { type CacheOptions, type Content, FolderCache, type MakeFolder } from './folder-cache.js';
+import { unpackLayer } from './unpack-layer.js';
 
 /**
  * Starts to read an encoded bundle from the store. Resolves with undefined if the store does not have the encoded bundle. The iteration
@@ -20,6 +31,8 @@ export type FetchBundle = (digest: string) => Promise<AsyncIterable<Uint8Array> 
 
 export interface BundleCacheOptions extends CacheOptions {
   readonly fetch: FetchBundle;
+  /** @default 'bundle' */
+  readonly kind?: BundleKind;
   /** Without this function, the cache omits the files that are objects. That is enough to parse a script. */
   readonly placeObject?: PlaceObject;
 }
@@ -29,6 +42,8 @@ export interface BundleLease {
   /** The folder with the files. It is read-only and shared by all users of the bundle. */
   readonly folder: string;
   readonly files: readonly BundleFile[];
+  /** The folders of the layer are empty, and `files` does not list their contents. */
+  readonly layer: BundleLayer | undefined;
   /** Reads a file of the bundle. @throws InvalidBundleError if the bundle does not contain exactly this path; file system errors. */
   readonly readBytes: (path: string) => Promise<Buffer>;
   /** Ends the access. A second call has no effect. */
@@ -49,8 +64,14 @@ export class BundleCache {
   readonly #folders: FolderCache<Facts>;
 
   constructor(private readonly options: BundleCacheOptions) {
-    const adopt = (path: string, digest: string) => adoptFolder(path, digest, options.placeObject !== undefined);
-    this.#folders = new FolderCache({ ...options, what: 'code bundle', prefix: 'b-', adopt, check });
+    const adopt = (path: string, digest: string) => adoptFolder(path, this.#describe(digest));
+    this.#folders = new FolderCache({
+      ...options,
+      what: `code ${options.kind ?? 'bundle'}`,
+      prefix: 'b-',
+      adopt,
+      check,
+    });
   }
 
   /** Opens the cache, see {@link FolderCache.open}. */
@@ -58,9 +79,9 @@ export class BundleCache {
     return this.#folders.open();
   }
 
-  /** Fetches a bundle before it is needed. @throws like {@link lease}. */
-  ensure(digest: string): Promise<void> {
-    return this.#folders.ensure(digest, this.#createFetcher(digest));
+  /** Fetches a bundle before it is needed, and returns its layer. @throws like {@link lease}. */
+  async ensure(digest: string): Promise<BundleLayer | undefined> {
+    return findLayer((await this.#folders.ensure(digest, this.#createFetcher(digest))).files);
   }
 
   /**
@@ -71,12 +92,25 @@ export class BundleCache {
   async lease(digest: string, fetch?: FetchBundle): Promise<BundleLease> {
     const { path, facts, release } = await this.#folders.lease(digest, this.#createFetcher(digest, fetch));
     const folder = getCodeFolder(path);
-    return { folder, files: facts.files, readBytes: (file) => readListed(folder, facts.files, file), release };
+    const files = listRegularFiles(facts.files);
+    return {
+      folder,
+      files,
+      layer: findLayer(facts.files),
+      readBytes: (file) => readListed(folder, files, file),
+      release,
+    };
   }
 
   /** Deletes all bundles that are not in use. @throws file system errors. */
   deleteUnused(): Promise<void> {
     return this.#folders.shrink(Infinity);
+  }
+
+  /** A layer is named by all its bytes. After a restart, its manifest and its files verify each other. */
+  #describe(digest: string): FolderContent {
+    const { kind = 'bundle', placeObject } = this.options;
+    return kind === 'layer' ? { kind } : { kind, digest, placeObject };
   }
 
   #createFetcher(digest: string, fetch = this.options.fetch): MakeFolder<Facts> {
@@ -86,10 +120,12 @@ export class BundleCache {
           const path = join(empty, String(tries));
           const encoded = await fetch(digest);
           if (encoded === undefined) throw createNotFoundFault(digest);
-          const files = await unpackInto(path, encoded, digest, this.options.placeObject);
+          const files = await (this.options.kind === 'layer'
+            ? unpackLayer(path, encoded, digest)
+            : unpackInto(path, encoded, this.#describe(digest)));
           return {
             path,
-            bytes: countBytes(files),
+            bytes: countBytes(listRegularFiles(files)),
             facts: { files, fingerprint: await fingerprintFolder(path, files) },
           };
         } catch (error) {
@@ -111,11 +147,10 @@ async function readListed(folder: string, files: readonly BundleFile[], path: st
   throw new InvalidBundleError(`the bundle has no file ${quotePath(path)}`, 'a path in the bundle');
 }
 
-async function adoptFolder(path: string, digest: string, hasObjects: boolean): Promise<Content<Facts>> {
-  const listed = await readManifest(path, digest);
-  const files = hasObjects ? listed : listEmbedded(listed);
+async function adoptFolder(path: string, content: FolderContent): Promise<Content<Facts>> {
+  const files = await readManifest(path, content);
   await fingerprintFolder(path, files);
-  return { bytes: countBytes(files), facts: { files, fingerprint: undefined } };
+  return { bytes: countBytes(listRegularFiles(files)), facts: { files, fingerprint: undefined } };
 }
 
 /**

@@ -98,11 +98,12 @@ export class FolderCache<Facts> {
     await this.#evict();
   }
 
-  /** Creates a folder before it is needed. Does nothing if the folder exists. @throws like {@link lease}. */
-  async ensure(digest: string, make: MakeFolder<Facts>): Promise<void> {
-    if (this.#entries.has(digest)) return;
+  /** Creates a folder before it is needed, unless it exists. Returns its facts. @throws like {@link lease}. */
+  async ensure(digest: string, make: MakeFolder<Facts>): Promise<Facts> {
+    const known = this.#entries.get(digest);
+    if (known !== undefined) return known.facts;
     const release = this.#addLease(digest);
-    await this.#findShared(digest, make).finally(release);
+    return (await this.#findShared(digest, make).finally(release)).facts;
   }
 
   /**

@@ -1,4 +1,5 @@
 import { limits } from '@das/contracts';
+import { isInPackages } from './choose-layer.js';
 import { type BundleFile, InvalidBundleError, checkObjectCount, quotePath } from './manifest.js';
 import { comparePaths } from './paths.js';
 import { requirementsFile } from './requirements.js';
@@ -14,8 +15,7 @@ const packedFileBytesMax = 1024 * 1024;
  * @throws InvalidBundleError if a file is too large for an object, or if there are too many objects.
  */
 export function chooseObjects(files: readonly SizedFile[], isScript: (path: string) => boolean): ReadonlySet<string> {
-  const isSource = (path: string): boolean =>
-    path === requirementsFile || (isScript(path) && !/(?:^|\/)node_modules\//.test(path));
+  const isSource = (path: string): boolean => path === requirementsFile || (isScript(path) && !isInPackages(path));
   const sorted = files
     .map(({ path, bytes }) => ({ path, bytes, isData: !isSource(path) }))
     .sort((a, b) => Number(a.isData) - Number(b.isData) || a.bytes - b.bytes || comparePaths(a.path, b.path));

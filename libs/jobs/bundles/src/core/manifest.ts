@@ -1,5 +1,5 @@
 import { limits } from '@das/contracts';
-import { comparePaths, findPathProblem, listFolders } from './paths.js';
+import { addFolders, comparePaths, findPathProblem } from './paths.js';
 
 export interface BundleFile {
   /** Path in the bundle, with `/` as separator. */
@@ -10,6 +10,19 @@ export interface BundleFile {
   readonly digest: string;
   /** Set if the contents are not in the encoded bundle, but in the object with this digest. */
   readonly isObject?: true;
+  /** Set if the path is a folder, whose files are at the same paths in the layer. `digest` and `bytes` describe the object of the layer. */
+  readonly isLayer?: true;
+}
+
+/** A layer is encoded like a bundle. It has no objects, and its size is not limited by the memory of the API, which never reads it. */
+export type BundleKind = 'bundle' | 'layer';
+
+/** The part of a bundle that is a separate object with the installed packages (ADR 165). */
+export interface BundleLayer {
+  /** The SHA-256 of that object. */
+  readonly digest: string;
+  /** The folders of the bundle that come from the layer. */
+  readonly folders: readonly string[];
 }
 
 /** Thrown if data is not a valid bundle. */
@@ -31,22 +44,44 @@ export const manifestBytesMax = 64 + limits.bundleFilesMax * (90 + 4 * limits.bu
 /**
  * Creates the manifest. The manifest consists of the line {@link format}, and one line `x|- <digest> <bytes> <path>` for each file, sorted
  * by path. The digest of a bundle is the SHA3-256 of the manifest in UTF-8. So the digest does not depend on the archive format, times,
- * owners or compression. The digest of a file that is an object begins with `@`.
+ * owners or compression. The digest of a file that is an object begins with `@`. A folder that comes from the layer has the mode `d`.
  * @throws InvalidBundleError
  */
 export function formatManifest(files: readonly BundleFile[]): string {
-  const sorted = [...files].sort((a, b) => comparePaths(a.path, b.path));
-  checkFiles(sorted);
-  return `${format}\n${sorted.map(formatLine).join('')}`;
+  const writer = new ManifestWriter('bundle');
+  for (const file of [...files].sort((a, b) => comparePaths(a.path, b.path))) writer.add(file);
+  return writer.finish();
 }
 
-const formatLine = ({ executable, isObject, digest, bytes, path }: BundleFile): string =>
-  `${executable ? 'x' : '-'} ${isObject ? '@' : ''}${digest} ${bytes} ${path}\n`;
+/** Writes a manifest file by file, so that the caller can pause in between. */
+export class ManifestWriter {
+  readonly #lines = [`${format}\n`];
+  readonly #checker: FileListChecker;
 
-const line = /^([x-]) (@?)([0-9a-f]{64}) (0|[1-9]\d{0,10}) (.+)$/;
+  constructor(kind: BundleKind) {
+    this.#checker = new FileListChecker(kind);
+  }
+
+  /** The files must be sorted by {@link comparePaths}. @throws InvalidBundleError. */
+  add(file: BundleFile): void {
+    this.#checker.add(file);
+    this.#lines.push(formatLine(file));
+  }
+
+  /** @throws InvalidBundleError. */
+  finish(): string {
+    this.#checker.finish();
+    return this.#lines.join('');
+  }
+}
+
+const formatLine = ({ executable, isObject, isLayer, digest, bytes, path }: BundleFile): string =>
+  `${isLayer ? 'd' : executable ? 'x' : '-'} ${isObject ? '@' : ''}${digest} ${bytes} ${path}\n`;
+
+const line = /^([x-]|d(?= @)) (@?)([0-9a-f]{64}) (0|[1-9]\d{0,10}) (.+)$/;
 
 /** Reads a manifest. @throws InvalidBundleError if {@link formatManifest} cannot have written this text. */
-export function parseManifest(text: string): BundleFile[] {
+export function parseManifest(text: string, kind: BundleKind = 'bundle'): BundleFile[] {
   const [first, ...lines] = text.split('\n');
   if (first !== format || lines.pop() !== '')
     throw new InvalidBundleError('the manifest has an unknown format', format);
@@ -59,34 +94,56 @@ export function parseManifest(text: string): BundleFile[] {
       bytes: Number(bytes),
       digest,
       ...(mark === '@' && { isObject: true as const }),
+      ...(mode === 'd' && { isLayer: true as const }),
     };
   });
-  checkFiles(files);
+  const checker = new FileListChecker(kind);
+  for (const file of files) checker.add(file);
+  checker.finish();
   return files;
 }
 
-/** Checks that the files are sorted, have distinct paths and are within the limits. */
-function checkFiles(files: readonly BundleFile[]): void {
-  if (files.length === 0) throw new InvalidBundleError('it contains no files', 'at least the script');
-  checkCount(files.length);
-  for (const [index, { path }] of files.entries()) {
+/** Checks that files are sorted, have distinct paths and are within the limits. Its methods throw InvalidBundleError. */
+class FileListChecker {
+  readonly #files: BundleFile[] = [];
+  readonly #paths = new Set<string>();
+  readonly #folders = new Set<string>();
+
+  constructor(private readonly kind: BundleKind) {}
+
+  add(file: BundleFile): void {
+    const { path } = file;
+    const before = this.#files.at(-1)?.path;
+    checkCount(this.#files.push(file));
     const fault = findPathProblem(path);
     if (fault !== undefined) throw new InvalidBundleError(`${quotePath(path)}: ${fault}`);
-    const before = files[index - 1]?.path;
     if (before === path) throw new InvalidBundleError(`${quotePath(path)} occurs twice`, 'each path once');
     if (before !== undefined && comparePaths(before, path) > 0)
       throw new InvalidBundleError('the manifest is not sorted');
+    this.#paths.add(path);
+    // A file is sorted before the files that would lie in it.
+    const both = addFolders(this.#folders, path).find((folder) => this.#paths.has(folder));
+    if (both !== undefined) throw new InvalidBundleError(`${quotePath(both)} is both a file and a folder`);
+    if (this.#folders.size > limits.bundleFilesMax)
+      throw new InvalidBundleError(`more than ${limits.bundleFilesMax} folders`, 'fewer folders');
   }
-  const folders = listFolders(
-    files.map(({ path }) => path),
-    limits.bundleFilesMax,
-  );
-  if (folders.size > limits.bundleFilesMax)
-    throw new InvalidBundleError(`more than ${limits.bundleFilesMax} folders`, 'fewer folders');
-  const both = files.find(({ path }) => folders.has(path))?.path;
-  if (both !== undefined) throw new InvalidBundleError(`${quotePath(both)} is both a file and a folder`);
-  checkBytes(countBytes(listEmbedded(files)));
-  checkObjectCount(files.filter(({ isObject }) => isObject).length);
+
+  finish(): void {
+    const files = this.#files;
+    if (files.length === 0) throw new InvalidBundleError('it contains no files', 'at least the script');
+    const objects = files.filter(({ isObject }) => isObject);
+    if (this.kind === 'layer') return checkLayer(countBytes(files), objects.length);
+    checkBytes(countBytes(listEmbedded(files)));
+    checkObjectCount(objects.length);
+    if (new Set(objects.filter(({ isLayer }) => isLayer).map(({ digest }) => digest)).size > 1)
+      throw new InvalidBundleError('it has several layers', 'the same digest for all folders');
+  }
+}
+
+function checkLayer(bytes: number, objects: number): void {
+  if (objects > 0) throw new InvalidBundleError('a layer cannot refer to objects', 'a layer that contains its files');
+  if (bytes > limits.objectBytesMax - manifestBytesMax)
+    throw new InvalidBundleError('its packages are too large', 'less than 64 GiB of packages');
 }
 
 /** @throws InvalidBundleError if the number of files exceeds `max`. */
@@ -115,6 +172,15 @@ export function checkBytes(bytes: number): void {
 
 /** Returns the files whose contents are in the encoded bundle. */
 export const listEmbedded = (files: readonly BundleFile[]): BundleFile[] => files.filter(({ isObject }) => !isObject);
+
+/** Returns the entries that are no folders of the layer. */
+export const listRegularFiles = (files: readonly BundleFile[]): BundleFile[] => files.filter(({ isLayer }) => !isLayer);
+
+/** Returns the layer that the files of a manifest name, if any. */
+export function findLayer(files: readonly BundleFile[]): BundleLayer | undefined {
+  const folders = files.filter(({ isLayer }) => isLayer);
+  return folders[0] && { digest: folders[0].digest, folders: folders.map(({ path }) => path) };
+}
 
 /** Returns the total size of the files. */
 export const countBytes = (files: readonly BundleFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -46,21 +46,16 @@ function rankUnit(unit: number): number {
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;
 }
 
-/**
- * Returns the parent folders of the paths. Stops after slightly more than `max` folders, because a few long paths can contain a very large
- * number of folders.
- */
-export function listFolders(paths: readonly string[], max: number): ReadonlySet<string> {
-  const folders = new Set<string>();
-  for (const path of paths) {
-    for (let end = path.lastIndexOf('/'); end > 0; end = path.lastIndexOf('/', end - 1)) {
-      const folder = path.slice(0, end);
-      if (folders.has(folder)) break;
-      folders.add(folder);
-    }
-    if (folders.size > max) break;
+/** Adds the parent folders of a path to a set, and returns those that are new. The set must contain the parents of all its folders. */
+export function addFolders(folders: Set<string>, path: string): string[] {
+  const added: string[] = [];
+  for (let end = path.lastIndexOf('/'); end > 0; end = path.lastIndexOf('/', end - 1)) {
+    const folder = path.slice(0, end);
+    if (folders.has(folder)) break;
+    folders.add(folder);
+    added.push(folder);
   }
-  return folders;
+  return added;
 }
 
 /** Returns pairs of paths that differ only in case. Such paths conflict on file systems that ignore case. */

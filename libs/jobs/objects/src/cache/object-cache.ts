@@ -73,8 +73,8 @@ export class ObjectCache {
   }
 
   /** Fetches an object before it is needed. @throws like {@link lease}. */
-  ensure(sha256: string): Promise<void> {
-    return this.#folders.ensure(sha256, this.#createFetcher(sha256));
+  async ensure(sha256: string): Promise<void> {
+    await this.#folders.ensure(sha256, this.#createFetcher(sha256));
   }
 
   /** Deletes the objects without a lease. @throws file system errors. */

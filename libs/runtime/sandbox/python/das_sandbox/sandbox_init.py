@@ -3,7 +3,8 @@ serves the executor's requests. When the init exits, the kernel kills all proces
 The worker cannot control the init. The kernel denies access to the memory of the init (PR_SET_DUMPABLE), and no
 process can kill the first process of its own PID namespace.
 The init exchanges JSON messages with the fork server over a socket.
-From the fork server: {"bind": folder, "as": "code", "packages", "files" or "output"} | {"resize": bytes}
+From the fork server: {"bind": folder, "as": "code", "packages", "files" or "output"} | {"layer": folder} |
+{"resize": bytes}
 To the fork server: {"ready": true} | {"failed": text} | {"answer": text or null} | {"ended": {"code": n or null,
 "signal": n or null}}"""
 
@@ -142,6 +143,8 @@ class SandboxInit:
         try:
             if 'bind' in request:
                 self._namespace.bind(request['bind'], request['as'])
+            elif 'layer' in request:
+                self._namespace.add_layer(request['layer'])
             else:
                 self._namespace.resize(request['resize'])
             self._send({'answer': None})

@@ -143,5 +143,13 @@ class WorkerNamespace:
         chosen = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC, dir_fd=root)
         bind_here(chosen, BOUND[kind])
 
+    def add_layer(self, name: str) -> None:
+        """Mounts folders of a layer in the code cache on the empty folders of the code. The worker then sees one tree,
+        in which the packages have the same real paths as in a bundle that contains them."""
+        code = BOUND['code']
+        for path in [path for path, folders, files in os.walk(code) if not folders and not files]:
+            chosen = os.open(name + path[len(code) :], os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC, dir_fd=self._code)
+            bind_here(chosen, path)
+
     def resize(self, wanted: int) -> None:
         native.mount(None, SHARED_MEMORY, None, native.MS_REMOUNT | CLOSED, self._size(wanted))

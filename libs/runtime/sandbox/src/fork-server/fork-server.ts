@@ -138,9 +138,7 @@ export class ForkServer {
   }
 
   async #bind(id: string, codeRoot: string, folder: string, as: MountTarget): Promise<string> {
-    const name = as === 'output' ? basename(folder) : relative(codeRoot, folder);
-    if (name === '' || name.startsWith('..') || isAbsolute(name))
-      throw new NotStartedError(`${folder} is not in the code folder ${codeRoot}`);
+    const name = as === 'output' ? basename(folder) : nameInCodeCache(codeRoot, folder);
     await this.#requestInit({ bind: name, as, of: id });
     return workerMounts[as];
   }
@@ -148,6 +146,7 @@ export class ForkServer {
   #createSandboxInit(id: string, codeRoot: string): SandboxInit {
     return {
       bind: (folder, as) => this.#bind(id, codeRoot, folder, as),
+      addLayer: async (layer) => this.#requestInit({ layer: nameInCodeCache(codeRoot, layer), of: id }),
       resize: (bytes) => this.#requestInit({ resize: bytes, of: id }),
     };
   }
@@ -241,4 +240,12 @@ const describeSandbox = ({ network, users, proc, shared }: ForkServerSandbox): o
 function getSignalName(signal: number | null): string | null {
   if (signal === null) return null;
   return Object.entries(constants.signals).find(([, number]) => number === signal)?.[0] ?? `signal ${signal}`;
+}
+
+/** Returns the path of a folder below `codeRoot`. @throws NotStartedError if the folder is elsewhere. */
+function nameInCodeCache(codeRoot: string, folder: string): string {
+  const name = relative(codeRoot, folder);
+  if (name === '' || name.startsWith('..') || isAbsolute(name))
+    throw new NotStartedError(`${folder} is not in the code folder ${codeRoot}`);
+  return name;
 }

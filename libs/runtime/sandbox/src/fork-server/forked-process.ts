@@ -5,7 +5,7 @@ import type { Exit, LaunchedProcess, MountTarget } from '../launch/launcher.js';
 export type Streams = Readonly<Record<'c' | 'o' | 'e', Socket>>;
 
 /** The requests that a sandbox init handles for its worker. */
-export type SandboxInit = Pick<LaunchedProcess, 'bind' | 'resize'>;
+export type SandboxInit = Pick<LaunchedProcess, 'bind' | 'addLayer' | 'resize'>;
 
 /** How a worker was started. */
 export interface ForkedWorker {
@@ -31,6 +31,7 @@ export class ForkedProcess implements LaunchedProcess {
   readonly channel: Socket;
   readonly stdout: Socket;
   readonly stderr: Socket;
+  readonly addLayer: LaunchedProcess['addLayer'];
   #hasExited = false;
 
   constructor(
@@ -41,6 +42,7 @@ export class ForkedProcess implements LaunchedProcess {
   ) {
     this.preloaded = fork.preloaded;
     this.start = fork.sandboxInit === undefined ? {} : { parent: 1 };
+    this.addLayer = fork.sandboxInit?.addLayer;
     this.channel = streams.c;
     this.stdout = streams.o;
     this.stderr = streams.e;

@@ -92,6 +92,12 @@ export interface LaunchedProcess {
    */
   bind(folder: string, as: MountTarget): Promise<string>;
   /**
+   * Fills each empty folder of the bound `code` with the folder at the same path in `layer`, which is in the code cache. Undefined if the
+   * process has no sandbox that can do this. Must not be called while a script runs.
+   * @throws NotStartedError. The worker must then not be used.
+   */
+  readonly addLayer?: ((layer: string) => Promise<void>) | undefined;
+  /**
    * Sets the size of /dev/shm (bytes) if the worker has its own. Otherwise does nothing.
    * @throws NotStartedError if the limit could not be set.
    */

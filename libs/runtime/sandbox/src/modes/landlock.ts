@@ -35,7 +35,7 @@ export class LandlockSandbox implements Launcher {
     try {
       const process = await this.#launchConfined(withJavaFolders(command, context), context, view);
       void process.exited.then(() => view.remove());
-      return Object.assign(process, { bind: view.bind.bind(view) });
+      return Object.assign(process, { bind: view.bind.bind(view), addLayer: view.addLayer.bind(view) });
     } catch (error) {
       await view.remove();
       throw error;

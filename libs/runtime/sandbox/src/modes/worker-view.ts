@@ -22,18 +22,34 @@ export class WorkerView {
     // The output is in the worker's own folder.
     if (as === 'output') return folder;
     const shown = join(this.folder, as);
-    try {
-      await (as === 'files' ? moveAndLink(folder, shown) : linkTree(folder, shown));
-      return shown;
-    } catch (error) {
-      throw new NotStartedError(`${folder} cannot be shown to the worker: ${getErrorMessage(error)}`, { cause: error });
-    }
+    await explainFailure(folder, as === 'files' ? moveAndLink(folder, shown) : linkTree(folder, shown));
+    return shown;
+  }
+
+  /** Fills each empty folder of the code with the folder at the same path in `layer`. @throws NotStartedError. */
+  addLayer(layer: string): Promise<void> {
+    return explainFailure(layer, fillEmptyFolders(layer, join(this.folder, 'code')));
   }
 
   /** Deletes the view. After an error, the next start of the node deletes it. */
   async remove(): Promise<void> {
     await rm(this.folder, { recursive: true, force: true }).catch(() => undefined);
   }
+}
+
+async function explainFailure(folder: string, showing: Promise<void>): Promise<void> {
+  try {
+    await showing;
+  } catch (error) {
+    throw new NotStartedError(`${folder} cannot be shown to the worker: ${getErrorMessage(error)}`, { cause: error });
+  }
+}
+
+async function fillEmptyFolders(from: string, to: string): Promise<void> {
+  const entries = await readdir(to, { withFileTypes: true });
+  if (entries.length === 0) return linkEntries(from, to);
+  const folders = entries.filter((entry) => entry.isDirectory());
+  await Promise.all(folders.map(({ name }) => fillEmptyFolders(join(from, name), join(to, name))));
 }
 
 /** Moves a folder, and leaves a link in its place. So the executor can continue to add files under the old path. */
@@ -45,6 +61,10 @@ async function moveAndLink(from: string, to: string): Promise<void> {
 /** Copies a folder with hard links. Symbolic links would not work, because Landlock checks their targets. */
 async function linkTree(from: string, to: string): Promise<void> {
   await createFolder(to);
+  await linkEntries(from, to);
+}
+
+async function linkEntries(from: string, to: string): Promise<void> {
   const entries = await readdir(from, { withFileTypes: true });
   await Promise.all(
     entries.map((entry) => (entry.isDirectory() ? linkTree : link)(join(from, entry.name), join(to, entry.name))),
