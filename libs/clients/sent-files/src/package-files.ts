@@ -56,7 +56,7 @@ function createLinkedTest(root: string, entries: readonly Entry[]): (path: strin
 
 function* listEntries(root: string, below: string): Generator<Entry> {
   for (const entry of readdirSync(join(root, below), { withFileTypes: true })) {
-    const path = join(below, entry.name);
+    const path = below === '' ? entry.name : `${below}/${entry.name}`;
     if (!entry.isDirectory()) yield { path, isFile: entry.isFile() };
     else if (path !== 'node_modules' && !hiddenNames.has(entry.name)) yield* listEntries(root, path);
   }

@@ -67,6 +67,7 @@ export async function createSendingTest(
   search?: Search,
 ): Promise<(path: string | Buffer) => Refusal | undefined> {
   const places = new Set(Object.values(await findCredentials(env)).flat());
+  const isInPlace = createPlaceTest(places);
   const hidden = `${followLinks(getUserFolder(env))}/.`;
   const isStray = search && createStrayTest(getUserFolder(env), search);
   const isHardLink = search?.packages && createHardLinkTest([...places]);
@@ -74,7 +75,7 @@ export async function createSendingTest(
   const targets = findEnvironmentTargets(search?.named ?? [], followLinks(getUserFolder(env)));
   const isTwin = findLinkedFiles([...targets]).size > 0 ? createHardLinkTest([...targets]) : () => false;
   return (path) => {
-    const real = followLinks(path);
+    const real = search?.packages?.has(String(path)) ? String(path) : followLinks(path);
     // Data is not searched, because a false match would stop the job.
     const isSearched = search?.packages?.has(String(path)) === false || real.startsWith(hidden);
     const isNamed = (search?.named.includes(real) ?? real === path) || search?.packages?.has(String(path));
@@ -82,7 +83,7 @@ export async function createSendingTest(
       return refuseEnvironmentFile(String(path));
     const hasKeys =
       privatePattern.test(real) ||
-      listAncestors(resolve(real)).some((place) => places.has(place)) ||
+      isInPlace(resolve(real)) ||
       (isSearched && !isNamed && (isCredentialFile(real) || isHardLink?.(real)));
     if (!hasKeys && !isStray?.(String(path), real)) return undefined;
     const subject = real === String(path) ? real : `${String(path)} leads to ${real}, which`;
@@ -91,6 +92,16 @@ export async function createSendingTest(
       : 'is hidden in your home folder, so it is not sent through a link that you have not named';
     const hint = 'leave the file out; if the job needs it, copy it to another folder, and send the copy';
     return { reason: `${subject} ${reason}`, hint };
+  };
+}
+
+/** Returns a test for the absolute paths at or below one of these places. Many files share a folder, so it remembers the last one. */
+function createPlaceTest(places: ReadonlySet<string>): (path: string) => boolean {
+  let last = { folder: '', isInPlace: false };
+  return (path) => {
+    const folder = dirname(path);
+    if (folder !== last.folder) last = { folder, isInPlace: listAncestors(folder).some((one) => places.has(one)) };
+    return last.isInPlace || places.has(path);
   };
 }
 
