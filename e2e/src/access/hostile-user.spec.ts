@@ -121,6 +121,22 @@ describe('a user who has guessed the digest of a foreign file', () => {
     expect(await runAsEve(openObject)).toContain('OBJECT_NOT_FOUND');
   });
 
+  it('cannot name it as the layer of a bundle, and its own bytes must be a layer with that folder', async () => {
+    const nameLayer = (digest: string, bytes: number) => {
+      const layer = { path: 'node_modules', executable: false, bytes, digest, isObject: true, isLayer: true } as const;
+      return submitBundle(eve, toBundle({ 'main.py': identity }, layer));
+    };
+    expect(await getCode(nameLayer(guessed, secret.length))).toBe('OBJECT_NOT_FOUND');
+    const otherFolder = Buffer.concat([...encodeBundle(toBundle({ 'other/a': '' }))]).toString();
+    for (const [text, problem] of [
+      ['no layer', 'its layer is invalid'],
+      [otherFolder, 'has no folder node_modules'],
+    ] as const) {
+      await store(eve, text);
+      expect(await readOutcome(eve, nameLayer(sha256(text), text.length))).toContain(problem);
+    }
+  });
+
   it('cannot find or run it if it is a bundle', async () => {
     expect(await getCode(eve.call(api.findCode, { digest: annsCode.digest }))).toBe('CODE_NOT_FOUND');
     expect(await getCode(eve.submit({ code: { bundle: annsCode.digest }, ...oneItem }))).toBe('CODE_NOT_FOUND');

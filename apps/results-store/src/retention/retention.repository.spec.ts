@@ -226,6 +226,27 @@ describe('the retention of the store', () => {
     expect(await countRows()).toEqual([{ n: 0 }]);
   });
 
+  it('keeps only the layer for a day after a job with `keep: false`', async () => {
+    const [layer, font, code] = [sha256('layer'), sha256('font'), sha256('code')];
+    for (const [key, name] of Object.entries({ 'o-1': layer, 'o-2': font, 'o-3': code })) {
+      await store.putObjectPage({ key, page: 0, confirmed: 0, sha256: name }, encodeText('x'));
+      await store.sealObject({ key, sha256: name, bytes: 1 });
+    }
+    const base = createJobSpec({ code, bundle: { files: 3, bytes: 3, layer }, input: { kind: 'range', from: 0, to: 1 } });
+    const spec = { ...base, options: { ...base.options, keep: false } };
+    await store.createJob({ spec, codeText: '', items: 1, objects: [layer, font] }, encodeText(''));
+    await store.cancelJob({ job: spec.job, reason: 'enough' });
+    const findLeftAfter = async (ms: number) => {
+      await sql(`update jobs set finished_at = finished_at - ${ms}, touched_at = touched_at - ${ms}`);
+      await sql(`update objects set touched_at = touched_at - ${ms}`);
+      await store.deleteOld(100 * hourMs);
+      return (await sql<{ key: string }>('select key from objects order by key')).map(({ key }) => key);
+    };
+    expect(await findLeftAfter(23 * hourMs)).toEqual(['o-1', 'o-2', 'o-3']);
+    expect(await findLeftAfter(23 * hourMs)).toEqual(['o-1']);
+    expect(await findLeftAfter(2 * hourMs)).toEqual([]);
+  });
+
   it('keeps the objects of an upload, and continues an interrupted deletion of an object', async () => {
     const lines = createLines(0, 3);
     const job = await s.create(createJobSpec({ input: { kind: 'blocks' } }));

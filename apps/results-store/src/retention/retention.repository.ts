@@ -68,7 +68,7 @@ export class RetentionRepository {
         .limit(pages.retriesMax)
         .getMany();
       if (retries.length > 0) return { outcome: 'referenced', retries: retries.map(({ id }) => id) };
-      await expireObjects(entities, job);
+      await expireObjects(entities, job, { keepsLayer: false });
       await hideJobs(entities, [job]);
       return { outcome: 'deleted' };
     });
@@ -165,7 +165,7 @@ const hasReport = `(job.rejected > 0 or exists (select from events where events.
 
 /** Makes the items and results of a job with `keep: false` unreadable. {@link clearData} then deletes them. */
 async function keepOnlyLog(entities: EntityManager, job: JobEntity): Promise<void> {
-  await expireObjects(entities, job);
+  await expireObjects(entities, job, { keepsLayer: true });
   await entities.delete(JobObjectEntity, { job_no: job.no });
   await entities.update(JobEntity, { no: job.no }, { has_only_log: true });
 }
@@ -206,7 +206,7 @@ function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
         .getMany();
     for (const job of await selectUnkept(hasReport)) await keepOnlyLog(entities, job);
     const unkept = await selectUnkept(`not ${hasReport}`);
-    for (const job of unkept) await expireObjects(entities, job);
+    for (const job of unkept) await expireObjects(entities, job, { keepsLayer: true });
     await hideJobs(entities, unkept);
     return [...jobs, ...samples, ...unkept];
   });

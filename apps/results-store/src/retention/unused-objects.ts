@@ -12,9 +12,14 @@ const deletedGraceMs = 30_000;
 
 /**
  * Lets the objects and the bundle of a job expire soon. {@link deleteObjects} still keeps those that another job refers to. The next request
- * that finds such an object restores its full lifetime.
+ * that finds such an object restores its full lifetime. With `keepsLayer`, the layer of the bundle gets that lifetime at once, because the
+ * next version of the application will need it (ADR 165).
  */
-export async function expireObjects(entities: EntityManager, { no, code }: JobEntity): Promise<void> {
+export async function expireObjects(
+  entities: EntityManager,
+  { no, code }: JobEntity,
+  { keepsLayer }: { readonly keepsLayer: boolean },
+): Promise<void> {
   const owned = await lockCopies(entities)
     .where('sealed and sha256 in (select sha256 from job_objects where job_no = :no union all select :code)', {
       no,
@@ -22,7 +27,10 @@ export async function expireObjects(entities: EntityManager, { no, code }: JobEn
     })
     .orderBy('copy.key')
     .getMany();
-  const touched_at = () => `least(touched_at, ${nowMs.text} - ${limits.objectKeptMs - deletedGraceMs})`;
+  const soon = `least(touched_at, ${nowMs.text} - ${limits.objectKeptMs - deletedGraceMs})`;
+  // Postgres cannot parse every specification as JSON. A parameter with the same text only keeps an object of its own job for a day.
+  const isLayer = `(select strpos(spec, '"layer":"' || objects.sha256) > 0 from jobs where no = ${no})`;
+  const touched_at = () => (keepsLayer ? `case when ${isLayer} then ${nowMs.text} else ${soon} end` : soon);
   await entities.update(ObjectEntity, { key: Any(owned.map(({ key }) => key)) }, { touched_at });
 }
 

@@ -113,6 +113,9 @@ export const bundleSchema = z.object({
   files: count('number of files; a folder of installed npm packages counts as one'),
   bytes: count('total size of the files (bytes)'),
   objects: count('number of files that are stored as separate objects; omitted if there are none').optional(),
+  layer: digestSchema
+    .optional()
+    .describe('SHA-256 of the object with the installed npm packages; omitted if there are none'),
 });
 
 /** Results that a resubmission has kept, although other code, parameters or variables produced them. */

@@ -117,10 +117,12 @@ export class CodeBundlesService {
 
 function toStoredBundle(encoded: StoredObject, files: number, objects: readonly BundleFile[]): StoredBundle {
   const large = objects.filter(({ isLayer }) => !isLayer).length;
+  const layer = objects.find(({ isLayer }) => isLayer)?.digest;
   const size = {
     files,
     bytes: encoded.bytes + countBytes(objects),
     ...(large > 0 && { objects: large }),
+    ...(layer !== undefined && { layer }),
   };
   return { digest: encoded.sha256, encoded, size, objects };
 }

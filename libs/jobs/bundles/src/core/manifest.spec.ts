@@ -1,5 +1,12 @@
 import fc from 'fast-check';
-import { type BundleFile, InvalidBundleError, formatManifest, parseManifest } from './manifest.js';
+import {
+  type BundleFile,
+  InvalidBundleError,
+  ManifestWriter,
+  findLayer,
+  formatManifest,
+  parseManifest,
+} from './manifest.js';
 import { comparePaths, findPathProblem, findCaseConflicts } from './paths.js';
 
 const file = (path: string, more: Partial<BundleFile> = {}): BundleFile => ({
@@ -80,5 +87,36 @@ describe('formatManifest and parseManifest', () => {
 
   it('findCaseConflicts returns paths that differ only in case', () => {
     expect(findCaseConflicts(['a.py', 'b.py', 'A.py'])).toEqual([['a.py', 'A.py']]);
+  });
+});
+
+describe('a layer', () => {
+  const folder = (path: string, digest = 'b'.repeat(64)) => file(path, { digest, isObject: true, isLayer: true });
+  const writeLayer = (...files: BundleFile[]): string => {
+    const writer = new ManifestWriter('layer');
+    for (const one of files) writer.add(one);
+    return writer.finish();
+  };
+
+  it('is named by the folders that come from it', () => {
+    const files = [file('a.js'), folder('node_modules/a'), folder('node_modules/b')];
+    expect(parseManifest(formatManifest(files))).toEqual(files);
+    expect(findLayer(files)).toEqual({ digest: 'b'.repeat(64), folders: ['node_modules/a', 'node_modules/b'] });
+    expect(findLayer([file('a.js')])).toBeUndefined();
+  });
+
+  it('has its folders to itself, and is the only one', () => {
+    expect(() => formatManifest([folder('a'), file('a-b'), file('a/b/c')])).toThrow('both a file and a folder');
+    expect(() => formatManifest([folder('a'), folder('a/b')])).toThrow('both a file and a folder');
+    expect(() => formatManifest([folder('a'), folder('b', 'c'.repeat(64))])).toThrow('several layers');
+    expect(() => parseManifest(formatManifest([folder('a')]).replace('@', ''))).toThrow('is invalid');
+  });
+
+  it('can be larger than a bundle, but cannot refer to objects', () => {
+    const large = writeLayer(file('a', { bytes: 2 ** 30 }));
+    expect(parseManifest(large, 'layer')).toHaveLength(1);
+    expect(() => parseManifest(large)).toThrow('more than 64 MiB');
+    expect(() => writeLayer(file('a', { bytes: 2 ** 36 }))).toThrow('too large');
+    expect(() => writeLayer(folder('a'))).toThrow('cannot refer to objects');
   });
 });
