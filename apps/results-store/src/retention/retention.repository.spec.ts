@@ -232,7 +232,11 @@ describe('the retention of the store', () => {
       await store.putObjectPage({ key, page: 0, confirmed: 0, sha256: name }, encodeText('x'));
       await store.sealObject({ key, sha256: name, bytes: 1 });
     }
-    const base = createJobSpec({ code, bundle: { files: 3, bytes: 3, layer }, input: { kind: 'range', from: 0, to: 1 } });
+    const base = createJobSpec({
+      code,
+      bundle: { files: 3, bytes: 3, layer },
+      input: { kind: 'range', from: 0, to: 1 },
+    });
     const spec = { ...base, options: { ...base.options, keep: false } };
     await store.createJob({ spec, codeText: '', items: 1, objects: [layer, font] }, encodeText(''));
     await store.cancelJob({ job: spec.job, reason: 'enough' });
