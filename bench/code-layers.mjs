@@ -27,7 +27,7 @@ async function prepareFolder(cwd, signal) {
   return { ...measuredEnv, PATH: `${repository}:${measuredEnv.PATH}`, HOME: cwd, DAS_HOME: join(cwd, 'home') };
 }
 
-/** Returns the space that the home of the cluster takes on the disk (MB). `du` fails if a file disappears meanwhile, but prints the sum. */
+/** Returns the space that the home of the cluster takes on the disk (MB). `du` fails if a file disappears during its run, but prints the sum. */
 async function measureHome(place) {
   const output = await run(['sh', '-c', 'du -sk "$DAS_HOME" || true'], place);
   return (Number.parseInt(output, 10) * 1024) / 1e6;

@@ -24,7 +24,7 @@ const query = async <Row>(text: string): Promise<Row[]> =>
 /** A file above 1 MiB is a separate object of its bundle. */
 const largeBytes = 1_500_000;
 
-/** Returns a build in which the source, a large file and a package all tell their version. */
+/** Returns a build in which the source, a large file and a package all contain their version. */
 const createBuild = (version: number) => ({
   'node_modules/fonts/package.json': '{}',
   'node_modules/fonts/index.js': "exports.font = require('node:fs').readFileSync(`${__dirname}/font.bin`)[0];",
@@ -32,7 +32,7 @@ const createBuild = (version: number) => ({
   'model.bin': Buffer.concat([Buffer.of(version), randomBytes(largeBytes)]),
   'work.js': `import { readFileSync } from 'node:fs';
     import fonts from 'fonts';
-    export const tell = () => [${version}, readFileSync('model.bin')[0], fonts.font];`,
+    export const report = () => [${version}, readFileSync('model.bin')[0], fonts.font];`,
 });
 
 beforeAll(() => project.install(), 120_000);
@@ -46,9 +46,9 @@ it('a pool runs its first version after a rebuild in place, although the cluster
       const das = await connect();
       const open = () => das.pool(new URL('./work.js', import.meta.url), { sandbox: true, include: ['model.bin'] });
       const pool = open();
-      console.log(JSON.stringify(await pool.run('tell')));
+      console.log(JSON.stringify(await pool.run('report')));
       while (!existsSync('lost')) await pause(50);
-      console.log(JSON.stringify([await pool.run('tell'), await open().run('tell')]));`,
+      console.log(JSON.stringify([await pool.run('report'), await open().run('report')]));`,
   });
   const temporary = join(project.folder, 'temporary');
   mkdirSync(temporary);

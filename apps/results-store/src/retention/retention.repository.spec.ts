@@ -227,7 +227,9 @@ describe('the retention of the store', () => {
   });
 
   it('keeps only the layer for a day after a job with `keep: false`', async () => {
-    const [layer, font, code] = [sha256('layer'), sha256('font'), sha256('code')];
+    const layer = sha256('layer');
+    const font = sha256('font');
+    const code = sha256('code');
     for (const [key, name] of Object.entries({ 'o-1': layer, 'o-2': font, 'o-3': code })) {
       await store.putObjectPage({ key, page: 0, confirmed: 0, sha256: name }, encodeText('x'));
       await store.sealObject({ key, sha256: name, bytes: 1 });

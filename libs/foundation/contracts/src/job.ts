@@ -115,7 +115,7 @@ export const bundleSchema = z.object({
   objects: count('number of files that are stored as separate objects; omitted if there are none').optional(),
   layer: digestSchema
     .optional()
-    .describe('SHA-256 of the object with the installed npm packages; omitted if there are none'),
+    .describe('SHA-256 of the object with the installed npm packages, if the bundle has any'),
 });
 
 /** Results that a resubmission has kept, although other code, parameters or variables produced them. */

@@ -1,8 +1,10 @@
 /*
  * An application packs its code while it answers requests. Synchronous calls read many small files several times faster than the thread
- * pool does, so long loops use them, and let other work run in between.
+ * pool does. Therefore long loops use them, and let other work run in between.
  */
+// oxlint-disable-next-line no-restricted-imports -- a pause is real time, also under a simulated clock, and changes no result.
 import { performance } from 'node:perf_hooks';
+// oxlint-disable-next-line no-restricted-imports -- this waits for the next turn, and not for a time.
 import { setImmediate } from 'node:timers/promises';
 
 /** Time for which a loop may keep the event loop (ms). It is short, because several loops can run in the same turn. */

@@ -111,7 +111,7 @@ async function encodeBody({ body, ...options }: HttpOptions): Promise<EncodedOpt
   const headers = { ...Object.fromEntries(encoded.headers), ...options.headers };
   const parts: Blob[] = [];
   const chunks: Uint8Array[] = [];
-  for await (const chunk of encoded.body ?? []) {
+  for await (const chunk of encoded.body as AsyncIterable<Uint8Array>) {
     chunks.push(chunk);
     if (chunk.length < largeChunkBytes) continue;
     parts.push(new Blob(chunks.splice(0)));

@@ -30,7 +30,7 @@ export const getCodeFolder = (folder: string): string => join(folder, codeName);
 /** Creates a read-only file at `path` with the contents of a file that is an object. */
 export type PlaceObject = (file: BundleFile, path: string) => Promise<void>;
 
-/** What a cached folder holds. */
+/** The content of a cached folder. */
 export interface FolderContent {
   readonly kind: BundleKind;
   /** The digest of the manifest. A layer is not named by it. */

@@ -5,7 +5,7 @@ import { unpackInto } from './cached-folder.js';
 
 /**
  * Unpacks a layer into a new folder, and returns its files. A layer is an ordinary object, so `sha256` is the digest of all its bytes, and
- * nobody has checked its format before. After an error, the caller must delete the folder.
+ * the API has not checked its format. After an error, the caller must delete the folder.
  * @throws InvalidBundleError if the bytes do not match the digest; Fault CODE_INVALID if they match, but are no layer; file system errors.
  */
 export async function unpackLayer(
@@ -23,7 +23,7 @@ export async function unpackLayer(
   const hashed = hashAll();
   const unpacked = await unpackInto(folder, hashed, { kind: 'layer' }).catch(async (error: unknown) => {
     if (!(error instanceof InvalidBundleError)) throw error;
-    // Only the remaining bytes tell whether the client or the store is at fault.
+    // Only the remaining bytes show whether the client or the store is at fault.
     while ((await hashed.next()).done !== true);
     return error;
   });

@@ -18,7 +18,9 @@ const packages = {
   'node_modules/b/large.sh': randomBytes(limits.pageBytesMax * 1.5),
 };
 let file: UnlinkedFile;
-beforeEach(() => void (file = new UnlinkedFile()));
+beforeEach(() => {
+  file = new UnlinkedFile();
+});
 afterEach(() => file.close());
 
 /** Packs a project, and deletes it. */
@@ -72,12 +74,12 @@ it('a script in a package stays in the bundle, where a node parses it', async ()
   expect(files.filter(({ isLayer }) => isLayer).map(({ path }) => path)).toEqual(['node_modules/b']);
 });
 
-it('the layer and the large files can be read from any position after the project is gone', async () => {
+it('the layer and the large files can be read from any position after the project was deleted', async () => {
   const { objects } = await pack({ 'main.js': '', model: randomBytes(2e6), ...packages });
   expect(objects).toHaveLength(2);
   for (const object of objects) {
     const whole = await readAll(object);
-    expect([sha256(whole), whole.length]).toEqual([object.sha256, object.bytes]);
+    expect(object).toMatchObject({ sha256: sha256(whole), bytes: whole.length });
     for (const from of [5, 1e6]) expect((await readAll(object, from)).equals(whole.subarray(from))).toBe(true);
   }
 });
@@ -112,7 +114,7 @@ it('the bundle has an empty folder for the layer, also after a restart', async (
   expect(fetch).not.toHaveBeenCalled();
 });
 
-it('a node tells other bytes in the store from an object that is no layer', async () => {
+it('a node distinguishes wrong bytes in the store from an object that is no layer', async () => {
   const other = await readAll((await pack({ 'main.js': '', ...packages })).objects[0]!);
   const garbage = Buffer.from('this text is no layer');
   const lease = async (bytes: Buffer, digest: string) => (await openCache('layer', bytes)).cache.lease(digest);

@@ -1,5 +1,4 @@
-import { randomUUID } from 'node:crypto';
-import { type FileHandle, open, unlink } from 'node:fs/promises';
+import { type FileHandle, mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getErrorMessage } from '@das/kernel';
@@ -44,10 +43,12 @@ export class UnlinkedFile {
 }
 
 async function createFile(): Promise<FileHandle> {
-  const path = join(tmpdir(), `das-code-${randomUUID()}`);
-  const file = await open(path, 'wx+', 0o600);
-  await unlink(path);
-  return file;
+  const folder = await mkdtemp(join(tmpdir(), 'das-code-'));
+  try {
+    return await open(join(folder, 'code'), 'wx+', 0o600);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
 }
 
 function explainFailure(cause: unknown): never {
