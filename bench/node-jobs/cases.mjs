@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { products } from './products.mjs';
 
 /** A product that needs longer for one run of a case hangs (ms). */
-const runMsMax = 300_000;
+const runMsMax = 180_000;
 
 const listRows = (length, ms) => Array.from({ length }, (_, n) => ({ n, ms }));
 const call = async (product, row) => assert.equal(await product.call(row), row.n + 1);

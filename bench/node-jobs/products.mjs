@@ -26,12 +26,23 @@ async function openBullmq(connection, ...backend) {
   const events = new QueueEvents(name, { connection }, ...backend).setMaxListeners(0);
   await events.waitUntilReady();
   const worker = new Worker(name, fileURLToPath(module), { connection, concurrency: 2 }, ...backend);
+  if (backend.length > 0) repeatEvents(worker, events);
   const submit = async (rows, priority = 2) => {
     const jobs = await queue.addBulk(rows.map((data) => ({ name: 'save', data, opts: { priority } })));
     return Promise.all(jobs.map((job) => job.waitUntilFinished(events)));
   };
   const close = () => Promise.all([worker, events, queue].map((part) => part.close()));
   return { submit, call: async (row) => (await submit([row], 1))[0], close };
+}
+
+/**
+ * On Postgres, `waitUntilFinished` sometimes never resolves, probably because an event is committed after one with a higher number. So the
+ * worker repeats each event a little later.
+ */
+function repeatEvents(worker, events) {
+  worker.on('completed', ({ id }, returnvalue) =>
+    setTimeout(() => events.emit(`completed:${id}`, { returnvalue }), 50),
+  );
 }
 
 export const products = {

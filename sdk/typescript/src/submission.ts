@@ -29,6 +29,8 @@ export function assembleSubmission(
   { fields, archive }: PackedCode,
   lines?: readonly string[],
 ): object {
+  if (archive === undefined && lines !== undefined && isSmallSharingJob(options, lines))
+    return { ...options, code: fields, input: { items: lines.map((line): unknown => JSON.parse(line)) } };
   const spec = { ...options, code: fields, ...(lines && { input: { format: 'ndjson' } }) };
   if (lines === undefined && archive === undefined) return spec;
   const form = new FormData();
@@ -36,6 +38,14 @@ export function assembleSubmission(
   if (archive) form.append('code', archive, 'code.zip');
   if (lines) form.append('input', new Blob([lines.map((line) => `${line}\n`).join('')]), 'items.ndjson');
   return form;
+}
+
+/** Maximum length of the items that travel in the JSON of a submission (characters). */
+const inlineCharsMax = 64 * 1024;
+
+/** Writing and parsing a form would be a noticeable part of the cost of such a job. */
+function isSmallSharingJob({ shareWorkers }: { readonly shareWorkers?: boolean }, lines: readonly string[]): boolean {
+  return shareWorkers === true && lines.reduce((sum, line) => sum + line.length + 1, 0) <= inlineCharsMax;
 }
 
 /** Returns the field `code` of a submission, and the archive of a script that has further files. */

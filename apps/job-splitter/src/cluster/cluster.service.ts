@@ -26,6 +26,7 @@ import {
 import { type NodeId, type Clock, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS, CLOCK } from '@das/platform';
 import { type ServiceBus, requestPages } from '@das/messaging';
+import { shareResult } from '../shared/shared-result.js';
 import { readNodeRows, viewMembers, viewRows, type NodeRows, type Observations } from './node-views.js';
 
 /** Timeout for the reply of one service, in milliseconds. */
@@ -35,6 +36,8 @@ const checksMs = 12_000;
 const executorHealth = defineHealth('executor');
 /** The nodes of a large cluster are cached for this time per node (ms). So reading them takes the same share of the CPU at any size. */
 const cachedMsPerNode = 1;
+/** Maximum age of the result of `readRecentNodes` (ms). */
+const recentMs = 1_000;
 
 export type LeaderView = ReplyOf<typeof getLeader>;
 
@@ -52,11 +55,20 @@ export class ClusterService {
   /** The last list that the store has returned. It serves during an outage of the database. */
   #rows: NodeRows | undefined;
 
+  /** Like {@link readNodes}, but all calls within a second share one read. */
+  readonly readRecentNodes: () => Promise<ClusterView>;
+
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(CLOCK) private readonly clock: Pick<Clock, 'monotonic'>,
-  ) {}
+  ) {
+    this.readRecentNodes = shareResult(
+      clock,
+      () => recentMs,
+      () => this.readNodes(),
+    );
+  }
 
   /**
    * Returns all nodes with their load, and the leader with its term. The result contains no load if the telemetry service does not reply,

@@ -26,6 +26,7 @@ import {
   knownNewOptions,
   listNewOptions,
 } from '@das/contracts';
+import { succeeds } from '@das/kernel';
 import { BUS, serviceNames } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import type { Caller } from '../shared/caller.js';
@@ -150,19 +151,35 @@ export class NodesService {
     });
   }
 
-  /** @throws Fault NODE_NONE_FITS if nodes of an older version prevent an option; a retryable Fault if the nodes are unknown. */
-  async checkOptions(options: JobOptions): Promise<void> {
-    // A submission has further fields, which are no options.
-    const used = knownNewOptions.filter((name) => listNewOptions(options).includes(name));
-    if (used.length > 0) checkKnownOptions(used, options, (await this.cluster.readNodes()).nodes);
+  /**
+   * Checks that the nodes permit the limits of a job and know its options. Jobs that share workers are many and small, and a list of nodes
+   * would be a large part of their cost. So a recent list can accept them, but only a new one refuses them.
+   * @throws Fault NODE_NONE_FITS with the reason; a retryable Fault if the nodes are unknown.
+   */
+  async checkNeeds(options: JobOptions): Promise<void> {
+    const check = async (read: ReadNodes): Promise<void> => {
+      await checkLimits(options, read);
+      await checkOptions(options, read);
+    };
+    if (options.shareWorkers === true && (await succeeds(check(this.cluster.readRecentNodes)))) return;
+    await check(() => this.cluster.readNodes());
   }
+}
 
-  /** @throws Fault NODE_NONE_FITS if no node of the placement permits the limits and has the slots and GPUs. */
-  async checkLimits(options: JobOptions): Promise<void> {
-    if ((options.limits ?? options.cpus ?? options.gpus) === undefined) return;
-    const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    checkPermittedLimits(options, nodes);
-  }
+type ReadNodes = () => Promise<{ readonly nodes: readonly NodeView[] }>;
+
+/** @throws Fault NODE_NONE_FITS if nodes of an older version prevent an option; a retryable Fault if the nodes are unknown. */
+async function checkOptions(options: JobOptions, read: ReadNodes): Promise<void> {
+  // A submission has further fields, which are no options.
+  const used = knownNewOptions.filter((name) => listNewOptions(options).includes(name));
+  if (used.length > 0) checkKnownOptions(used, options, (await read()).nodes);
+}
+
+/** @throws Fault NODE_NONE_FITS if no node of the placement permits the limits and has the slots and GPUs. */
+async function checkLimits(options: JobOptions, read: ReadNodes): Promise<void> {
+  if ((options.limits ?? options.cpus ?? options.gpus) === undefined) return;
+  const { nodes } = await read().catch(() => ({ nodes: [] }));
+  checkPermittedLimits(options, nodes);
 }
 
 function createUnknownNodeFault(word: string, nodes: readonly NodeView[]): Fault {

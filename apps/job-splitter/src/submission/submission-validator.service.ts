@@ -45,8 +45,7 @@ export class SubmissionValidatorService {
 
   private async checkNodes(submission: CheckedSubmission): Promise<readonly string[]> {
     const notes = await this.nodes.checkPlacement(submission, submission.command?.once === true);
-    await this.nodes.checkLimits(submission);
-    await this.nodes.checkOptions(submission);
+    await this.nodes.checkNeeds(submission);
     if (getMode(submission) === 'sandbox') await this.nodes.checkFolders(submission);
     return notes;
   }

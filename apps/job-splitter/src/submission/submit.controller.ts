@@ -102,10 +102,11 @@ export class SubmitController {
     const request = response.req;
     const waitMs = wait === undefined ? 0 : parseWait(wait);
     const job = this.submitter.createJobId();
+    const summary = new InputSummary();
+    if (waitMs === 0) return sendCreated(await this.accept(request, submit, job, summary), response, summary);
     // Listen for the end of the job before the job is created. A short job may end before this node learns that the job was created.
     const signal = this.signals.expect(job);
     try {
-      const summary = new InputSummary();
       const record = await this.accept(request, submit, job, summary);
       const waiting = { waitMs, result: results || accepts(request, ndjson) || prefersText(request), summary };
       if (record.spec.job === job) await this.answer(record, signal, waiting, response);
@@ -133,12 +134,9 @@ export class SubmitController {
     { waitMs, result, summary }: Waiting,
     response: Response,
   ): Promise<void> {
-    const { job } = record.spec;
-    response.setHeader('Location', `/v1/jobs/${job}`);
-    if (waitMs > 0 && result)
-      await this.answerResult(await this.jobs.waitForEndedRecord(record, signal, waitMs), signal, response);
-    else if (waitMs > 0) sendView(await this.jobs.waitForEnd(job, signal, waitMs), response, summary);
-    else sendView({ record, counts: undefined }, response, summary);
+    setLocation(record, response);
+    if (result) await this.answerResult(await this.jobs.waitForEndedRecord(record, signal, waitMs), signal, response);
+    else sendView(await this.jobs.waitForEnd(record.spec.job, signal, waitMs), response, summary);
   }
 
   private async accept(request: Request, submit: Submit, job: JobId, summary: InputSummary): Promise<JobRecord> {
@@ -187,6 +185,15 @@ function readExactly({ json }: CallContext): object {
 /** Returns whether the `Accept` header names the type. A header that accepts any type does not count. */
 function accepts(request: Request, type: string): boolean {
   return (request.get('accept') ?? '').toLowerCase().includes(type);
+}
+
+function setLocation({ spec }: JobRecord, response: Response): void {
+  response.setHeader('Location', `/v1/jobs/${spec.job}`);
+}
+
+function sendCreated(record: JobRecord, response: Response, summary: InputSummary): void {
+  setLocation(record, response);
+  sendView({ record, counts: undefined }, response, summary);
 }
 
 function sendView({ record, counts }: JobWithCounts, response: Response, summary?: InputSummary): void {

@@ -32,7 +32,7 @@ const assigned = attemptRefSchema.extend({
   mayEndJob: z
     .boolean()
     .optional()
-    .describe('no other part is open and no step follows, so the commit of this part may complete the job'),
+    .describe('this may be the last open part and no step follows, so its commit may complete the job'),
   remoteUse: remoteUseSchema
     .optional()
     .describe('the node may run the part remotely; after `trial`, it returns the part if an item fails'),

@@ -3,7 +3,7 @@ import { type SlotHistoryView, getJob, slotHistory, type RequestOf } from '@das/
 import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
-import { shareResult, getOrCreate } from '../shared-result.js';
+import { shareResult, getOrCreate } from '../../shared/shared-result.js';
 
 type HistoryMinutes = RequestOf<typeof slotHistory>['minutes'];
 

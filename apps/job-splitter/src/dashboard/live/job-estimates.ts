@@ -1,7 +1,7 @@
 import type { Clock, JobId } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { LRUCache } from 'lru-cache';
-import { type ToAgeMax, getOrCreate, shareResult } from '../shared-result.js';
+import { type ToAgeMax, getOrCreate, shareResult } from '../../shared/shared-result.js';
 
 /** Maximum number of jobs whose estimate is cached. */
 const jobsMax = 200;

@@ -3,7 +3,7 @@ import type { JobId } from '@das/kernel';
 import { toJobChanges } from './job-changes.js';
 import { type RowContext, toRow } from './job-row.js';
 import { ProgressRates } from './progress-rates.js';
-import { shareResult } from '../shared-result.js';
+import { shareResult } from '../../shared/shared-result.js';
 
 const stored = (change: Partial<StoredRow> = {}): StoredRow => ({
   job: 'j' as JobId,

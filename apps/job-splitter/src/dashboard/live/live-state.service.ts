@@ -32,7 +32,7 @@ import { JobEstimates } from './job-estimates.js';
 import { toRow } from './job-row.js';
 import { selectWatched } from './watched-nodes.js';
 import { ProgressRates } from './progress-rates.js';
-import { type ToAgeMax, getOrCreate, shareResult } from '../shared-result.js';
+import { type ToAgeMax, getOrCreate, shareResult } from '../../shared/shared-result.js';
 
 /** Time for which a result is cached for all open pages (ms). It is shorter than the interval of their updates, so each update has new data. */
 const sharedMs = 900;

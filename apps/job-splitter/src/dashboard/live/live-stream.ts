@@ -3,7 +3,7 @@ import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import type { TextSink } from '../../shared/streaming.js';
 import type { ClusterState, LiveStateService } from './live-state.service.js';
 import { type RecentAttempts, findSpansEvent } from '../timeline/running-spans.js';
-import { convertOnce } from '../shared-result.js';
+import { convertOnce } from '../../shared/shared-result.js';
 import type { TimelinesService } from '../timeline/timelines.service.js';
 
 /** The subjects that a web page watches. */

@@ -20,7 +20,7 @@ import type { ReportTimeline } from './report-notes.js';
 import { createReport } from './report.js';
 import { type RecentAttempts, addRunning } from './running-spans.js';
 import { JobEndWatch } from '../job-end-watch.js';
-import { type ToAgeMax, convertOnce, getOrCreate, shareResult } from '../shared-result.js';
+import { type ToAgeMax, convertOnce, getOrCreate, shareResult } from '../../shared/shared-result.js';
 
 /**
  * Timeouts for reading a timeline. Reading 1,000,000 parts takes about two seconds if the machine is otherwise idle. An earlier second try

@@ -64,31 +64,37 @@ export class ResultsController {
 
   @Serves(api.getResults)
   async get({ job, partial, waitMs }: RequestOf<typeof api.getResults>) {
-    const record = await this.waitForEnd(job, partial ? 0 : waitMs);
+    const { record, announced } = await this.waitForEnd(job, partial ? 0 : waitMs);
     if (partial) return new Pages((cursor) => this.partial.readPage(record, cursor));
-    const read = (cursor: string | undefined) => this.readPage(record, cursor);
+    const read = (cursor: string | undefined) => this.readPage(record, cursor, announced);
     return new Pages(read, { toText: (pages) => this.output.chooseText(withResult(record))(pages) });
   }
 
   @Serves(api.getValues)
   async getValues({ job, waitMs, cursor }: RequestOf<typeof api.getValues>) {
-    const record = await this.waitForEnd(job, waitMs);
+    const { record } = await this.waitForEnd(job, waitMs);
     return readValuePage((page) => this.readPage(record, page), cursor);
   }
 
-  private async readPage(record: JobRecord, cursor: string | undefined) {
-    const page = await this.results.readPage(record, cursor);
+  private async readPage(record: JobRecord, cursor: string | undefined, announced?: string) {
+    const page =
+      announced !== undefined && cursor === undefined
+        ? { bytes: Buffer.from(announced), next: undefined }
+        : await this.results.readPage(record, cursor);
     this.metrics.count('das_results_bytes_total', page.bytes.length);
     return page;
   }
 
-  private async waitForEnd(id: string, waitMs: number): Promise<JobRecord> {
-    if (waitMs === 0) return (await this.store.readJob(id)).record;
+  /** `announced` is the complete result, if it is small and has arrived with the end of the job (ADR 12). */
+  private async waitForEnd(id: string, waitMs: number): Promise<{ record: JobRecord; announced?: string | undefined }> {
+    if (waitMs === 0) return this.store.readJob(id);
     const job = await this.store.resolve(id);
     const signal = this.signals.expect(job);
     try {
       const { record } = await this.store.readJob(job);
-      return isJobEnded(record.state) ? record : await this.jobs.waitForEndedRecord(record, signal, waitMs);
+      if (isJobEnded(record.state)) return { record };
+      const ended = await this.jobs.waitForEndedRecord(record, signal, waitMs);
+      return { record: ended, announced: ended.state === 'succeeded' ? signal.result : undefined };
     } finally {
       signal.close();
     }

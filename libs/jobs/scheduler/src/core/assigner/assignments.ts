@@ -14,6 +14,15 @@ function isLast({ record, parts }: TrackedJob, { kind }: TrackedPart): boolean {
   return canEndWith(record, kind);
 }
 
+/** A job with less work has few parts, so their commits hardly wait for each other if each of them locks the job (ms). */
+const shortJobMs = 1_000;
+
+/** The parts of a short job run at the same time, so any of them can be the last one. */
+function isOfShortJob({ earlierTimes }: AssignerState, { record }: TrackedJob, { kind }: TrackedPart): boolean {
+  const workMs = record.items * (earlierTimes.find(record.spec) ?? Infinity);
+  return kind === 'map' && workMs <= shortJobMs && canEndWith(record, kind);
+}
+
 /**
  * Ratio of the time slice of a part to the expected duration of the part. It is small, so that a slow slot soon returns the items that it
  * has not started. Other slots then run these items.
@@ -63,7 +72,7 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     ...(needsJobSlots(job) && { jobSlot: live.jobSlot }),
     ...(live.gpus > 0 && { gpus: live.gpus }),
     ...job.extension?.describeAttempt(live).sent,
-    ...(isLast(job, part) && { mayEndJob: true }),
+    ...((isLast(job, part) || isOfShortJob(state, job, part)) && { mayEndJob: true }),
   };
   if (kind !== 'map') return { ...common, kind };
   const lines = job.input.selectLines(from, to);

@@ -9,17 +9,22 @@ function createJob(id: string, items: number, workerKey?: string, context?: JobS
 }
 
 /** Returns the first parts of a job on two slots, after a job whose items took 5 ms. */
-function listFirstParts(earlier: ReturnType<typeof createJob>, later: ReturnType<typeof createJob>): string[] {
+function listFirstParts(earlier: ReturnType<typeof createJob>, later: ReturnType<typeof createJob>) {
   const cluster = new Scenario();
   const heartbeat = { ...createHeartbeat(parseNodeId('node-1'), 2, []), newOptions: [...knownNewOptions] };
   cluster.do({ kind: 'heartbeat', heartbeat });
   cluster.finish(cluster.load(earlier).attempts[0]!, { busyMs: 5 });
-  return cluster.load(later).attempts.map(({ part }) => part);
+  return cluster
+    .load(later)
+    .sends.flatMap(({ assignments }) => assignments.map(({ part, mayEndJob }) => [part, mayEndJob]));
 }
 
 describe('the time per item of an earlier job', () => {
-  it('gives a small job with the same work one part for each slot', () => {
-    expect(listFirstParts(createJob('a', 1, 'k'), createJob('b', 10, 'k'))).toEqual(['map:0-5', 'map:5-10']);
+  it('gives a small job with the same work one part for each slot, each of which may end the job', () => {
+    expect(listFirstParts(createJob('a', 1, 'k'), createJob('b', 10, 'k'))).toEqual([
+      ['map:0-5', true],
+      ['map:5-10', true],
+    ]);
   });
 
   it.each([
@@ -28,7 +33,10 @@ describe('the time per item of an earlier job', () => {
     ['has another context', createJob('a', 1, 'k', { name: 'save' }), createJob('b', 10, 'k', { name: 'render' })],
     ['does not share workers', createJob('a', 1), createJob('b', 10)],
   ])('does not affect a job that %s', (_, earlier, later) => {
-    expect(listFirstParts(earlier, later)).toEqual(['map:0-1', 'map:1-3']);
+    expect(listFirstParts(earlier, later)).toEqual([
+      ['map:0-1', undefined],
+      ['map:1-3', undefined],
+    ]);
   });
 
   it('is forgotten first if it is the oldest', () => {
