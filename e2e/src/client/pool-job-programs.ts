@@ -40,6 +40,8 @@ await pool.close();
 workers.add(await replica.run('getWorker')).add(...(await run(replica.submit('getWorker', [1]))));
 const uploads = Array.from({ length: 30 }, (_, upload) => Array.from({ length: upload }, (_, id) => ({ id, count: upload })));
 deepStrictEqual(await Promise.all(uploads.map((upload) => run(replica.submit('price', upload)))), uploads.map((upload) => upload.map(local.price)));
+const odd = [1e21, 2 ** 53 + 2, 5e-324, '\\ud800', '\\u0000', '12345678901234567890', { b: 1, 2: 2, a: [[]] }, null];
+for (const items of [odd, [...odd, 'x'.repeat(1e5)]]) deepStrictEqual(await run(replica.submit('echo', items)), items);
 print({ workers: workers.size, closed: await explain(pool.submit('echo', [1])) });`;
 
 const submitAndExit = `${head}

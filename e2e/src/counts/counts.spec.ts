@@ -55,6 +55,21 @@ it('a part costs the recorded calls', async () => {
   expectCounts('a part of one item', divideByParts(calls, parts));
 });
 
+it('a small job that shares workers costs the recorded calls', async () => {
+  const items = Array.from({ length: 10 }, (_, n) => n);
+  const upload = { code: script('def map(n):\n    return n\n'), input: { items }, shareWorkers: true };
+  const runJob = async (): Promise<void> => {
+    const response = await running.node(1).open(api.submitJob, { wait: '60s', results: true }, { upload });
+    expect(await response.text()).toBe(`${items.join('\n')}\n`);
+  };
+  // The first job starts the worker, and tells the leader how long an item takes.
+  await runJob();
+  const calls = await countCalls(running, async () => {
+    for (let count = 0; count < parts; count += 1) await runJob();
+  });
+  expectCounts('a job of 10 items that shares workers', divideByParts(calls, parts));
+});
+
 it.each([
   ['the files of one remote part', 1],
   ['the files of 64 remote parts at once', 64],

@@ -18,6 +18,12 @@ it('submits TypeScript in the language that the cluster knows', () => {
   });
 });
 
+it('sends the items of a job that shares workers in its JSON, unless they are large', () => {
+  const submit = (line: string) => createSubmission({ shareWorkers: true }, { language: 'python', text: '' }, [line]);
+  expect(submit('{"n":1}')).toMatchObject({ input: { items: [{ n: 1 }] } });
+  expect(submit(JSON.stringify('x'.repeat(100_000)))).toBeInstanceOf(FormData);
+});
+
 describe('a script with files', () => {
   const files = { 'lib/näme.py': 'ü = 1', 'data.bin': Uint8Array.of(65) };
 
