@@ -172,6 +172,7 @@ describe('das retry of a JavaScript program with packages', () => {
     const old = { code: { bundle: '0' }, command: { run: 'file' }, origin };
     stub.routes['GET /v1/jobs/j-1/submission'] = (_, response) => response.end(JSON.stringify(old));
     stub.routes['POST /v1/jobs/j-1/retry'] = stub.routes['POST /v1/jobs']!;
+    stub.routes['POST /v1/objects/missing'] = (_, response) => response.end('{"sha256":[]}');
     await stub.das(['retry', 'j-1', '--script', 'tool.mjs']);
     expect(stub.uploads[0]).toContain('"path":"job.py"');
   });

@@ -245,13 +245,19 @@ export async function withUsageError<T>(shown: string, action: () => Promise<T>,
   }
 }
 
-/** Uploads the large files of a bundle that the cluster does not store yet. @throws ProblemError, NoClusterError, UsageError. */
+/** Uploads the layer and the large files of a bundle, unless the cluster has them. @throws ProblemError, NoClusterError, UsageError. */
 export async function sendLargeFiles(
   client: ClusterClient,
-  { objects }: LocalBundle,
+  bundle: LocalBundle,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<void> {
-  const { files, bytes } = await sendObjects(client, objects, '--include', signal);
+  const layerDigest = bundle.files.find(({ isLayer }) => isLayer)?.digest;
+  const layers = bundle.objects.filter(({ sha256 }) => sha256 === layerDigest);
+  const packages = await sendObjects(client, layers, 'SCRIPT', signal);
+  // The note explains a delay, which small packages do not cause.
+  if (packages.bytes > limits.pageBytesMax) client.note(`sent the npm packages (${formatBytes(packages.bytes)})`);
+  const large = bundle.objects.filter((object) => !layers.includes(object));
+  const { files, bytes } = await sendObjects(client, large, '--include', signal);
   if (files > 0) client.note(`sent ${formatCount(files, 'included file')} (${formatBytes(bytes)})`);
 }
 
