@@ -60,8 +60,8 @@ function openPool(file, { concurrency = 1, ...options } = {}) {
     piscina.on('error', () => {});
     return (task, signal) => piscina.run(task, { signal });
   }
-  // On a single node, the next call gets the same worker if that still exists.
-  const place = product === 'sandbox' ? { sandbox: true, env: [], placement: { name: ['node-2'] } } : { placement: { name: ['node-1'] } };
+  // On a single node, the next call gets the same worker if that still exists. The variable keeps pools from sharing workers.
+  const place = product === 'sandbox' ? { sandbox: true, env: { POOL: crypto.randomUUID() }, placement: { name: ['node-2'] } } : { placement: { name: ['node-1'] } };
   const pool = das.pool(url, { concurrency, ...options, ...place });
   return (task, signal) => pool.with({ signal }).run('default', task);
 }

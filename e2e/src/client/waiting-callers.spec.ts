@@ -120,7 +120,7 @@ async function runWhileBusy(act: () => Promise<void>): Promise<void> {
 describe.each(clients)('a pool of the %s client', (_, words) => {
   const expectResults = async () => expect(await project.run([...words], getEnv())).toBe('2 4 8\n');
 
-  it('runs its calls and those of nested pools while a background job has all slots', () =>
+  it('runs its own calls and the calls of nested pools while a background job has all slots', () =>
     runWhileBusy(expectResults));
   it('lends its slot to the pools that its calls open', expectResults);
 });

@@ -89,6 +89,14 @@ describe('a pool on a node without a free slot', () => {
     expect(listAssigned(cluster.finish({ ...first!, node }))).toMatchObject([{ from: 1, isExtra: true }]);
   });
 
+  it('also gets one if it is a workspace job', () => {
+    const cluster = Scenario.withNode(1);
+    cluster.sendHeartbeat('node-2', 1);
+    cluster.load(createJob('background'));
+    const workspace = { id: 'a'.repeat(64), ownNodes: [node], mayRunRemotely: true };
+    expect(listExtras(cluster.load(createPool('pool', {}, { workspace })))).toEqual(['pool']);
+  });
+
   it('prefers its contact node, unless that has returned the part', () => {
     const cluster = Scenario.withNode(1);
     cluster.sendHeartbeat('node-2', 1);
@@ -135,6 +143,13 @@ describe('the extra attempts of a node', () => {
     cluster.load(createJob('large', { priority: 1_000, limits: { memoryBytes: 3 * gib } }));
     expect(remove(cluster, 'background').attempts).toEqual([]);
     expect(cluster.wait(500).finish(extra!).attempts).toMatchObject([{ job: 'large' }]);
+  });
+
+  it('reserve no memory on a node that is kept for a wide attempt', () => {
+    const cluster = createBusyCluster(2, { concurrency: 1 });
+    cluster.load(createJob('wide', { cpus: 2, priority: 1_000 }));
+    expect(cluster.load(createPool('limited', { limits: { memoryBytes: gib } })).attempts).toEqual([]);
+    expect(listExtras(cluster.load(createPool('unlimited')))).toEqual(['unlimited']);
   });
 
   it('need a free GPU for which no job waits', () => {
