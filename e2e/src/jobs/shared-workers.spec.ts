@@ -119,7 +119,7 @@ it('no client can choose or see a worker key', async () => {
   const { id, code } = await runJob(ann, submission);
   const paths = ['', '/submission', '/parts', '/events', '/timeline', '/report'].map((path) => `/v1/jobs/${id}${path}`);
   const replies = await Promise.all([...paths, '/v1/jobs?limit=1'].map(async (path) => (await ann.get(path)).text()));
-  expect(new Set(replies.join().match(/[0-9a-f]{64}/g))).toEqual(new Set([code.digest]));
+  expect(new Set(replies.join().match(/[0-9a-f]{64}/g))).toEqual(new Set([code?.digest]));
 });
 
 it.each([

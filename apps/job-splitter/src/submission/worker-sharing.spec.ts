@@ -14,7 +14,7 @@ const spec = {
   params: { a: 1, b: 2 },
   options: { shareWorkers: true, retries: 2, tolerate: 0, priority: 10, buckets: 1 },
   contact: 'n1',
-} as JobSpec;
+} as unknown as JobSpec;
 
 const key = deriveWorkerKey(spec, undefined);
 const changeOptions = (options: object): JobSpec => ({ ...spec, options: { ...spec.options, ...options } });

@@ -2,7 +2,7 @@
 export type EvictionCause = 'memory' | 'count';
 
 /** Number of replaced workers after which a user should know about it. */
-export const restartsBeforeWarning = 3;
+const restartsBeforeWarning = 3;
 /** Evictions that are further apart than this are no repetition (ms). */
 export const evictionsApartMs = 300_000;
 /** Maximum number of bindings that are remembered. */
