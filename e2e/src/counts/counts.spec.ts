@@ -62,7 +62,7 @@ it('a small job that shares workers costs the recorded calls', async () => {
     const response = await running.node(1).open(api.submitJob, { wait: '60s', results: true }, { upload });
     expect(await response.text()).toBe(`${items.join('\n')}\n`);
   };
-  // The first job starts the worker, and tells the leader how long an item takes.
+  // The first job starts the worker, and gives the leader the time per item.
   await runJob();
   const calls = await countCalls(running, async () => {
     for (let count = 0; count < parts; count += 1) await runJob();

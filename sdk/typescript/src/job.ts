@@ -1,4 +1,5 @@
 import {
+  type ClusterClient,
   type CompletedItem,
   ProblemError,
   followCompleted,
@@ -7,24 +8,30 @@ import {
   splitLines,
 } from '@das/api-client';
 import { type Failure, type JobEvent, type JobView, api } from '@das/contracts';
-import type { Connection } from './connection.js';
 import { ItemError, JobError } from './errors.js';
 import { type CodeFacts, explainFailure } from './hints.js';
-import { isEnvelope, isPoolJob } from './pool/job-format.js';
+import { type Envelope, isEnvelope, isPoolJob } from './pool/job-format.js';
 import type { Settled, WaitOptions } from './types.js';
 
 /** After this time, a wait for results follows the events of the job (ms). */
 const smallJobMsMax = 5_000;
 
+/** The members of `Connection` that a job uses. That class opens pools, which return jobs, so this file cannot import it. */
+interface JobConnection extends ClusterClient {
+  run<T>(signal: AbortSignal | undefined, work: (stop: AbortController) => Promise<T>): Promise<T>;
+  stream<T>(signal: AbortSignal | undefined, read: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T, void>;
+  openEnvelope(envelope: Envelope, signal: AbortSignal): Promise<unknown>;
+}
+
 /** A job in the cluster. It runs without this process, and any client can get it by its ID. */
 export class Job<Result = unknown> {
   readonly id: string;
-  readonly #connection: Connection;
+  readonly #connection: JobConnection;
   readonly #facts: CodeFacts;
   #isPoolJob: boolean | undefined;
 
   /** @internal */
-  constructor(connection: Connection, id: string, facts: CodeFacts = {}) {
+  constructor(connection: JobConnection, id: string, facts: CodeFacts = {}) {
     this.id = id;
     this.#connection = connection;
     this.#facts = facts;

@@ -130,7 +130,7 @@ export interface PoolMapOptions extends CallOptions {
   readonly readAhead?: number | undefined;
 }
 
-/** The options of `Pool.submit`. They replace those of the pool. Options for the workers, such as `env` and `limits`, belong to the pool. */
+/** The options of `Pool.submit`. They take precedence over the options of the pool. Options for the workers, such as `env` and `limits`, belong to the pool. */
 export interface PoolSubmitOptions extends Pick<
   JobOptions,
   | 'name'
