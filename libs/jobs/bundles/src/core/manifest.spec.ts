@@ -85,6 +85,15 @@ describe('formatManifest and parseManifest', () => {
       expect(() => parseManifest(changed)).toThrow(InvalidBundleError);
   });
 
+  it('count the lines before they read one', () => {
+    expect(() => parseManifest(`das-bundle-1${'\n'.repeat(160_000_000)}`, 'layer')).toThrow('files');
+  });
+
+  it('accept only names that a file system can store', () => {
+    expect(findPathProblem(`${'a'.repeat(255)}/${'ä'.repeat(127)}`)).toBeUndefined();
+    expect(findPathProblem(`a/${'ä'.repeat(128)}`)).toBe('a name in the path has more than 255 bytes');
+  });
+
   it('findCaseConflicts returns paths that differ only in case', () => {
     expect(findCaseConflicts(['a.py', 'b.py', 'A.py'])).toEqual([['a.py', 'A.py']]);
   });

@@ -82,7 +82,9 @@ const line = /^([x-]|d(?= @)) (@?)([0-9a-f]{64}) (0|[1-9]\d{0,10}) (.+)$/;
 
 /** Reads a manifest. @throws InvalidBundleError if {@link formatManifest} cannot have written this text. */
 export function parseManifest(text: string, kind: BundleKind = 'bundle'): BundleFile[] {
-  const [first, ...lines] = text.split('\n');
+  // Without a limit, a text of many line breaks would need an array that ends the process.
+  const [first, ...lines] = text.split('\n', limits.bundleFilesMax + 3);
+  checkCount(lines.length - 1);
   if (first !== format || lines.pop() !== '')
     throw new InvalidBundleError('the manifest has an unknown format', format);
   const files = lines.map((entry) => {

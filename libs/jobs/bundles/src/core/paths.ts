@@ -3,6 +3,9 @@ import { limits } from '@das/contracts';
 /** Control characters. A path must not contain them, because a line break in a path could add a line to the manifest. */
 const controls = /[\u0000-\u001f\u007f]/;
 
+/** The file systems of Linux accept no longer name (bytes). */
+const nameBytesMax = 255;
+
 /**
  * Returns the reason why a path is invalid in a bundle, or undefined if the path is valid. The files of a bundle are unpacked into a
  * folder, so the path must not lead out of that folder.
@@ -17,8 +20,13 @@ export function findPathProblem(path: string): string | undefined {
   const parts = path.split('/');
   if (parts.includes('..')) return 'the path leaves the bundle (..)';
   if (parts.includes('.') || parts.includes('')) return 'the path has an empty part or a part "."';
+  if (parts.some(isNameTooLong)) return `a name in the path has more than ${nameBytesMax} bytes`;
   return undefined;
 }
+
+/** A unit of UTF-16 needs at most three bytes, so most names need not be encoded. */
+const isNameTooLong = (name: string): boolean =>
+  3 * name.length > nameBytesMax && new TextEncoder().encode(name).length > nameBytesMax;
 
 /** Returns the path in Unicode NFC and without `./` at its start. File systems encode accents differently, and some archives add `./`. */
 export const normalizePath = (path: string): string => path.normalize('NFC').replace(/^(?:\.\/)+/, '');
