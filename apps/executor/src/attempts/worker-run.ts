@@ -102,7 +102,7 @@ export class WorkerRun {
       generation: assignment.generation,
       python: spec.options.python,
       gpus: spec.options.gpus,
-      key: spec.workerKey,
+      owner: spec.owner,
       keepMs: spec.workerKey === undefined ? getOpenInput(spec)?.idleMs : sharedIdleMs,
       // Only a failure in a reused worker causes a try beyond the retries of the job.
       needsNewWorker: assignment.tries > spec.options.retries,

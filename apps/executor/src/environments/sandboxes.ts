@@ -8,6 +8,7 @@ import { JobLogsService } from '../output/job-logs.service.js';
 import { type WorkerSetup, nameMaskedVariables } from '@das/environments';
 import { VariablesService } from '../workers/variables.service.js';
 import { WorkersService } from '../workers/workers.service.js';
+import { findWorkerKey } from './worker-key.js';
 
 // A process can read its umask only by setting another one.
 const nodeUmask = process.umask(0o077);
@@ -33,7 +34,7 @@ export class Sandboxes {
     const masked = spec.command === undefined && nameMaskedVariables(Object.keys(env ?? {}));
     const grantFolders = (read ?? write) && (() => folders.grant(spec.job, { read, write }));
     return {
-      binding: { network, venv, grantFolders },
+      binding: { network, venv, grantFolders, key: await findWorkerKey(spec) },
       script: {
         env: { ...(cpus !== undefined && createThreadEnvironment(cpus)), ...env, ...masked },
         ...(write !== undefined && { umask: nodeUmask }),

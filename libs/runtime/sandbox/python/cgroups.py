@@ -30,7 +30,7 @@ class Cgroups:
         # Cgroups of ended workers that still contain processes.
         self._left = []
         # The limit for all workers together, and the memory of the idle workers, by which it is higher (bytes).
-        self._total = None
+        self.total = 0
         self._idle_bytes = 0
 
     def list_limited(self) -> list[str]:
@@ -48,7 +48,7 @@ class Cgroups:
         longer count as limited. Returns True if a hierarchy has failed for the first time."""
         failed = len(self._failed)
         if 'total' in limits:
-            self._total = limits['total']['memoryBytes']
+            self.total = limits['total']['memoryBytes']
         for group in self._groups:
             try:
                 enter(group, pid, limits, self._idle_bytes)
@@ -68,15 +68,17 @@ class Cgroups:
         groups = [group for group in self._groups if 'memory' in group.controllers]
         return {pid: sum(group.measure(pid) for group in groups) for pid in pids}
 
-    def raise_total(self, idle_bytes: int) -> None:
-        """Lets all workers together use this much more than their limit. Cgroups v1 refuse a limit below the current
-        use. The old one then stays until the next call."""
-        if self._total is None or idle_bytes == self._idle_bytes:
-            return
-        with contextlib.suppress(OSError):
-            for group in self._groups:
-                group.limit_total(self._total + idle_bytes)
+    def raise_total(self, idle_bytes: int) -> bool:
+        """Lets all workers together use this much more than their limit. Returns False if the kernel has refused that,
+        so that the old limit stays."""
+        if self.total > 0 and idle_bytes != self._idle_bytes:
+            try:
+                for group in self._groups:
+                    group.limit_total(self.total + idle_bytes)
+            except OSError:
+                return False
             self._idle_bytes = idle_bytes
+        return True
 
     def limit_hits(self, pid: int) -> dict[str, int]:
         """Returns how often a limit was exceeded: {'memory': n, 'processes': n}."""

@@ -88,10 +88,14 @@ class MemoryWatch:
         while sum(sizes.values()) > limit:
             worker, pid = max(sizes, key=sizes.__getitem__)
             del sizes[worker, pid]
-            with contextlib.suppress(OSError):
-                os.kill(pid, signal.SIGKILL)
-                self.kills[worker] += 1
+            self.kill(worker, pid)
         return is_exceeded
+
+    def kill(self, worker: int, pid: int) -> None:
+        """Kills a process of a worker for its memory."""
+        with contextlib.suppress(OSError):
+            os.kill(pid, signal.SIGKILL)
+            self.kills[worker] += 1
 
 
 def measure_workers(workers: list[int]) -> dict[tuple[int, int], int]:

@@ -9,7 +9,7 @@ stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "
 {"limitHits": pid} | {"measure": [idle pids]} | {"spare": pid} | {"end": pid} | {"release": uid}
 stdout, lines of JSON. First, and after each change: {"cgroupLimits": the limited ones of "memory" and "processes",
 "reason": [why the others are not limited]}. Replies: {"claimed": id, "uid": n or null} | {"limited": pid} |
-{"limitHits": pid, "memory": n, "processes": n} | {"measured": [[pid, bytes]]} |
+{"limitHits": pid, "memory": n, "processes": n} | {"measured": [[pid, bytes]], "isLimitRaised": bool} |
 {"ended": pid, "memory": n, "processes": n}"""
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ import tempfile
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import cgroups
 import file_locks
+from cgroup import MEMORY_MORE
 from cgroup_files import family
 from das_sandbox.limits import kill_first, limit_process
 from das_sandbox.remove_folder import remove_folder
@@ -124,7 +125,7 @@ class Reaper:
         elif 'limitHits' in request:
             send({'limitHits': request['limitHits'], **self._count_limit_hits(request['limitHits'])})
         elif 'measure' in request:
-            send({'measured': list(self._measure(request['measure']).items())})
+            send(self._measure(request['measure']))
         elif 'end' in request:
             # Reads the counters of exceeded limits first, because they are deleted with the worker.
             limit_hits = self._count_limit_hits(request['end'])
@@ -150,14 +151,19 @@ class Reaper:
         if pid in self._watched and 'memory' not in self._cgroups.list_limited():
             self._memory.limit(pid, limits)
 
-    def _measure(self, idle: list[int]) -> dict[int, int]:
-        """Returns the memory of each worker (bytes), and raises the limit of all by the memory of the idle ones."""
+    def _measure(self, idle: list[int]) -> JsonObject:
+        """Measures the memory of each worker, and raises the limit of all by the memory of the idle ones."""
         has_cgroups = 'memory' in self._cgroups.list_limited()
         used = self._cgroups.measure(self._watched) if has_cgroups else self._memory.estimate(self._watched)
         idle_bytes = sum(used.get(pid, 0) for pid in idle)
-        self._cgroups.raise_total(idle_bytes)
         self._memory.idle_bytes = idle_bytes
-        return used
+        is_applied = self._cgroups.raise_total(idle_bytes)
+        running = {pid: size for pid, size in used.items() if pid not in idle}
+        # Cgroups v1 refuse a limit below the current use, where v2 would kill the largest process.
+        if not is_applied and sum(running.values()) > self._cgroups.total + MEMORY_MORE:
+            largest = max(running, key=running.__getitem__)
+            self._memory.kill(largest, largest)
+        return {'measured': list(used.items()), 'isLimitRaised': idle_bytes > 0 or not is_applied}
 
     def _count_limit_hits(self, pid: int) -> dict[str, int]:
         hits = self._cgroups.limit_hits(pid)

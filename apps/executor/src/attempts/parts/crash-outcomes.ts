@@ -70,8 +70,8 @@ export function withMemoryRetry(
 }
 
 /**
- * Gives one more try to an item that has crashed or run out of a resource in a worker of several jobs, because an earlier job may be the
- * cause. That try gets a new worker. An item with ordinary retries uses them first.
+ * Gives one more try to an item that has crashed, hung or run out of a resource in a worker of several jobs, because an earlier job may be
+ * the cause. That try gets a new worker. An item with ordinary retries uses them first.
  */
 export function withNewWorkerRetry<F extends Pick<ItemFailure, 'message' | 'retry'>>(
   { run, spec, assignment }: PartContext,
@@ -96,14 +96,17 @@ function toSharedOutcome(
   return toSharedCrashOutcome(range, next, running, failures);
 }
 
+/** The reasons to stop a worker that the files or the timers of an earlier job can cause. */
+const mayBeInherited = new Set<ExitCause['ended']>(['scratch', 'disk', 'stuck', 'wall']);
+
 function explainExit(context: PartContext, item: number, exit: Exit, cause: ExitCause): Failure {
   const itemText = findItemText(context, item);
   const failure = {
     ...createExitFailure(context.assignment.kind, item, exit, cause, context.run.bounds.words),
     ...(itemText !== undefined && { itemText }),
   };
-  if (cause.ended === 'scratch' || cause.ended === 'disk') return withNewWorkerRetry(context, failure);
-  if (cause.ended !== undefined) return failure;
+  if (cause.ended !== undefined)
+    return mayBeInherited.has(cause.ended) ? withNewWorkerRetry(context, failure) : failure;
   // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.
   return withNewWorkerRetry(context, withMemoryRetry(context, failure, cause.memory || exit.signal === 'SIGKILL'));
 }

@@ -67,8 +67,9 @@ describe('the last try of an item in a worker that other jobs have used', () => 
     [{ memory: true }, 'newWorker'],
     [{ reason: 'scratch' }, 'newWorker'],
     [{ reason: 'disk' }, 'newWorker'],
-    [{ reason: 'wall' }, undefined],
-    [{ reason: 'stuck' }, undefined],
+    [{ reason: 'wall' }, 'newWorker'],
+    [{ reason: 'stuck' }, 'newWorker'],
+    [{ reason: 'stepOutput' }, undefined],
     [{ reason: 'aborted' }, false],
   ])('is repeated after the end of the worker with %j: %s', async (details, retry) => {
     expect(await readRetries(createPart(undefined, undefined, reused), gone, details)).toEqual([retry]);

@@ -17,7 +17,7 @@ const replySchema = z.union([
   z.object({ ended: z.int(), ...counts }),
   z.object({ limitHits: z.int(), ...counts }),
   z.object({ limited: z.int() }),
-  z.object({ measured: z.array(z.tuple([z.int(), z.int()])) }),
+  z.object({ measured: z.array(z.tuple([z.int(), z.int()])), isLimitRaised: z.boolean() }),
   cgroupReplySchema,
 ]);
 type Reply = z.output<typeof replySchema>;
@@ -175,11 +175,13 @@ export class WorkerReaper {
 
   /**
    * Returns the memory of each worker and its child processes, by the ID of its process (bytes). Until the next call, the limit for all
-   * workers together is higher by the memory of the `idle` ones, so that no running item is killed for them.
+   * workers together is higher by the memory of the `idle` ones, so that no running item is killed for them. The kernel can refuse to lower it
+   * again, so the caller must repeat the call while `isLimitRaised` is true.
    */
-  async measure(idle: readonly number[]): Promise<Map<number, number>> {
+  async measure(idle: readonly number[]): Promise<{ bytesByPid: ReadonlyMap<number, number>; isLimitRaised: boolean }> {
     const reply = await this.#request({ measure: idle });
-    return new Map(reply !== undefined && 'measured' in reply ? reply.measured : []);
+    if (reply === undefined || !('measured' in reply)) return { bytesByPid: new Map(), isLimitRaised: false };
+    return { bytesByPid: new Map(reply.measured), isLimitRaised: reply.isLimitRaised };
   }
 
   /** Lets the processes that have left the process group of a worker outlive it. This has no effect on a worker with its own user ID. */

@@ -25,6 +25,14 @@ describe('the worker pool', () => {
     expect(listSurplusWorkers(workers, 1)).toEqual([]);
     expect(listSurplusWorkers([...many, idle('f1', undefined, 0)], 2)).toEqual(['w1', 'w0']);
   });
+  it('takes surplus workers from the user who has the most', () => {
+    const ofAnn = { ...idle('of ann', 'a', 0), owner: 'ann' };
+    const ofEve = Array.from({ length: countIdleMax(2) }, (_, n) => ({
+      ...idle(`w${n}`, `${n}`, n + 1),
+      owner: 'eve',
+    }));
+    expect(listSurplusWorkers([ofAnn, ...ofEve], 2)).toEqual(['w0']);
+  });
   it('counts a worker by its share of a slot', () => {
     const halves = Array.from({ length: 2 * countIdleMax(2) }, (_, n) => ({ ...idle(`w${n}`, 'a', n), share: 0.5 }));
     expect(listSurplusWorkers(halves, 2)).toEqual([]);

@@ -11,6 +11,8 @@ export interface IdleWorker<Id> {
   readonly keepMs?: number | undefined;
   /** The share of a slot that the worker has used. @default 1 */
   readonly share?: number | undefined;
+  /** The user of its last job. */
+  readonly owner?: string | undefined;
 }
 
 /** Time after which an unused bound worker is stopped (ms). */
@@ -33,11 +35,24 @@ export const listExpiredWorkers = <Id>(idle: readonly IdleWorker<Id>[], nowMs: n
     .filter(({ binding, idleSinceMs, keepMs = boundIdleMs }) => binding !== undefined && nowMs - idleSinceMs >= keepMs)
     .map(({ id }) => id);
 
-/** Returns the least recently used bound workers beyond {@link countIdleMax}. */
+/**
+ * Returns the bound workers beyond {@link countIdleMax}. Each user keeps the most recently used ones, and all users keep equally many if they
+ * have enough. So one user with many different jobs cannot displace the workers of the others.
+ */
 export function listSurplusWorkers<Id>(idle: readonly IdleWorker<Id>[], slots: number): Id[] {
-  const bound = sortNewestFirst(idle.filter((worker) => worker.binding !== undefined));
+  const bound = idle.filter((worker) => worker.binding !== undefined);
+  if (bound.length <= countIdleMax(slots)) return [];
+  const sharesByOwner = new Map<string | undefined, number>();
+  const ranked = sortNewestFirst(bound).map(({ id, owner, share = 1 }) => {
+    const rank = (sharesByOwner.get(owner) ?? 0) + share;
+    sharesByOwner.set(owner, rank);
+    return { id, share, rank };
+  });
   let used = 0;
-  return bound.filter(({ share = 1 }) => (used += share) > countIdleMax(slots)).map(({ id }) => id);
+  return ranked
+    .sort((a, b) => a.rank - b.rank)
+    .filter(({ share }) => (used += share) > countIdleMax(slots))
+    .map(({ id }) => id);
 }
 
 /** Time for which more jobs of a runtime are expected after one of its jobs has started (ms). */

@@ -13,22 +13,20 @@ export interface NodeMemory {
   readonly readAvailableBytes: () => number;
 }
 
-type WatchedPool = Pick<WorkerPool, 'listUnused' | 'isBusy' | 'evict'>;
+type WatchedPool = Pick<WorkerPool, 'listUnused' | 'evict'>;
 
 /** The changes of this time share one check (ms). */
 const delayMs = 10;
 
 /**
- * Stops idle workers when the running ones need their memory (ADR 163). It measures only if a node has idle workers, and only while
- * or just after an item runs. An item can grow faster than this watch reacts, so each measurement also raises the limit of the node by the memory of its idle workers.
+ * Stops idle workers when the running ones need their memory (ADR 163). An item can grow faster than this watch reacts, so each measurement
+ * also raises the limit of the node by the memory of its idle workers. The watch continues until that limit is the original one again.
  */
 export class IdleMemoryWatch {
   /** Set from the time at which a check is planned until it has ended. */
   #cancel: Cancel | undefined;
   #dueMs = 0;
   #isLimitRaised = false;
-  /** A part has begun or ended since the last measurement. */
-  #hasChanged = false;
   #isClosed = false;
 
   constructor(
@@ -36,10 +34,11 @@ export class IdleMemoryWatch {
     private readonly node: NodeMemory,
   ) {}
 
-  /** Must be called when a worker has begun or ended a part. */
-  noteChange(): void {
-    this.#hasChanged = true;
-    this.#schedule();
+  /** Must be called when a worker has become idle. */
+  schedule(): void {
+    const { clock } = this.node;
+    if (this.#isClosed) return;
+    this.#cancel ??= clock.callAfter(Math.max(delayMs, this.#dueMs - clock.monotonic()), () => void this.#check());
   }
 
   close(): void {
@@ -47,23 +46,16 @@ export class IdleMemoryWatch {
     this.#cancel?.();
   }
 
-  #schedule(): void {
-    const { clock } = this.node;
-    if (this.#isClosed) return;
-    this.#cancel ??= clock.callAfter(Math.max(delayMs, this.#dueMs - clock.monotonic()), () => void this.#check());
-  }
-
   async #check(): Promise<void> {
-    const unused = this.#listUnused();
-    const mayHaveGrown = this.#hasChanged || this.pools.some(({ isBusy }) => isBusy);
-    const isNeeded = unused.length > 0 ? mayHaveGrown : this.#isLimitRaised;
-    this.#hasChanged = false;
+    const pids = this.#listUnused().map(({ process }) => process.pid);
+    const isNeeded = pids.length > 0 || this.#isLimitRaised;
     if (isNeeded) {
-      this.#isLimitRaised = unused.length > 0;
-      this.#makeRoom(await this.node.reaper.measure(unused.map(({ process }) => process.pid)));
+      const { bytesByPid, isLimitRaised } = await this.node.reaper.measure(pids);
+      this.#isLimitRaised = isLimitRaised;
+      this.#makeRoom(bytesByPid);
     }
     this.#cancel = undefined;
-    if (isNeeded) this.#schedule();
+    if (isNeeded) this.schedule();
   }
 
   /** Lists the workers again, because one of them can have got a part during the measurement. */

@@ -19,12 +19,15 @@ let memory: Map<number, number>;
 /** The idle workers that each measurement has named. */
 let measurements: (readonly number[])[];
 let memoryHits: number;
+/** The kernel refuses to lower the limit of the node. */
+let isLimitStuck: boolean;
 
 beforeEach(async () => {
   clock = new FakeClock();
   memory = new Map();
   measurements = [];
   memoryHits = 0;
+  isLimitStuck = false;
   let pid = 4_000_000;
   start = await fakeStart(clock, () => new FakeProcess((pid += 1)));
   const reaper = {
@@ -32,7 +35,7 @@ beforeEach(async () => {
     limitHits: async () => ({ memory: memoryHits, processes: 0 }),
     measure: async (idle: readonly number[]) => {
       measurements.push(idle);
-      return memory;
+      return { bytesByPid: memory, isLimitRaised: idle.length > 0 || isLimitStuck };
     },
   };
   const pool = new WorkerPool({ ...start, reaper, slots: 1 });
@@ -131,12 +134,28 @@ describe('idle workers', () => {
     expect(measurements.at(-1)).toEqual([]);
   });
 
-  it('are measured once after the last part, and running workers not while none is idle', async () => {
-    const worker = await acquire('a');
+  it('are stopped if they grow beyond the limit while nothing runs', async () => {
+    const worker = await runPart('a', shared, 100);
     await clock.advanceAsync(3_000);
-    pools.release(worker);
+    memory.set(worker.process.pid, 900 * mib);
     await clock.advanceAsync(3_000);
-    expect(measurements).toEqual([[worker.process.pid]]);
+    expect(worker.alive).toBe(false);
+  });
+
+  it('are measured until the limit of the node is the original one again', async () => {
+    await runPart('a');
+    isLimitStuck = true;
+    await acquire('b');
+    await clock.advanceAsync(1_000);
+    await acquire('a');
+    measurements = [];
+    await clock.advanceAsync(1_000);
+    expect(measurements.length).toBeGreaterThan(1);
+
+    isLimitStuck = false;
+    measurements = [];
+    await clock.advanceAsync(3_000);
+    expect(measurements).toEqual([[]]);
   });
 
   it('cause one warning for a job whose workers are replaced again and again', async () => {

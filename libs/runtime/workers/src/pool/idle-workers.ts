@@ -85,7 +85,7 @@ export class IdleWorkers {
     // Each part lists hundreds of workers twice, and a spread of `use` would be much slower than these fields.
     return Array.from(this.all, (id) => {
       const { binding, idleSinceMs, use } = id;
-      return { id, binding, idleSinceMs, keepMs: use?.keepMs, share: use?.share };
+      return { id, binding, idleSinceMs, keepMs: use?.keepMs, share: use?.share, owner: use?.owner };
     });
   }
 }

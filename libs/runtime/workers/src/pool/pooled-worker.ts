@@ -35,6 +35,8 @@ export interface ExceededLimit {
 export interface WorkerUse {
   readonly job: string;
   readonly generation: number;
+  /** The user of the job. */
+  readonly owner?: string | undefined;
   /** Set if the job shares its workers with the other jobs that have this key (ADR 162). */
   readonly key?: string | undefined;
   /** Time for which the worker waits for the next part, if no running item needs its memory (ms). @default 10,000 */

@@ -70,13 +70,6 @@ export class WorkerPool {
     return this.#running.all.size;
   }
 
-  /** True if a worker runs a part. */
-  get isBusy(): boolean {
-    const isRunning = (worker: PooledWorker): boolean =>
-      worker.alive && !worker.isRetiring && !this.#idle.all.has(worker);
-    return [...this.#running.all].some((worker) => worker.binding !== undefined && isRunning(worker));
-  }
-
   /** The failed starts since the last successful one. Undefined while the pool has a fresh worker. */
   get startFailures(): StartFailures | undefined {
     return this.#idle.countFresh(false) > 0 ? undefined : this.#kinds[0].failures;

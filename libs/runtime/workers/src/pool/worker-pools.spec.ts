@@ -10,7 +10,7 @@ const noVenvs = (): Promise<never> => Promise.reject(new Error('there are no vir
 const noWorkspaces = { size: 0, endJob() {}, evict() {}, listUnused: () => [], close() {} } as unknown as WorkspacePool;
 const ampleMemory = (clock: FakeClock): NodeMemory => ({
   clock,
-  reaper: { measure: async () => new Map() },
+  reaper: { measure: async () => ({ bytesByPid: new Map(), isLimitRaised: false }) },
   totalBytes: 2 ** 40,
   readAvailableBytes: () => 2 ** 40,
 });

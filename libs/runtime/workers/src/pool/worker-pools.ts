@@ -70,7 +70,6 @@ export class WorkerPools {
     const pool = isWorkspaceJob === true ? this.workspacePool : this.#findPool(binding.language);
     const worker = await (venv === undefined ? pool.acquire(binding) : this.#venvs.acquire(venv, binding));
     this.#owners.set(worker, pool);
-    this.#memory.noteChange();
     try {
       checkPythonVersion(worker.runtime.python, python);
       return worker;
@@ -91,7 +90,7 @@ export class WorkerPools {
     const owner = this.#owners.get(worker);
     if (owner === undefined) worker.kill();
     else owner.release(worker);
-    this.#memory.noteChange();
+    this.#memory.schedule();
   }
 
   /**
