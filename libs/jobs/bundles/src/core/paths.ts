@@ -24,9 +24,11 @@ export function findPathProblem(path: string): string | undefined {
   return undefined;
 }
 
+/** `encodeURI` writes each byte either as itself or as an escape. */
+const countUtf8Bytes = (text: string): number => encodeURI(text).replaceAll(/%../g, '%').length;
+
 /** A unit of UTF-16 needs at most three bytes, so most names need not be encoded. */
-const isNameTooLong = (name: string): boolean =>
-  3 * name.length > nameBytesMax && new TextEncoder().encode(name).length > nameBytesMax;
+const isNameTooLong = (name: string): boolean => 3 * name.length > nameBytesMax && countUtf8Bytes(name) > nameBytesMax;
 
 /** Returns the path in Unicode NFC and without `./` at its start. File systems encode accents differently, and some archives add `./`. */
 export const normalizePath = (path: string): string => path.normalize('NFC').replace(/^(?:\.\/)+/, '');
