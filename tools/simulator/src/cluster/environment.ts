@@ -149,7 +149,7 @@ export abstract class Environment {
   }
   onSchedulerEffects(process: Process, event: SchedulerEvent, effects: readonly SchedulerEffect[]): void {
     if (effects.length === 0) return;
-    this.watch.checkEffects(process.machine, effects, event.kind === 'saved');
+    for (const effect of effects) this.watch.checkTakeBacks(effect);
     for (const effect of effects)
       if (effect.kind === 'send') for (const one of effect.request.assignments) this.site.recordAssignment(one);
     this.say(

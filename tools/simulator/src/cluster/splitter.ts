@@ -108,7 +108,10 @@ export class Splitter {
 
   #step(scheduler: SchedulerState | undefined, event: SchedulerEvent): void {
     if (scheduler === undefined) return;
+    const lostBefore = new Set(scheduler.assigner.detector.lost.keys());
     const effects = this.cluster.schedulerStep(scheduler, event, this.process.readClock());
+    for (const [node, { reason }] of scheduler.assigner.detector.lost)
+      if (!lostBefore.has(node)) this.cluster.watch.checkLoss(this.process.machine, reason, event.kind === 'saved');
     scheduler.assigner.incidents.length = 0;
     if (this.cluster.options.large === undefined)
       for (const text of listInconsistencies(scheduler.assigner))

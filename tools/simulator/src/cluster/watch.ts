@@ -101,27 +101,25 @@ export class Watch {
   }
 
   /** Checks that a leader frees a part in a take-back only after its worker has exited. */
-  #checkTakeBacks(effect: SchedulerEffect): void {
+  checkTakeBacks(effect: SchedulerEffect): void {
     for (const ended of effect.kind === 'save' ? effect.request.ended : [])
       if (ended.reason === benignEndReasons.takenBack && !this.#exited.has(toAttemptKey(ended)))
         this.checker.fail('a part that is taken back never runs at two places', toAttemptKey(ended));
   }
 
-  /** Checks that a leader considers no node lost right after a reconnect or a pause, because the leader may have missed heartbeats. */
-  checkEffects(machine: Machine, effects: readonly SchedulerEffect[], followsSave: boolean): void {
+  /**
+   * Checks that a leader considers no node lost right after a reconnect or a pause, because the leader may have missed heartbeats. Only the
+   * decision counts. The leader can end attempts for it much later, if the store starts a part on a node that is already lost.
+   */
+  checkLoss(machine: Machine, reason: string, followsSave: boolean): void {
     // Ticks wait while a plan is saved, and keep their time. So a tick from before a pause can take effect after it.
     const hasEarlierTicks = followsSave && machine.connectedSinceMs === machine.resumedAtMs;
-    for (const effect of effects) {
-      this.#checkTakeBacks(effect);
-      const hasLostNodes =
-        effect.kind === 'save' && effect.request.ended.some(({ reason }) => reason.startsWith('no heartbeat'));
-      if (!hasLostNodes || hasEarlierTicks) continue;
-      const connectedMs = this.time.now - machine.connectedSinceMs;
-      if (connectedMs < defaultAssignerConfig.lostMs * clockMargin)
-        this.checker.fail(
-          'a disconnected leader considers no node lost',
-          `${machine.name} has been connected for only ${Math.round(connectedMs)} ms`,
-        );
-    }
+    if (!reason.startsWith('no heartbeat') || hasEarlierTicks) return;
+    const connectedMs = this.time.now - machine.connectedSinceMs;
+    if (connectedMs < defaultAssignerConfig.lostMs * clockMargin)
+      this.checker.fail(
+        'a disconnected leader considers no node lost',
+        `${machine.name} has been connected for only ${Math.round(connectedMs)} ms`,
+      );
   }
 }

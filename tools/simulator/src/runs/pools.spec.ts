@@ -8,7 +8,8 @@ import { injectFaults, stopFaults } from './faults.js';
 import { settle } from './simulate.js';
 
 const contact = parseNodeId('n1');
-const seeds = [1, 2, 3, 4, 5, 6];
+/** With 52, the store starts a call on a lost node, and the leader learns of it right after a reconnect. */
+const seeds = [1, 2, 3, 4, 5, 6, 52];
 const calm = { loss: 0, faultEveryMs: undefined };
 
 function startCluster(seed: number, given: Partial<SimulationOptions>, plans: readonly JobPlan[]): Cluster {
@@ -18,11 +19,11 @@ function startCluster(seed: number, given: Partial<SimulationOptions>, plans: re
   return cluster;
 }
 
-/** Sixteen pools of two users, whose calls are long enough to outlast the loss of a node or a leader. */
+/** Sixteen pools of two administrators, whose calls are long enough to outlast the loss of a node or a leader. */
 const createManyPools = (): JobPlan[] =>
   Array.from({ length: 16 }, (_, no) => {
     const plan = createPool(`pool${no}`, `n${1 + (no % 3)}` as NodeId, 4_000, 4, 1_000 + 250 * no);
-    return { ...plan, spec: { ...plan.spec, owner: no % 8 === 0 ? 'ada' : 'eve' } };
+    return { ...plan, spec: { ...plan.spec, owner: no % 8 === 0 ? 'ada' : 'eve', mayExceedSlots: true } };
   });
 
 function runWithFaults(seed: number, given: Partial<SimulationOptions> = {}): Cluster {
