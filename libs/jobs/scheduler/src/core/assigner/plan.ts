@@ -9,7 +9,7 @@ import {
 import type { JobId, NodeId } from '@das/kernel';
 import { NodeChooser } from './capacity/choose-node.js';
 import { planExtraAttempts } from './capacity/extra-attempts.js';
-import { planLoans } from './capacity/loans.js';
+import { planLoans } from './conditions/loans.js';
 import { countNextItems } from './capacity/next-items.js';
 import { needsJobSlots, updateWorkersPerSlot } from './conditions/usable-slots.js';
 import type { Source } from './extension.js';

@@ -18,6 +18,8 @@ const createPool = (id: string, options: Options = {}, spec: Partial<JobSpec> = 
 });
 const listAssigned = ({ sends }: Plan) => sends.flatMap(({ assignments }) => assignments);
 const listExtras = (plan: Plan) => listAssigned(plan).flatMap(({ job, isExtra }) => (isExtra === true ? [job] : []));
+const openPool = (cluster: Scenario, id: string, spec: Partial<JobSpec>, options: Options = {}) =>
+  listExtras(cluster.load(createPool(id, options, spec)));
 const remove = (cluster: Scenario, job: string) => cluster.do({ kind: 'jobRemoved', job: parseJobId(job) });
 
 /** Returns a node with 4 GiB and one GPU, whose slots a background job occupies. */
@@ -45,6 +47,7 @@ describe('a pool on a node without a free slot', () => {
 
   it.each<[string, Options, Partial<JobSpec>]>([
     ['reserves cores', { cpus: 2 }, {}],
+    ['reserves the memory of several slots', { limits: { memoryBytes: 2 * gib + 1 } }, {}],
     ['is paused', {}, { paused: true }],
     ['has no slots on the host', { hosts: { 'node-1': 0 } }, {}],
     ['is placed elsewhere', { placement: { name: ['node-2'] } }, {}],
@@ -110,8 +113,14 @@ describe('a pool on a node without a free slot', () => {
 describe('the extra attempts of a node', () => {
   it('are at most as many as its slots', () => {
     const cluster = createBusyCluster(2);
-    expect(['a', 'b', 'c'].flatMap((id) => listExtras(cluster.load(createPool(id))))).toEqual(['a', 'b']);
+    expect(['a', 'b', 'c'].flatMap((id) => openPool(cluster, id, { owner: id }))).toEqual(['a', 'b']);
     expect(listExtras(remove(cluster, 'a'))).toEqual(['c']);
+  });
+
+  it.each([2, 4])('keep the last of %i for a user who comes later', (slots) => {
+    const cluster = createBusyCluster(slots);
+    expect(['a', 'b', 'c', 'd'].flatMap((id) => openPool(cluster, id, { owner: 'eve' }))).toHaveLength(slots - 1);
+    expect(openPool(cluster, 'late', { owner: 'ada' })).toEqual(['late']);
   });
 
   it('go to the users in turn, however many pools each has', () => {
@@ -122,16 +131,16 @@ describe('the extra attempts of a node', () => {
     expect(order).toEqual(['eve1', 'ada', 'eve2', 'ada', 'eve0', 'ada']);
   });
 
-  it('leave a share to each user with an open pool', () => {
+  it('can all go to an administrator, but only while no other user has an open pool', () => {
     const cluster = createBusyCluster(2);
     cluster.load(createPool('idle', {}, { owner: 'ada' }, 0));
-    expect(['a', 'b'].flatMap((id) => listExtras(cluster.load(createPool(id, {}, { owner: 'eve' }))))).toEqual(['a']);
+    expect(['a', 'b'].flatMap((id) => openPool(cluster, id, { mayExceedSlots: true }))).toEqual(['a']);
     expect(listExtras(remove(cluster, 'idle'))).toEqual(['b']);
   });
 
   it('need memory that no other attempt has reserved', () => {
     const cluster = createBusyCluster(2, { limits: { memoryBytes: 1.5 * gib } });
-    const load = (id: string, options: Options) => listExtras(cluster.load(createPool(id, options)));
+    const load = (id: string, options: Options) => openPool(cluster, id, { owner: id }, options);
     expect(load('unlimited', {})).toEqual([]);
     expect(load('small', { limits: { memoryBytes: gib } })).toEqual(['small']);
     expect(load('further', { limits: { memoryBytes: gib } })).toEqual([]);
@@ -156,7 +165,7 @@ describe('the extra attempts of a node', () => {
     const cluster = createBusyCluster(2);
     const [extra] = cluster.load(createPool('a', { gpus: 1 })).attempts;
     expect(extra).toMatchObject({ job: 'a' });
-    expect(cluster.load(createPool('b', { gpus: 1 })).attempts).toEqual([]);
+    expect(cluster.load(createPool('b', { gpus: 1 }, { owner: 'ada' })).attempts).toEqual([]);
     cluster.load(createJob('training', { gpus: 1 }));
     expect(cluster.finish(extra!).attempts).toEqual([]);
   });

@@ -1,4 +1,4 @@
-import { getOwner } from '@das/contracts';
+import { countNeededSlots, getOwner } from '@das/contracts';
 import { findDisplaced, findNextPending, hasWork } from '../conditions/ready-jobs.js';
 import { countFreeGpus, countUnreservedBytes } from '../conditions/room.js';
 import { canAssign, takesWork } from '../fit/admission.js';
@@ -45,10 +45,9 @@ export function planExtraAttempts(
 const hasExtraRoom = ({ extras, slots }: TrackedNode): boolean => extras.size < slots;
 
 function mayStartExtra(state: AssignerState, job: TrackedJob, now: number): boolean {
-  const { cpus = 1, gpus = 0 } = job.record.spec.options;
+  const { gpus = 0 } = job.record.spec.options;
   // The retry of an item that was stopped for memory needs the memory of several slots.
-  if (cpus > 1 || job.attempts.count > 0 || !hasWork(job, now) || findNextPending(job)?.needsMemory === true)
-    return false;
+  if (job.attempts.count > 0 || !hasWork(job, now) || findNextPending(job)?.needsMemory === true) return false;
   return gpus === 0 || !hasGpuWaiter(state);
 }
 
@@ -58,16 +57,23 @@ const hasGpuWaiter = ({ jobs, ready, pools }: AssignerState): boolean =>
     ({ record: { spec } }) => (spec.options.gpus ?? 0) > 0 && ready.has(spec.job) && !pools.isWaiting(spec),
   );
 
-/** A call can run for hours. So each user with an open pool has only an equal share of the extra attempts of a node, and at least one. */
+/**
+ * A call can run for hours. So each user with an open pool has only an equal share of the extra attempts of a node, and at least one. The
+ * last one is kept for a user who has none, and who may come later. Only an administrator is trusted with it.
+ */
 function hasUserRoom({ jobs, pools }: AssignerState, job: TrackedJob, node: TrackedNode): boolean {
   const user = getOwner(job.record.spec);
   const own = [...node.extras].filter(({ ref }) => getOwner(jobs.get(ref.job)!.record.spec) === user);
-  return own.length < Math.max(1, Math.floor(node.slots / pools.users));
+  if (own.length === 0) return true;
+  const isLast = node.extras.size === node.slots - 1;
+  return own.length < Math.floor(node.slots / pools.users) && (!isLast || job.record.spec.mayExceedSlots === true);
 }
 
 /** Returns whether the node has the GPUs and the memory for the attempt. A pool without a memory limit needs the share of one slot. */
 function fitsBeside(job: TrackedJob, node: TrackedNode, chooser: NodeChooser): boolean {
   const { gpus = 0, limits } = job.record.spec.options;
+  // A wider attempt would keep other jobs from free slots.
+  if (countNeededSlots(job.record.spec.options, node) > 1) return false;
   if (gpus > 0 && gpus > countFreeGpus(node)) return false;
   // The attempt for which the node is reserved may wait for memory.
   if (limits?.memoryBytes !== undefined && chooser.isReserved(node)) return false;

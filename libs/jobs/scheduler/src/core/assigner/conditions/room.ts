@@ -1,4 +1,4 @@
-import { countFree, type LiveAttempt, type TrackedNode } from '../tracker/tracked-node.js';
+import { countFree, isLoan, type LiveAttempt, type TrackedNode } from '../tracker/tracked-node.js';
 import { countAttemptSlots, countJobSlots, findWorkersMax } from '../slots.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedPart } from '../tracker/job-parts.js';
@@ -34,9 +34,10 @@ export function countHostRoom(job: TrackedJob, node: TrackedNode): number {
 
 export const countFreeGpus = (node: TrackedNode): number => node.gpus - sumRunning(node, ({ gpus }) => gpus);
 
-/** Returns the memory of the node that no running attempt has reserved (bytes). */
+/** Returns the memory of the node that no running attempt has reserved (bytes). A loan has only the reservation of its lender. */
 export const countUnreservedBytes = (node: TrackedNode): number =>
-  (node.workerMemoryBytes ?? Number.MAX_SAFE_INTEGER) - sumRunning(node, ({ memoryBytes }) => memoryBytes);
+  (node.workerMemoryBytes ?? Number.MAX_SAFE_INTEGER) -
+  sumRunning(node, (live) => (isLoan(live) ? 0 : live.memoryBytes));
 
 /** Free slots stand for free memory, unless extra attempts have reserved it. */
 function lacksMemory(node: TrackedNode, job: TrackedJob): boolean {

@@ -1,5 +1,6 @@
 import { type Waiting, calculateStartGapMs, explainPause, formatList, waitingJobsMax } from '@das/contracts';
 import { formatDuration, type JobId } from '@das/kernel';
+import { explainLoanLimit } from './loans.js';
 import type { AssignerState } from '../state.js';
 import type { TrackedJob } from '../tracker/tracked-job.js';
 import type { TrackedNode } from '../tracker/tracked-node.js';
@@ -76,12 +77,16 @@ function findReason(state: AssignerState, job: TrackedJob, context: WaitingConte
   if (rooms.includes('fits')) return undefined;
   if (isAtRate(job)) return explainLimit(job);
   if (rooms.includes('blocked') && open.some((node) => hasAllWorkers(job, node))) return explainLimit(job, true);
-  if (!rooms.includes('blocked') && !rooms.includes('full')) return explainSlots(state, job, context);
-  return {
-    code: 'slots',
-    text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
-    used: Math.ceil(job.attempts.slots),
-  };
+  const text = explainLoanLimit(state, job, now) ?? explainWidePart(job, rooms);
+  return text === undefined
+    ? explainSlots(state, job, context)
+    : { code: 'slots', text, used: Math.ceil(attempts.slots) };
+}
+
+/** Returns a sentence if nodes have free slots, but not all that the next part needs. */
+function explainWidePart({ record }: TrackedJob, rooms: ReadonlyArray<CapacityStatus | undefined>): string | undefined {
+  if (!rooms.includes('blocked') && !rooms.includes('full')) return undefined;
+  return `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`;
 }
 
 /** Explains that the concurrency or the rate of the job permits no further attempt. */

@@ -31,6 +31,9 @@ export interface LiveAttempt {
   itemMs: number;
 }
 
+/** Returns whether the attempt runs in a slot that another job has lent. */
+export const isLoan = ({ slots, isExtra }: LiveAttempt): boolean => slots === 0 && !isExtra;
+
 /** How many items an attempt has finished, and how long its current item has run (ms). */
 export interface ItemProgress {
   readonly items: number;
