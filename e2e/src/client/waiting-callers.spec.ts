@@ -11,6 +11,9 @@ const work = `
 import { connect } from '@das-node/client';
 export const double = (n) => 2 * n;
 let inner;
+export async function runInner(n) {
+  return (await connect()).run((x) => 2 * x, [n]);
+}
 export async function callInner(n, depth) {
   inner ??= (await connect()).pool(new URL(import.meta.url));
   return 1 + (await (depth > 1 ? inner.run('callInner', n, depth - 1) : inner.run('double', n)));
@@ -23,6 +26,21 @@ const pool = das.pool(new URL('./work.js', import.meta.url));
 const sandboxed = das.pool((n) => 2 * n, { sandbox: true, env: [] });
 console.log(await pool.run('double', 1), await sandboxed.run(2), await pool.run('callInner', 3, 2));
 await das.close();`;
+
+const nestedJob = `
+import { connect } from '@das-node/client';
+const pool = (await connect()).pool(new URL('./work.js', import.meta.url));
+console.log(await Promise.all([1, 2, 3].map((n) => pool.run('runInner', n))).then(String));`;
+
+const nestedPythonJob = `
+from das_node import Cluster
+
+def run_inner(n):
+    with Cluster() as inner:
+        return list(inner.run('double.py', items=[n]).results())
+
+with Cluster() as cluster:
+    print(*(result for [result] in cluster.map(run_inner, [1, 2, 3])), sep=',')`;
 
 const python = `
 from das_node import Cluster
@@ -94,6 +112,9 @@ beforeAll(async () => {
     'work.js': work,
     'main.js': typescript,
     'main.py': python,
+    'nested.js': nestedJob,
+    'nested.py': nestedPythonJob,
+    'double.py': 'def map(n): return 2 * n',
     'endless.py': endless,
     'shared-work.js': sharedWork,
     'shared.js': sharedTypescript,
@@ -123,6 +144,13 @@ describe.each(clients)('a pool of the %s client', (_, words) => {
   it('runs its own calls and the calls of nested pools while a background job has all slots', () =>
     runWhileBusy(expectResults));
   it('lends its slot to the pools that its calls open', expectResults);
+});
+
+it.each([
+  ['TypeScript', ['node', 'nested.js']],
+  ['Python', [pythons.debian, 'nested.py']],
+])('a call of the %s client also lends its slot to an ordinary job', async (_, words) => {
+  expect(await project.run(words, getEnv())).toBe('2,4,6\n');
 });
 
 describe('a pool in a sandbox', () => {

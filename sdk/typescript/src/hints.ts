@@ -14,11 +14,11 @@ export interface CodeFacts {
 const sandboxHints: ReadonlyArray<readonly [RegExp, string]> = [
   [
     /\b(ENETUNREACH|EAI_AGAIN|ENOTFOUND|ECONNREFUSED|fetch failed)\b/,
-    'which has no network without the option network: true, and whose localhost is not this machine',
+    'which has no network without the option network: true, and whose localhost is the node that runs the code',
   ],
   [
     /\b(ENOENT|Cannot find (module|package))\b/,
-    "which has only the files that the code imports by a fixed name. Add others with the option include: ['PATH']",
+    "which has only the files that the code imports by a fixed name. Add other files of the project with the option include: ['PATH'], and folders of the nodes with read: ['/PATH']",
   ],
   [
     /\b(EROFS|EACCES)\b/,

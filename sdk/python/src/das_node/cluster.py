@@ -18,13 +18,13 @@ from ._client.api.objects import Objects
 from ._client.jobs.keywords import Options
 from ._client.jobs.modes import Mode, select_mode
 from ._client.jobs.options import check_keywords, count_slots
+from ._client.jobs.parent import refuse_during_import
 from ._client.jobs.scripts import Job, run_script
 from ._client.jobs.submission import find_job, is_archive
 from ._client.jobs.workspace import WorkspaceMode
 from ._client.lifetime import reset_now_and_after_fork, shut_down
 from ._client.pools.feeder import Feeder, count_calls
 from ._client.pools.launcher import Launcher
-from ._client.pools.parent import refuse_during_import
 from ._client.pools.pickling import encode
 from ._client.pools.pool import Pool
 from ._client.pools.results import Results, format_table

@@ -6,6 +6,7 @@ import { readTraceHeaders } from '../pool/tracing.js';
 import type { ConnectOptions } from '../types.js';
 import { watchJob } from './job-watcher.js';
 import { SandboxJobs } from './sandbox-jobs.js';
+import { findParentJob } from './parent-job.js';
 import { type ProcessContext, selectVariables } from './process-context.js';
 import { Warnings } from './warnings.js';
 import { type JobDefaults, type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
@@ -57,8 +58,18 @@ export class NodeLauncher {
     return this.#hosts.slots;
   }
 
-  /** @throws TypeError if the code cannot be sent; WorkspaceError, ProblemError, NoClusterError. */
-  async launch(given: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
+  /**
+   * In a worker, the running item may wait for the new job, so it lends its slot.
+   * @throws TypeError if the code cannot be sent; WorkspaceError, ProblemError, NoClusterError.
+   */
+  async launch(launch: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
+    const parent = findParentJob(processContext.variables);
+    const options = { ...launch.options, ...parent.options };
+    const job = await this.#start({ ...launch, options }, processContext, signal);
+    return { ...job, hasFormerParent: parent.hasChanged };
+  }
+
+  async #start(given: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
     const hosts = await this.connectHosts();
     const launch = { ...given, options: { ...(hosts && { hosts }), ...given.options } };
     // The session of a pool serves many callers, so it belongs to the trace of none of them.

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { Connection } from '../connection.js';
-import { type Launch, type StartedJob, isUrl } from '../launcher.js';
+import { type Launch, isUrl } from '../launcher.js';
 import { openInput } from '../map.js';
 import { Dispatcher } from '../pool/dispatcher.js';
 import type { OpenPool } from '../pool/caller.js';
@@ -10,8 +10,7 @@ import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
 import { findModuleFile } from './module-file.js';
 import type { NodeLauncher } from './node-launcher.js';
-import { findParentJob } from './parent-job.js';
-import { type ProcessContext, readProcessContext, selectVariables } from './process-context.js';
+import { readProcessContext, selectVariables } from './process-context.js';
 
 type PoolLaunch = Pick<Launch, 'code' | 'options'>;
 
@@ -35,7 +34,7 @@ export class OpenPools {
     const launch = describeSession(common);
     const pool = new Dispatcher(
       this.connection,
-      async (signal) => ({ ...(await this.#startJob(launch, processContext, signal)), secrets }),
+      async (signal) => ({ ...(await this.launcher.launch(launch, processContext, signal)), secrets }),
       options,
     );
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
@@ -43,7 +42,7 @@ export class OpenPools {
     void pool.closed.then(() => this.#forget(pool));
     const submitter = new PoolJobs(this.connection, ({ options: own, lines }, signal) => {
       const job: Launch = { ...common, options: { ...common.options, ...own }, lines, lifetime: 'detached' };
-      return this.#startJob(job, processContext, signal);
+      return this.launcher.launch(job, processContext, signal);
     });
     // A submission that has begun can still need the packed code.
     void pool.closed.then(() => submitter.close()).then(() => this.launcher.forget(launch.code));
@@ -54,14 +53,6 @@ export class OpenPools {
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([...this.#all].map((pool) => pool.close(0)));
-  }
-
-  /** In a worker, the running item may wait for the job, so it lends its slot. */
-  async #startJob(launch: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
-    const parent = findParentJob(processContext.variables);
-    const options = { ...launch.options, ...parent.options };
-    const job = await this.launcher.launch({ ...launch, options }, processContext, signal);
-    return { ...job, hasFormerParent: parent.hasChanged };
   }
 
   /** A program that just ends still shows the last output of its calls, and its jobs succeed instead of being cancelled. */

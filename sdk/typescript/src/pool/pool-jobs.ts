@@ -42,6 +42,8 @@ export class PoolJobs implements Submitter {
     { signal, ...options }: PoolSubmitOptions,
   ): Promise<Job> {
     if (this.#isClosed) throw new DOMException('the pool is closed', 'AbortError');
+    if (typeof name !== 'string')
+      throw new TypeError("name the function before the items, as in pool.submit('save', rows)");
     checkOptions(options);
     const running = this.connection.run(signal, (stop) => this.#store(name, items, options, stop.signal));
     this.#running.add(running);

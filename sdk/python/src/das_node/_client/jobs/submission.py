@@ -19,6 +19,7 @@ from das_node._transfer.bundle import Bundle
 from das_node.errors import Refused
 
 from .manifests import Manifest
+from .parent import find_parent
 
 # A part of a multipart request: its name, its file name, and its content.
 Part = tuple[str, str, Sequence[bytes]]
@@ -44,7 +45,10 @@ def submit_job(
 ) -> JobView:
     """Submits a job of a folder, with further headers such as `traceparent`. Raises `Refused` or `NotReachable`."""
     key = os.urandom(16).hex()
-    spec = {**spec, 'origin': {'client': '', 'folder': _to_unicode(folder), 'sources': [], **spec.get('origin', {})}}
+    origin: dict[str, object] = {'client': '', 'folder': _to_unicode(folder), 'sources': []}
+    if parent := find_parent():
+        origin['parent'] = parent
+    spec = {**spec, 'origin': {**origin, **spec.get('origin', {})}}
     body: list[bytes] = []
     for name, filename, content in [('spec', '', [json.dumps(spec).encode()]), *parts]:
         escaped = filename.translate({ord('"'): '%22', ord('\r'): ' ', ord('\n'): ' '})

@@ -21,7 +21,6 @@ from das_node._transfer.variables import list_newly_edited
 from das_node.errors import warn
 
 from .calls import Moment
-from .parent import find_parent
 from .pickling import encode, forget_functions
 from .shares import Shares
 
@@ -91,8 +90,6 @@ class Launcher:
         preparation = hide_token(moment.preparation, self.connection.endpoint.token)
         spec = {**self.describe_job(preparation), 'input': source, 'keep': False}
         spec['params'].update(params)
-        if parent := find_parent():
-            spec['origin'] = {'parent': parent}
         if self.max_workers == 1:
             spec['params']['pool'] = self._id
         return self.mode.submit_session(spec, moment.bundle, moment.process_context, self._trace)

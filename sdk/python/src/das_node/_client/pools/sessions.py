@@ -5,12 +5,12 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
+from das_node._client.jobs.parent import find_parent
 from das_node.errors import Refused
 
 from .calls import Call, fail_all
 from .inbox import Inbox
 from .launcher import Launcher
-from .parent import find_parent
 from .session import CLOSED_CODES, Session
 
 
