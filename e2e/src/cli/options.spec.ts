@@ -134,7 +134,14 @@ function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField):
   const [text, value] = choice === undefined ? sample : [choice, choice];
   const given = (unit === 'switch' && placeholder === undefined ? flag : formatFlag(flag, text)).split(' ');
   const mapsOnly = ['script', ...commands];
-  const refusals = { python: commands, command: scripts, lines: scripts, reduce: mapsOnly, steps: mapsOnly };
+  const refusals = {
+    script: commands,
+    python: commands,
+    command: scripts,
+    lines: scripts,
+    reduce: mapsOnly,
+    steps: mapsOnly,
+  };
   return {
     words: needs === 'storedFiles' ? [...given, '--output-dir', 'out'] : given,
     check: (stored) => expect(getOption(stored, path)).toEqual(value),

@@ -43,6 +43,15 @@ describe.each(Object.entries(scripts))('shared workers of %s', (_, code) => {
     expect((await readLog(ann, last.id)).match(/j\S+ \S+$/gm)).toEqual([`${last.id} 3`, `${last.id} put`]);
   });
 
+  it('name a discarded file only to the job that has written it', async () => {
+    const readEvents = async (item: number | string) => {
+      const { id } = await run([item]);
+      return { id, names: (await (await ann.get(`/v1/jobs/${id}/events`)).text()).match(/j-\w+(?=\.txt)/g) ?? [] };
+    };
+    const jobs = [await readEvents('leave'), await readEvents(1), await readEvents('leave')];
+    expect(jobs.map(({ names }) => [...new Set(names)])).toEqual([[jobs[0]?.id], [], [jobs[2]?.id]]);
+  });
+
   it('serve only jobs that ask for it, with the same owner and the same start', async () => {
     const env = { PIN: 'the-first-value' };
     const worker = await findWorker({ env });

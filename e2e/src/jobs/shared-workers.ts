@@ -25,35 +25,39 @@ import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 const worker = randomUUID();
 const kept = [];
+const { context } = das;
 export async function map(item) {
   const [order, mb] = String(item).split(' ');
   if (order === 'throw') throw new Error('thrown by ' + das.job);
   if (order === 'crash') process.kill(process.pid, 'SIGSEGV');
   if (order === 'hang') await sleep(600_000, console.log('hanging'));
   if (order === 'tick') setInterval(() => console.log('tick'), 5);
+  if (order === 'leave') writeFileSync(das.job + '.txt', 'x');
   if (order === 'keep') kept.push(Buffer.alloc(mb * 2 ** 20, 1));
   if (order === 'use') await sleep(300, Buffer.alloc(mb * 2 ** 20, 1));
   if (order === 'write') await sleep(1_500, writeFileSync(tmpdir() + '/' + randomUUID(), Buffer.alloc(mb * 2 ** 20, 1)));
   await sleep(das.context.ms ?? 0);
   console.log(das.job, item);
   const object = order === 'put' ? await das.put(Buffer.from('of ' + das.job)) : undefined;
-  return { worker, value: (Number(item) || 0) * (das.context.factor ?? 1), job: das.job, trace: das.traceparent, object };
+  return { worker, value: (Number(item) || 0) * (context.factor ?? 1), job: das.job, trace: das.traceparent, object };
 }`;
 
 const python = `import das, os, signal, tempfile, time, uuid
+from das import context
 worker, kept = str(uuid.uuid4()), []
 def map(item):
     order, _, mb = str(item).partition(' ')
     if order == 'throw': raise ValueError('thrown by ' + das.job)
     if order == 'crash': os.kill(os.getpid(), signal.SIGSEGV)
     if order == 'hang': print('hanging'); time.sleep(600)
+    if order == 'leave': open(das.job + '.txt', 'w').close()
     if order == 'keep': kept.append(b'1' * (int(mb) << 20))
     if order == 'use': data = b'1' * (int(mb) << 20); time.sleep(0.3)
     if order == 'write': os.write(tempfile.mkstemp()[0], b'1' * (int(mb) << 20)); time.sleep(1.5)
     time.sleep(das.context.get('ms', 0) / 1000)
     print(das.job, item)
     more = {'object': das.put(b'of ' + das.job.encode())} if order == 'put' else {}
-    value = (item if isinstance(item, int) else 0) * das.context.get('factor', 1)
+    value = (item if isinstance(item, int) else 0) * context.get('factor', 1)
     return {'worker': worker, 'value': value, 'job': das.job, 'trace': das.traceparent, **more}
 `;
 

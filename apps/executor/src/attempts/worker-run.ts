@@ -209,8 +209,7 @@ export class WorkerRun {
     const isCut = this.task.input.files?.isCut === true;
     const stop = { reason: stopper.reason, finishesEarly: early.isRequested, diedInShutdown, isCut };
     const commit = await toRunCommit(results, end, { busyMs, item, startedUpTo, memory, ...stop });
-    // A file in a reused worker can come from another job.
-    return results.addFiles(commit, worker, end.kind === 'ended' && !worker.isReused ? end.left : undefined);
+    return results.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
   }
 
   /** Slurm and systemd signal all processes, one after the other. A worker that dies of this has not crashed. @throws StoppedError. */

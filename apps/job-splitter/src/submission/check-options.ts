@@ -33,6 +33,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
     items: functions.map,
     reduce: functions.reduce,
     steps: !functions.map || functions.reduce || functions.gather,
+    script: !hasTrait(language, 'runsCommand'),
     python: hasTrait(language, 'usesPythonPackages'),
     command: isCommand,
     lines: isCommand && !(input.kind === 'blocks' && input.files === true),

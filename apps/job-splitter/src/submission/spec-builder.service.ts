@@ -63,7 +63,7 @@ export class SpecBuilderService {
     const earlierSpec = validated.earlier?.record.spec;
     const buckets = earlierSpec?.options.buckets ?? (defined.reduce ? await this.chooseBuckets(withLanguage) : 1);
     const plan = planJob(withLanguage, defined, buckets, earlierSpec);
-    checkSharing({ ...plan, language: inspected.code.language, workspace: withLanguage.workspace });
+    checkSharing({ ...plan, workspace: withLanguage.workspace });
     const permitted = permitHostPrograms(withLanguage.hostPrograms, withLanguage.code.language, caller);
     const fieldUses = selectFieldUses(inspected.fieldUses, withLanguage.command);
     const keyed = key === undefined ? undefined : new KeyedBody(parseKey(key), withBundleDigest, digest, caller.user);

@@ -69,7 +69,6 @@ describe('the worker key', () => {
 
 describe('the option shareWorkers', () => {
   it.each([
-    ['a command', { language: 'command' }, 'only Python and JavaScript'],
     ['a workspace job', { workspace: { id: 'w' } }, 'only jobs in a sandbox'],
     ['input files', { input: { kind: 'blocks', files: true } }, 'whose items are files'],
     ['output files', changeOptions({ outputFiles: true }), 'keeps its files'],

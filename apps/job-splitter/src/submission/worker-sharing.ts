@@ -1,6 +1,6 @@
 /* Decides which jobs may use the same workers (ADR 162). */
 import { createHash } from 'node:crypto';
-import { type JobSpec, type StoredOptions, createFieldFault, getMode, hasTrait } from '@das/contracts';
+import { type JobSpec, type StoredOptions, createFieldFault, getMode } from '@das/contracts';
 
 /**
  * The fields that no worker gets at its start. All others are part of the key, so a field that is added later separates workers until
@@ -36,24 +36,22 @@ function listEntries(values: object, omitted: readonly string[]): [string, unkno
   return entries.sort(([one], [other]) => (one < other ? -1 : 1));
 }
 
-type SharingJob = Pick<JobSpec, 'language' | 'input' | 'options'> & Parameters<typeof getMode>[0];
+type SharingJob = Pick<JobSpec, 'input' | 'options'> & Parameters<typeof getMode>[0];
 
 /** @throws Fault REQUEST_INVALID if the job asks for shared workers, but needs its own. */
 export function checkSharing(job: SharingJob): void {
-  const obstacle = job.options.shareWorkers === true ? findObstacle(job) : undefined;
-  if (obstacle !== undefined)
-    throw createFieldFault('shareWorkers', obstacle, { hint: 'submit the job without this option' });
-}
-
-function findObstacle(job: SharingJob): string | undefined {
-  const { language, input, options } = job;
-  if (hasTrait(language, 'runsCommand'))
-    return 'a command starts anew for its items, so only Python and JavaScript scripts can share workers';
+  const { input, options } = job;
+  const refuse = (reason: string, hint = 'submit the job without this option'): never => {
+    throw createFieldFault('shareWorkers', reason, { hint });
+  };
+  if (options.shareWorkers !== true) return;
   if (getMode(job) !== 'sandbox')
-    return 'only jobs in a sandbox can share workers, because other workers have the environment of one submitter';
+    refuse(
+      'only jobs in a sandbox can share workers, because other workers have the environment of one submitter',
+      'run the job in a sandbox, or submit it without this option',
+    );
   if (input.kind === 'blocks' && input.files === true)
-    return 'a job whose items are files cannot share workers, because a later job would see these files';
+    refuse('a job whose items are files cannot share workers, because a later job would see these files');
   if (options.outputFiles === true)
-    return 'a job that keeps its files cannot share workers, because it could get the files of an earlier job';
-  return undefined;
+    refuse('a job that keeps its files cannot share workers, because it could get the files of an earlier job');
 }

@@ -112,6 +112,7 @@ export const jobOptionsSchema = z.strictObject({
     group: 'code',
     help: 'with --sandbox: use the idle workers of your earlier jobs with the same script and settings',
     fallback: 'each job starts its own workers',
+    needs: 'script',
   }),
   resume: defineOption(z.boolean(), {
     flag: '--resume',

@@ -100,6 +100,7 @@ class NodeWorker {
 
   async #run(head) {
     this.state.at(head.from);
+    if (head.job !== this.#script.das.job) this.#forgetLeftFiles();
     this.#script.begin(head);
     this.state.locks.begin(head.overlap !== undefined);
     this.state.output?.begin(head);
@@ -114,6 +115,12 @@ class NodeWorker {
     this.state.locks.end();
     this.state.at(head.to);
     return { ...done, ...(this.state.ending.hasGivenUp && { isSpent: true }), left: this.#left };
+  }
+
+  /** The files of an earlier job are not those of the next one. */
+  #forgetLeftFiles() {
+    this.#leftFiles.forget();
+    this.#left = undefined;
   }
 
   async #map(head) {

@@ -78,6 +78,15 @@ export class LeftFiles {
   // The user account of the worker possibly cannot access the folder by its absolute path.
   #known = new Set(readdirSync('.'));
 
+  /** The files that exist now no longer count as new. */
+  forget() {
+    try {
+      this.#known = new Set(readdirSync(this.#folder));
+    } catch {
+      // `find` cannot read the folder either.
+    }
+  }
+
   /** Returns the name of one new file or folder, or undefined. Hidden files, temporary files, empty folders and links do not count. */
   find() {
     const hasContent = (entry) =>

@@ -98,7 +98,8 @@ export class Script {
 
   /** Sets the properties of the module `das` that describe the current part. */
   begin({ job, context = {}, part, attempt, traceparent = null }) {
-    Object.assign(this.das, { job, context, part, attempt, traceparent });
+    if (job !== this.das.job) replaceContent(this.das.context, context);
+    Object.assign(this.das, { job, part, attempt, traceparent });
     this.#loader?.updateDasExports();
     if (traceparent === null) delete process.env.TRACEPARENT;
     else process.env.TRACEPARENT = traceparent;
@@ -149,6 +150,12 @@ export class Script {
       yield value;
     }
   }
+}
+
+/** The object stays the same, so a script that has kept a reference to it never sees the values of an earlier job. */
+function replaceContent(target, source) {
+  for (const key of Object.keys(target)) delete target[key];
+  Object.defineProperties(target, Object.getOwnPropertyDescriptors(source));
 }
 
 export async function collected(iterable) {

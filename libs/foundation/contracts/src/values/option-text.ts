@@ -20,6 +20,7 @@ export const optionNeeds = {
   items: 'jobs with items',
   reduce: 'scripts that define reduce',
   steps: 'jobs with reduce, gather or main, and commands that run once',
+  script: 'Python and JavaScript scripts',
   python: 'Python scripts',
   command: 'commands and programs with items',
   lines: 'commands and programs whose items are not files',

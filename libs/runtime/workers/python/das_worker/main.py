@@ -104,6 +104,10 @@ class Worker:
     def run(self, head: PartHead) -> None:
         script, left_files = self.script, self.left_files
         assert script and left_files, 'the executor has sent a part before the script was loaded'
+        if isinstance(script, Script) and head['job'] != script.das.job:
+            # The files of an earlier job are not those of the next one.
+            left_files.forget()
+            self.left = None
         script.begin(head)
         # The limit of a command applies to its own processes, and not to the worker that starts them.
         if not isinstance(script, Command):

@@ -115,6 +115,14 @@ class LeftFiles:
         # The user account of the worker possibly cannot access the folder by its absolute path.
         self._known = set(os.listdir('.'))
 
+    def forget(self) -> None:
+        """The files that exist now no longer count as new."""
+        try:
+            self._known = set(os.listdir(self._folder))
+        except OSError:
+            # `find` cannot read the folder either.
+            return
+
     def find(self) -> str | None:
         """Returns the name of one new file or folder, or None. Hidden files, temporary files, empty folders and the
         links to the files of a bundle do not count."""

@@ -59,8 +59,10 @@ class Script:
         """Sets the properties of the module `das` that describe the current part."""
         if head['job'] != self.das.job:
             self._children.change_job(head)
+            # The dict stays the same, so that `from das import context` never shows the values of an earlier job.
+            self.das.context.clear()
+            self.das.context.update(head.get('context', {}))
         self.das.job = head['job']
-        self.das.context = head.get('context', {})
         self.das.part = head['part']
         self.das.attempt = head['attempt']
         self.das.traceparent = head.get('traceparent')
