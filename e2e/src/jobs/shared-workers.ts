@@ -16,7 +16,7 @@ export interface Report {
 
 /*
  * An item is a number or an order. A number is multiplied by `context.factor`, and printed with the job.
- * `keep N` holds N MiB for the life of the worker, `use N` only for the item, and `write N` leaves a temporary file of N MiB.
+ * `keep N` holds N MiB for the lifetime of the worker, `use N` only for the item, and `write N` leaves a temporary file of N MiB.
  */
 const javascript = `import das from 'das';
 import { randomUUID } from 'node:crypto';

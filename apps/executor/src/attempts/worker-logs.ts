@@ -61,7 +61,7 @@ export class WorkerLogs {
       lines.addLogText(stream, text);
     };
     worker.onPrint = onPrint;
-    // The log of a pool is that of its program, which also wants to see an error that a timer causes between two calls.
+    // The program of a pool shows its log, and also wants to see an error that a timer causes between two calls.
     const endsWithPart = spec.workerKey !== undefined && !isExclusive;
     const log: WorkerLog = {
       outputs: this.#openOutputs(task, run, lines),

@@ -22,7 +22,7 @@ const listShared = (names: readonly string[], change: (name: string) => JobSpec)
   names.filter((name) => deriveWorkerKey(change(name), undefined) === key).sort();
 const toWords = (text: string): string[] => text.split(/\s+/).sort();
 
-/* The tests take the names from the schemas. Whoever lets a further field share workers must show that no worker gets it at its start. */
+/* The tests take the names from the schemas. Add a field to their lists only if no worker gets it at its start. */
 describe('the worker key', () => {
   it('changes with each field of the specification, except those that no worker gets at its start', () => {
     const names = Object.keys(jobSpecSchema.shape).filter((name) => name !== 'options');

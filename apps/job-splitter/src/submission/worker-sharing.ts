@@ -4,7 +4,7 @@ import { type JobSpec, type StoredOptions, createFieldFault, getMode } from '@da
 
 /**
  * The fields that no worker gets at its start. All others are part of the key, so a field that is added later separates workers until
- * somebody lists it here.
+ * it is listed here.
  */
 const fieldsOutsideKey: readonly (keyof JobSpec)[] = [
   ...(['job', 'name', 'contact', 'traceparent', 'notes', 'annotations', 'feederToken', 'workerKey'] as const),

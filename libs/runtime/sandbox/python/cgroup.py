@@ -41,7 +41,7 @@ class Group:
 
     # Files for the memory limit, for the common limit of memory and swap, and for the number of killed processes.
     MEMORY, SWAP, KILLED = 'memory.limit_in_bytes', 'memory.memsw.limit_in_bytes', 'memory.oom_control'
-    # The lines of memory.stat for the memory that the kernel cannot drop: that of processes, and files in memory.
+    # The lines of memory.stat for the memory that the kernel cannot drop: pages of processes, and files in memory.
     HELD = ('rss', 'shmem')
 
     def __init__(self, base: str, controllers: list[str], locks: str) -> None:

@@ -117,7 +117,7 @@ class NodeWorker {
     return { ...done, ...(this.state.ending.hasGivenUp && { isSpent: true }), left: this.#left };
   }
 
-  /** The files of an earlier job are not those of the next one. */
+  /** The files of an earlier job do not belong to the next one. */
   #forgetLeftFiles() {
     this.#leftFiles.forget();
     this.#left = undefined;

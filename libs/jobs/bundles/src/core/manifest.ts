@@ -82,7 +82,7 @@ const line = /^([x-]|d(?= @)) (@?)([0-9a-f]{64}) (0|[1-9]\d{0,10}) (.+)$/;
 
 /** Reads a manifest. @throws InvalidBundleError if {@link formatManifest} cannot have written this text. */
 export function parseManifest(text: string, kind: BundleKind = 'bundle'): BundleFile[] {
-  // Without a limit, a text of many line breaks would need an array that ends the process.
+  // Without a limit, a text of many line breaks would need an array so large that V8 aborts.
   const [first, ...lines] = text.split('\n', limits.bundleFilesMax + 3);
   checkCount(lines.length - 1);
   if (first !== format || lines.pop() !== '')

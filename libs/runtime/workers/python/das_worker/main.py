@@ -105,7 +105,7 @@ class Worker:
         script, left_files = self.script, self.left_files
         assert script and left_files, 'the executor has sent a part before the script was loaded'
         if isinstance(script, Script) and head['job'] != script.das.job:
-            # The files of an earlier job are not those of the next one.
+            # The files of an earlier job do not belong to the next one.
             left_files.forget()
             self.left = None
         script.begin(head)
