@@ -67,8 +67,7 @@ import fc from 'fast-check';
 import { Piscina } from 'piscina';
 const [ours, theirs] = [das.pool(module), new Piscina({ filename: module.href, name: 'echo', maxThreads: 1 })];
 const kinds = ['BigInt', 'BoxedValues', 'Date', 'Map', 'Set', 'TypedArray', 'SparseArray', 'NullPrototype'];
-class Point { x = 1; #hidden = 2; get y() { return this.#hidden; } }
-const special = fc.constantFrom(new Point(), /a./giu, /(?<a>a)/.exec('ba'), new ArrayBuffer(3), new TypeError('t', { cause: 1 }), '\\ud800');
+const special = fc.constantFrom(/a./giu, /(?<a>a)/.exec('ba'), new ArrayBuffer(3), new TypeError('t', { cause: 1 }), '\\ud800');
 const any = fc.anything({ ...Object.fromEntries(kinds.map((kind) => ['with' + kind, true])), key: fc.string().filter((key) => key !== '__proto__') });
 const values = fc.sample(fc.tuple(any, special), { numRuns: 500, seed: Number(process.env.DAS_TEST_SEED ?? 1) });
 // Node.js 20 does not consider two invalid dates equal.

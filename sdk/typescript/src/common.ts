@@ -4,6 +4,8 @@ export type { JobOptions, JobView, Problem } from '@das/contracts';
 export { Das } from './das.js';
 export type { EndedJob, EndedJobs, EndedJobsOptions } from './ended-jobs.js';
 export { CallError, ItemError, JobError, QueueFullError, WorkspaceError } from './errors.js';
+export { Fail } from './fail.js';
 export { Job } from './job.js';
+export { type ClassOptions, registerClass } from './pool/classes.js';
 export { FunctionPool, Pool } from './pool/pool.js';
 export type * from './types.js';

@@ -1,6 +1,7 @@
 import { limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { ItemError } from './errors.js';
+import { findClassName, hasCustomClass } from './pool/prototypes.js';
 import { getTag } from './pool/records.js';
 
 /** The kinds of objects whose content `JSON.stringify` drops or garbles without an error. */
@@ -30,7 +31,7 @@ export function toLine(item: unknown, index: number): string {
   try {
     const line = JSON.stringify(item) as string | undefined;
     if (line === undefined) throw new TypeError(`a value of the type ${typeof item} cannot be sent as JSON`);
-    checkContent(item);
+    checkContent(item, 'item');
     // A character has at most three bytes, so most lines need not be encoded.
     if (line.length * 3 > limits.itemBytesMax && new TextEncoder().encode(line).length > limits.itemBytesMax)
       throw new RangeError(`an item can have at most ${limits.itemBytesMax} bytes as JSON`);
@@ -47,22 +48,27 @@ export function toLine(item: unknown, index: number): string {
 export function checkParams(params: unknown): void {
   try {
     JSON.stringify(params);
-    checkContent(params);
+    checkContent(params, 'params');
   } catch (thrown) {
     throw new TypeError(`params: ${getErrorMessage(thrown)}`, { cause: thrown });
   }
 }
 
 /** Checks a value without circular references. @throws TypeError if its JSON has lost a part of it. */
-function checkContent(value: unknown): void {
+function checkContent(value: unknown, path: string): void {
   if (typeof value === 'number' && !Number.isFinite(value)) throw new TypeError(`${value} cannot be sent as JSON`);
   if (typeof value !== 'object' || value === null) return;
-  if (Array.isArray(value)) return value.forEach(checkContent);
   // A Buffer has `toJSON`, but would arrive as an object without its methods and its length.
   if ('toJSON' in value && !ArrayBuffer.isView(value)) return;
   if (lossyKind.test(getTag(value)))
     throw new TypeError(
       `a value of the type ${getTag(value)} cannot be sent as JSON; convert it to an array, a plain object or a string`,
     );
-  Object.values(value).forEach(checkContent);
+  if (hasCustomClass(value))
+    throw new TypeError(
+      `${path} is an instance of ${findClassName(value) ?? 'a class'}, which JSON would turn into plain data; convert it yourself, give it a method toJSON, or use a pool with registerClass`,
+    );
+  const isArray = Array.isArray(value);
+  for (const [key, element] of isArray ? value.entries() : Object.entries(value))
+    checkContent(element, typeof element === 'object' ? path + (isArray ? `[${key}]` : `.${key}`) : path);
 }

@@ -2,9 +2,16 @@
 
 const afterMax = 24 * 3600;
 
+/** Marks an error that prevents a retry. The TypeScript client has its own class `Fail` with this mark, because it cannot import `das`. */
+const finalKey = Symbol.for('das-node.fail');
+
 /** The item fails and is not tried again. */
 export class Fail extends Error {
   name = this.constructor.name;
+
+  get [finalKey]() {
+    return true;
+  }
 }
 
 /**
@@ -30,6 +37,6 @@ export class Retry extends Error {
 
 /** Returns the decision of the script: false (no retry), the pause before the retry (ms), or undefined if the settings of the job apply. */
 export function retryWish(thrown) {
-  if (thrown instanceof Fail) return false;
+  if (finalKey in Object(thrown)) return false;
   return thrown instanceof Retry && thrown.after !== undefined ? Math.round(thrown.after * 1000) : undefined;
 }

@@ -2,7 +2,7 @@ import * as common from '@nestjs/common';
 import * as core from '@nestjs/core';
 import { unlessAborted } from '@das/platform/basics';
 import type { Caller } from '../pool/caller.js';
-import { decodeValue, encodeThrown, encodeValue } from '../pool/values.js';
+import { decodeThrown, decodeValue, encodeThrown, encodeValue } from '../pool/values.js';
 import { ProviderHost } from './provider-host.js';
 
 /**
@@ -26,10 +26,10 @@ export class LocalCaller implements Caller {
 
   async call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
     signal?.throwIfAborted();
-    const copies = decodeValue(encodeValue(args, 'arguments')) as unknown[];
+    const copies = decodeValue(encodeValue(args, 'arguments'), 'arguments') as unknown[];
     const outcome = this.host.call(name, copies).then(
-      (result) => decodeValue(encodeValue(result, 'result')),
-      (thrown: unknown) => Promise.reject(decodeValue(encodeThrown(thrown)) as Error),
+      (result) => decodeValue(encodeValue(result, 'result'), 'result'),
+      (thrown: unknown) => Promise.reject(decodeThrown(encodeThrown(thrown)) as Error),
     );
     return unlessAborted(signal, outcome, () => signal?.reason as Error);
   }

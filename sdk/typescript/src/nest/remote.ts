@@ -84,5 +84,7 @@ function restoreHttpException(thrown: unknown): unknown {
     .map((name: unknown): unknown => typeof name === 'string' && Reflect.get(common, name));
   const nearest = classes.find((one) => typeof one === 'function' && one.prototype instanceof common.HttpException);
   Reflect.deleteProperty(thrown as object, httpClassesKey);
+  // A registered class has been restored already.
+  if (thrown instanceof common.HttpException) return thrown;
   return Object.setPrototypeOf(thrown, ((nearest ?? common.HttpException) as typeof common.HttpException).prototype);
 }

@@ -78,7 +78,7 @@ class NodeConnection extends Connection {
   }
 
   override openEnvelope(envelope: Envelope, signal: AbortSignal): Promise<unknown> {
-    return openValue(envelope, (digest) => loadObject(this, digest, signal));
+    return openValue(envelope, 'result', (digest) => loadObject(this, digest, signal));
   }
 
   override async close(): Promise<void> {

@@ -2,7 +2,7 @@
  * Encodes binary data. Only the bytes of a view travel, and not the whole `ArrayBuffer` behind it: Node.js places small Buffers side by
  * side in a shared one, so that would send unrelated data of the program to other machines.
  */
-import { getTag } from './records.js';
+import { getTag, isPlainArray } from './records.js';
 
 const viewKind = /^(?:(?:Int|Uint)(?:8|16|32)|Uint8Clamped|Float(?:16|32|64)|Big(?:Int|Uint)64)Array$|^DataView$/;
 
@@ -48,7 +48,10 @@ export class BytesReader {
   }
 
   /** A reviver for devalue. @throws TypeError if the record is invalid. */
-  readonly read = ([kind, offset, length]: BytesRecord): ArrayBufferView | ArrayBufferLike => {
+  readonly read = (record: unknown): ArrayBufferView | ArrayBufferLike => {
+    const [kind, offset, length] = isPlainArray(record) ? record : [];
+    if (typeof offset !== 'number' || typeof length !== 'number')
+      throw new TypeError('expected the record of a buffer');
     const view = this.bytes.subarray(offset, offset + length);
     this.#unread -= view.length;
     if (view.length !== length || this.#unread < 0) throw new TypeError('the content of a buffer is missing');

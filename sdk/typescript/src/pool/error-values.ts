@@ -1,4 +1,5 @@
-/* An error keeps its name, its message, its stack, its cause and its own fields. Only the built-in classes exist on both sides. */
+/* An error keeps its name, its message, its stack, its cause and its own fields. instances.ts converts those of registered classes. */
+import { Fail } from '../fail.js';
 import { type ValueRecord, createRecordReviver, getTag } from './records.js';
 
 const builtInClasses = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
@@ -18,6 +19,7 @@ export function describeError(value: unknown): ValueRecord | false {
 /** Creates an error of the built-in class with this name, or else a plain `Error`. */
 export function createError(name: unknown): Error {
   if (name === 'AggregateError') return new AggregateError([]);
+  if (name === 'Fail') return new Fail();
   return new (builtInClasses.find((known) => known.name === name) ?? Error)();
 }
 

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { limits } from '@das/contracts';
+import { registerClass } from './classes.js';
 import { encodeItem, storeItems } from './job-items.js';
 import { openValue } from './job-values.js';
 import { toTarget } from './targets.js';
@@ -30,12 +31,12 @@ const echo = createMap(das, async () => toTarget({ echo: (value: unknown) => val
 /** Sends a value to a worker and back, each time as JSON. */
 async function sendAndReturn(value: unknown): Promise<unknown> {
   const result = await echo(JSON.parse(await toLine(value)));
-  return openValue(JSON.parse(JSON.stringify(result)), load);
+  return openValue(JSON.parse(JSON.stringify(result)), 'result', load);
 }
 
 /** Unlike `toEqual`, the format of V8 notices holes, -0 and shared references. */
 const normalize = (value: unknown): Buffer => serialize(deserialize(serialize(value)));
-const copyAsCall = (value: unknown): unknown => decodeValue(encodeValue(value, 'value'));
+const copyAsCall = (value: unknown): unknown => decodeValue(encodeValue(value, 'item'), 'item');
 
 describe('an item or a result of `Pool.submit`', () => {
   it('arrives as the argument of a call does', async () => {
@@ -55,8 +56,8 @@ describe('an item or a result of `Pool.submit`', () => {
   const shared = { n: 1 };
   class Money {
     cents = 5;
-    toJSON = undefined;
   }
+  registerClass(Money);
   it.each([
     ['undefined', undefined],
     ['an undefined field', { n: undefined }],
@@ -83,7 +84,7 @@ describe('an item or a result of `Pool.submit`', () => {
     const large = ['é'.repeat(limits.itemBytesMax / 2), Buffer.alloc(200_000, 1)];
     const { lines, objects: named } = await storeItems([...large, large[1]].map(encodeItem), put);
     expect(named).toHaveLength(2);
-    const opened = await Promise.all(lines.map((line) => openValue(JSON.parse(line), load)));
+    const opened = await Promise.all(lines.map((line) => openValue(JSON.parse(line), 'item', load)));
     expect(opened[0] === large[0] && (opened[2] as Buffer).equals(large[1] as Buffer)).toBe(true);
   });
 

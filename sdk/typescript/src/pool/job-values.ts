@@ -1,7 +1,8 @@
 /* Converts the items and results of `Pool.submit`. Plain JSON stays as it is, so that people and other languages can read it. */
 import { type Envelope, isEnvelope } from './job-format.js';
+import { hasCustomClass } from './prototypes.js';
 import { getTag } from './records.js';
-import { decodeValue } from './values.js';
+import { type ValueRole, decodeValue } from './values.js';
 import { loadValue } from './wire.js';
 
 /** The cluster refuses JSON with more than 500 levels. The text of an envelope is flat. */
@@ -11,10 +12,14 @@ const reservedKeys = ['$value', '$error'];
 
 /** Returns the JSON of a value, or undefined if it needs an envelope: JSON would change it, or would have more than `bytesMax`. */
 export function toPlainJson(value: unknown, bytesMax: number): string | undefined {
-  if (!isPlain(value, new Set(), depthMax)) return undefined;
   if (reservedKeys.some((key) => Object.hasOwn(Object(value) as object, key))) return undefined;
-  const json = JSON.stringify(value);
-  return Buffer.byteLength(json) <= bytesMax ? json : undefined;
+  try {
+    const json = isPlain(value, new Set(), depthMax) ? JSON.stringify(value) : undefined;
+    return json !== undefined && Buffer.byteLength(json) <= bytesMax ? json : undefined;
+  } catch {
+    // A getter has thrown an error. `encodeValue` reports that as a refusal, which is not retried.
+    return undefined;
+  }
 }
 
 /** JSON would turn two references to one object into two objects, so no object may occur twice. */
@@ -29,10 +34,8 @@ function isPlain(value: unknown, seen: Set<object>, depth: number): boolean {
 
 function hasPlainShape(value: object): boolean {
   if ('toJSON' in value || Object.hasOwn(value, '__proto__')) return false;
-  if (Array.isArray(value)) return hasOnlyElements(value);
-  // Unlike a comparison with `Object.prototype`, this also works for the objects of another context, as in Jest.
-  const prototype = Object.getPrototypeOf(value) as object | null;
-  return getTag(value) === 'Object' && (prototype === null || Object.getPrototypeOf(prototype) === null);
+  if (hasCustomClass(value)) return false;
+  return Array.isArray(value) ? hasOnlyElements(value) : getTag(value) === 'Object';
 }
 
 /** Returns false for an array with holes or named properties. The names follow the indexes. */
@@ -42,6 +45,12 @@ function hasOnlyElements(array: readonly unknown[]): boolean {
 }
 
 /** Returns the value for which an item or a result stands. @throws the errors of `load`; Error if an envelope is invalid. */
-export async function openValue(stored: unknown, load: (digest: string) => Promise<Buffer>): Promise<unknown> {
-  return isEnvelope(stored) ? decodeValue(await loadValue(Object(stored.$value) as Envelope['$value'], load)) : stored;
+export async function openValue(
+  stored: unknown,
+  role: ValueRole,
+  load: (digest: string) => Promise<Buffer>,
+): Promise<unknown> {
+  return isEnvelope(stored)
+    ? decodeValue(await loadValue(Object(stored.$value) as Envelope['$value'], load), role)
+    : stored;
 }

@@ -5,6 +5,17 @@ export type ValueRecord = Record<string, unknown>;
 /** Returns the kind of an object, such as `Map`. Unlike `instanceof`, it also works for the objects of another context, as in Jest. */
 export const getTag = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1);
 
+/** @throws TypeError unless devalue has created a plain object. A hostile text could name an instance, whose getters would then run. */
+export function checkRecord(value: unknown): ValueRecord {
+  if (!hasPrototype(value, Object.prototype)) throw new TypeError('expected the record of a value');
+  return value as ValueRecord;
+}
+
+export const isPlainArray = (value: unknown): value is unknown[] => hasPrototype(value, Array.prototype);
+
+const hasPrototype = (value: unknown, prototype: object): boolean =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === prototype;
+
 /**
  * Returns a reviver for devalue that creates one value for each record. If a value refers to itself, devalue calls the reviver twice: first
  * with an incomplete record, and then with the complete one.
@@ -15,14 +26,14 @@ export function createRecordReviver<T extends object>(
 ): (record: unknown) => T {
   const created = new Map<unknown, T>();
   const completed = new Set<unknown>();
-  return (record) => {
-    if (getTag(record) !== 'Object') throw new TypeError('expected the record of a value');
+  return (given) => {
+    const record = checkRecord(given);
     // Further calls come only from a hostile text, which could keep the program busy with them.
     if (completed.has(record)) throw new TypeError('several values have the same record');
     if (created.has(record)) completed.add(record);
-    const value = created.get(record) ?? create(record as ValueRecord);
+    const value = created.get(record) ?? create(record);
     created.set(record, value);
-    fill(value, record as ValueRecord);
+    fill(value, record);
     return value;
   };
 }

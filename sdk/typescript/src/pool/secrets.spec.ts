@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { maskSecrets, restoreSecrets, selectSecrets } from './secrets.js';
-import { decodeValue, encodeThrown } from './values.js';
+import { decodeThrown, encodeThrown } from './values.js';
 
 const url = 'postgres://ada:correct-horse-battery@db/shop';
 const secrets = { DATABASE_URL: url, PIN: '4711<"ä', CACHE: 'redis://:hunter2@cache', DEBUG: '1', UNSET: undefined };
@@ -28,7 +28,7 @@ it.each([
   ['postgres://me@corp:azurepw1@h', 'azurepw1'],
   ['postgres://h/db?password=querypw1&ssl=1', 'querypw1'],
 ])('masks the password of %s by itself', (URL, password) =>
-  expect(decodeValue(maskSecrets(encodeThrown(password), { URL }).value)).toBe('********'),
+  expect(decodeThrown(maskSecrets(encodeThrown(password), { URL }).value)).toBe('********'),
 );
 
 it('restores every value exactly, also if secrets overlap', () => {
@@ -46,7 +46,7 @@ it('restores every value exactly, also if secrets overlap', () => {
 it('keeps the variables of a node masked, because the client does not have them', () => {
   const ofWorker = selectSecrets({ DAS_MASKED_VARIABLES: 'LICENSE', LICENSE: 'abcdefgh', HOME: '/home/ada' });
   const { value, spans } = maskSecrets(encodeThrown('abcdefgh in /home/ada'), ofWorker);
-  expect(decodeValue(restoreSecrets(value, spans, {}))).toBe('******** in /home/ada');
+  expect(decodeThrown(restoreSecrets(value, spans, {}))).toBe('******** in /home/ada');
 });
 
 it.each([

@@ -10,7 +10,7 @@ import type { Call } from './call.js';
 import { isError } from './error-values.js';
 import { loadObject, storeObject } from './objects.js';
 import { restoreSecrets } from './secrets.js';
-import { countBytes, decodeValue } from './values.js';
+import { countBytes, decodeThrown, decodeValue } from './values.js';
 import { type CallItem, type Outcome, type StoredValue, inlineValue, loadValue, storeValue } from './wire.js';
 
 /** Maximum time for which the end of a session waits for a cluster that does not respond (ms). The job's lease then expires. */
@@ -197,8 +197,8 @@ export class Session {
       const encoded = await loadValue(outcome, (digest) => loadObject(this.connection, digest, this.#stop.signal));
       this.totals.bytes += countBytes(encoded);
       if (outcome.isOfLoad !== true) this.listeners.onLoaded();
-      if (outcome.isThrown !== true) return call.resolve(decodeValue(encoded));
-      const value = decodeValue(restoreSecrets(encoded, outcome.masked, this.job.secrets ?? {}));
+      if (outcome.isThrown !== true) return call.resolve(decodeValue(encoded, 'result'));
+      const value = decodeThrown(restoreSecrets(encoded, outcome.masked, this.job.secrets ?? {}));
       if (isError(value)) explainError(value, this.job.facts);
       call.reject(value);
       if (outcome.isOfLoad === true) this.listeners.onLoadFailed(value);

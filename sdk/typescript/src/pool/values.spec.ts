@@ -1,10 +1,10 @@
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
-import { decodeValue, encodeThrown, encodeValue } from './values.js';
+import { decodeThrown, decodeValue, encodeThrown, encodeValue } from './values.js';
 import { loadValue, storeValue } from './wire.js';
 
-const copy = <T>(value: T): T => decodeValue(encodeValue(value, 'value')) as T;
-const decodeText = (text: string): unknown => decodeValue({ text, bytes: Buffer.alloc(8) });
+const copy = <T>(value: T): T => decodeValue(encodeValue(value, 'result'), 'result') as T;
+const decodeText = (text: string): unknown => decodeValue({ text, bytes: Buffer.alloc(8) }, 'result');
 
 describe('a value of a pool', () => {
   it('arrives as after the structured clone algorithm', () => {
@@ -25,14 +25,11 @@ describe('a value of a pool', () => {
     );
   });
 
-  it('keeps cycles, shared references and the named properties of an array, and loses its class', () => {
-    class Point {
-      x = 1;
-      self = this;
-    }
+  it('keeps cycles, shared references and the named properties of an array', () => {
+    const circle: { self?: unknown } = {};
+    circle.self = circle;
     const match = /(?<year>\d+)/.exec('in 2027')!;
-    const [point, again, copied] = copy([new Point(), match, match] as const);
-    expect(Object.getPrototypeOf(point)).toBe(Object.prototype);
+    const [point, again, copied] = copy([circle, match, match] as const);
     expect(point.self).toBe(point);
     expect(again).toBe(copied);
     expect(Object.entries(copied)).toEqual(Object.entries(match));
@@ -41,10 +38,10 @@ describe('a value of a pool', () => {
   it.each([16, 100_000])('keeps the kind of %i bytes, and sends nothing around a view', (length) => {
     const whole = Buffer.alloc(length + 16, 'secret').fill(7, 8, length + 8);
     const views = [whole.subarray(8, -8), new Float64Array(whole.buffer, whole.byteOffset + 8, length / 8)] as const;
-    const encoded = encodeValue(views, 'value');
+    const encoded = encodeValue(views, 'result');
     const expected = Buffer.from(views[0]);
     whole.fill(0);
-    const [buffer, numbers] = decodeValue(encoded) as typeof views;
+    const [buffer, numbers] = decodeValue(encoded, 'result') as typeof views;
     expect(Buffer.isBuffer(buffer) && buffer.equals(expected)).toBe(true);
     expect(numbers.constructor.name).toBe('Float64Array');
     expect(Buffer.from(numbers.buffer).equals(expected)).toBe(true);
@@ -56,10 +53,13 @@ describe('a value of a pool', () => {
       images: Array.from({ length: 70 }, (_, n) => Buffer.alloc(70_000, n)),
     };
     const objects: Buffer[] = [];
-    const stored = await storeValue(encodeValue(value, 'value'), async (bytes) =>
+    const stored = await storeValue(encodeValue(value, 'result'), async (bytes) =>
       String(objects.push(Buffer.from(bytes)) - 1),
     );
-    const loaded = decodeValue(await loadValue(stored, async (name) => objects.at(Number(name))!)) as typeof value;
+    const loaded = decodeValue(
+      await loadValue(stored, async (name) => objects.at(Number(name))!),
+      'result',
+    ) as typeof value;
     expect(JSON.stringify(stored).length).toBeLessThan(1_000);
     expect(loaded.text === value.text && loaded.images.every((image, n) => image.equals(value.images.at(n)!))).toBe(
       true,
@@ -67,14 +67,14 @@ describe('a value of a pool', () => {
   });
 
   it.each([
-    [{ list: [{ onDone: () => 1 }] }, /^value\.list\[0\]\.onDone cannot be sent .* function$/],
-    [{ cache: new WeakMap() }, /^value\.cache .* WeakMap$/],
-    [[Promise.resolve()], /^value\[0\] .* Promise$/],
-    [new Map([['key', Symbol('s')]]), /^value\.get\("key"\) .* symbol$/],
+    [{ list: [{ onDone: () => 1 }] }, /^result\.list\[0\]\.onDone cannot be sent .* function\. The method has run/],
+    [{ cache: new WeakMap() }, /^result\.cache .* WeakMap\. The method has run/],
+    [[Promise.resolve()], /^result\[0\] .* Promise\. The method has run/],
+    [new Map([['key', Symbol('s')]]), /^result\.get\("key"\) .* symbol\. The method has run/],
     [JSON.parse('{"__proto__": 1}'), /a property named __proto__/],
     [new Int32Array(new SharedArrayBuffer(4)), /SharedArrayBuffer/],
   ])('is named in an error if it cannot travel (%#)', (value, message) => {
-    expect(() => encodeValue(value, 'value')).toThrow(message);
+    expect(() => encodeValue(value, 'result')).toThrow(message);
   });
 });
 
@@ -86,7 +86,7 @@ describe('an error of a pool', () => {
       self = this;
     }
     const error = new QuotaError('full', { cause: new AggregateError([new RangeError('inner')], 'all') });
-    const copied = decodeValue(encodeThrown(error)) as QuotaError;
+    const copied = decodeThrown(encodeThrown(error)) as QuotaError;
     expect(copied).toMatchObject({ name: 'QuotaError', message: 'full', stack: error.stack, resetsAt: new Date(5) });
     expect(copied.self).toBe(copied);
     expect((copied.cause as AggregateError).errors[0]).toBeInstanceOf(RangeError);
@@ -95,7 +95,7 @@ describe('an error of a pool', () => {
   it('arrives even if a field cannot travel', () => {
     const error = Object.assign(new TypeError('failed'), { status: 503, request: { abort: () => 1 } });
     error.cause = error;
-    expect(decodeValue(encodeThrown(error))).toMatchObject({
+    expect(decodeThrown(encodeThrown(error))).toMatchObject({
       message: 'failed',
       status: 503,
       request: expect.stringMatching(/^\[error\.request\.abort cannot be sent/),

@@ -1,11 +1,14 @@
 /**
- * Encodes the arguments and results of a pool. They arrive as after `structuredClone`, with the differences that the README lists. The
- * library devalue defines the format. Its parser runs no code and sets no prototype, so a result can come from a node that is not trusted.
+ * Encodes the arguments and results of a pool. A value arrives as it was, or is refused (ADR 167). The library devalue defines the format.
+ * A result can come from a node that is not trusted: it can name only registered classes, and only their functions `decode` run.
  */
 import { DevalueError, parse, stringify } from 'devalue';
+import { markFinal } from '../fail.js';
 import { BytesReader, BytesWriter } from './bytes.js';
+import { findClassOf } from './classes.js';
 import { createErrorReviver, describeError, isError } from './error-values.js';
-import { createRecordReviver, getTag } from './records.js';
+import { createInstanceReviver, describeByJson, describeInstance, findClassProblem, toUserPath } from './instances.js';
+import { type ValueRecord, checkRecord, createRecordReviver, getTag } from './records.js';
 
 /** A value, and the binary data to which its text refers. */
 export interface EncodedValue {
@@ -13,48 +16,96 @@ export interface EncodedValue {
   readonly bytes: Buffer;
 }
 
-const operations = {
-  /** An instance of a class arrives as a plain object. Objects of other kinds, such as a `WeakMap` or a `Blob`, have hidden content. */
-  shapeOf: (value: object) =>
-    getTag(value) === 'Object'
-      ? ({ kind: 'plain', keys: Object.keys(value) } as const)
-      : ({ kind: 'not-plain' } as const),
+/** What a value is to its call. It begins the path in an error. */
+export type ValueRole = 'arguments' | 'item' | 'result';
+
+/** The user must know whether the effects of the call have happened, such as a write to a database. */
+const consequences: Readonly<Record<ValueRole, string>> = {
+  arguments: 'Nothing has run',
+  item: 'Nothing has run for this item',
+  result: 'The method has run, and is not tried again',
 };
 
 /**
- * Encodes a value, and copies its buffers. So later changes of the value have no effect. `name` stands for the value in an error.
- * @throws TypeError with the path of a part that cannot be sent, such as `result.items[0].onDone`.
+ * Encodes a value, and copies its buffers. So later changes of the value have no effect.
+ * @throws TypeError with the path of a part that cannot be sent, such as `result.items[0].onDone`. It prevents a retry.
  */
-export function encodeValue(value: unknown, name: string): EncodedValue {
-  const writer = new BytesWriter();
-  const reducers = { Bytes: writer.write, Error: describeError, ArrayWithFields: describeArrayWithFields };
+export function encodeValue(value: unknown, role: ValueRole): EncodedValue {
   try {
-    return { text: stringify(value, reducers, { operations }), bytes: writer.join() };
+    return write(value, false);
   } catch (thrown) {
-    if (!(thrown instanceof DevalueError)) throw thrown;
-    throw new TypeError(`${name}${thrown.path} cannot be sent to another process, because ${explain(thrown)}`);
+    throw refuse(describeRefusal(thrown, role), role, thrown);
+  }
+}
+
+/** @throws TypeError if the text is invalid, or names a class that is not registered. It prevents a retry. */
+export function decodeValue(encoded: EncodedValue, role: ValueRole): unknown {
+  try {
+    return read(encoded, false);
+  } catch (thrown) {
+    throw refuse(`the ${role} cannot be read: ${describeThrown(thrown)}`, role, thrown);
   }
 }
 
 /** Returns about the memory that a value takes. */
 export const countBytes = ({ text, bytes }: EncodedValue): number => text.length + bytes.length;
 
-/** @throws Error if the text is not the result of {@link encodeValue}. */
-export function decodeValue({ text, bytes }: EncodedValue): unknown {
-  return parse(text, {
-    Bytes: new BytesReader(bytes).read,
-    Error: createErrorReviver(),
-    ArrayWithFields: createRecordReviver(() => [], Object.assign),
-  });
-}
-
-/** Like {@link encodeValue}, but never fails: a field of an error that cannot be sent is replaced by a text with the reason. */
+/** Like {@link encodeValue}, but never fails. Unknown classes are dropped, and a field that cannot be sent becomes a text with the reason. */
 export function encodeThrown(thrown: unknown): EncodedValue {
   try {
-    return encodeValue(thrown, 'error');
+    return write(thrown, true);
   } catch {
-    return encodeValue(replaceUnsendable(thrown, 'error', causesMax), 'error');
+    return write(replaceUnsendable(thrown, 'error', causesMax), true);
   }
+}
+
+/** Reverses {@link encodeThrown}. An error whose class is not registered here arrives as an `Error`. @throws Error if the text is invalid. */
+export const decodeThrown = (encoded: EncodedValue): unknown => read(encoded, true);
+
+const refuse = (reason: string, role: ValueRole, cause: unknown): TypeError =>
+  markFinal(new TypeError(`${reason}. ${consequences[role]}.`, cause instanceof DevalueError ? {} : { cause }));
+
+function write(value: unknown, isLenient: boolean): EncodedValue {
+  const writer = new BytesWriter();
+  // A reducer does not know its path. So it leaves a refused object to devalue, which reports the path of an object without a known kind.
+  const isRefused = (one: object): boolean => !isLenient && findProblem(one) !== undefined;
+  const reduce = (describe: (one: object) => unknown) => (one: unknown) =>
+    typeof one === 'object' && one !== null && !isRefused(one) && describe(one);
+  const reducers = {
+    Instance: reduce(describeInstance),
+    Bytes: reduce(writer.write),
+    Error: reduce(describeError),
+    ...(isLenient && { Json: reduce(describeByJson) }),
+    ArrayWithFields: reduce(describeArrayWithFields),
+  };
+  const operations = {
+    tagOf: (one: object) => (isRefused(one) ? 'Refused' : getTag(one)),
+    // Objects of other kinds, such as a `WeakMap` or a `Blob`, have hidden content.
+    shapeOf: (one: object) =>
+      getTag(one) === 'Object' && !isRefused(one)
+        ? ({ kind: 'plain', keys: Object.keys(one) } as const)
+        : ({ kind: 'not-plain' } as const),
+  };
+  return { text: stringify(value, reducers, { operations }), bytes: writer.join() };
+}
+
+const read = ({ text, bytes }: EncodedValue, isLenient: boolean): unknown =>
+  parse(text, {
+    Instance: createInstanceReviver(isLenient),
+    Bytes: new BytesReader(bytes).read,
+    Error: createErrorReviver(),
+    Json: (record: unknown) => checkRecord(record)['$content'],
+    ArrayWithFields: createRecordReviver(() => [], fillArray),
+  });
+
+/** Returns why an object would change on its way, or undefined. */
+function findProblem(value: object): string | undefined {
+  const problem = findClassProblem(value);
+  if (problem !== undefined || findClassOf(value) !== undefined) return problem;
+  // It may hide a property from a response.
+  if (Object.hasOwn(value, 'toJSON') && typeof Reflect.get(value, 'toJSON') === 'function')
+    return 'its function toJSON would be lost. Send the result of that function instead';
+  return undefined;
 }
 
 /** A chain of causes can be circular. */
@@ -62,21 +113,43 @@ const causesMax = 5;
 
 function replaceUnsendable(value: unknown, name: string, depth: number): unknown {
   try {
-    encodeValue(value, name);
+    write(value, true);
     return value;
   } catch (thrown) {
     const record = depth > 0 && describeError(value);
-    if (!record) return `[${isError(thrown) ? thrown.message : `${name} cannot be read`}]`;
+    if (!record) return `[${describeRefusal(thrown, name)}]`;
     const fields = Object.entries(record)
       .filter(([key]) => key !== '__proto__')
       .map(([key, field]) => [key, replaceUnsendable(field, `${name}.${key}`, depth - 1)]);
-    return createErrorReviver()(Object.fromEntries(fields));
+    const copy = createErrorReviver()(Object.fromEntries(fields));
+    const registration = findClassOf(value as object);
+    return registration && !registration.encode ? Object.setPrototypeOf(copy, registration.prototype) : copy;
   }
 }
 
-function explain({ message, value }: DevalueError): string {
+const describeThrown = (thrown: unknown): string => (isError(thrown) ? thrown.message : 'a value was thrown');
+
+/** Other errors than those of devalue come from a getter or from a function `encode`, for example. */
+function describeRefusal(thrown: unknown, name: string): string {
+  if (!(thrown instanceof DevalueError)) return `${name} cannot be sent to another process: ${describeThrown(thrown)}`;
+  return `${name}${toUserPath(thrown.path)} cannot be sent to another process, because ${explain(thrown)}`;
+}
+
+function explain({ message, value, path }: DevalueError): string {
   if (message.includes('__proto__')) return 'it has a property named __proto__';
-  return `its type is ${typeof value === 'object' && value !== null ? getTag(value) : typeof value}`;
+  const isObject = typeof value === 'object' && value !== null;
+  const remedy =
+    toUserPath(path) === path ? '' : '. Register the class around it with functions encode and decode that omit it';
+  return (
+    (isObject ? findProblem(value as object) : undefined) ??
+    `its type is ${isObject ? getTag(value) : typeof value}${remedy}`
+  );
+}
+
+function fillArray(array: unknown[], record: ValueRecord): void {
+  // Converting an instance to a number would call its methods.
+  if (typeof (record['length'] ?? 0) !== 'number') throw new TypeError('the length of an array is no number');
+  Object.assign(array, record);
 }
 
 /** devalue would drop the named properties of an array, such as the `groups` of a match. They follow its indexes. */

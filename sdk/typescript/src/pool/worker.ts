@@ -1,6 +1,7 @@
 /* Runs the items of a pool in a worker: it decodes the arguments, calls the target, and encodes the outcome. */
 import { readFileSync } from 'node:fs';
 import { readEnvironment } from '@das/platform/basics';
+import { isFinal } from '../fail.js';
 import type { Envelope, JobContext } from './job-format.js';
 import { openValue, toPlainJson } from './job-values.js';
 import { type Secrets, maskSecrets, selectSecrets } from './secrets.js';
@@ -50,8 +51,10 @@ class ItemRunner {
 
   /** An exception is an ordinary failure of the item. So the cluster decides about a retry, and masks the secrets in it. */
   async runJobItem(item: unknown, name: string): Promise<unknown> {
-    const argument = await openValue(item, this.#readObject);
-    const result = await (await this.loading).call(name, [argument]);
+    // The module registers the classes of the item.
+    const target = await this.loading;
+    const argument = await openValue(item, 'item', this.#readObject);
+    const result = await target.call(name, [argument]);
     if (toPlainJson(result, plainResultBytesMax) !== undefined) return result;
     return { $value: await this.#store(encodeValue(result, 'result')) } satisfies Envelope;
   }
@@ -64,10 +67,11 @@ class ItemRunner {
     try {
       const target = await this.loading;
       isOfLoad = false;
-      const args = decodeValue(encoded) as unknown[];
+      const args = decodeValue(encoded, 'arguments') as unknown[];
       result = encodeValue(await runInTrace(item.trace, () => target.call(item.name, args)), 'result');
     } catch (thrown) {
-      if (this.das.attempt <= retries && !(thrown instanceof this.das.Fail)) throw thrown;
+      // The class `Fail` of a node of 0.3.0 lacks the mark.
+      if (this.das.attempt <= retries && !isFinal(thrown) && !(thrown instanceof this.das.Fail)) throw thrown;
       const { value, spans } = maskSecrets(encodeThrown(thrown), this.secrets);
       return { ...(await this.#store(value)), isThrown: true, masked: spans, ...(isOfLoad && { isOfLoad }) };
     }
