@@ -14,6 +14,7 @@ const headings = {
   results: 'Results',
   'open-jobs': 'Open jobs',
   'ended-jobs': 'Ended jobs',
+  'consumer-groups': 'Consumer groups',
   objects: 'Objects',
   locks: 'Locks',
   cluster: 'Cluster',

@@ -1,6 +1,6 @@
 import { SessionEntity } from './access/session.entity.js';
 import { TokenEntity } from './access/token.entity.js';
-import { EndedJobEntity, EndedJobStreamEntity } from './ended-jobs/ended-job.entity.js';
+import { ConsumerGroupEntity, EndedJobEntity, EndedJobStreamEntity } from './ended-jobs/ended-job.entity.js';
 import { EventEntity } from './events/event.entity.js';
 import { BlockEntity } from './inputs/block.entity.js';
 import { IdempotencyKeyEntity } from './jobs/idempotency-key.entity.js';
@@ -42,6 +42,7 @@ export const entities = [
   EventEntity,
   EndedJobEntity,
   EndedJobStreamEntity,
+  ConsumerGroupEntity,
   ObjectEntity,
   GoneObjectEntity,
   UserLockEntity,

@@ -1,12 +1,12 @@
 // @tier release
 import { once } from 'node:events';
-import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { browserForTests, openPage } from '../support/browser.js';
-import { clusterForTests, repository, script, until, writeFiles } from '../support/harness.js';
-import { endless, interrupted, jestProject, listening, mixed, required, types } from './programs.js';
+import { clusterForTests, repository, until, writeFiles } from '../support/harness.js';
+import { endless, interrupted, jestProject, mixed, required, types } from './programs.js';
 import { Project, readProgram } from './project.js';
 
 const findProgram = (name: string): string => join(repository, 'node_modules/.bin', name);
@@ -113,21 +113,6 @@ describe('the package @das-node/client, installed in an empty folder', () => {
     const printed = await project.run(['node', 'interrupted.js', running.node(1).url, running.cluster.token]);
     expect(printed).toBe('got a\ngot b\ngot c\nthe client is closed\n');
     expect(await listStates('interrupted')).toEqual(['cancelled', 'succeeded']);
-  });
-
-  it('gives each ended job to the handler of a Nest application that is killed and started again', async () => {
-    await writeFiles(project.folder, { 'listening.js': listening });
-    const runJob = (name: string) =>
-      running.runJob({ name, code: script('def map(n): return n'), input: { items: [1] } });
-    const first = project.start(['node', 'listening.js', 'fatal'], getAccess());
-    try {
-      await until('the application has started', async () => existsSync(join(project.folder, 'cursor')));
-      for (const name of ['first', 'fatal', 'last']) await runJob(name);
-      expect((await first.ended).stdout).toBe('first succeeded\nfatal succeeded\n');
-    } finally {
-      first.child.kill();
-    }
-    expect(await project.run(['node', 'listening.js'], getAccess())).toBe('fatal succeeded\nlast succeeded\n');
   });
 
   describe('in Chromium', () => {

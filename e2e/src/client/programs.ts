@@ -99,24 +99,6 @@ await app.close();
 await results.next().catch((error) => console.log(error.message));
 `;
 
-/** A Nest application that keeps its cursor in a file. It is killed in the handler of a job with the name in its argument. */
-export const listening = `
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { DasModule, OnJobEnded } from '@das-node/client/nest';
-import { NestFactory } from '@nestjs/core';
-const store = { load: () => (existsSync('cursor') ? readFileSync('cursor', 'utf8') : 'now'), save: (cursor) => writeFileSync('cursor', cursor) };
-class Printer {
-  print({ view, state }) {
-    writeFileSync(1, view.name + ' ' + state + '\\n');
-    if (view.name === process.argv[2]) process.kill(process.pid, 'SIGKILL');
-    if (view.name === 'last') void app.close();
-  }
-}
-OnJobEnded({ cursorStore: 'store' })(Printer.prototype, 'print', Object.getOwnPropertyDescriptor(Printer.prototype, 'print'));
-const module = { module: class {}, imports: [DasModule.forRoot()], providers: [Printer, { provide: 'store', useValue: store }] };
-const app = await NestFactory.createApplicationContext(module, { logger: ['error', 'warn'] });
-`;
-
 /** An ES module and a CommonJS module of one program. */
 export const mixed = {
   'mixed.ts': `
@@ -166,7 +148,7 @@ export class Cubes {
 export class CubesModule {}
 `,
   'squares.spec.ts': `
-import { Das, type EndedJob, ProblemError } from '@das-node/client';
+import { Das, type EndedJobView, ProblemError } from '@das-node/client';
 import { DasModule, InjectRemote, OnJobEnded, type Remote } from '@das-node/client/nest';
 import { Injectable } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
@@ -177,7 +159,7 @@ class Squares {
   onEnded = (id: string): void => undefined;
   constructor(readonly das: Das, @InjectRemote(Cubes) readonly cubes: Remote<Cubes>) {}
   @OnJobEnded()
-  handle(job: EndedJob): void { this.onEnded(job.id); }
+  handle(job: EndedJobView): void { this.onEnded(job.id); }
 }
 
 it('runs a job', async () => {

@@ -46,3 +46,40 @@ it('a NATS client gets an ended job and its values', async () => {
     await nats.close();
   }
 });
+
+it('a consumer group belongs to its user, and no other token and no lock can read, move or block it', async () => {
+  const [ann, bob] = [await createUser('group-ann'), await createUser('group-bob')];
+  const [rotated] = await createUser('group-ann');
+  const reader = await running.node(1).call(api.createToken, { user: 'group-ann', scopes: ['read'] });
+  const held = { group: 'mailer', token: 'same' };
+  await ann[0].call(api.createConsumerGroup, { group: 'mailer' });
+  await ann[0].submit(submission);
+  const { cursor } = await ann[0].call(api.listEndedJobs, { waitMs });
+
+  const refuse = async (call: Promise<unknown>) => (await getRejection(call)).problem.code;
+  expect(await refuse(bob[0].call(api.acquireGroupLease, held))).toBe('NOT_FOUND');
+  expect(await bob[0].call(api.deleteConsumerGroup, { group: 'mailer' })).toEqual({ deleted: false });
+  expect(await bob[0].call(api.createConsumerGroup, { group: 'mailer' })).toMatchObject({ isNew: true });
+  await bob[0].call(api.acquireGroupLease, held);
+  await bob[0].call(api.acquireLock, { name: 'mailer', token: 'same' });
+  expect(await refuse(bob[0].call(api.acquireLock, { name: 'group-ann/mailer' }))).toBe('REQUEST_INVALID');
+  const { lease } = await ann[0].call(api.acquireGroupLease, held);
+  expect(lease?.cursor).toMatch(/\.0$/);
+
+  const code = script('import das\ndef map(n):\n    with das.lock("mailer", ttl=30):\n        return n\n');
+  await running.node(1).call(api.releaseLock, { name: 'mailer', force: true });
+  await bob[0].submit({ ...submission, code });
+  expect((await bob[0].call(api.listEndedJobs, { after: 'oldest', waitMs })).jobs).toMatchObject([
+    { state: 'succeeded' },
+  ]);
+  expect(await refuse(bob[0].call(api.listEndedJobs, { after: lease!.cursor }))).toBe('CURSOR_EXPIRED');
+  expect(await refuse(bob[0].call(api.commitGroupCursor, { ...held, cursor }))).toBe('CURSOR_EXPIRED');
+  await bob[0].call(api.commitGroupCursor, { ...held, release: true });
+  expect(await refuse(running.node(1).call(api.commitGroupCursor, held))).toBe('LOCK_LOST');
+  expect(await refuse(running.node(1, reader.token).call(api.commitGroupCursor, held))).toBe('SCOPE_MISSING');
+
+  const next = { group: 'mailer', token: 'next' };
+  expect(await ann[1].call(api.acquireGroupLease, next)).toEqual({});
+  await rotated.call(api.commitGroupCursor, { ...held, release: true });
+  expect(await ann[1].call(api.acquireGroupLease, next)).toEqual({ lease });
+});

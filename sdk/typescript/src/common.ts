@@ -2,7 +2,7 @@
 export { NoClusterError, ProblemError } from '@das/api-client';
 export type { JobOptions, JobView, Problem } from '@das/contracts';
 export { Das } from './das.js';
-export type { EndedJob, EndedJobs, EndedJobsOptions } from './ended-jobs.js';
+export type { EndedJob, EndedJobView, EndedJobs, EndedJobsOptions } from './ended-jobs.js';
 export { CallError, ItemError, JobError, QueueFullError, WorkspaceError } from './errors.js';
 export { Fail } from './fail.js';
 export { Job } from './job.js';

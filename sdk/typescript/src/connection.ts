@@ -158,4 +158,4 @@ export class Connection extends ClusterClient {
 
 /** Creates a random key of 128 bits. `crypto.randomUUID` is missing in pages without HTTPS. */
 // oxlint-disable-next-line no-restricted-globals -- `createId` needs Node.js.
-const createKey = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-');
+export const createKey = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-');

@@ -16,6 +16,9 @@ export interface EndedJob {
   readonly view?: JobView | undefined;
 }
 
+/** What a method with `@OnJobEnded()` gets. If the job is a retry, `retryOf` is the ID of the earlier job. */
+export type EndedJobView = JobView & { readonly state: EndedJob['state'] };
+
 /** The options of `endedJobs`. */
 export interface EndedJobsOptions {
   /** The `cursor` of the last job that you have handled, or `now` for only later jobs. Default: `oldest`, for all that the cluster knows. */

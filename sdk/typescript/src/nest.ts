@@ -17,7 +17,7 @@ import {
   createPoolModule,
 } from './nest/provider-pool.js';
 
-export { type CursorStore, OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
+export { OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
 export { DAS_OPTIONS, type DasModuleOptions } from './nest/options.js';
 export type { AsyncPoolOptions, PoolModule, ProviderPoolOptions } from './nest/provider-pool.js';
 export { InjectRemote, type ProviderClass, type Remote, getRemoteToken, withSignal } from './nest/remote.js';

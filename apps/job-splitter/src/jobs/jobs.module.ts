@@ -14,6 +14,7 @@ import { PartialResultsService } from './results/partial-results.service.js';
 import { ResultsService } from './results/results.service.js';
 import { UnorderedResultsService } from './results/unordered-results.service.js';
 import { CommandOutputService } from './streams/command-output.service.js';
+import { ConsumerGroupsController } from './streams/consumer-groups.controller.js';
 import { EndedJobsController } from './streams/ended-jobs.controller.js';
 import { EventsController } from './streams/events.controller.js';
 import { JobStreamService } from './streams/job-stream.service.js';
@@ -46,6 +47,7 @@ const services = [
     FilesController,
     EventsController,
     EndedJobsController,
+    ConsumerGroupsController,
     OutputController,
     RunningController,
   ],

@@ -95,7 +95,8 @@ const RequestParameter = createParamDecorator((operation: ApiOperation, context:
   context,
 }));
 
-const CallParameter = createParamDecorator((_, context: ExecutionContext): Call =>
+/** Injects the {@link Call}. `Serves` does this by itself, except for an operation that only REST offers. */
+export const CallParameter = createParamDecorator((_, context: ExecutionContext): Call =>
   context.getType() === 'http'
     ? createHttpCall(context.switchToHttp().getResponse())
     : { caller: getCaller(context.switchToRpc().getContext()) },

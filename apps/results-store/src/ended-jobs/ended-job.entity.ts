@@ -20,3 +20,16 @@ export class EndedJobStreamEntity {
   @Column('bigint') deleted_no!: number;
   @Column('bigint') last_no!: number;
 }
+
+/** A position in a user's stream, with a lease. */
+@Entity('consumer_groups')
+export class ConsumerGroupEntity {
+  @Column('bigint') handled_no!: number;
+  /** The lease runs from this time, so only its holder may change the time while there is one. */
+  @Column('bigint') used_at!: number;
+  @PrimaryColumn('text') owner!: string;
+  @PrimaryColumn('text') name!: string;
+  /** JSON, because the name of a job can have characters that Postgres refuses. */
+  @Column('text') filter!: string;
+  @Column('text', { nullable: true }) holder!: string | null;
+}

@@ -1,11 +1,13 @@
 import { Module } from '@nestjs/common';
+import { ConsumerGroupsController } from './consumer-groups.controller.js';
+import { ConsumerGroupsRepository } from './consumer-groups.repository.js';
 import { EndedJobsController } from './ended-jobs.controller.js';
 import { EndedJobsRepository } from './ended-jobs.repository.js';
 
-/** The stream of each user's ended jobs (ADR 146). */
+/** The stream of each user's ended jobs (ADR 146), and its consumer groups (ADR 168). */
 @Module({
-  controllers: [EndedJobsController],
-  providers: [EndedJobsRepository],
-  exports: [EndedJobsRepository],
+  controllers: [EndedJobsController, ConsumerGroupsController],
+  providers: [EndedJobsRepository, ConsumerGroupsRepository],
+  exports: [EndedJobsRepository, ConsumerGroupsRepository],
 })
 export class EndedJobsModule {}

@@ -1,5 +1,6 @@
 import type { JobId } from '@das/kernel';
 import { Injectable } from '@nestjs/common';
+import { ConsumerGroupsRepository } from '../ended-jobs/consumer-groups.repository.js';
 import { EndedJobsRepository } from '../ended-jobs/ended-jobs.repository.js';
 import { EventsRepository } from '../events/events.repository.js';
 import { LocksRepository } from '../locks/locks.repository.js';
@@ -13,11 +14,12 @@ export class RetentionService {
     private readonly locks: LocksRepository,
     private readonly events: EventsRepository,
     private readonly endedJobs: EndedJobsRepository,
+    private readonly groups: ConsumerGroupsRepository,
   ) {}
 
   /**
-   * Deletes ended jobs older than `keptMs`, abandoned uploads, unused code and objects, unused lock names, and old events. Resolves with
-   * the deleted jobs when nothing is left to delete, or `stop` is aborted.
+   * Deletes ended jobs older than `keptMs`, abandoned uploads, unused code and objects, unused lock names and consumer groups, and old
+   * events. Resolves with the deleted jobs when nothing is left to delete, or `stop` is aborted.
    */
   async deleteOld(keptMs: number, stop?: AbortSignal): Promise<JobId[]> {
     await this.locks.deleteIdleLocks(stop);
@@ -25,6 +27,7 @@ export class RetentionService {
     await this.retention.deleteUnusedObjects(stop);
     await this.events.deleteOldEvents(stop);
     await this.endedJobs.deleteOldEnds(keptMs, stop);
+    await this.groups.deleteUnusedGroups(keptMs);
     return deleted;
   }
 }

@@ -1,16 +1,32 @@
 import type { HttpInit } from '@das/api-client';
 import { FakeClock } from '@das/testing';
-import { Controller, Injectable, type ModuleMetadata, Scope } from '@nestjs/common';
+import { Controller, Injectable, Scope, type Type } from '@nestjs/common';
 import { Test } from '@nestjs/testing';
 import { Connection } from '../connection.js';
 import { Das } from '../das.js';
-import type { EndedJob } from '../ended-jobs.js';
-import { DasModule, OnJobEnded } from '../nest.js';
+import type { EndedJobView } from '../ended-jobs.js';
+import { DasModule, OnJobEnded, type OnJobEndedOptions } from '../nest.js';
 import { JobEndedListener } from './job-ended-listener.js';
 
-/** A cluster of two nodes. The cursor behind the job `j-N` is `c-N`. */
+interface GroupRequest {
+  readonly token: string;
+  readonly filter: string | null;
+  readonly begin: string;
+  readonly cursor?: string;
+  readonly release?: boolean;
+}
+
+const refuse = (status: number, code: string) =>
+  Response.json({ type: '', title: '', status, code, detail: code }, { status });
+
+/** A cluster of two nodes with at most one group. The cursor behind the job `j-N` is `c-N`. */
 class FakeCluster extends Connection {
-  count = 0;
+  /** The names of the ended jobs. A deleted job has none. */
+  names: (string | undefined)[] = [];
+  deletedNo = 0;
+  group: { no: number; filter: string | null; holder?: string | undefined } | undefined;
+  hasGroups = true;
+  commits = 0;
   /** Called before a request that waits is handled. */
   onWait: (node: string) => void = () => undefined;
 
@@ -18,18 +34,45 @@ class FakeCluster extends Connection {
     super(['http://a', 'http://b'], { discover: false }, clock);
   }
 
-  override async request(url: string, { signal }: HttpInit): Promise<Response> {
-    const { host, searchParams: query } = new URL(url);
+  override async request(url: string, { signal, body }: HttpInit): Promise<Response> {
+    const { host, pathname, searchParams: query } = new URL(url);
+    if (body !== undefined) return this.#serveGroup(pathname, JSON.parse(body as string) as GroupRequest, signal);
     const after = query.get('after')!;
-    const problem = { type: '', title: '', status: 410, code: 'CURSOR_EXPIRED', detail: 'the cursor has expired' };
-    if (after === 'expired') return Response.json(problem, { status: 410 });
-    const from = after === 'now' ? this.count : after === 'oldest' ? 0 : Number(after.slice(2));
+    const from = after === 'now' ? this.names.length : Number(after === 'oldest' ? 0 : after.slice(2));
     if (query.get('limit') === '0') return Response.json({ jobs: [], cursor: `c-${from}` });
     this.onWait(host);
-    await until(() => this.count > from || signal?.aborted === true);
+    await until(() => this.names.length > from || signal?.aborted === true);
     signal?.throwIfAborted();
-    const numbers = Array.from({ length: this.count - from }, (_, n) => from + n + 1);
-    return Response.json({ jobs: numbers.map((n) => ({ id: `j-${n}`, cursor: `c-${n}` })), cursor: `c-${this.count}` });
+    if (from < this.deletedNo) return refuse(410, 'CURSOR_EXPIRED');
+    const jobs = this.names.map((name, n) => {
+      const id = `j-${n + 1}`;
+      return { id, cursor: `c-${n + 1}`, view: name && { id, name } };
+    });
+    return Response.json({ jobs: jobs.slice(from), cursor: `c-${jobs.length}` });
+  }
+
+  async #serveGroup(path: string, request: GroupRequest, signal: HttpInit['signal']): Promise<Response> {
+    const { group } = this;
+    if (!this.hasGroups || (group === undefined && path.endsWith('/lease'))) return refuse(404, 'NOT_FOUND');
+    if (path.endsWith('/commit')) {
+      if (group?.holder !== request.token) return refuse(409, 'LOCK_LOST');
+      this.commits++;
+      if (request.cursor) group.no = Number(request.cursor.slice(2));
+      if (request.release) group.holder = undefined;
+      return Response.json({});
+    }
+    if (group === undefined || !path.endsWith('/lease')) {
+      this.group ??= { no: request.begin === 'now' ? this.names.length : 0, filter: request.filter };
+      return Response.json({ isNew: group === undefined, filter: this.group.filter });
+    }
+    if (group.holder !== undefined) {
+      await until(() => group.holder === undefined || signal?.aborted === true);
+      return Response.json({});
+    }
+    const no = Math.max(group.no, this.deletedNo);
+    const lease = { cursor: `c-${no}`, missed: no - group.no, filter: group.filter };
+    Object.assign(group, { holder: request.token, filter: request.filter });
+    return Response.json({ lease });
   }
 }
 
@@ -38,46 +81,54 @@ async function until(isMet: () => boolean): Promise<void> {
 }
 
 let cluster: FakeCluster;
-let saved: string | undefined;
 let handled: string[];
-let onJob: (job: EndedJob) => unknown;
+let logged: string[];
+let onJob: (job: EndedJobView) => unknown;
 beforeEach(() => {
   cluster = new FakeCluster();
-  saved = undefined;
   handled = [];
+  logged = [];
   onJob = () => undefined;
 });
 
 /** The declarations omit the constructor. */
 const createClient = (): Das => Reflect.construct<Connection[], Das>(Das, [cluster]);
+const record = (level: string) => (message: string) => void logged.push(`${level} ${message}`);
+const log = { error: record('error'), warn: record('warn'), log: () => undefined };
 
-@Injectable()
-class Cursor {
-  load = () => saved;
-  save = (cursor: string) => (saved = cursor);
-}
-
-@Injectable()
-class Durable {
-  @OnJobEnded({ cursorStore: Cursor })
-  async handle(job: EndedJob): Promise<void> {
-    handled.push(job.id);
-    await onJob(job);
+function defineMailer(options: OnJobEndedOptions = { group: 'mail', name: 'import' }): Type {
+  @Injectable()
+  class Mailer {
+    @OnJobEnded(options)
+    async send(job: EndedJobView): Promise<void> {
+      handled.push(job.id);
+      await onJob(job);
+    }
   }
+  return Mailer;
 }
 
-async function start(metadata: ModuleMetadata = { providers: [Durable, Cursor] }) {
-  const builder = Test.createTestingModule({ imports: [DasModule.forRoot()], ...metadata });
+async function start(metadata: Parameters<typeof Test.createTestingModule>[0] = { providers: [defineMailer()] }) {
+  const builder = Test.createTestingModule({ imports: [DasModule.forRoot()], ...metadata }).setLogger(log);
   // The cluster outlives the application.
   const das = Object.assign(createClient(), { close: async () => undefined });
   return (await builder.overrideProvider(Das).useValue(das).compile()).init();
 }
 
+/** Ends two jobs, and returns the function that lets the handler of the first one finish. */
+async function startSlowHandler(): Promise<() => void> {
+  let finish = (): void => undefined;
+  onJob = ({ id }) => id === 'j-1' && new Promise<void>((resolve) => (finish = resolve));
+  cluster.names = ['import', 'import'];
+  await until(() => handled.length === 1);
+  return finish;
+}
+
 describe('das.endedJobs', () => {
   it('keeps the moment `now` if its node fails, and repeats the job that a loop has not finished', async () => {
-    cluster.count = 1;
+    cluster.names = ['a'];
     cluster.onWait = (node) => {
-      cluster.count = 3;
+      cluster.names = ['a', 'b', 'c'];
       if (node === 'a') throw new TypeError('fetch failed');
     };
     const jobs = createClient().endedJobs({ cursor: 'now' });
@@ -94,82 +145,120 @@ describe('das.endedJobs', () => {
 });
 
 describe('@OnJobEnded', () => {
-  it('finishes the running handler at the shutdown, and continues behind it after a restart', async () => {
-    cluster.count = 2;
-    let finish = (): void => undefined;
-    onJob = () => new Promise<void>((resolve) => (finish = resolve));
+  it('renews its lease while the last handler finishes, and then hands the group over', async () => {
     const first = await start();
-    await until(() => handled.length === 1);
-    expect(saved).toBeUndefined();
-    setImmediate(finish);
-    await first.close();
-    expect({ saved, handled }).toEqual({ saved: 'c-1', handled: ['j-1'] });
-    cluster.count = 3;
-    onJob = () => undefined;
+    const finish = await startSlowHandler();
     const second = await start();
-    await until(() => saved === 'c-3');
+    const closing = first.close();
+    const { commits } = cluster;
+    cluster.clock.advance(5_000);
+    await until(() => cluster.commits > commits);
+    expect({ no: cluster.group?.no, handled }).toEqual({ no: 0, handled: ['j-1'] });
+    finish();
+    await closing;
+    await until(() => cluster.group?.no === 2);
     await second.close();
-    expect(handled).toEqual(['j-1', 'j-2', 'j-3']);
+    expect({ handled, logged }).toEqual({ handled: ['j-1', 'j-2'], logged: [] });
   });
 
-  it('saves the cursor for `now` at the start, and gives each handler each later job once', async () => {
-    @Controller()
-    class Live {
-      readonly ids: string[] = [];
-      @OnJobEnded()
-      handle({ id }: EndedJob): void {
-        this.ids.push(id);
-      }
-    }
-    cluster.count = 5;
-    saved = 'now';
-    const alias = { provide: 'alias', useExisting: Durable };
-    const app = await start({ controllers: [Live], providers: [Durable, Cursor, alias] });
-    expect(saved).toBe('c-5');
-    cluster.count = 6;
-    await until(() => saved === 'c-6' && app.get(Live).ids.length > 0);
+  it('starts no further handler after it has lost the lease', async () => {
+    const app = await start();
+    const finish = await startSlowHandler();
+    cluster.group!.holder = 'another';
+    finish();
+    await until(() => logged.length > 0);
+    expect(logged).toEqual([expect.stringMatching(/^error Mailer.send \(group mail\) has lost its lease/)]);
+    Object.assign(cluster.group!, { holder: undefined, no: 2 });
+    cluster.names.push('import');
+    await until(() => cluster.group?.no === 3);
     await app.close();
-    expect({ handled, live: app.get(Live).ids }).toEqual({ handled: ['j-6'], live: ['j-6'] });
+    expect(handled).toEqual(['j-1', 'j-3']);
   });
 
-  it('does not start with an expired cursor', async () => {
-    saved = 'expired';
-    await expect(start()).rejects.toThrow(/^Durable.handle cannot .* has expired; replace the saved cursor/);
+  it('passes jobs with other names with one write, and reports a deleted job', async () => {
+    const app = await start();
+    cluster.names = [...Array<string>(3_000).fill('other'), undefined];
+    await until(() => logged.length > 0);
+    cluster.clock.advance(5_000);
+    await until(() => cluster.group?.no === 3_001);
+    expect({ commits: cluster.commits, handled }).toEqual({ commits: 1, handled: [] });
+    expect(logged).toEqual([expect.stringContaining('skips job j-3001, which was deleted')]);
+    await app.close();
   });
 
-  it('does not start with a handler that would miss jobs', async () => {
-    class Twin extends Durable {}
-    const perRequest = { provide: Durable, useClass: Durable, scope: Scope.REQUEST };
-    await expect(start({ providers: [Durable, Twin, Cursor] })).rejects.toThrow('have the same cursorStore');
-    await expect(start({ providers: [perRequest, Cursor] })).rejects.toThrow('has no single instance');
-    await expect(start({ providers: [Durable, { provide: Cursor, useValue: {} }] })).rejects.toThrow('load and save');
+  it('reports a changed filter and an expired position, and continues at the oldest job', async () => {
+    Object.assign(cluster, { group: { no: 0, filter: null }, names: ['import', 'import'], deletedNo: 1 });
+    const app = await start();
+    await until(() => cluster.group?.no === 2);
+    await app.close();
+    expect(handled).toEqual(['j-2']);
+    expect(logged).toEqual([
+      expect.stringMatching(/^warn .* wants the jobs with the name "import", but its group has handled all jobs/),
+      expect.stringMatching(/^error .* its position has expired. The cluster has deleted 1 of/),
+      expect.stringMatching(/^warn .* now handles the jobs with the name "import" instead of all jobs/),
+    ]);
+  });
+
+  it('creates its group again at the oldest job if a restore has removed it', async () => {
+    cluster.names = ['import'];
+    const app = await start();
+    await new Promise((resolve) => (cluster.onWait = resolve));
+    cluster.group = undefined;
+    cluster.clock.advance(5_000);
+    await until(() => handled.length === 1);
+    await app.close();
+    expect(logged[1]).toMatch(/^error .* the cluster no longer had its group/);
+  });
+
+  it('gives each replica the later jobs with its name if it has no group', async () => {
+    cluster.names = ['import'];
+    const Live = defineMailer({ name: 'import' });
+    const alias = { provide: 'alias', useExisting: Live };
+    @Controller()
+    class Page extends Live {}
+    const apps = [await start({ providers: [Live, alias] }), await start({ controllers: [Page] })];
+    cluster.names.push('other', 'import');
+    await until(() => handled.length >= 2);
+    for (const app of apps) await app.close();
+    expect({ handled, group: cluster.group }).toEqual({ handled: ['j-3', 'j-3'], group: undefined });
+  });
+
+  it.each([
+    [{ cursorStore: 'store' }, 'cursorStore, which no longer exists; replace it by a group'],
+    [{ groups: 'mail' }, 'the unknown option groups'],
+    [{ group: undefined }, 'an invalid group'],
+    [{ name: '' }, 'an invalid name'],
+    ['mail', 'needs an object'],
+  ])('does not start with the options %j', async (options, message) => {
+    await expect(start({ providers: [defineMailer(options as OnJobEndedOptions)] })).rejects.toThrow(message);
+  });
+
+  it('does not start with a handler that would miss jobs, or with an old node', async () => {
+    const perRequest = { provide: 'mailer', useClass: defineMailer(), scope: Scope.REQUEST };
+    await expect(start({ providers: [defineMailer(), defineMailer()] })).rejects.toThrow('have the same group mail');
+    await expect(start({ providers: [perRequest] })).rejects.toThrow('has no single instance');
+    cluster.hasGroups = false;
+    await expect(start()).rejects.toThrow('has no consumer groups; upgrade all nodes');
   });
 
   it('logs and repeats a failed read, handler or save, and skips no job', async () => {
-    const stop = new AbortController();
-    const error = jest.fn();
     const steps: string[] = [];
-    const failOnce = (step: string): void => {
+    const failOnce = async (step: string): Promise<void> => {
       if (steps.push(step) === steps.indexOf(step) + 1) throw new Error('broken');
     };
-    async function* read(): AsyncGenerator<EndedJob> {
-      failOnce('read');
-      yield { id: 'j-1', cursor: 'c-1', state: 'failed', finishedAt: '' };
+    async function* read() {
+      await failOnce('read');
+      yield { id: 'j-1', view: {} as EndedJobView, claim: { confirm: async () => true, save: () => failOnce('save') } };
     }
-    const handler = {
-      name: 'Mails.send',
-      handle: () => failOnce('handle'),
-      store: { load: () => null, save: failOnce },
-    };
-    const running = new JobEndedListener(handler, stop.signal, cluster.clock, { error }).run({
-      [Symbol.asyncIterator]: read,
-    });
+    const handler = { label: 'Mails.send', group: 'mail', handle: () => failOnce('handle') };
+    const source = { open: async () => undefined, read };
+    const running = new JobEndedListener(handler, source, new AbortController().signal, cluster.clock, log).run();
     for (const count of [1, 2, 3]) {
-      await until(() => error.mock.calls.length === count);
+      await until(() => logged.length === count);
       cluster.clock.advance(1_000);
     }
     await running;
-    expect(steps).toEqual(['read', 'read', 'handle', 'handle', 'c-1', 'c-1']);
-    expect(error.mock.calls[1]).toContain('Mails.send failed for job j-1: broken; trying again in 1 s');
+    expect(steps).toEqual(['read', 'read', 'handle', 'handle', 'save', 'save']);
+    expect(logged[1]).toBe('error Mails.send (group mail) failed for job j-1: broken; trying again in 1 s');
   });
 });

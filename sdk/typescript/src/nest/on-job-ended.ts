@@ -1,18 +1,15 @@
-import { type InjectionToken, SetMetadata } from '@nestjs/common';
-import type { EndedJob } from '../ended-jobs.js';
-
-/** A provider that keeps the cursor of one handler across restarts, for example in your database. */
-export interface CursorStore {
-  /** Returns the saved cursor. Without one, the handler gets all ended jobs that the cluster knows; return `now` to skip them. */
-  load(): string | null | undefined | Promise<string | null | undefined>;
-  /** Called after the handler has finished a job. */
-  save(cursor: string): unknown;
-}
+import { SetMetadata } from '@nestjs/common';
+import type { EndedJobView } from '../ended-jobs.js';
 
 /** The options of {@link OnJobEnded}. */
 export interface OnJobEndedOptions {
-  /** The class or token of a provider. Without it, the handler gets only the jobs that end while the application runs. */
-  readonly cursorStore?: InjectionToken<CursorStore>;
+  /**
+   * The name of a consumer group: 1 to 128 letters, digits, `.`, `_`, `:` or `-`. The cluster stores its position, and one replica at a time
+   * handles its jobs, including those that ended while no replica ran. Without it, each replica gets the jobs that end while it runs.
+   */
+  readonly group?: string;
+  /** The method gets only the jobs with exactly this name. Default: all jobs. */
+  readonly name?: string;
 }
 
 /** The key of the metadata that has the options of a handler. @internal */
@@ -20,12 +17,12 @@ export const ON_JOB_ENDED = Symbol('OnJobEnded');
 
 /**
  * Calls a method of a provider or a controller for each ended job of the token's user, one job after the other. If the method throws, it is
- * called again with the same job after a pause. Each replica of the application gets each job. The application must import `DasModule`.
- * @example @OnJobEnded({ cursorStore: MailCursor }) async sendMail(job: EndedJob) { … }
+ * called again with the same job after a pause. After a crash, a group can get a job again. The application must import `DasModule`.
+ * @example @OnJobEnded({ group: 'mailer', name: 'import' }) async sendMail(job: EndedJobView) { … }
  */
 export const OnJobEnded = (
   options: OnJobEndedOptions = {},
-): (<Handler extends (job: EndedJob) => unknown>(
+): (<Handler extends (job: EndedJobView) => unknown>(
   target: object,
   key: string,
   descriptor: TypedPropertyDescriptor<Handler>,

@@ -2,6 +2,7 @@
 export * from './submissions.js';
 export * from './jobs.js';
 export * from './ended-jobs.js';
+export * from './consumer-groups.js';
 export * from './open-jobs.js';
 export * from './file-service.js';
 export * from './running.js';

@@ -18,6 +18,7 @@ export {
 export * from './command-output.js';
 export * from './sessions.js';
 export * from './ended-jobs.js';
+export * from './consumer-groups.js';
 export * from './events.js';
 export * from './input.js';
 export * from './job-changes.js';

@@ -1,4 +1,5 @@
 import type { Migration } from './migration.js';
+import { consumerGroups } from './migrations/consumer-groups.js';
 import { databaseIdentity } from './migrations/database-identity.js';
 import { endedJobs } from './migrations/ended-jobs.js';
 import { initial } from './migrations/initial.js';
@@ -14,6 +15,7 @@ export const migrations: readonly Migration[] = [
   { name: 'StandardNames_1799020800000', statements: [] },
   readableSchema,
   logOnlyJobs,
+  consumerGroups,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */

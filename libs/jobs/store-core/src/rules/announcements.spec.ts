@@ -102,6 +102,14 @@ describe('the announcements after a transaction', () => {
       [{ kind: 'lockReleased', body: { name: 'a' } }],
     ],
     ['releaseLock', 'another client', { name: 'a' }, { outcome: 'notHeld' }, []],
+    [
+      'commitGroupCursor',
+      'a release',
+      { owner: 'ann', group: 'a', release: true },
+      {},
+      [{ kind: 'lockReleased', body: { name: 'ann/a' } }],
+    ],
+    ['commitGroupCursor', 'a renewal', { owner: 'ann', group: 'a', release: false }, {}, []],
     ['appendEvents', 'two events of a job', { events: [{ event: { job } }, { event: { job } }] }, {}, [events]],
     ['getJob', 'any job', { job }, {}, []],
   ])('%s, %s', (name, _, request, reply, expected) => {

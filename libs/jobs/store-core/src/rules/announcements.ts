@@ -110,6 +110,9 @@ const rules = new Map([
   defineRule(contracts.releaseLock, ({ name }, { outcome }) =>
     outcome === 'released' ? [{ kind: 'lockReleased', body: { name } }] : [],
   ),
+  defineRule(contracts.commitGroupCursor, ({ owner, group, release }) =>
+    release ? [{ kind: 'lockReleased', body: { name: contracts.getLeaseName(owner, group) } }] : [],
+  ),
 ]);
 
 /** Returns the announcements that follow a committed transaction of the operation, in order. Most operations have none. */

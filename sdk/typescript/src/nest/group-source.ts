@@ -1,0 +1,111 @@
+import { hasCode } from '@das/api-client';
+import { type ReplyOf, api, consumerGroupLimits } from '@das/contracts';
+import { EndedJobs } from '../ended-jobs.js';
+import { GroupLease } from './group-lease.js';
+import { type JobEndedEvent, type JobEndedSource, describeHandler } from './job-ended-listener.js';
+import type { SourceContext } from './stream-source.js';
+
+type Grant = NonNullable<ReplyOf<typeof api.acquireGroupLease>['lease']>;
+
+const describeFilter = (filter: string | null): string =>
+  filter === null ? 'all jobs' : `the jobs with the name ${JSON.stringify(filter)}`;
+
+/** The jobs of a consumer group (ADR 168). It yields jobs only while this replica has the lease. */
+export class GroupSource implements JobEndedSource {
+  readonly #subject: string;
+  readonly #filter: string | null;
+
+  constructor(
+    private readonly context: SourceContext,
+    private readonly group: string,
+  ) {
+    this.#subject = describeHandler(context.handler);
+    this.#filter = context.handler.name ?? null;
+  }
+
+  async open(): Promise<void> {
+    const { log } = this.context;
+    const { isNew, filter } = await this.#create('now');
+    if (isNew) log.log(`${this.#subject} has created its group, which begins with the jobs that end from now on`);
+    if (filter === this.#filter) return;
+    log.warn(
+      `${this.#subject} wants ${describeFilter(this.#filter)}, but its group has handled ${describeFilter(filter)}. ` +
+        'The filter of the replica with the lease applies, and skipped jobs do not come again. To miss none, give the new filter a new group.',
+    );
+  }
+
+  async *read(): AsyncGenerator<JobEndedEvent, void> {
+    for (;;) {
+      this.context.signal.throwIfAborted();
+      const lease = new GroupLease(this.context, this.group);
+      try {
+        yield* this.#readWithLease(lease);
+      } catch (thrown) {
+        if (hasCode(thrown, 'CURSOR_EXPIRED')) lease.lose(thrown);
+        if (!lease.signal.aborted) throw thrown;
+      } finally {
+        await lease.release();
+      }
+    }
+  }
+
+  async *#readWithLease(lease: GroupLease): AsyncGenerator<JobEndedEvent, void> {
+    const grant = await this.#acquire(lease);
+    this.#report(grant);
+    lease.hold(grant.cursor);
+    for await (const job of new EndedJobs(this.context.connection, { cursor: grant.cursor, signal: lease.signal })) {
+      const save = (): Promise<void> => {
+        lease.pass(job.cursor);
+        return lease.renew();
+      };
+      yield { ...job, claim: { confirm: () => lease.confirm(), save } };
+      lease.pass(job.cursor);
+    }
+  }
+
+  async #acquire({ token, signal }: GroupLease): Promise<Grant> {
+    const { connection } = this.context;
+    const request = { group: this.group, token, filter: this.#filter, waitMs: consumerGroupLimits.leaseMs };
+    for (;;) {
+      void connection.discover();
+      const reply = await connection
+        .run(signal, (stop) => connection.call(api.acquireGroupLease, request, { signal: stop.signal }))
+        .catch((thrown: unknown) => this.#createAgain(thrown));
+      if (reply?.lease !== undefined) return reply.lease;
+    }
+  }
+
+  /** The group is missing if the cluster was restored from a backup that is older than the group. */
+  async #createAgain(thrown: unknown): Promise<undefined> {
+    if (!hasCode(thrown, 'NOT_FOUND')) throw thrown;
+    if (!(await this.#create('oldest')).isNew) throw thrown;
+    this.context.log.error(`${this.#subject} continues at the oldest job, because the cluster no longer had its group`);
+  }
+
+  async #create(begin: 'now' | 'oldest'): Promise<ReplyOf<typeof api.createConsumerGroup>> {
+    const { connection, signal } = this.context;
+    const request = { group: this.group, filter: this.#filter, begin };
+    try {
+      return await connection.run(signal, (stop) =>
+        connection.call(api.createConsumerGroup, request, { signal: stop.signal }),
+      );
+    } catch (cause) {
+      if (!hasCode(cause, 'NOT_FOUND')) throw cause;
+      throw new Error(
+        `the node ${connection.current} has no consumer groups; upgrade all nodes to the version of this client`,
+        { cause },
+      );
+    }
+  }
+
+  #report({ missed, filter }: Grant): void {
+    const { log } = this.context;
+    if (missed > 0)
+      log.error(
+        `${this.#subject} continues at the oldest job, because its position has expired. ` +
+          `The cluster has deleted ${missed} of the ended jobs before the group has reached them.`,
+      );
+    if (filter !== this.#filter)
+      log.warn(`${this.#subject} now handles ${describeFilter(this.#filter)} instead of ${describeFilter(filter)}`);
+  }
+}
