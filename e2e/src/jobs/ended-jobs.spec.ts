@@ -48,7 +48,8 @@ it('a NATS client gets an ended job and its values', async () => {
 });
 
 it('a consumer group belongs to its user, and no other token and no lock can read, move or block it', async () => {
-  const [ann, bob] = [await createUser('group-ann'), await createUser('group-bob')];
+  const ann = await createUser('group-ann');
+  const bob = await createUser('group-bob');
   const [rotated] = await createUser('group-ann');
   const reader = await running.node(1).call(api.createToken, { user: 'group-ann', scopes: ['read'] });
   const held = { group: 'mailer', token: 'same' };

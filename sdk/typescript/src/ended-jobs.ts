@@ -16,7 +16,7 @@ export interface EndedJob {
   readonly view?: JobView | undefined;
 }
 
-/** What a method with `@OnJobEnded()` gets. If the job is a retry, `retryOf` is the ID of the earlier job. */
+/** The argument of a method with `@OnJobEnded()`. If the job is a retry, `retryOf` is the ID of the earlier job. */
 export type EndedJobView = JobView & { readonly state: EndedJob['state'] };
 
 /** The options of `endedJobs`. */

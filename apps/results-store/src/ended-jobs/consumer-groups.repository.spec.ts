@@ -48,7 +48,9 @@ it('creates a group once, and gives its lease to one of the replicas that start 
 
 it('lets only the last holder move the position, and only forward', async () => {
   await create();
-  const [first, second, third] = [await endJob(), await endJob(), await endJob()];
+  const first = await endJob();
+  const second = await endJob();
+  const third = await endJob();
   await acquire('a');
   await passTime(16_000);
   await commit('a', { cursor: second });
@@ -93,7 +95,7 @@ it('deletes a group only when it has been unused for 30 days more than its jobs 
   await expect(acquire('a')).rejects.toMatchObject({ code: 'NOT_FOUND' });
 });
 
-it('limits the groups of each user, who can delete those that are not in use', async () => {
+it('limits the groups of each user, and deletes only those that are not in use', async () => {
   await create();
   await acquire('a');
   await postgres.sql(`insert into consumer_groups select 0, n, 'ann', 'g' || n, 'null' from generate_series(1, 199) n`);

@@ -17,7 +17,7 @@ export class GroupLease {
   /** The cursor behind the last job that is handled or skipped. */
   #passed: string | undefined;
   #saved: string | undefined;
-  /** When the last successful renewal was sent. The monotonic clock stands still while the machine sleeps, and the other one can be set. */
+  /** When the last successful renewal was sent. The monotonic clock stops while the machine is suspended, and the other one can be set. */
   #renewedAt = { monotonic: -Infinity, wall: -Infinity };
   #stopRenewing: Cancel = () => undefined;
   #isLost = false;

@@ -10,7 +10,7 @@ import {
   describeHandler,
 } from './job-ended-listener.js';
 
-/** What the sources that read from a cluster need. */
+/** The dependencies of the sources that read from a cluster. */
 export interface SourceContext {
   readonly connection: Connection;
   readonly handler: JobEndedHandler;
