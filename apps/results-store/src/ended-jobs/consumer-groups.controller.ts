@@ -16,22 +16,22 @@ export class ConsumerGroupsController {
   constructor(private readonly groups: ConsumerGroupsRepository) {}
 
   @HandlesRequest(createConsumerGroup)
-  createGroup(request: RequestOf<typeof createConsumerGroup>): Promise<ReplyOf<typeof createConsumerGroup>> {
-    return this.groups.createGroup(request);
+  createConsumerGroup(request: RequestOf<typeof createConsumerGroup>): Promise<ReplyOf<typeof createConsumerGroup>> {
+    return this.groups.createConsumerGroup(request);
   }
 
   @HandlesRequest(acquireGroupLease)
-  acquireLease(request: RequestOf<typeof acquireGroupLease>): Promise<ReplyOf<typeof acquireGroupLease>> {
-    return this.groups.acquireLease(request);
+  acquireGroupLease(request: RequestOf<typeof acquireGroupLease>): Promise<ReplyOf<typeof acquireGroupLease>> {
+    return this.groups.acquireGroupLease(request);
   }
 
   @HandlesRequest(commitGroupCursor)
-  commitCursor(request: RequestOf<typeof commitGroupCursor>): Promise<ReplyOf<typeof commitGroupCursor>> {
-    return this.groups.commitCursor(request);
+  commitGroupCursor(request: RequestOf<typeof commitGroupCursor>): Promise<ReplyOf<typeof commitGroupCursor>> {
+    return this.groups.commitGroupCursor(request);
   }
 
   @HandlesRequest(deleteConsumerGroup)
-  deleteGroup(request: RequestOf<typeof deleteConsumerGroup>): Promise<ReplyOf<typeof deleteConsumerGroup>> {
-    return this.groups.deleteGroup(request);
+  deleteConsumerGroup(request: RequestOf<typeof deleteConsumerGroup>): Promise<ReplyOf<typeof deleteConsumerGroup>> {
+    return this.groups.deleteConsumerGroup(request);
   }
 }

@@ -37,7 +37,7 @@ export class ConsumerGroupsRepository {
   constructor(private readonly db: Database) {}
 
   /** @throws Fault REQUEST_INVALID if the user has too many groups. */
-  createGroup(request: RequestOf<typeof createConsumerGroup>): Promise<ReplyOf<typeof createConsumerGroup>> {
+  createConsumerGroup(request: RequestOf<typeof createConsumerGroup>): Promise<ReplyOf<typeof createConsumerGroup>> {
     const { owner, group, filter, begin } = request;
     return this.db.runTransaction(async (query) => {
       // The lock of the stream also makes replicas that start at the same time take turns.
@@ -55,7 +55,7 @@ export class ConsumerGroupsRepository {
   }
 
   /** An expired position stays stored until the next commit, so that a repeated request reports it again. @throws Fault NOT_FOUND. */
-  acquireLease(request: RequestOf<typeof acquireGroupLease>): Promise<ReplyOf<typeof acquireGroupLease>> {
+  acquireGroupLease(request: RequestOf<typeof acquireGroupLease>): Promise<ReplyOf<typeof acquireGroupLease>> {
     const { owner, group, token, filter } = request;
     return this.db.runTransaction(async (query) => {
       const row = await lockGroup(query, request);
@@ -76,7 +76,7 @@ export class ConsumerGroupsRepository {
    * Accepts a lease that has expired if no other token has acquired it since. So a restart of the cluster need not repeat a handler.
    * @throws Fault LOCK_LOST, CURSOR_EXPIRED.
    */
-  async commitCursor(request: RequestOf<typeof commitGroupCursor>): Promise<ReplyOf<typeof commitGroupCursor>> {
+  async commitGroupCursor(request: RequestOf<typeof commitGroupCursor>): Promise<ReplyOf<typeof commitGroupCursor>> {
     const { owner, group, token, cursor, release } = request;
     const no = cursor === undefined ? 0 : resolveCursor(await readStream(this.db.query, owner), cursor);
     const changed = await this.db.query(
@@ -90,7 +90,7 @@ export class ConsumerGroupsRepository {
   }
 
   /** @throws Fault LOCK_HELD. */
-  deleteGroup(request: RequestOf<typeof deleteConsumerGroup>): Promise<ReplyOf<typeof deleteConsumerGroup>> {
+  deleteConsumerGroup(request: RequestOf<typeof deleteConsumerGroup>): Promise<ReplyOf<typeof deleteConsumerGroup>> {
     return this.db.runTransaction(async (query) => {
       const row = await lockGroup(query, request);
       if (row === undefined) return { deleted: false };
