@@ -62,14 +62,17 @@ describe('a pool on the cluster of this machine', () => {
     execFileSync('das', ['down']);
     // The pool notices the end of the cluster in this time, and must not start it again.
     await new Promise((resolve) => setTimeout(resolve, 3000));
-    console.log(spawnSync('das', ['env', '--for-client', '--if-running']).status !== 0, first !== (await pool.run('getPid')));
+    const isDown = spawnSync('das', ['env', '--for-client', '--if-running']).status !== 0;
+    const refusal = await pool.run('getPid').catch((error) => error.name);
+    execFileSync('das', ['up', '--detach']);
+    console.log(isDown, refusal, first !== (await pool.run('getPid')));
     execFileSync('das', ['down']);`;
 
-  it('outlives a restart of the cluster, and starts it only for a call', async () => {
+  it('does not undo `das down`, and works again after `das up`', async () => {
     const env = { PATH: addDasToPath(project.folder), DAS_HOME: join(createTestFolder(), 'home') };
     await writeFiles(project.folder, { 'restart.js': program });
     try {
-      expect(await project.run(['node', 'restart.js'], env)).toBe('true true\n');
+      expect(await project.run(['node', 'restart.js'], env)).toBe('true NoClusterError true\n');
       await expect(project.run(['das', 'env', '--for-client', '--if-running'], env)).rejects.toThrow();
     } finally {
       await project.run(['das', 'down'], env);

@@ -82,3 +82,7 @@ export function explainError(error: Error, facts: CodeFacts): void {
   error.message = `${message}\nhint: ${hint}`;
   if (typeof stack === 'string') error.stack = stack.replace(message, () => error.message);
 }
+
+/** A node chooses the text of a note, and a terminal would interpret its control characters. */
+export const escapeControls = (text: string): string =>
+  text.replaceAll(/[^\P{Cc}\t\n]/gu, (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`);

@@ -10,6 +10,7 @@ import {
 import { Das } from './index.js';
 import { JobEndedHandlers } from './nest/job-ended-handlers.js';
 import { DAS_OPTIONS, type DasModuleOptions, createClient } from './nest/options.js';
+import { PoolStarter } from './nest/pool-starter.js';
 import {
   type AsyncPoolOptions,
   type PoolModule,
@@ -19,6 +20,7 @@ import {
 
 export { OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
 export { DAS_OPTIONS, type DasModuleOptions } from './nest/options.js';
+export { WORKER_LOGGER } from './nest/provider-host.js';
 export type { AsyncPoolOptions, PoolModule, ProviderPoolOptions } from './nest/provider-pool.js';
 export { InjectRemote, type ProviderClass, type Remote, getRemoteToken, withSignal } from './nest/remote.js';
 
@@ -27,7 +29,7 @@ export interface DasModuleAsyncOptions
   extends Pick<ModuleMetadata, 'imports'>, Pick<FactoryProvider<DasModuleOptions>, 'inject' | 'useFactory'> {}
 
 /** Provides {@link Das} to all modules of an application. It connects at the start, and closes the client at the shutdown. */
-@Module({ providers: [JobEndedHandlers] })
+@Module({ providers: [PoolStarter, JobEndedHandlers] })
 export class DasModule implements OnApplicationShutdown {
   constructor(@Inject(Das) private readonly das: Das) {}
 

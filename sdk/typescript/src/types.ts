@@ -57,9 +57,11 @@ export interface ConnectOptions {
   readonly url?: string | readonly string[] | undefined;
   /** The token of the cluster. Default in Node.js: `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or the token of the local cluster or the login. */
   readonly token?: string | undefined;
+  /** With false, the client never starts the cluster of this machine, and fails if it finds no running one (default: true). */
+  readonly autoStart?: boolean | undefined;
   /** Whether the client also uses the other nodes of the cluster if one fails (default: true). Set it to false behind a proxy. */
   readonly discover?: boolean;
-  /** Receives a sentence when the client switches to another node, waits for one, or prepares a host. */
+  /** Receives a sentence when the client switches to another node, waits for one, or prepares a host or a pool. */
   readonly onNote?: (message: string) => void;
   /** Receives what the cluster has to say about a job, such as the reason why a machine does not help. Default: `process.emitWarning`. */
   readonly onWarning?: (message: string) => void;
@@ -146,6 +148,12 @@ export interface PoolSubmitOptions extends Pick<
 > {
   /** Stops the submission, which then fails with the reason of the signal. It has no effect once `submit` has resolved. */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** The options of starting a pool. */
+export interface StartOptions {
+  /** Maximum time to wait for the worker (ms, default: 30,000). The start then continues in the background. */
+  readonly waitMs?: number | undefined;
 }
 
 /** The options of closing a pool. */

@@ -10,6 +10,7 @@ import {
 import { waitUntil } from '@das/platform/basics';
 import type { Context } from '../context.js';
 import { listWaitingJobs } from '../modes/series/waiting-jobs.js';
+import { forgetIdleStop } from './up/idle-stop.js';
 
 /**
  * Maximum time for stopping the cluster (ms). Hosts, nodes, NATS and Postgres stop one after the other, so this time is longer than the sum of
@@ -49,6 +50,8 @@ async function nameContent(home: string): Promise<'node' | 'cluster'> {
 /** Stops the supervisor of a home. Returns false if none runs, and then deletes the state that a killed one has left. */
 export async function stopSupervisor({ clock }: Context, home: string): Promise<boolean> {
   const supervisor = await findSupervisor(home);
+  // Otherwise, a running program could start a cluster again that had already stopped by itself.
+  await forgetIdleStop(home);
   if (supervisor === undefined) {
     await removeState(home);
     return false;

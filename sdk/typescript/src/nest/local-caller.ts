@@ -17,7 +17,15 @@ export class LocalCaller implements Caller {
   /** @throws the errors of the module. */
   static async create(module: common.Type): Promise<LocalCaller> {
     const context = await core.NestFactory.createApplicationContext(module, { abortOnError: false });
-    return new LocalCaller(new ProviderHost({ core, common }, context));
+    const host = new ProviderHost({ core, common }, context);
+    // Nest has one logger for each process, and here it belongs to the test. So the module's logger is only checked.
+    await host.findLogger();
+    return new LocalCaller(host);
+  }
+
+  start(providers: readonly string[]): Promise<boolean> {
+    this.host.checkProviders(providers);
+    return Promise.resolve(true);
   }
 
   watchWorkers(): () => void {

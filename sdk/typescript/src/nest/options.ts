@@ -1,4 +1,5 @@
 import type { HttpInit, Reply } from '@das/api-client';
+import { Logger } from '@nestjs/common';
 import { Connection } from '../connection.js';
 import { Das } from '../das.js';
 import { connect } from '../index.js';
@@ -25,5 +26,9 @@ class NoConnection extends Connection {
 
 /** @throws the errors of `connect`. @internal */
 export async function createClient({ local = false, ...options }: DasModuleOptions): Promise<Das> {
-  return local ? new Das(new NoConnection(['http://localhost'], { discover: false })) : connect(options);
+  const log = new Logger('DasModule');
+  const { onNote = (message) => log.log(message), onWarning = (message) => log.warn(message) } = options;
+  return local
+    ? new Das(new NoConnection(['http://localhost'], { discover: false }))
+    : connect({ ...options, onNote, onWarning });
 }

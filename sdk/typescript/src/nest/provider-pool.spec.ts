@@ -95,9 +95,10 @@ describe('a pool of providers without a cluster', () => {
     );
 
     class Other {}
-    const app = await start({ imports: [DasModule.registerPool({ ...target, providers: [Other] })], controllers: [] });
-    await expect(app.get<Remote<Counter>>(getRemoteToken(Other)).count()).rejects.toThrow('has no provider Other');
-    await app.close();
+    const imports = [DasModule.registerPool({ ...target, providers: [Other] })];
+    events.length = 0;
+    await expect(start({ imports, controllers: [] })).rejects.toThrow('has no provider Other');
+    expect(events).toEqual(['init', 'destroy']);
 
     class Looping {}
     Module({ imports: [DasModule.registerPool({ ...target, module: Looping })] })(Looping);

@@ -21,6 +21,8 @@ export interface PoolModule {
 
 /** The options of a pool in a Nest application. */
 export interface ProviderPoolOptions extends PoolOptions {
+  /** Maximum time for which the start of the application waits for a worker (ms, default: 30,000). It then warns, and continues. */
+  readonly startMs?: number;
   /** Maximum time for which the shutdown of the application waits for running calls (ms, default: 10,000). */
   readonly shutdownMs?: number;
 }
@@ -37,11 +39,13 @@ const defaultShutdownMs = 10_000;
 /** Has the name of the module whose context is starting in this process, with `local: true`. */
 const startingModule = new AsyncLocalStorage<string>();
 
-/** Closes a pool with its application. Nest shuts global modules down last, so the client is still open then. */
-class ProviderPool implements OnApplicationShutdown {
+/** Closes a pool with its application. Nest shuts global modules down last, so the client is still open then. @internal */
+export class ProviderPool implements OnApplicationShutdown {
   constructor(
     readonly caller: Caller,
     private readonly shutdownMs: number,
+    /** See `Pool.start`. */
+    readonly start: () => Promise<boolean>,
   ) {}
 
   onApplicationShutdown(): Promise<void> {
@@ -73,8 +77,8 @@ export function createPoolModule({
 }
 
 async function openPool(
-  { file, module }: PoolModule,
-  { shutdownMs = defaultShutdownMs, ...options }: ProviderPoolOptions,
+  { file, module, providers }: PoolModule,
+  { startMs, shutdownMs = defaultShutdownMs, ...options }: ProviderPoolOptions,
   das: Das | undefined,
   root: DasModuleOptions | undefined,
 ): Promise<ProviderPool> {
@@ -88,5 +92,6 @@ async function openPool(
   const caller = root?.local
     ? await startingModule.run(module.name, () => LocalCaller.create(module))
     : Das.getConnection(das).openPool(source, options).caller;
-  return new ProviderPool(caller, shutdownMs);
+  const names = providers.map(({ name }) => name);
+  return new ProviderPool(caller, shutdownMs, () => caller.start(names, startMs));
 }

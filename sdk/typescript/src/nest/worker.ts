@@ -1,11 +1,14 @@
 /* The part of a pool's script that starts a Nest module in a worker. It imports only the types of Nest. */
 import { createRequire } from 'node:module';
-import type { Type } from '@nestjs/common';
+import type { INestApplicationContext, LoggerService, Type } from '@nestjs/common';
 import type { Exports, Target } from '../pool/targets.js';
 import { type NestPackages, ProviderHost } from './provider-host.js';
 
 /** In a worker, this global property has the name of the module that it runs. */
 export const workerModuleKey = Symbol.for('das-node.pool.nest-module');
+
+/** With more levels, each worker would repeat the messages about its start in the log of the application. */
+const startLevels = ['fatal', 'warn'] as const;
 
 /**
  * Creates the one application context of this worker, and closes it when the worker stops.
@@ -24,16 +27,27 @@ export async function loadProviders(
     core: await importPackage('@nestjs/core'),
   } as NestPackages;
   const module = findModule(await das.importModule(file), moduleName, file);
-  // Each worker would otherwise repeat the messages about its start in the log of the application.
   const context = await nest.core.NestFactory.createApplicationContext(module, {
     abortOnError: false,
-    logger: ['fatal', 'warn'],
+    logger: [...startLevels],
+    bufferLogs: true,
   });
-  context.useLogger(['fatal', 'error', 'warn', 'log', 'debug', 'verbose']);
   const host = new ProviderHost(nest, context);
   // oxlint-disable-next-line no-misused-promises -- The worker waits for the promise.
   process.once('beforeExit', () => host.close());
+  useLogger(context, await host.findLogger());
   return host;
+}
+
+/** The module's logger exists only after the start, so the messages of the start have waited in Nest's buffer. */
+function useLogger(context: INestApplicationContext, logger: LoggerService | undefined): void {
+  const ignore = (): void => undefined;
+  if (logger !== undefined) {
+    const methods = startLevels.map((level) => [level, (logger[level] ?? logger.error).bind(logger)] as const);
+    context.useLogger({ log: ignore, warn: ignore, error: ignore, ...Object.fromEntries(methods) });
+  }
+  context.flushLogs();
+  context.useLogger(logger ?? ['fatal', 'error', 'warn', 'log', 'debug', 'verbose']);
 }
 
 function findModule(exports: Exports, name: string, file: string): Type {

@@ -3,20 +3,26 @@ import { NoClusterError } from '@das/api-client';
 import { type Credentials, addTrust, askDas, findGivenUrl, parseUrls, resolveToken } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
 import { splitPin } from '@das/platform/basics';
+import type { ConnectOptions } from '../types.js';
 
 export type Env = Readonly<Record<string, string | undefined>>;
 
 /**
- * Returns the cluster of `DAS_URL`, or else the one that `das` uses, which starts if necessary.
- * @throws NoClusterError, UsageError.
+ * Returns the cluster of `DAS_URL`, or else the one that `das` uses, which starts if necessary and permitted.
+ * @throws NoClusterError, UsageError, TypeError.
  */
-export async function findCluster(env: Env, note?: (message: string) => void): Promise<Credentials> {
+export async function findCluster(env: Env, { autoStart = true, onNote }: ConnectOptions): Promise<Credentials> {
   const ask = () =>
-    askDas([], env, note).catch((thrown: unknown) => {
+    askDas([], env, onNote).catch((thrown: unknown) => {
       throw new NoClusterError(`no cluster found: ${getErrorMessage(thrown)}`);
     });
+  if (typeof autoStart !== 'boolean') throw new TypeError('the option `autoStart` must be true or false');
   const given = findGivenUrl({}, env);
-  if (given === undefined) return (await ask()) ?? failWithoutDas();
+  if (given === undefined && !autoStart) return findRunningCluster(env, onNote);
+  if (given === undefined) {
+    onNote?.('asking `das` for the cluster, which it starts on this machine if necessary');
+    return (await ask()) ?? failWithoutDas();
+  }
   const urls = parseUrls(given);
   const token = env['DAS_TOKEN'] || env['DAS_TOKEN_FILE'] ? resolveToken('', env) : undefined;
   const needsCa = urls.some((url) => url.startsWith('https:')) && !env['DAS_CA_FILE'] && !splitPin(token ?? '').pin;
@@ -24,6 +30,20 @@ export async function findCluster(env: Env, note?: (message: string) => void): P
   if (known !== undefined) return known;
   const trusted = await addTrust({ urls, token }, env);
   return { urls, token: trusted.token, ca: trusted.ca, ownNodes: [] };
+}
+
+async function findRunningCluster(env: Env, note: ConnectOptions['onNote']): Promise<Credentials> {
+  const fail = (reason: string): never => {
+    const hint =
+      "pass the options url and token, or set DAS_URL and DAS_TOKEN. In the cluster's account, `das env` prints the address, and `das token create USER` creates a token";
+    const message = `no cluster found, and the option autoStart: false forbids starting one (${reason})`;
+    throw new NoClusterError(`${message}\nhint: ${hint}`, { hint });
+  };
+  const known = await askDas(['--if-running'], env, note).catch((thrown: unknown) => fail(getErrorMessage(thrown)));
+  // After a crash or a reboot, the home still has the addresses of its nodes.
+  if (known?.home !== undefined && Object.keys(known.processes ?? {}).length === 0)
+    return fail(`no node runs in ${known.home}`);
+  return known ?? fail('DAS_URL is not set, and the command `das` is missing');
 }
 
 function failWithoutDas(): never {

@@ -25,7 +25,7 @@ export async function openConnection(options: ConnectOptions): Promise<Connectio
     ...(options.token && { DAS_TOKEN: options.token }),
     ...(url && { DAS_URL: url }),
   };
-  const connection = new NodeConnection(await findCluster(env, options.onNote), env, options);
+  const connection = new NodeConnection(await findCluster(env, options), env, options);
   try {
     return await connection.start();
   } catch (thrown) {
@@ -89,9 +89,10 @@ class NodeConnection extends Connection {
     release();
   }
 
-  /** A caller may start the cluster again. The requests of an idle pool must not undo `das down`. */
+  /** For a caller, `das` starts a cluster again that has stopped because it was idle. The requests of an idle pool are no reason for that. */
   async #listProcesses(): Promise<NonNullable<Credentials['processes']>> {
-    const flags = [`--home=${this.credentials.home}`, ...(this.#holds.call.isHeld ? [] : ['--if-running'])];
+    const mayStart = this.#holds.call.isHeld && this.options.autoStart !== false;
+    const flags = [`--home=${this.credentials.home}`, ...(mayStart ? [] : ['--if-running'])];
     const { urls = [], processes = {} } = (await askDas(flags, this.env, this.options.onNote)) ?? {};
     // After a restart, the nodes can have other ports.
     if (urls.some((url) => !this.urls.includes(url))) this.replaceUrls([...this.urls], urls);

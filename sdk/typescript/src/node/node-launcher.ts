@@ -8,7 +8,7 @@ import { watchJob } from './job-watcher.js';
 import { SandboxJobs } from './sandbox-jobs.js';
 import { findParentJob } from './parent-job.js';
 import { type ProcessContext, selectVariables } from './process-context.js';
-import { Warnings } from './warnings.js';
+import { type Warn, Warnings } from './warnings.js';
 import { type JobDefaults, type KnownCluster, type Submit, WorkspaceJobs } from './workspace-jobs.js';
 
 /** The hosts are checked again after this time (ms), because a restart of the cluster ends their connections. It takes about 0.2 s. */
@@ -35,8 +35,13 @@ export class NodeLauncher {
     this.#sandboxJobs = new SandboxJobs(connection);
   }
 
+  /** Shows a warning of this client once. */
+  get warn(): Warn {
+    return this.#warnings.warn;
+  }
+
   /** Waits until each host is ready or has failed. Returns the option `hosts` of a job. @throws TypeError; the error of `das`. */
-  async connectHosts(): Promise<Hosts | undefined> {
+  async connectHosts(signal?: AbortSignal): Promise<Hosts | undefined> {
     const { hosts = [] } = this.options;
     const { home, env } = this.cluster;
     const { clock } = this.connection;
@@ -46,8 +51,12 @@ export class NodeLauncher {
         'only the cluster of this machine can reach hosts over SSH; omit `hosts`, or `url` and DAS_URL',
       );
     if (this.#hosts === undefined || clock.monotonic() - this.#hosts.atMs >= hostsValidMs) {
+      if (this.#hosts === undefined) this.connection.note(`connecting to the hosts ${hosts.join(', ')}`);
+      // Unlike `das`, a request outlasts a restart of the cluster.
+      else await this.connection.call(api.getJobDefaults, {}, { signal });
       // Only as JSON do the notes have their annotations.
       const flags = ['--json', `--home=${home}`, ...hosts.map((host) => `--sshlogin=${host}`)];
+      if (this.options.autoStart === false) flags.push('--if-running');
       const show = (note: string, annotations?: Annotation[]): void =>
         hasAnnotation({ annotations }, 'uploading')
           ? this.connection.note(note)
@@ -70,7 +79,7 @@ export class NodeLauncher {
   }
 
   async #start(given: Launch, processContext: ProcessContext, signal: AbortSignal): Promise<StartedJob> {
-    const hosts = await this.connectHosts();
+    const hosts = await this.connectHosts(signal);
     const launch = { ...given, options: { ...(hosts && { hosts }), ...given.options } };
     // The session of a pool serves many callers, so it belongs to the trace of none of them.
     const trace = isGenerated(launch.code) && launch.lifetime === 'session' ? undefined : readTraceHeaders();

@@ -35,7 +35,8 @@ export class OpenPools {
     const pool = new Dispatcher(
       this.connection,
       async (signal) => ({ ...(await this.launcher.launch(launch, processContext, signal)), secrets }),
-      options,
+      { ...options, name: common.options.name },
+      this.launcher.warn,
     );
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
     this.#all.add(pool);

@@ -22,6 +22,8 @@ export class SandboxCode {
   constructor(
     private readonly client: ClusterClient,
     private readonly pack: (file: UnlinkedFile) => Promise<CodeVersion>,
+    /** Is told of the steps that can take long. */
+    private readonly report: (step: string) => void = () => undefined,
   ) {}
 
   /** After the first job, this usually takes one request. @throws the errors of `pack` and `send`; ProblemError, NoClusterError. */
@@ -58,6 +60,7 @@ export class SandboxCode {
 
   async #packOnce(): Promise<CodeVersion> {
     const file = this.#file;
+    this.report('packs its code');
     try {
       return await this.pack(file);
     } catch (thrown) {
@@ -71,6 +74,7 @@ export class SandboxCode {
 
   /** Uploads what the cluster lacks, and creates the job. The objects of a bundle have their own lifetime, so they come first. */
   async #deliver<T>(fields: object, bundle: PackedBundle, send: Send<T>, signal: AbortSignal): Promise<T> {
+    this.report('uploads the files that the cluster lacks');
     await storeObjects(this.client, bundle.objects, signal);
     try {
       await this.client.call(api.findCode, { digest: bundle.digest }, { signal });

@@ -1,4 +1,5 @@
 /* Starts sandbox jobs. A pool packs its code once, and any other job packs its own. */
+import type { UnlinkedFile } from '@das/bundles';
 import type { JobView } from '@das/contracts';
 import type { Connection } from '../connection.js';
 import { type GeneratedScript, type Launch, isGenerated, isText } from '../launcher.js';
@@ -30,7 +31,10 @@ export class SandboxJobs {
       throw new TypeError('a text in a sandbox takes its files from its field `files`, not from `include`');
     if (isText(code)) return send(createSubmission(options, code, lines));
     const known = isGenerated(code) ? this.#kept.get(code) : undefined;
-    const own = known ?? new SandboxCode(this.connection, (file) => packCode(code, include, packing, file));
+    // Other jobs pack their code each time, so their notes would fill the log of a server.
+    const report = (step: string): void => this.connection.note(`the pool ${given.name} ${step}`);
+    const pack = (file: UnlinkedFile) => packCode(code, include, packing, file);
+    const own = known ?? new SandboxCode(this.connection, pack, isGenerated(code) ? report : undefined);
     if (isGenerated(code)) this.#kept.set(code, own);
     try {
       return await own.submit((packed) => send(assembleSubmission(options, packed, lines)), signal);

@@ -1,12 +1,8 @@
 import { type Annotation, hasAnnotation } from '@das/contracts';
-import { nameOptions } from '../hints.js';
+import { escapeControls, nameOptions } from '../hints.js';
 
 /** Number of warnings that are remembered. The texts can contain the ID of a job, so a server would collect them without end. */
 const shownMax = 1_000;
-
-/** A node chooses the text of a note, and a terminal would interpret its control characters. */
-const escapeControls = (text: string): string =>
-  text.replaceAll(/[^\P{Cc}\t\n]/gu, (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 export type Warn = Warnings['warn'];
 

@@ -7,6 +7,8 @@ export interface Caller {
   readonly callsMax: number;
   /** Calls `listener` when a new count of the workers has changed {@link callsMax}. Returns a function that ends this. */
   watchWorkers(listener: () => void): () => void;
+  /** See `Pool.start`. The module must have the providers with these names. */
+  start(providers: readonly string[], waitMs?: number): Promise<boolean>;
   call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown>;
   /** Waits at most `graceMs` for the unsettled calls, lets the others fail, and stops the workers. */
   close(graceMs: number): Promise<void>;

@@ -9,9 +9,11 @@ import type { PoolOptions } from '../types.js';
 import { Call } from './call.js';
 import type { Caller } from './caller.js';
 import { LoadPauses } from './load-pauses.js';
+import { defaultStartMs, waitForStart } from './pool-start.js';
 import { SendLimit } from './send-limit.js';
 import type { Session } from './session.js';
 import { Sessions } from './sessions.js';
+import { startCallName } from './wire.js';
 
 const defaultMaxQueue = 100_000;
 /** Maximum size of the arguments of all unsettled calls. A single call may be larger. */
@@ -47,6 +49,7 @@ export class Dispatcher implements Caller {
     private readonly connection: Connection,
     startJob: (signal: AbortSignal) => Promise<StartedJob>,
     private readonly options: PoolOptions,
+    private readonly warn: (message: string) => void = connection.note,
   ) {
     this.#pauses = new LoadPauses(connection.clock, () => this.#changes.notify());
     this.#sessions = new Sessions(connection, () => startJob(this.#closed.signal), {
@@ -64,6 +67,14 @@ export class Dispatcher implements Caller {
   watchWorkers(listener: () => void): () => void {
     this.#workerListeners.add(listener);
     return () => void this.#workerListeners.delete(listener);
+  }
+
+  async start(providers: readonly string[], waitMs = defaultStartMs): Promise<boolean> {
+    if (this.#isClosing) throw createClosedError();
+    if (!(waitMs >= 0 && waitMs < 2 ** 31)) throw new RangeError('the time for the start must be 0 to 2147483647 ms');
+    const { connection, warn, options } = this;
+    const pool = { name: options.name ?? 'pool', connection, warn, findJob: () => this.#sessions.current?.jobId };
+    return waitForStart(pool, this.#enqueue(startCallName, providers).result, waitMs);
   }
 
   async call(name: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
@@ -84,6 +95,7 @@ export class Dispatcher implements Caller {
   /** Completes the jobs of an idle pool, and waits for their last output. The next call starts a new session. */
   async endSessions(): Promise<void> {
     const release = this.connection.hold('clean-up');
+    this.#dropStarts();
     this.#sessions.retire();
     await this.#sessions.waitForAll();
     release();
@@ -93,6 +105,7 @@ export class Dispatcher implements Caller {
     const release = this.connection.hold('clean-up');
     const reason = createClosedError();
     this.#isClosing = true;
+    this.#dropStarts();
     const cancel = this.connection.clock.callAfter(graceMs, () => {
       for (const call of this.#unsettled) call.reject(reason);
     });
@@ -103,6 +116,11 @@ export class Dispatcher implements Caller {
     await this.#dispatching;
     await this.endSessions();
     release();
+  }
+
+  /** A start that still waits for a slot must not delay the end of the program. */
+  #dropStarts(): void {
+    for (const call of this.#unsettled) if (call.name === startCallName) call.reject(createClosedError());
   }
 
   #enqueue(name: string, args: readonly unknown[]): Call {

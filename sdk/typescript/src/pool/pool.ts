@@ -1,5 +1,6 @@
+import { unlessAborted } from '@das/platform/basics';
 import type { Job } from '../job.js';
-import type { CallOptions, CloseOptions, PoolMapOptions, PoolSubmitOptions } from '../types.js';
+import type { CallOptions, CloseOptions, PoolMapOptions, PoolSubmitOptions, StartOptions } from '../types.js';
 import type { OpenPool } from './caller.js';
 import { mapCalls } from './map-calls.js';
 
@@ -27,6 +28,16 @@ export class Pool<Module = Record<string, AnyFunction>> {
   constructor(open: OpenPool, signal?: AbortSignal) {
     this.#open = open;
     this.#signal = signal;
+  }
+
+  /**
+   * Sends the code and starts one worker, which loads the module and calls none of its functions. So a server learns of a wrong module before
+   * its first request. Resolves with false, after a warning, if no machine fits or no worker has started within `waitMs`.
+   * @throws the error of the module; TypeError if the code cannot be sent; CallError, WorkspaceError, ProblemError, NoClusterError.
+   */
+  start({ waitMs }: StartOptions = {}): Promise<boolean> {
+    const signal = this.#signal;
+    return unlessAborted(signal, this.#open.caller.start([], waitMs), () => signal?.reason as Error);
   }
 
   /**
@@ -90,6 +101,11 @@ export class FunctionPool<F extends AnyFunction> {
   /** @internal */
   constructor(pool: Pool<{ default: AnyFunction }>) {
     this.#pool = pool;
+  }
+
+  /** See {@link Pool.start}. */
+  start(options?: StartOptions): Promise<boolean> {
+    return this.#pool.start(options);
   }
 
   /** See {@link Pool.run}. */

@@ -59,6 +59,10 @@ export class Session {
     this.ended = this.#run();
   }
 
+  get jobId(): string {
+    return this.job.id;
+  }
+
   /** False if the job has ended, or accepts no more items. */
   get isOpen(): boolean {
     return !this.#feeder.signal.aborted;

@@ -1,6 +1,8 @@
 /** The receiver of a pool's calls in a worker: the exports of a module, or the providers of a Nest module. */
 export interface Target {
   call(name: string, args: readonly unknown[]): unknown;
+  /** Calls no code of the user. @throws TypeError if one of the providers is missing. */
+  checkProviders?(names: readonly string[]): void;
 }
 
 /** The exports of a module. */

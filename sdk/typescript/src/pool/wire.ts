@@ -20,6 +20,9 @@ export interface StoredValue {
 /** The option `context` of a session. `retries` says how often a call is repeated before its exception becomes its result. */
 export type SessionContext = { readonly poolSession: { readonly retries: number } };
 
+/** The name of the call that only loads the module. Its arguments are the names of the providers that the module must have. */
+export const startCallName = '(start)';
+
 /** The item for a call. Its value is the list of arguments. */
 export interface CallItem extends StoredValue {
   /** The name of the exported function. */

@@ -8,7 +8,15 @@ import { type Secrets, maskSecrets, selectSecrets } from './secrets.js';
 import type { Target } from './targets.js';
 import { runInTrace } from './tracing.js';
 import { type EncodedValue, decodeValue, encodeThrown, encodeValue } from './values.js';
-import { type CallItem, type Outcome, type SessionContext, type StoredValue, loadValue, storeValue } from './wire.js';
+import {
+  type CallItem,
+  type Outcome,
+  type SessionContext,
+  type StoredValue,
+  loadValue,
+  startCallName,
+  storeValue,
+} from './wire.js';
 
 /** A larger result of a job becomes an object. The cluster accepts results of 16 MiB. */
 const plainResultBytesMax = 16 * 2 ** 20;
@@ -42,6 +50,9 @@ export function createMap(das: WorkerApi, load: () => Promise<Target>): (item: u
   };
 }
 
+const callTarget = (target: Target, name: string, args: readonly unknown[]): unknown =>
+  name === startCallName ? target.checkProviders?.(args as string[]) : target.call(name, args);
+
 class ItemRunner {
   constructor(
     private readonly das: WorkerApi,
@@ -68,7 +79,7 @@ class ItemRunner {
       const target = await this.loading;
       isOfLoad = false;
       const args = decodeValue(encoded, 'arguments') as unknown[];
-      result = encodeValue(await runInTrace(item.trace, () => target.call(item.name, args)), 'result');
+      result = encodeValue(await runInTrace(item.trace, () => callTarget(target, item.name, args)), 'result');
     } catch (thrown) {
       // The class `Fail` of a node of 0.3.0 lacks the mark.
       if (this.das.attempt <= retries && !isFinal(thrown) && !(thrown instanceof this.das.Fail)) throw thrown;

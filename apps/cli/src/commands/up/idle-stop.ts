@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
@@ -25,6 +25,17 @@ export const stopsWhenIdle = async (home: string, pid: number): Promise<boolean>
 
 /** Lets the cluster of the home run until `das down`. */
 export const cancelIdleStop = (home: string): Promise<void> => rm(getMarker(home), { force: true });
+
+/** This file exists from an idle stop until the next start or `das down`. A crash and a reboot leave none (ADR 169). */
+const getStopMarker = (home: string): string => join(home, 'stopped-when-idle');
+
+/** Records that the cluster stops because it is idle. If the disk is full, running programs do not start it again. */
+export const recordIdleStop = (home: string): void =>
+  tryOr(() => writeFileSync(getStopMarker(home), '', { mode: 0o600 }), undefined);
+
+export const forgetIdleStop = (home: string): Promise<void> => rm(getStopMarker(home), { force: true });
+
+export const hasStoppedWhenIdle = (home: string): boolean => existsSync(getStopMarker(home));
 
 /** This file has the process ID of a supervisor whose address `das env` has printed. */
 const getPortMarker = (home: string): string => join(home, 'keep-ports');

@@ -18,7 +18,7 @@ import { describeUnknownSettings } from '../../core/saved-start.js';
 import { ExitError } from '../../errors.js';
 import { warnOfNoexec, warnOfSandboxes } from '../../output/cluster/start-warnings.js';
 import { ClusterClients } from './cluster-clients.js';
-import { idleCheckMs, idleStopMs, keepPorts, mayStopEarly, postponeIdleStop } from './idle-stop.js';
+import { hasStoppedWhenIdle, idleCheckMs, idleStopMs, keepPorts, mayStopEarly, postponeIdleStop } from './idle-stop.js';
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
 import { findRestartReason } from './restart-reason.js';
 import { withSavedSettings } from './saved-start.js';
@@ -93,11 +93,17 @@ interface Use {
   readonly mayRestart: boolean;
 }
 
-/** Makes this command a client of a running cluster. */
+/** A program names the home only when it asks again for a cluster that it has used. It must not undo `das down`, or compete with systemd. */
+const isReturningClient = ({ options }: Context): boolean => 'forClient' in options && options.home !== undefined;
+
+/** Makes this command a client of a running cluster, which it starts if it may. */
 async function useCluster(context: Context, use: Use): Promise<void> {
   const { home, clients } = use;
   const hasEntered = await enterAsClient(context, clients);
-  await ensureCluster(context, home, use.isExported);
+  if (!(await waitForRunningCluster(context, home))) {
+    if (isReturningClient(context) && !hasStoppedWhenIdle(home)) return;
+    await ensureCluster(context, home, use.isExported);
+  }
   // The first start creates the home.
   if (!hasEntered) await enterAsClient(context, clients);
   if (use.mayRestart) await restartIfUnsuitable(context, use);

@@ -12,7 +12,7 @@ import { printCluster } from '../../output/cluster/running-cluster.js';
 import { confirmOtherToken, confirmSecondCluster } from './confirm-start.js';
 import { listWaitingJobs } from '../../modes/series/waiting-jobs.js';
 import { serveHome, serveJoinedHome } from './home-duties.js';
-import { connectToOwnCluster, countJobs, watchIdleCluster } from './idle-stop.js';
+import { connectToOwnCluster, countJobs, forgetIdleStop, recordIdleStop, watchIdleCluster } from './idle-stop.js';
 import { withNodeSettings } from './node-settings.js';
 import { adaptToPostgres, prepareMachine } from './prepare-machine.js';
 import { convertHome, withServerOptions } from './replicas.js';
@@ -134,6 +134,7 @@ export async function serve(
     context.say('starting …');
     const cluster = await start(abort.signal);
     const { home, tokenFile, nodes } = cluster;
+    await forgetIdleStop(home);
     const loading = command === 'up' ? import('./serve-ssh.js') : undefined;
     const hosting = loading
       ?.then(({ superviseHosts }) => superviseHosts(context, cluster, abort.signal))
@@ -166,7 +167,11 @@ export async function serve(
 async function stopWhenIdle({ clock }: Context, cluster: Cluster, abort: AbortController): Promise<void> {
   await recordInheritance(cluster.home);
   const count = async () => countJobs(await connectToOwnCluster(cluster, clock));
-  const endWatch = await watchIdleCluster({ home: cluster.home, clock, count, onIdle: () => abort.abort() });
+  const onIdle = (): void => {
+    if (!abort.signal.aborted) recordIdleStop(cluster.home);
+    abort.abort();
+  };
+  const endWatch = await watchIdleCluster({ home: cluster.home, clock, count, onIdle });
   if (abort.signal.aborted) endWatch();
   else abort.signal.addEventListener('abort', endWatch);
 }

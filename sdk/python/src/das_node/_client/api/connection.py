@@ -121,10 +121,11 @@ class Connection:
         """Calls `attempt` with one node after the other, until it succeeds or has failed for `patience` seconds.
 
         Without `patience`, `retry_while` decides, and a long break causes a warning.
-        With `may_start`, starts the cluster of this machine if it does not run, for example because it was idle.
+        With `may_start`, starts the cluster of this machine again if it has stopped because it was idle.
         """
         failed_at, has_asked = None, False
         refused: NotReachable | None = None
+        unstarted: NotReachable | None = None
         while True:
             # Another thread can see the end of the break before this one has noticed the failure of its round.
             urls, first, reason, unwarned = self.endpoint.urls, self._current, None, self._unwarned
@@ -140,12 +141,20 @@ class Connection:
                     failed_at = failed_at or time.monotonic()
             self.breaks += 1
             if may_start and not has_asked and self.endpoint.home is not None and refused is None:
-                self.endpoint, has_asked = start_cluster(self.endpoint), True
+                unstarted, has_asked = self._start_cluster(), True
             elif not self._pause(reason, time.monotonic() - (failed_at or 0), patience, unwarned):
                 hint = 'check the cluster with `das status`, or start it with `das up`'
-                raise refused or NotReachable(self._describe_break(reason), hint=hint)
+                raise refused or unstarted or NotReachable(self._describe_break(reason), hint=hint)
             else:
                 self._find_restarted_nodes()
+
+    def _start_cluster(self) -> NotReachable | None:
+        """Returns the reason if the cluster stays stopped. The request then waits, because `das up` may follow."""
+        try:
+            self.endpoint = start_cluster(self.endpoint)
+        except NotReachable as error:
+            return error
+        return None
 
     def _find_restarted_nodes(self) -> None:
         """A local node has a new process after a restart, and gets no request until `das` has named that process."""

@@ -89,7 +89,7 @@ def find_cluster(url: str | Sequence[str] | None = None, token: str | None = Non
 
 
 def start_cluster(endpoint: Endpoint) -> Endpoint:
-    """Returns the current nodes of a local cluster, and starts it unless it runs. Raises `NotReachable`."""
+    """Returns the current nodes of a local cluster, and restarts it after an idle stop. Raises `NotReachable`."""
     return _ask([f'--home={endpoint.home}'], endpoint.token)
 
 

@@ -1,0 +1,59 @@
+/* Programs whose cluster stops or restarts while they run. */
+
+const work = `
+export const getSize = (bytes) => bytes.length;
+export async function greet(ms) {
+  await new Promise((resolve) => setTimeout(resolve, ms));
+  return process.env.GREETING;
+}`;
+
+/** Each round has new code, so the cluster must inspect and store it. The restart therefore hits all steps of a submission. */
+const traffic = `
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { connect } from '@das-node/client';
+const das = await connect({ sandbox: true });
+let isWanted = true;
+process.on('SIGUSR2', () => (isWanted = false));
+const uses = {
+  call: (pool, bytes) => pool.run('getSize', bytes),
+  async job(pool, bytes) {
+    const job = await pool.submit('getSize', [bytes]);
+    await job.wait();
+    for await (const size of job.results()) return size;
+  },
+};
+async function repeat(name) {
+  for (let round = 0, isLast = false; !isLast; round++) {
+    isLast = !isWanted;
+    const file = new URL(\`./\${name}-\${round}.js\`, import.meta.url);
+    writeFileSync(file, \`export * from './work.js'; // \${randomBytes(8).toString('hex')}\`);
+    const pool = das.pool(file, { env: [] });
+    const size = await uses[name](pool, randomBytes(200_000)).catch((error) => error);
+    console.log(name, size === 200_000 ? 'ok' : \`\${size} \${size.problem?.code}\`);
+    await pool.close();
+  }
+}
+await Promise.all(Object.keys(uses).map(repeat));`;
+
+const submitter = `
+import { connect } from '@das-node/client';
+const pool = (await connect()).pool(new URL('./work.js', import.meta.url), { sandbox: true, env: ['GREETING'] });
+const job = await pool.submit('greet', Array(30).fill(500), { concurrency: 1 });
+console.log(job.id);
+await job.wait();`;
+
+/** Makes one call for each line of its input. */
+const caller = `
+import { createInterface } from 'node:readline';
+import { connect } from '@das-node/client';
+const pool = (await connect()).pool(new URL('./work.js', import.meta.url), { env: [] });
+for await (const line of createInterface({ input: process.stdin }))
+  console.log(await pool.run('getSize', line).catch((error) => \`\${error.name}: \${JSON.stringify(error.message)}\`));`;
+
+export const restartProject = {
+  'work.js': work,
+  'traffic.js': traffic,
+  'submitter.js': submitter,
+  'caller.js': caller,
+};
