@@ -51,7 +51,15 @@ const pool = (await connect()).pool(new URL('./work.js', import.meta.url), { env
 for await (const line of createInterface({ input: process.stdin }))
   console.log(await pool.run('getSize', line).catch((error) => \`\${error.name}: \${JSON.stringify(error.message)}\`));`;
 
+/** A server that has submitted a workspace job, whose items wait for the file `gate`. */
+const server = `
+import { connect } from '@das-node/client';
+const job = await (await connect()).submit({ language: 'command', text: 'until test -e gate; do sleep 0.1; done; echo {}' }, ['a', 'b']);
+console.log(job.id);
+setInterval(() => undefined, 1000);`;
+
 export const restartProject = {
+  'server.js': server,
   'work.js': work,
   'traffic.js': traffic,
   'submitter.js': submitter,

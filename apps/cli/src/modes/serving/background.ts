@@ -22,8 +22,17 @@ import { type ServedJob, takeServiceLock } from './served-job.js';
 type Starter = Pick<Context, 'io' | 'options'>;
 
 /**
- * Starts a process with its own session, which serves the files of a job, and is the client of a detached one. Resolves when it has taken
- * over. Never throws.
+ * A program that starts the service and exits, so that the service has no parent. A supervisor such as pm2 kills all descendants of its
+ * application, even those with their own session. A shell would change the variables of the service.
+ */
+const startOrphan = `import('node:child_process').then(({ spawn }) => {
+  const [argv0, ...args] = process.argv.slice(1);
+  spawn(process.execPath, args, { argv0, detached: true, stdio: 'inherit' }).unref();
+})`;
+
+/**
+ * Starts a process outside the tree of this one, which serves the files of a job, and is the client of a detached one. Resolves when it has
+ * taken over. Never throws.
  */
 export async function startBackgroundService(
   { io, options }: Starter,
@@ -33,17 +42,16 @@ export async function startBackgroundService(
   try {
     const given = Object.entries({ '--home': options.home, '--url': options.url });
     const flags = given.flatMap(([flag, value]) => (value === undefined ? [] : [`${flag}=${value}`]));
-    const child = spawn(process.execPath, [io.program, ...flags, 'serve-files', job, toWorkspaceId(manifest.key)], {
-      argv0: formatProcessTitle('file service'),
+    const words = [io.program, ...flags, 'serve-files', job, toWorkspaceId(manifest.key)];
+    const child = spawn(process.execPath, ['--eval', startOrphan, '--', formatProcessTitle('file service'), ...words], {
       cwd: io.cwd,
       env: { ...io.env, [ignoredSignalsVariable]: undefined },
       detached: true,
       stdio: createDetachedStdio('pipe', 'ignore'),
     });
-    const exited = once(child, 'close').then(([code]) => Promise.reject(new Error(`it exited with ${code}`)));
-    await Promise.race([once(child.stdout!, 'data'), exited]);
+    const ended = once(child, 'close').then(() => Promise.reject(new Error('it exited at once')));
+    await Promise.all([Promise.race([once(child.stdout!, 'data'), ended]), once(child, 'exit')]);
     child.stdout!.destroy();
-    child.unref();
   } catch (error) {
     note(formatStartFailure(job, error));
   }
