@@ -43,18 +43,22 @@ const job = await pool.submit('greet', Array(30).fill(500), { concurrency: 1 });
 console.log(job.id);
 await job.wait();`;
 
-/** Makes one call for each line of its input. */
+/** A real idle stop takes ten minutes, so this program leaves its marker after `das down`. */
 const caller = `
-import { createInterface } from 'node:readline';
+import { execFileSync } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
 import { connect } from '@das-node/client';
 const pool = (await connect()).pool(new URL('./work.js', import.meta.url), { env: [] });
-for await (const line of createInterface({ input: process.stdin }))
-  console.log(await pool.run('getSize', line).catch((error) => \`\${error.name}: \${JSON.stringify(error.message)}\`));`;
+await pool.start();
+execFileSync('das', ['down']);
+const marker = process.env.DAS_HOME + '/stopped-when-idle';
+writeFileSync(marker, '');
+console.log(await pool.run('getSize', 'abc'), existsSync(marker));`;
 
 /** A server that has submitted a workspace job, whose items wait for the file `gate`. */
 const server = `
 import { connect } from '@das-node/client';
-const job = await (await connect()).submit({ language: 'command', text: 'until test -e gate; do sleep 0.1; done; echo {}' }, ['a', 'b']);
+const job = await (await connect()).submit({ language: 'command', text: 'until test -e gate; do sleep 0.1; done; echo {}' }, ['a', 'b'], { sandbox: false });
 console.log(job.id);
 setInterval(() => undefined, 1000);`;
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { addDasToPath } from '../support/das-on-path.js';
 import { needsCluster, until, writeFiles } from '../support/harness.js';
-import { listDescendants, signalAll } from '../support/processes.js';
+import { listDescendants, readTitle, signalAll } from '../support/processes.js';
 import { Project } from './project.js';
 import { restartProject } from './restart-programs.js';
 
@@ -36,9 +36,10 @@ it(
     const server = start('server.js');
     const job = await readFirstLine(server);
     const tree = listDescendants(server.child.pid!);
-    const service = await project.run(['pgrep', '-f', `^das: file service .* ${job}`]);
+    const titles = tree.map(readTitle);
     signalAll(tree, 'SIGKILL');
-    expect(tree).not.toContain(Number(service));
+    expect(titles.join('\n')).not.toContain('serve-files');
+    expect(await project.run(['pgrep', '-af', `serve-files ${job}`])).toContain('das: file service');
     writeFileSync(join(project.folder, 'gate'), '');
     await until('the job has succeeded', async () => (await das(`job ${job} --json`)).includes('"succeeded"'), waitMs);
   },
@@ -68,4 +69,10 @@ it(
     expect(await das(`results ${job}`)).toBe('"hello"\n'.repeat(30));
   },
   2 * waitMs,
+);
+
+it(
+  'starts a cluster again that has stopped because it was idle',
+  async () => expect(await project.run(['node', 'caller.js'], getEnv())).toBe('3 false\n'),
+  waitMs,
 );

@@ -2,7 +2,7 @@ import { NodeIncompatibleError, WorkerExitedError } from '@das/workers';
 import { NotStartedError } from '@das/sandbox';
 import { createInspectionFault } from './inspection-error.js';
 
-const createExitError = (code: number | null, signal: 'SIGKILL' | 'SIGSEGV' | null): WorkerExitedError =>
+const createExitError = (code: number | null, signal: NodeJS.Signals | null): WorkerExitedError =>
   new WorkerExitedError({ code, signal });
 
 describe('the fault for a script that was not parsed', () => {
@@ -28,6 +28,7 @@ describe('the fault for a script that was not parsed', () => {
   it.each([
     [new NodeIncompatibleError('VENV_UNAVAILABLE', 'there is no folder', 'make it'), 'VENV_UNAVAILABLE'],
     [new NodeIncompatibleError('LANGUAGE_MISSING', 'no node', 'install it'), 'SERVICE_UNAVAILABLE'],
+    [createExitError(null, 'SIGTERM'), 'SERVICE_UNAVAILABLE'],
     [new NotStartedError('no memory'), 'SERVICE_UNAVAILABLE'],
   ])('allows another node or a later attempt to parse it: %s', (error, code) => {
     expect(() => createInspectionFault(error, '/srv/green')).toThrow(expect.objectContaining({ code }));

@@ -16,6 +16,8 @@ export function createInspectionFault(error: unknown, venv: string | undefined):
   if (error instanceof NodeIncompatibleError) throw toIncompatibleFault(error);
   if (error instanceof NotStartedError) throw new Fault('SERVICE_UNAVAILABLE', error.message, { cause: error });
   if (!(error instanceof WorkerExitedError)) throw error;
+  // systemd and Slurm signal all processes, so the parser can end before its node begins to stop.
+  if (error.exit.signal === 'SIGTERM') throw new Fault('SERVICE_UNAVAILABLE', error.message, { cause: error });
   if (venv !== undefined) throw interpreterFault(venv, error);
   const message = 'the parser could not read this script (nested too deeply, or too large)';
   return { fault: { line: 1, column: 1, text: '', message } };

@@ -1,4 +1,5 @@
 import {
+  Fault,
   type ReplyOf,
   type RequestOf,
   detectLanguage,
@@ -10,6 +11,7 @@ import type { Inspection, ScriptText } from '@das/workers';
 import { Injectable } from '@nestjs/common';
 import { JobCode } from '../code/job-code.js';
 import { EnvironmentsService } from '../environments/environments.service.js';
+import { StopSignal } from '../store/stop-signal.js';
 import { WorkersService } from '../workers/workers.service.js';
 import { createInspectionFault, throwObjectFault } from '../files/inspection-error.js';
 
@@ -21,13 +23,22 @@ export class InspectionService {
     private readonly code: JobCode,
     private readonly workers: WorkersService,
     private readonly environments: EnvironmentsService,
+    private readonly stop: StopSignal,
   ) {}
 
   /**
    * Returns the functions that a script defines, without running the script.
-   * @throws Fault SERVICE_UNAVAILABLE if no worker can be started; VENV_UNAVAILABLE; PYTHON_UNAVAILABLE; the errors of {@link JobCode} for a bundle.
+   * @throws Fault SERVICE_UNAVAILABLE if no worker can be started, or if this node stops; VENV_UNAVAILABLE; PYTHON_UNAVAILABLE; the errors of
+   * {@link JobCode} for a bundle.
    */
-  async inspect({
+  inspect(request: RequestOf<typeof inspectScript>): Promise<ReplyOf<typeof inspectScript>> {
+    // The shutdown kills the parser and deletes the bundle, which would look like a fault of the script or a defect.
+    return this.#inspect(request).finally(() => {
+      if (this.stop.signal.aborted) throw new Fault('SERVICE_UNAVAILABLE', `${this.workers.node} is stopping`);
+    });
+  }
+
+  async #inspect({
     filename,
     codeText,
     language,
