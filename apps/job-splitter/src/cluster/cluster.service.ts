@@ -27,7 +27,7 @@ import { type NodeId, type Clock, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS, CLOCK } from '@das/platform';
 import { type ServiceBus, requestPages } from '@das/messaging';
 import { shareResult } from '../shared/shared-result.js';
-import { readNodeRows, viewMembers, viewRows, type NodeRows, type Observations } from './node-views.js';
+import { listNeighbours, readNodeRows, viewMembers, viewRows, type NodeRows, type Observations } from './node-views.js';
 
 /** Timeout for the reply of one service, in milliseconds. */
 const askMs = 2_000;
@@ -57,6 +57,8 @@ export class ClusterService {
 
   /** Like {@link readNodes}, but all calls within a second share one read. */
   readonly readRecentNodes: () => Promise<ClusterView>;
+  /** Returns the names of the nodes on this machine. All calls within a second share one read. @throws like {@link readMembers}. */
+  readonly readNeighbours: () => Promise<ReadonlySet<NodeId>>;
 
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
@@ -67,6 +69,11 @@ export class ClusterService {
       clock,
       () => recentMs,
       () => this.readNodes(),
+    );
+    this.readNeighbours = shareResult(
+      clock,
+      () => recentMs,
+      async () => listNeighbours(await this.readMembers(), node),
     );
   }
 

@@ -119,6 +119,12 @@ const loopbackUrl = /^https?:\/\/(127\.|localhost[:/]|\[::1\])/;
 const getGossipHost = ({ address, node }: KnownNode): string =>
   address === 'bus' ? `bus/${node}` : address.slice(0, address.lastIndexOf(':'));
 
+/** Returns the names of the members on the machine of `self`, which have its gossip host. */
+export function listNeighbours(members: readonly KnownNode[], self: NodeId): Set<NodeId> {
+  const hosts = new Map(members.map((member) => [member.node, getGossipHost(member)]));
+  return new Set([self, ...[...hosts.keys()].filter((node) => hosts.get(node) === hosts.get(self))]);
+}
+
 /**
  * Removes the REST address of a member if it is a loopback address on another machine, because this node cannot connect to it. Members on
  * the same machine have the same gossip host.

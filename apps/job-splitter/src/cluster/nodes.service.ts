@@ -94,6 +94,15 @@ export class NodesService {
     return { withheld: new Set(withheld), awaitsHosts: awaitsHosts(choice, nodes) };
   }
 
+  /** Returns whether a node on another machine than this one can get the job. Returns false if the nodes are unknown. */
+  async mayRunElsewhere(choice: NodeChoice): Promise<boolean> {
+    const mayGetJob = (node: NodeView): boolean => isAvailable(node) && node.slots > 0 && mayRunOn(choice, node);
+    return Promise.all([this.cluster.readRecentNodes(), this.cluster.readNeighbours()]).then(
+      ([{ nodes }, neighbours]) => nodes.some((node) => !neighbours.has(node.name) && mayGetJob(node)),
+      () => false,
+    );
+  }
+
   /** @throws Fault NODE_NOT_FOUND. */
   private async find(word: string): Promise<NodeView> {
     const { nodes } = await this.cluster.readNodes();

@@ -7,6 +7,7 @@ import { OwnersService } from '../shared/owners.service.js';
 import type { CheckedSubmission } from './checked-submission.js';
 import { checkObjects } from './input/open-jobs.service.js';
 import { checkMode, checkResubmissionMode, checkVariableSource } from './workspace/job-modes.js';
+import { describeLoopbackVariables } from './loopback-variables.js';
 import { permitSubmission } from './permit-submission.js';
 import { type EarlierJob, checkEarlierJob } from './resubmission-rules.js';
 import { parseSubmission } from './submission.js';
@@ -17,7 +18,7 @@ export interface ValidatedSubmission {
   readonly submission: CheckedSubmission;
   /** For a resubmission: the ended job whose items the submission uses. */
   readonly earlier: EarlierJob | undefined;
-  /** Notes for the user about the nodes that the job names. */
+  /** Notes for the user about the nodes that the job names, or on which it can run. */
   readonly placementNotes: readonly string[];
 }
 
@@ -46,8 +47,9 @@ export class SubmissionValidatorService {
   private async checkNodes(submission: CheckedSubmission): Promise<readonly string[]> {
     const notes = await this.nodes.checkPlacement(submission, submission.command?.once === true);
     await this.nodes.checkNeeds(submission);
-    if (getMode(submission) === 'sandbox') await this.nodes.checkFolders(submission);
-    return notes;
+    if (getMode(submission) !== 'sandbox') return notes;
+    await this.nodes.checkFolders(submission);
+    return [...notes, ...(await describeLoopbackVariables(submission, this.nodes))];
   }
 
   /** @throws Fault JOB_NOT_FOUND; the faults of {@link checkEarlierJob}. */
