@@ -58,6 +58,7 @@ export const programEnv = {
   DAS_TEST_SYSTEMS: chooseFolder('systems'),
   DAS_TEST_STAND_INS: chooseFolder('stand-ins'),
   DAS_TEST_NEST_PROJECT: chooseFolder('nest-project'),
+  DAS_TEST_BUNDLER_PROJECTS: chooseFolder('bundler-projects'),
   DAS_TEST_OLDEST_RELEASE: chooseFolder(`release-${oldestRelease.version}`),
   DAS_TEST_SURVEY_BIN: join(chooseFolder('survey'), 'bin'),
   DAS_TEST_CONDA: chooseFolder('conda'),
@@ -258,6 +259,10 @@ export const table = {
   'nest-project': {
     paths: [programEnv.DAS_TEST_NEST_PROJECT],
     command: ['sh', join(root, 'tools/test/nest-project.sh'), programEnv.DAS_TEST_NEST_PROJECT],
+  },
+  'bundler-projects': {
+    paths: [programEnv.DAS_TEST_BUNDLER_PROJECTS],
+    command: ['sh', join(root, 'tools/test/bundler-projects.sh'), programEnv.DAS_TEST_BUNDLER_PROJECTS],
   },
   'oldest-release': {
     paths: [programEnv.DAS_TEST_OLDEST_RELEASE],

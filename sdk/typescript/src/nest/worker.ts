@@ -54,6 +54,8 @@ function findModule(exports: Exports, name: string, file: string): Type {
   const values = [...Object.values(exports), ...Object.values(Object(exports['default']) as Exports)];
   const module = values.find((value) => typeof value === 'function' && value.name === name);
   if (module === undefined)
-    throw new TypeError(`${file} does not export the module ${name}; check the option \`file\``);
+    throw new TypeError(
+      `${file} does not export the module ${name}; check the option \`file\`. If webpack builds that file, set output.library: { type: 'commonjs2' } so that it has exports, and do not minify the names of classes`,
+    );
   return module as Type;
 }

@@ -4,8 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { isUrl } from '../launcher.js';
 
 const advice =
-  "Pass require.resolve('./name') or new URL('./name.js', import.meta.url). If a bundler such as webpack builds this program, " +
-  "the module is no longer a file: make it a second entry, and pass the path of that bundle, such as join(__dirname, 'name.js')";
+  "Pass require.resolve('./name') or new URL('./name.js', import.meta.url). If a bundler builds this program, the module is no longer a file. " +
+  "With webpack, make it a second entry (in Nx: additionalEntryPoints: [{ entryName: 'worker', entryPath: './src/name.ts' }]), " +
+  "set output.library: { type: 'commonjs2' }, and pass join(__dirname, 'worker.js'). " +
+  "With Next.js, pass its source, as in pathToFileURL(join(process.cwd(), 'workers/name.ts')), and set serverExternalPackages: ['@das-node/client']";
 
 /**
  * Returns the real path of a module, which is given as a `file:` URL or an absolute path. As in an import, `name.js` can stand for `name.ts`,

@@ -163,7 +163,7 @@ describe('registerClass', () => {
     [() => [createUser(), createUser()].forEach((type) => registerClass(type)), 'two classes are registered as User'],
   ])('refuses a wrong call (%#)', (register, message) => expect(register).toThrow(message));
 
-  it('accepts a class again after a hot reload, and never gives an instance another class unless the names say so', async () => {
+  it('accepts a class again after a hot reload, and never gives an instance another class unless both have the same option name', async () => {
     const [Old, New] = [createUser(), createUser()];
     registerClass(Old);
     await Promise.resolve();

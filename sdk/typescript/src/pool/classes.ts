@@ -53,7 +53,7 @@ const registryKey = Symbol.for('das-node.classes');
  * @throws TypeError if the class needs `encode` and `decode`, or a `name`.
  */
 export function registerClass<Instance extends object, Data = never>(
-  // A constructor can be private, as that of Luxon's `DateTime` is.
+  // A constructor can be private, as in Luxon's `DateTime`.
   type: { readonly name: string; readonly prototype: Instance },
   options: ClassOptions<Instance, Data> = {},
 ): void {

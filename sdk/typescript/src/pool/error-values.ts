@@ -1,4 +1,4 @@
-/* An error keeps its name, its message, its stack, its cause and its own fields. instances.ts converts those of registered classes. */
+/* An error keeps its name, its message, its stack, its cause and its own fields. instances.ts converts the errors of registered classes. */
 import { Fail } from '../fail.js';
 import { type ValueRecord, createRecordReviver, getTag } from './records.js';
 

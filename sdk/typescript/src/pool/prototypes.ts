@@ -1,5 +1,5 @@
 /*
- * Distinguishes the classes of JavaScript from those of a program. A comparison with `Map.prototype` is not enough for that, because each
+ * Distinguishes the classes of JavaScript from the classes of a program. A comparison with `Map.prototype` is not enough for that, because each
  * context has its own built-in classes, and Jest runs a test in another context than the modules of Node.js.
  */
 import { getTag } from './records.js';

@@ -16,7 +16,7 @@ export interface EncodedValue {
   readonly bytes: Buffer;
 }
 
-/** What a value is to its call. It begins the path in an error. */
+/** The role of a value in its call. It begins the path in an error. */
 export type ValueRole = 'arguments' | 'item' | 'result';
 
 /** The user must know whether the effects of the call have happened, such as a write to a database. */
@@ -129,7 +129,7 @@ function replaceUnsendable(value: unknown, name: string, depth: number): unknown
 
 const describeThrown = (thrown: unknown): string => (isError(thrown) ? thrown.message : 'a value was thrown');
 
-/** Other errors than those of devalue come from a getter or from a function `encode`, for example. */
+/** An error that devalue has not raised comes from a getter or from a function `encode`, for example. */
 function describeRefusal(thrown: unknown, name: string): string {
   if (!(thrown instanceof DevalueError)) return `${name} cannot be sent to another process: ${describeThrown(thrown)}`;
   return `${name}${toUserPath(thrown.path)} cannot be sent to another process, because ${explain(thrown)}`;
