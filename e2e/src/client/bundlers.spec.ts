@@ -13,6 +13,9 @@ needs('bundler-projects', 'nodejs-newest');
 const waitMs = 400_000;
 const running = clusterForTests({ nodes: 1, split: false });
 const folder = createTestFolder();
+const installed = new Project(join(folder, 'client'));
+
+beforeAll(() => installed.install(), waitMs);
 
 /** The mistake of which the guide warns. */
 const routeWithUrl = `
@@ -35,9 +38,8 @@ const readFiles = (section: string): Record<string, string> =>
 async function createProject(name: string, section: string): Promise<{ project: Project; env: NodeJS.ProcessEnv }> {
   const project = new Project(join(folder, name));
   execFileSync('cp', ['-a', join(process.env['DAS_TEST_BUNDLER_PROJECTS']!, name), project.folder]);
-  // Otherwise npm would ask the registry for the peer dependencies that Nx has not installed.
-  await writeFiles(project.folder, { '.npmrc': 'legacy-peer-deps=true\n' });
-  await project.addClient();
+  // npm cannot add a package to the workspace of Nx without a registry.
+  execFileSync('cp', ['-a', join(installed.folder, 'node_modules/@das-node'), join(project.folder, 'node_modules')]);
   await writeFiles(project.folder, readFiles(section));
   const PATH = `${dirname(process.env['DAS_TEST_NODEJS_NEWEST']!)}:${addDasToPath(project.folder)}`;
   const quiet = { NX_DAEMON: 'false', NX_NO_CLOUD: 'true', NEXT_TELEMETRY_DISABLED: '1' };
@@ -81,7 +83,8 @@ describe('the guide to bundlers', () => {
     'works in a new project of Next.js, whose workers get new code when it says so',
     async () => {
       const { project, env } = await createProject('next-app', 'Next.js');
-      const [products, sums] = ['{"call":49,"job":[4,9]}', '{"call":14,"job":[4,6]}'];
+      const products = '{"call":49,"job":[4,9]}';
+      const sums = '{"call":14,"job":[4,6]}';
       const useOperator = (operator: string) =>
         writeFiles(project.folder, {
           'workers/multiply.ts': `export const multiply = (a: number, b: number) => a ${operator} b;`,

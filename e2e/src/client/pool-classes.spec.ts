@@ -37,7 +37,7 @@ describe('the classes of real libraries', () => {
         decimal: refusal('Decimal', 'Nothing has run'),
         missing,
       };
-      expect([local, pool, job]).toEqual([expected, expected, expected]);
+      expect({ local, pool, job }).toEqual({ local: expected, pool: expected, job: expected });
     },
     waitMs,
   );
@@ -52,7 +52,7 @@ describe('the classes of real libraries', () => {
         missing: expect.stringMatching(/^404/),
       });
       // The error of an item is the failure of a job, which keeps only its text.
-      expect([local, pool, job]).toEqual([direct, direct, { ...direct, missing }]);
+      expect({ local, pool, job }).toEqual({ local: direct, pool: direct, job: { ...direct, missing } });
     },
     waitMs,
   );

@@ -119,7 +119,9 @@ describe('an instance of a registered class', () => {
     ran.length = 0;
     const [copied, secret] = copy([author, new Secret(author)] as const);
     expect(ran).toEqual([]);
-    expect([copied instanceof Author, copied.name, Object.keys(copied)]).toEqual([true, 'Ada', ['0', 'books']]);
+    expect(copied).toBeInstanceOf(Author);
+    expect(copied.name).toBe('Ada');
+    expect(Object.keys(copied)).toEqual(['0', 'books']);
     expect([copied.books.at(0)!.author, Reflect.get(copied, 0), secret.reveal()].every((one) => one === copied)).toBe(
       true,
     );
@@ -164,7 +166,8 @@ describe('registerClass', () => {
   ])('refuses a wrong call (%#)', (register, message) => expect(register).toThrow(message));
 
   it('accepts a class again after a hot reload, and never gives an instance another class unless both have the same option name', async () => {
-    const [Old, New] = [createUser(), createUser()];
+    const Old = createUser();
+    const New = createUser();
     registerClass(Old);
     await Promise.resolve();
     registerClass(New);

@@ -14,6 +14,7 @@ export function hasCustomClass(value: object): boolean {
   const name = findNativeName(prototype);
   if (name !== undefined) return tag === 'Error' ? !errorName.test(name) : name !== tag.replace('Temporal.', '');
   // Node.js writes these classes in JavaScript, and fake timers replace `Date`.
+  // oxlint-disable-next-line no-restricted-properties -- Only the class is compared, and no clock is read.
   return ![URL, URLSearchParams, globalThis.Date, globalThis.Buffer].some((known) => known?.prototype === prototype);
 }
 
