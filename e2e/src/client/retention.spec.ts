@@ -62,7 +62,6 @@ async function passTime(): Promise<void> {
   await query(`update jobs set added_at = ${past}`);
   await query(`update jobs set finished_at = ${past}, touched_at = ${past} where finished_at is not null`);
   for (const table of ['objects', 'blobs']) await query(`update ${table} set touched_at = ${past}`);
-  await query(`update submission_keys set created_at = ${past}`);
 }
 
 it('idle pools and a waiting job work after the retention has deleted all expired data', async () => {

@@ -2,6 +2,9 @@ import { ClusterClient, Condition, abandonJob, hasCode } from '@das/api-client';
 import { type JobView, api } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/clock';
+import { ClusterJob } from './cluster-job.js';
+import type { CodeFacts } from './hints.js';
+import { Job } from './job.js';
 import { type Launch, type StartedJob, describeCode, toSandboxSubmission, toStartedJob } from './launcher.js';
 import type { OpenPool } from './pool/caller.js';
 import type { Envelope } from './pool/job-format.js';
@@ -15,6 +18,7 @@ const keyTriesMax = 30;
 /** Maximum time to wait for the cancellation of a job that the caller has given up (ms). */
 const abandonMs = 5_000;
 
+type Headers = Readonly<Record<string, string>>;
 export type HoldPurpose = 'call' | 'clean-up';
 
 /** The client that all calls of one `Das` share. */
@@ -51,7 +55,24 @@ export class Connection extends ClusterClient {
    * @throws TypeError if the code cannot be sent; the errors of {@link submit}.
    */
   async launch(launch: Launch, signal: AbortSignal): Promise<StartedJob> {
-    return toStartedJob(await this.submit(toSandboxSubmission(launch), signal), describeCode(launch.code, false));
+    const job = await this.submit(toSandboxSubmission(launch), launch.key, signal);
+    return toStartedJob(job, describeCode(launch.code, false));
+  }
+
+  /** Returns the handle of a job, without a request. */
+  openJob<Result>(id: string, facts?: CodeFacts): Job<Result> {
+    return new Job(this, new ClusterJob(this, id, facts));
+  }
+
+  /** Runs the command `das` for this cluster, and returns its output. @throws TypeError, because a browser cannot. */
+  runDas(args: readonly string[], _signal: AbortSignal): Promise<unknown> {
+    throw new TypeError(`the job uses the files of its submitter, so run this on that machine: das ${args.join(' ')}`);
+  }
+
+  /** Shows a warning of the client itself. */
+  warn(message: string): void {
+    // oxlint-disable-next-line no-console -- A browser has no other place for it.
+    (this.options.onWarning ?? console.warn)(message);
   }
 
   /** @throws TypeError, because pools need Node.js. */
@@ -117,10 +138,20 @@ export class Connection extends ClusterClient {
     }
   }
 
-  /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError. */
-  async submit(upload: object, signal: AbortSignal, headers: Readonly<Record<string, string>> = {}): Promise<JobView> {
+  /** Creates one job, even if several nodes get the request. Without `key`, it takes a random one. @throws ProblemError, NoClusterError. */
+  submit(upload: object, key: string | undefined, signal: AbortSignal, headers: Headers = {}): Promise<JobView> {
+    const options = { upload: upload as FormData, headers: { ...headers, 'idempotency-key': key ?? createKey() } };
+    return this.#create(signal, (late) => this.call(api.submitJob, {}, { ...options, signal: late }));
+  }
+
+  /** Like {@link submit}, for the failed items of a sandbox job. */
+  resubmit(job: string, key: string | undefined, signal: AbortSignal): Promise<JobView> {
+    const options = { upload: { items: 'failed' } as const, headers: { 'idempotency-key': key ?? createKey() } };
+    return this.#create(signal, (late) => this.call(api.retryJob, { job }, { ...options, signal: late }));
+  }
+
+  async #create(signal: AbortSignal, send: (signal: AbortSignal) => Promise<JobView>): Promise<JobView> {
     void this.discover();
-    const options = { upload: upload as FormData, headers: { ...headers, 'idempotency-key': createKey() } };
     // The request outlives the signal for a moment. Otherwise the caller could not cancel a job that is already created.
     const late = new AbortController();
     let cancel = (): void => undefined;
@@ -131,7 +162,7 @@ export class Connection extends ClusterClient {
     signal.addEventListener('abort', abortLater);
     try {
       for (let tries = 1; ; tries++) {
-        const job = await this.call(api.submitJob, {}, { ...options, signal: late.signal }).catch((thrown: unknown) => {
+        const job = await send(late.signal).catch((thrown: unknown) => {
           if (!hasCode(thrown, 'IDEMPOTENCY_KEY_IN_USE') || tries === keyTriesMax) throw thrown;
         });
         if (job !== undefined) return job;

@@ -1,10 +1,11 @@
 import type { Connection } from './connection.js';
 import { EndedJobs, type EndedJobsOptions } from './ended-jobs.js';
-import { checkParams, readItems, toLine } from './items.js';
-import { Job } from './job.js';
+import { checkJsonOptions, readItems, toLine } from './items.js';
+import type { Job } from './job.js';
 import { mapItems } from './map.js';
 import { type Launch, type StartedJob, abandonIfAborted } from './launcher.js';
 import { type AnyFunction, FunctionPool, Pool } from './pool/pool.js';
+import { checkKey } from './submission.js';
 import type {
   JsonCode,
   MapOptions,
@@ -73,27 +74,28 @@ export class Das {
   }
 
   /**
-   * Runs a job, and resolves with all its results. If the call fails or is aborted, the job is cancelled.
+   * Runs a job, and resolves with all its results. If the call fails or is aborted, the job is cancelled. But a job with an
+   * `idempotencyKey` continues, so that a repeated call gets its results.
    * @throws the errors of {@link submit} and of `Job.results`.
    */
   run<Item, Result = unknown, P extends object = Params>(
     code: JsonCode<Item, Result, P>,
     items?: Iterable<Item> | AsyncIterable<Item>,
-    { onProgress, onLog, signal: given, ...options }: SubmitOptions<P> & WaitOptions = {},
+    { onProgress, onLog, signal: given, idempotencyKey: key, ...options }: SubmitOptions<P> & WaitOptions = {},
   ): Promise<Received<Result>[]> {
     return this.#connection.run(given, async ({ signal }) => {
-      const launch = { code, options, lifetime: 'attached', isQuiet: onLog !== undefined } as const;
-      const started = await this.#start(launch, items, signal);
-      const job = new Job<Received<Result>>(this.#connection, started.id, started.facts);
+      const lifetime = key === undefined ? 'attached' : 'detached';
+      const started = await this.#start({ code, options, key, lifetime, isQuiet: onLog !== undefined }, items, signal);
+      const job = this.#connection.openJob<Received<Result>>(started.id, started.facts);
       const results: Received<Result>[] = [];
       try {
         for await (const result of job.results({ onProgress, onLog, signal })) results.push(result);
         return results;
       } catch (thrown) {
-        await this.#connection.abandon(job.id);
+        if (lifetime === 'attached') await this.#connection.abandon(job.id);
         throw thrown;
       } finally {
-        await started.finish();
+        if (lifetime === 'attached') await started.finish();
       }
     });
   }
@@ -106,18 +108,17 @@ export class Das {
   submit<Item, Result = unknown, P extends object = Params>(
     code: JsonCode<Item, Result, P>,
     items?: Iterable<Item> | AsyncIterable<Item>,
-    { signal, ...options }: SubmitOptions<P> = {},
+    { signal, idempotencyKey: key, ...options }: SubmitOptions<P> = {},
   ): Promise<Job<Received<Result>>> {
     return this.#connection.run(signal, async (stop) => {
-      const started = await this.#start({ code, options, lifetime: 'detached' }, items, stop.signal);
-      await started.finish();
-      return new Job<Received<Result>>(this.#connection, started.id, started.facts);
+      const started = await this.#start({ code, options, key, lifetime: 'detached' }, items, stop.signal);
+      return this.#connection.openJob<Received<Result>>(started.id, started.facts);
     });
   }
 
   /** Returns the job with this ID, without a request. */
   job<Result = unknown>(id: string): Job<Result> {
-    return new Job(this.#connection, id);
+    return this.#connection.openJob(id);
   }
 
   /**
@@ -138,9 +139,12 @@ export class Das {
     items: Iterable<unknown> | AsyncIterable<unknown> | undefined,
     signal: AbortSignal,
   ): Promise<StartedJob> {
-    checkParams(launch.options.params);
+    checkJsonOptions(launch.options);
+    checkKey(launch.key);
     const lines = items === undefined ? undefined : await readItems(items, toLine, signal);
     const started = await this.#connection.launch({ ...launch, lines }, signal);
-    return abandonIfAborted(this.#connection, started, signal);
+    await abandonIfAborted(this.#connection, started, launch.key, signal);
+    if (launch.lifetime === 'detached') await started.finish();
+    return started;
   }
 }

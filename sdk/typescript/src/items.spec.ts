@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { checkParams, readItems, toLine } from './items.js';
+import { checkJsonOptions, readItems, toLine } from './items.js';
 
 describe('the items of a job', () => {
   const { signal } = new AbortController();
@@ -34,7 +34,8 @@ describe('the items of a job', () => {
 
 describe('the params of a job', () => {
   it('are refused if JSON would lose a part of them', () => {
-    expect(() => checkParams({ names: ['a'] })).not.toThrow();
-    expect(() => checkParams({ names: new Set('a') })).toThrow('params: a value of the type Set cannot be sent');
+    expect(() => checkJsonOptions({ params: { names: ['a'] } })).not.toThrow();
+    expect(() => checkJsonOptions({ params: { names: new Set('a') } })).toThrow('params: a value of the type Set');
+    expect(() => checkJsonOptions({ metadata: { id: 1n } })).toThrow('metadata: ');
   });
 });

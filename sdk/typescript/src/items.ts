@@ -44,13 +44,21 @@ export function toLine(item: unknown, index: number): string {
   }
 }
 
-/** @throws TypeError if JSON cannot express the `params` of a job. */
-export function checkParams(params: unknown): void {
-  try {
-    JSON.stringify(params);
-    checkContent(params, 'params');
-  } catch (thrown) {
-    throw new TypeError(`params: ${getErrorMessage(thrown)}`, { cause: thrown });
+/** @throws TypeError if JSON cannot express the `params` or the `metadata` of a job. */
+export function checkJsonOptions({
+  params,
+  metadata,
+}: {
+  readonly params?: unknown;
+  readonly metadata?: unknown;
+}): void {
+  for (const [name, value] of Object.entries({ params, metadata })) {
+    try {
+      JSON.stringify(value);
+      checkContent(value, name);
+    } catch (thrown) {
+      throw new TypeError(`${name}: ${getErrorMessage(thrown)}`, { cause: thrown });
+    }
   }
 }
 

@@ -19,11 +19,18 @@ export interface GeneratedScript {
 export interface Launch {
   readonly code: Code<never, unknown, never> | GeneratedScript;
   /** The options of the caller, and further fields of the submission. */
-  readonly options: PlaceOptions & Omit<JobOptions, 'env'> & { readonly params?: unknown; readonly input?: object };
+  readonly options: PlaceOptions &
+    Omit<JobOptions, 'env'> & {
+      readonly params?: unknown;
+      readonly input?: object;
+      readonly idempotencyScope?: 'input';
+    };
   /** The items, each as JSON. */
   readonly lines?: readonly string[] | undefined;
   /** A detached job continues without this program, and the others end with it. Nothing remains of a session, so it has no `das retry`. */
   readonly lifetime: 'session' | 'attached' | 'detached';
+  /** The caller's idempotency key. With it, the job can be an earlier one, on which others rely. */
+  readonly key?: string | undefined;
   /** True if the caller shows the output of the job itself. */
   readonly isQuiet?: boolean;
 }
@@ -56,14 +63,18 @@ export const toStartedJob = ({ id }: { readonly id: string }, facts: CodeFacts):
   finish: () => Promise.resolve(),
 });
 
-/** Returns the job, unless the signal has aborted during its submission. @throws the reason of the signal, after cancelling the job. */
+/**
+ * Returns the job, unless the signal has aborted during its submission. A job with an idempotency key continues in that case.
+ * @throws the reason of the signal, after cancelling the job.
+ */
 export async function abandonIfAborted(
   client: { abandon(job: string): Promise<void> },
   job: StartedJob,
+  key: string | undefined,
   signal: AbortSignal,
 ): Promise<StartedJob> {
   if (!signal.aborted) return job;
-  await client.abandon(job.id);
+  if (key === undefined) await client.abandon(job.id);
   await job.finish();
   throw signal.reason;
 }

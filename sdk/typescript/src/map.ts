@@ -1,8 +1,8 @@
 import { type CompletedItem, JobFeeder, followCompleted, hasCode } from '@das/api-client';
 import type { Connection } from './connection.js';
 import { JobError } from './errors.js';
-import { toSettled } from './job.js';
-import { checkParams } from './items.js';
+import { toSettled } from './cluster-job.js';
+import { checkJsonOptions } from './items.js';
 import type { Launch, StartedJob } from './launcher.js';
 import { type Entry, ReadAhead, toReadAheadOptions } from './read-ahead.js';
 import type { Code, MapOptions, SettledItem } from './types.js';
@@ -18,7 +18,7 @@ export async function* mapItems<Item, Result, P>(
   { ordered, readAhead, signal, ...options }: MapOptions<P>,
 ): AsyncGenerator<SettledItem<Item, Result>, void> {
   const windowOptions = toReadAheadOptions({ ordered, readAhead });
-  checkParams(options.params);
+  checkJsonOptions(options);
   const launch: Launch = {
     code,
     options: { ...options, input: { open: openInput }, keep: false },

@@ -19,6 +19,7 @@ import {
 } from './nest/provider-pool.js';
 
 export { OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
+export { InjectJobs, type JobMethod, Jobs, getJobsToken } from './nest/jobs.js';
 export { DAS_OPTIONS, type DasModuleOptions } from './nest/options.js';
 export { WORKER_LOGGER } from './nest/provider-host.js';
 export type { AsyncPoolOptions, PoolModule, ProviderPoolOptions } from './nest/provider-pool.js';
@@ -49,7 +50,7 @@ export class DasModule implements OnApplicationShutdown {
 
   /**
    * Runs providers on the cluster. Each worker starts `module`, so they get their dependencies and lifecycle hooks as usual. The module that
-   * imports the result can inject them with `@InjectRemote`.
+   * imports the result can inject them with `@InjectRemote` and `@InjectJobs`.
    * @example DasModule.registerPool({ file: require.resolve('./images.module'), module: ImagesModule, providers: [Thumbnails] })
    */
   static registerPool({ file, module, providers, ...options }: PoolModule & ProviderPoolOptions): DynamicModule {

@@ -1,6 +1,6 @@
 // This entry point works in Node.js too. The default one would bring a module of Node.js into the bundle for browsers.
 import { strToU8, zipSync } from 'fflate/browser';
-import { hasTrait } from '@das/contracts';
+import { hasTrait, idempotencyKeyPattern } from '@das/contracts';
 import { toSubmittedCode } from './code.js';
 import type { Script } from './types.js';
 
@@ -69,4 +69,12 @@ function createArchive(files: NonNullable<Script['files']>): Blob {
     return [path, content] as const;
   });
   return new Blob([zipSync(Object.fromEntries(entries))]);
+}
+
+/** Returns the key. @throws TypeError if no header can carry it. */
+export function checkKey(key: string | undefined): string | undefined {
+  if (key === undefined || (typeof key === 'string' && idempotencyKeyPattern.test(key))) return key;
+  throw new TypeError(
+    'idempotencyKey must be a string of 1 to 255 visible ASCII characters, without spaces; encode or hash any other value',
+  );
 }

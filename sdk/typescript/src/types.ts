@@ -1,4 +1,4 @@
-import type { JobOptions } from '@das/contracts';
+import type { JobOptions, JobView } from '@das/contracts';
 import type { ItemError } from './errors.js';
 
 /** The default type of `params`. */
@@ -132,20 +132,37 @@ export interface PoolMapOptions extends CallOptions {
   readonly readAhead?: number | undefined;
 }
 
+/** The option that makes a submission safe to repeat. */
+export interface KeyOption {
+  /**
+   * Your name for the submission, such as the ID of an upload: 1 to 255 visible ASCII characters. While the cluster keeps the job, a
+   * submission with the same key returns that job. It fails with `IDEMPOTENCY_KEY_REUSED` if it differs from the first one. For the job of a
+   * pool, only the function and the items must be the same, so the key also holds after a deployment.
+   */
+  readonly idempotencyKey?: string | undefined;
+}
+
+/** The options of `Job.retry`. */
+export interface RetryOptions extends KeyOption, CallOptions {}
+
 /** The options of `Pool.submit`. They take precedence over the options of the pool. Options for the workers, such as `env` and `limits`, belong to the pool. */
-export interface PoolSubmitOptions extends Pick<
-  JobOptions,
-  | 'name'
-  | 'tolerate'
-  | 'halt'
-  | 'retries'
-  | 'retryDelayMs'
-  | 'timeoutMs'
-  | 'deadlineMs'
-  | 'priority'
-  | 'concurrency'
-  | 'rate'
-> {
+export interface PoolSubmitOptions
+  extends
+    KeyOption,
+    Pick<
+      JobOptions,
+      | 'name'
+      | 'metadata'
+      | 'tolerate'
+      | 'halt'
+      | 'retries'
+      | 'retryDelayMs'
+      | 'timeoutMs'
+      | 'deadlineMs'
+      | 'priority'
+      | 'concurrency'
+      | 'rate'
+    > {
   /** Stops the submission, which then fails with the reason of the signal. It has no effect once `submit` has resolved. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -163,17 +180,17 @@ export interface CloseOptions {
 }
 
 /** The options of a job, and the values for its code. */
-export interface SubmitOptions<P = Params> extends Omit<JobOptions, 'env'>, PlaceOptions {
+export interface SubmitOptions<P = Params> extends Omit<JobOptions, 'env'>, PlaceOptions, KeyOption {
   /** The second argument of the function. */
   readonly params?: P;
-  /** Stops the call, which then fails with the reason of the signal. `map` and `run` also cancel their job. */
+  /** Stops the call, which then fails with the reason of the signal. `map` and `run` also cancel their job, unless it has an `idempotencyKey`. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** The options of `map` and `mapSettled`. They omit the options that need the complete input or a job that is kept. */
 export interface MapOptions<P = Params> extends Omit<
   SubmitOptions<P>,
-  'tolerate' | 'halt' | 'reuse' | 'resume' | 'sample' | 'keep'
+  'tolerate' | 'halt' | 'reuse' | 'resume' | 'sample' | 'keep' | 'idempotencyKey'
 > {
   /** With false, each result arrives as soon as it exists (default: true, the order of the items). */
   readonly ordered?: boolean;
@@ -198,6 +215,16 @@ export interface Progress {
   readonly total: number;
   /** Estimate of the remaining time (ms). */
   readonly etaMs?: number | undefined;
+}
+
+/** A job as its handle shows it. Its state is `paused` while it waits for `resume`. */
+export type JobStatus = Omit<JobView, 'state'> & { readonly state: JobView['state'] | 'paused' };
+
+/** How far a job is, and what it does. */
+export interface JobProgress extends Progress {
+  readonly state: JobStatus['state'];
+  /** A sentence that says why the job waits or has failed. */
+  readonly reason?: string | undefined;
 }
 
 /** The options of waiting for a job. If a callback throws, the wait fails with its error. */

@@ -39,6 +39,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     placement: spec.options.placement,
     hosts: spec.options.hosts,
     context: spec.options.context,
+    metadata: spec.options.metadata,
     functions: spec.functions,
     ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     ...(open && { open }),

@@ -32,6 +32,29 @@ describe('the identity of a submission', () => {
     expect(digest(more, ...pieces)).not.toBe(whole);
   });
 
+  describe('with the scope of the input', () => {
+    const base = { idempotencyScope: 'input', params: { a: 1 }, context: { call: 'Rows.save' } };
+    const first = digest(base, items('1', '2'));
+
+    it.each([
+      ['the script', { code: { text: `${text}#` } }],
+      ['the options', { retries: 5, metadata: { user: 7 }, env: { URL: 'postgres://new' } }],
+      ['the way in which the items arrive', { input: { format: 'ndjson' } }],
+    ])('does not depend on %s', (_, more) => {
+      expect(digest({ ...base, ...more }, items('1', '2'))).toBe(first);
+    });
+
+    it.each([
+      ['items', {}, items('1', '3')],
+      ['params', { params: { a: 2 } }, items('1', '2')],
+      ['the context', { context: { call: 'Rows.remove' } }, items('1', '2')],
+      ['the range', { input: { range: [0, 2] } }, items('1', '2')],
+      ['the scope', { idempotencyScope: 'submission' }, items('1', '2')],
+    ])('depends on %s', (_, more, lines) => {
+      expect(digest({ ...base, ...more }, lines)).not.toBe(first);
+    });
+  });
+
   it('accepts keys as plain text and as structured fields', () => {
     expect(parseKey('8e03978e')).toBe('8e03978e');
     expect(parseKey('"8e03978e"')).toBe('8e03978e');

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Fault, type IdempotencyKey, clusterToken, idempotencyKeyPattern } from '@das/contracts';
+import { formatExactJson } from '@das/input';
 import type { CheckedSubmission } from './checked-submission.js';
 
 /**
@@ -28,19 +29,14 @@ export class KeyedBody {
 
   constructor(
     private readonly key: string,
-    { code: { text, ...code }, input, ...rest }: CheckedSubmission,
+    submission: CheckedSubmission,
     /** Stands for the values of the variables, which the submission must not contain. */
     envDigest?: string,
     /** Each user has own keys. */
     private readonly owner: string = clusterToken.user,
   ) {
-    const format = input !== undefined && ('items' in input || 'files' in input) ? { items: true } : input;
-    this.#hash.update(JSON.stringify([recipe, { ...rest, code, input: format, envDigest }]));
-    this.#hash.update(
-      `\n${createHash('sha256')
-        .update(text ?? '')
-        .digest('hex')}\n`,
-    );
+    const isOfInput = submission.idempotencyScope === 'input';
+    this.#hash.update(isOfInput ? describeInput(submission) : describeSubmission(submission, envDigest));
   }
 
   /** Adds items in their order, each with its line end. The digest does not depend on how the items are divided into chunks and blocks. */
@@ -57,6 +53,26 @@ export class KeyedBody {
   getKey(): IdempotencyKey & { digest: string } {
     return { owner: this.owner, key: this.key, digest: this.#hash.copy().digest('hex') };
   }
+}
+
+function describeSubmission(submission: CheckedSubmission, envDigest: string | undefined): string {
+  const {
+    code: { text = '', ...code },
+    input,
+    idempotencyScope: _,
+    ...rest
+  } = submission;
+  const format = input !== undefined && ('items' in input || 'files' in input) ? { items: true } : input;
+  // Each submission of a client has a new workspace, also if it repeats a key.
+  const workspace = rest.workspace && { ...rest.workspace, id: undefined };
+  const textDigest = createHash('sha256').update(text).digest('hex');
+  return `${JSON.stringify([recipe, { ...rest, workspace, code, input: format, envDigest }])}\n${textDigest}\n`;
+}
+
+/** The items follow as lines, so the way in which they have arrived is left out. A later client may choose another way. */
+function describeInput({ input = { items: [] }, params, context }: CheckedSubmission): string {
+  const hasLines = 'items' in input || 'files' in input || 'format' in input;
+  return `${formatExactJson([recipe, 'input', hasLines ? null : input, params, context ?? null])}\n`;
 }
 
 /** The fault if the idempotency key belongs to a job with another body. */

@@ -30,8 +30,8 @@ import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 
 /** Maximum size of the parameters as JSON. Each assignment contains them, so large data must be sent as items. */
 export const paramsBytesMax = 64 * 1024;
-/** Maximum size of the context as JSON. A worker parses it for each part. */
-const contextBytesMax = 4 * 1024;
+/** Maximum size of `context` and of `metadata` as JSON. A worker parses the context for each part, and each list of jobs contains both. */
+const smallObjectBytesMax = 4 * 1024;
 
 /**
  * Validates a submission.
@@ -51,6 +51,7 @@ export function parseSubmission(value: unknown, archive = false): CheckedSubmiss
     checkText(submission.code);
   checkParams(submission.params);
   checkContext(submission);
+  checkSmallObject('metadata', submission.metadata, 'store the data in your own database, and send only its ID');
   checkInputFormat(submission);
   if (submission.input !== undefined && 'range' in submission.input) checkRange(submission.input.range);
   return submission;
@@ -154,18 +155,23 @@ function checkParams(params: Submission['params']): void {
 }
 
 function checkContext({ context, command }: Submission): void {
-  if (context === undefined) return;
-  if (command !== undefined)
+  if (context !== undefined && command !== undefined)
     throw createFieldFault('context', 'only a script can read `das.context`', { hint: 'give a command `params`' });
-  if (hasExactNumber(context))
-    throw createFieldFault('context', 'it contains a number that JavaScript would change', {
+  checkSmallObject('context', context, 'send the data in the items, or as an object');
+}
+
+/** `hint` is the advice for a value that is too large. */
+function checkSmallObject(field: string, value: object | undefined, hint: string): void {
+  if (value === undefined) return;
+  if (hasExactNumber(value))
+    throw createFieldFault(field, 'it contains a number that JavaScript would change', {
       hint: 'send this number as a string',
     });
-  const bytes = Buffer.byteLength(JSON.stringify(context));
-  if (bytes > contextBytesMax)
-    throw createFieldFault('context', `it has ${bytes} bytes as JSON`, {
-      expected: `at most ${contextBytesMax} bytes`,
-      hint: 'send the data in the items, or as an object',
+  const bytes = Buffer.byteLength(JSON.stringify(value));
+  if (bytes > smallObjectBytesMax)
+    throw createFieldFault(field, `it has ${bytes} bytes as JSON`, {
+      expected: `at most ${smallObjectBytesMax} bytes`,
+      hint,
     });
 }
 
@@ -200,7 +206,7 @@ export function planJob(
 ): JobPlan {
   const { ownNodes: _nodes, series: _series, isUntrusted: _trust, workspace, ...others } = submission;
   const { code, command, input: _, params: __, envFrom: _job, hostPrograms: _programs, ...rest } = others;
-  const { requiresMap, ...given } = rest;
+  const { requiresMap, idempotencyScope: _scope, ...given } = rest;
   if (requiresMap === true) checkMap(defined, code);
   const selected = hasTrait(code.language, 'runsCommand')
     ? listCommandFunctions(submission)

@@ -15,7 +15,7 @@ const fieldsOutsideKey: readonly (keyof JobSpec)[] = [
 
 /** The same for options. They decide when an item runs or what happens to its result, or they travel with each part. */
 const optionsOutsideKey: readonly (keyof StoredOptions)[] = [
-  ...(['name', 'origin', 'keep', 'sample', 'reuse', 'resume', 'context', 'objects', 'buckets'] as const),
+  ...(['name', 'origin', 'keep', 'sample', 'reuse', 'resume', 'context', 'metadata', 'objects', 'buckets'] as const),
   ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'timeoutMs', 'deadlineMs'] as const),
   ...(['placement', 'hosts', 'priority', 'concurrency', 'rate', 'speculativeAttempts', 'itemsPerPart'] as const),
 ];

@@ -268,7 +268,7 @@ describe('the retention of the store', () => {
       expect(await sql(`select count(*)::int as n from ${table}`)).toEqual([{ n: 0 }]);
   });
 
-  it('keeps an idempotency key for a day, or until its job is deleted', async () => {
+  it('keeps an idempotency key as long as its job', async () => {
     const keys = async () =>
       (await sql<{ key: string }>('select key from submission_keys order by key')).map((r) => r.key);
     const submit = (name: string, digest = createHash('sha256').update(name).digest('hex')) => {
@@ -276,7 +276,7 @@ describe('the retention of the store', () => {
       const key = { owner: 'cluster', key: name, digest };
       return store.createJob({ spec, codeText: 'def map(item): return item\n', key }, encodeText(''));
     };
-    const old = await submit('old');
+    await submit('old');
     const ended = await submit('ended');
     await submit('young');
     const upload = createJobSpec({ input: { kind: 'blocks' } });
@@ -290,16 +290,10 @@ describe('the retention of the store', () => {
     const back = (ms: number) => `(extract(epoch from now()) * 1000)::bigint - ${ms}`;
     await sql(`update jobs set finished_at = ${back(2 * hourMs)} where id = '${ended.job.spec.job}'`);
     await sql(`update jobs set touched_at = ${back(2 * hourMs)} where id = '${upload.job}'`);
-    await sql(`update submission_keys set created_at = ${back(24 * hourMs)} where key = 'old'`);
-    // A new job can use an expired key, even if the key is not deleted yet. The old job continues.
-    const again = await submit('old', createHash('sha256').update('another').digest('hex'));
-    expect({ existed: again.existed, state: (await store.getJob({ job: old.job.spec.job })).job?.state }).toEqual({
-      existed: false,
-      state: 'running',
-    });
-    await sql(`update submission_keys set created_at = ${back(24 * hourMs)} where key = 'old'`);
+    await sql(`update submission_keys set created_at = ${back(1_000 * hourMs)} where key = 'old'`);
     await store.deleteOld(hourMs);
-    expect(await keys()).toEqual(['young']);
+    expect(await keys()).toEqual(['old', 'young']);
+    expect((await submit('old')).key?.verdict).toBe('same');
   });
 
   it('keeps an upload and its key while its client repeats the request to create it', async () => {

@@ -80,7 +80,7 @@ export class RetentionRepository {
   }
 
   /**
-   * Deletes ended jobs older than `keptMs`, abandoned uploads, scripts that no job refers to, and expired idempotency keys. Returns the IDs of
+   * Deletes ended jobs older than `keptMs`, abandoned uploads, and scripts that no job refers to. Returns the IDs of
    * the deleted jobs.
    * Each transaction deletes a limited number of rows. If `stop` is aborted, the function returns after the current transaction. The next
    * call continues.
@@ -111,10 +111,6 @@ export class RetentionRepository {
       if (await dropUpload(this.db, { ...idle, no })) deleted.push(id);
     }
     await repeat(batchMax, () => this.db.withEntityManager(deleteScripts));
-    const old = { created_at: isOlderThan(limits.keyKeptMs) };
-    await repeat(rowsPerStatementMax, () =>
-      this.db.withEntityManager((all) => deleteSome(all, IdempotencyKeyEntity, old)),
-    );
     return deleted;
   }
 

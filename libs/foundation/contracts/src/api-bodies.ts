@@ -117,6 +117,12 @@ export const submissionSchema = z
     isUntrusted: isUntrustedSchema,
     hostPrograms: hostProgramsSchema.optional(),
     requiresMap: z.boolean().optional().describe('refuse a script without map, even if it defines main'),
+    idempotencyScope: z
+      .enum(['submission', 'input'])
+      .optional()
+      .describe(
+        'what must be equal when an idempotency key is repeated. submission (default): everything; input: only the items, `params` and `context`, so the first job is returned although the code, the variables or the options have changed',
+      ),
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
   })
   .describe('a job to submit');
@@ -174,6 +180,7 @@ export const jobViewSchema = z.object({
   hosts: hostsSchema.optional(),
   functions: functionsSchema,
   context: z.record(z.string(), z.unknown()).optional().describe('the option `context` of the job'),
+  metadata: z.record(z.string(), z.unknown()).optional().describe('the option `metadata` of the job'),
   inputFiles: z.boolean().optional().describe('whether each item is a file'),
   open: openInputSchema.optional().describe('set for an open job; it accepts items until `items.final` is true'),
   items: z.object({ total: z.number(), final: z.boolean(), committed: z.number(), failed: z.number() }),

@@ -178,6 +178,12 @@ export const jobOptionsSchema = z.strictObject({
     .describe(
       'a small JSON object that a script reads as `das.context`. Unlike `params`, it travels with each part, so jobs with different values can share workers',
     ),
+  metadata: z
+    .record(z.string(), z.unknown())
+    .optional()
+    .describe(
+      'a small JSON object that describes the job for its submitter, such as the ID of an upload. The job shows it, a retry inherits it, and the script does not get it',
+    ),
   reuse: jobIdSchema
     .optional()
     .describe(

@@ -4,7 +4,7 @@ import { resubmissionSchema } from './job.js';
 
 /** A resubmission of an ended job. Omitted fields are copied from the ended job, also within `params`, `env`, `limits` and `command`. */
 export const resubmissionRequestSchema = submissionSchema
-  .omit({ input: true, sample: true })
+  .omit({ input: true, sample: true, idempotencyScope: true })
   .partial()
   .extend({
     params: z

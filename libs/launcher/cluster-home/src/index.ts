@@ -1,4 +1,4 @@
-export { type Credentials, askDas } from './client/ask-das.js';
+export { type Credentials, askDas, runDas } from './client/ask-das.js';
 export {
   type Endpoint,
   type EndpointOptions,

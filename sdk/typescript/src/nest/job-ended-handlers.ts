@@ -6,8 +6,8 @@ import { Das } from '../das.js';
 import { GroupSource } from './group-source.js';
 import { type JobEndedHandler, JobEndedListener, type JobEndedSource } from './job-ended-listener.js';
 import { checkGroups, checkOptions } from './job-ended-options.js';
+import { LocalConnection } from './local/local-connection.js';
 import { ON_JOB_ENDED } from './on-job-ended.js';
-import { DAS_OPTIONS, type DasModuleOptions } from './options.js';
 import { StreamSource } from './stream-source.js';
 
 /** Maximum time for which the shutdown waits for running handlers (ms). */
@@ -25,14 +25,12 @@ export class JobEndedHandlers implements OnApplicationBootstrap, OnModuleDestroy
   constructor(
     @Inject(Das) private readonly das: Das,
     @Inject(ModulesContainer) private readonly modules: ModulesContainer,
-    @Inject(DAS_OPTIONS) private readonly options: DasModuleOptions,
   ) {}
 
   /** No listener starts unless all can, so that an application whose start has failed can exit. */
   async onApplicationBootstrap(): Promise<void> {
     const handlers = this.#findHandlers();
     checkGroups(handlers);
-    if (this.options.local === true) return;
     const listeners = handlers.map((handler) => {
       const stop = new AbortController();
       const source = this.#createSource(handler, stop.signal);
@@ -51,7 +49,9 @@ export class JobEndedHandlers implements OnApplicationBootstrap, OnModuleDestroy
   }
 
   #createSource(handler: JobEndedHandler, signal: AbortSignal): JobEndedSource {
-    const context = { connection: Das.getConnection(this.das), handler, signal, log: this.#log };
+    const connection = Das.getConnection(this.das);
+    if (connection instanceof LocalConnection) return connection.createEndedSource(signal);
+    const context = { connection, handler, signal, log: this.#log };
     return handler.group === undefined ? new StreamSource(context) : new GroupSource(context, handler.group);
   }
 

@@ -2,7 +2,7 @@ import * as common from '@nestjs/common';
 import * as core from '@nestjs/core';
 import { unlessAborted } from '@das/platform/basics';
 import type { Caller } from '../pool/caller.js';
-import { decodeThrown, decodeValue, encodeThrown, encodeValue } from '../pool/values.js';
+import { type EncodedValue, decodeThrown, decodeValue, encodeThrown, encodeValue } from '../pool/values.js';
 import { ProviderHost } from './provider-host.js';
 
 /**
@@ -40,6 +40,11 @@ export class LocalCaller implements Caller {
       (thrown: unknown) => Promise.reject(decodeThrown(encodeThrown(thrown)) as Error),
     );
     return unlessAborted(signal, outcome, () => signal?.reason as Error);
+  }
+
+  /** Calls a method for an item of a job. @throws the error of the method, unchanged. */
+  async runItem(name: string, item: EncodedValue): Promise<EncodedValue> {
+    return encodeValue(await this.host.call(name, [decodeValue(item, 'item')]), 'result');
   }
 
   close(): Promise<void> {

@@ -2,10 +2,13 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { DynamicModule, FactoryProvider, ModuleMetadata, OnApplicationShutdown, Type } from '@nestjs/common';
 import { Das } from '../das.js';
 import { findModuleFile } from '../node/module-file.js';
-import type { Caller } from '../pool/caller.js';
+import type { OpenPool } from '../pool/caller.js';
+import { Pool } from '../pool/pool.js';
 import type { PoolOptions } from '../types.js';
+import { Jobs, getJobsToken } from './jobs.js';
 import { LocalCaller } from './local-caller.js';
-import { DAS_OPTIONS, type DasModuleOptions } from './options.js';
+import { LocalConnection } from './local/local-connection.js';
+import { LocalSubmitter } from './local/local-submitter.js';
 import { type ProviderClass, createRemote, getRemoteToken } from './remote.js';
 import { workerModuleKey } from './worker.js';
 
@@ -15,7 +18,7 @@ export interface PoolModule {
   readonly file: string | URL;
   /** The module that each worker starts. It must import all that its providers inject, such as `ConfigModule.forRoot()`. */
   readonly module: Type;
-  /** The providers of that module that the application injects with `@InjectRemote`. */
+  /** The providers of that module that the application injects with `@InjectRemote` or `@InjectJobs`. */
   readonly providers: readonly ProviderClass[];
 }
 
@@ -42,18 +45,19 @@ const startingModule = new AsyncLocalStorage<string>();
 /** Closes a pool with its application. Nest shuts global modules down last, so the client is still open then. @internal */
 export class ProviderPool implements OnApplicationShutdown {
   constructor(
-    readonly caller: Caller,
+    readonly open: OpenPool,
+    readonly name: string | undefined,
     private readonly shutdownMs: number,
     /** See `Pool.start`. */
     readonly start: () => Promise<boolean>,
   ) {}
 
   onApplicationShutdown(): Promise<void> {
-    return this.caller.close(this.shutdownMs);
+    return new Pool(this.open).close({ graceMs: this.shutdownMs });
   }
 }
 
-/** Returns a module that exports a remote provider for each of `providers`. @internal */
+/** Returns a module that exports a `Remote` and a `Jobs` for each of `providers`. @internal */
 export function createPoolModule({
   imports = [],
   inject = [],
@@ -63,24 +67,36 @@ export function createPoolModule({
   const optionsToken = Symbol('options of a pool');
   const pool = {
     provide: ProviderPool,
-    useFactory: (options: ProviderPoolOptions, das?: Das, root?: DasModuleOptions) =>
-      openPool(target, options, das, root),
-    inject: [optionsToken, { token: Das, optional: true }, { token: DAS_OPTIONS, optional: true }],
+    useFactory: (options: ProviderPoolOptions, das?: Das) => openPool(target, options, das),
+    inject: [optionsToken, { token: Das, optional: true }],
   };
-  const remotes = target.providers.map((provider) => ({
+  const injected = target.providers.flatMap(provideRemoteAndJobs);
+  const providers = [{ provide: optionsToken, useFactory, inject }, pool, ...injected];
+  return { module: class DasPoolModule {}, imports, providers, exports: injected.map(({ provide }) => provide) };
+}
+
+const provideRemoteAndJobs = (provider: ProviderClass): FactoryProvider[] => [
+  {
     provide: getRemoteToken(provider),
-    useFactory: ({ caller }: ProviderPool) => createRemote(caller, provider),
+    useFactory: ({ open }: ProviderPool) => createRemote(open.caller, provider),
     inject: [ProviderPool],
-  }));
-  const providers = [{ provide: optionsToken, useFactory, inject }, pool, ...remotes];
-  return { module: class DasPoolModule {}, imports, providers, exports: remotes.map(({ provide }) => provide) };
+  },
+  {
+    provide: getJobsToken(provider),
+    useFactory: ({ open, name }: ProviderPool, das: Das) => new Jobs(provider, open.submitter, das, name),
+    inject: [ProviderPool, { token: Das, optional: true }],
+  },
+];
+
+async function openLocalPool(module: Type, connection: LocalConnection, options: PoolOptions): Promise<OpenPool> {
+  const caller = await startingModule.run(module.name, () => LocalCaller.create(module));
+  return { caller, submitter: new LocalSubmitter(connection, caller, options) };
 }
 
 async function openPool(
   { file, module, providers }: PoolModule,
   { startMs, shutdownMs = defaultShutdownMs, ...options }: ProviderPoolOptions,
   das: Das | undefined,
-  root: DasModuleOptions | undefined,
 ): Promise<ProviderPool> {
   if ((startingModule.getStore() ?? Reflect.get(globalThis, workerModuleKey)) === module.name)
     throw new Error(
@@ -89,9 +105,11 @@ async function openPool(
     );
   if (das === undefined) throw new Error('DasModule.registerPool needs DasModule.forRoot() in the root module');
   const source = { file: findModuleFile(file), nestModule: module.name };
-  const caller = root?.local
-    ? await startingModule.run(module.name, () => LocalCaller.create(module))
-    : Das.getConnection(das).openPool(source, options).caller;
+  const connection = Das.getConnection(das);
+  const open =
+    connection instanceof LocalConnection
+      ? await openLocalPool(module, connection, options)
+      : connection.openPool(source, options);
   const names = providers.map(({ name }) => name);
-  return new ProviderPool(caller, shutdownMs, () => caller.start(names, startMs));
+  return new ProviderPool(open, options.name, shutdownMs, () => open.caller.start(names, startMs));
 }

@@ -1,8 +1,9 @@
 import type { HttpInit, Reply } from '@das/api-client';
-import { type Credentials, LocalNodes, askDas } from '@das/cluster-home';
-import type { Cancel } from '@das/kernel';
+import { type Credentials, LocalNodes, askDas, runDas } from '@das/cluster-home';
+import { type Cancel, getErrorMessage } from '@das/kernel';
 import { SystemClock, readEnvironment, requestHttp } from '@das/platform/basics';
 import { Connection, type HoldPurpose } from '../connection.js';
+import { WorkspaceError } from '../errors.js';
 import type { Launch, StartedJob } from '../launcher.js';
 import type { OpenPool } from '../pool/caller.js';
 import type { Envelope } from '../pool/job-format.js';
@@ -79,6 +80,19 @@ class NodeConnection extends Connection {
 
   override openEnvelope(envelope: Envelope, signal: AbortSignal): Promise<unknown> {
     return openValue(envelope, 'result', (digest) => loadObject(this, digest, signal));
+  }
+
+  override runDas(args: readonly string[], signal: AbortSignal): Promise<unknown> {
+    const { home } = this.credentials;
+    const flags = home === undefined ? [] : [`--home=${home}`];
+    return runDas([...flags, ...args], this.env, signal).catch((thrown: unknown) => {
+      signal.throwIfAborted();
+      throw new WorkspaceError(getErrorMessage(thrown), `on the machine of its submitter, run: das ${args.join(' ')}`);
+    });
+  }
+
+  override warn(message: string): void {
+    this.#launcher.warn(message);
   }
 
   override async close(): Promise<void> {

@@ -2,6 +2,7 @@ import { askDas } from '@das/cluster-home';
 import { type Hosts, type Annotation, api, hasAnnotation } from '@das/contracts';
 import type { Connection } from '../connection.js';
 import { type Launch, type StartedJob, describeCode, isGenerated, isText, toStartedJob } from '../launcher.js';
+import { needsSandboxMessage } from '../pool/pool-jobs.js';
 import { readTraceHeaders } from '../pool/tracing.js';
 import type { ConnectOptions } from '../types.js';
 import { watchJob } from './job-watcher.js';
@@ -84,7 +85,7 @@ export class NodeLauncher {
     // The session of a pool serves many callers, so it belongs to the trace of none of them.
     const trace = isGenerated(launch.code) && launch.lifetime === 'session' ? undefined : readTraceHeaders();
     const submit: Submit = async (body, headers) => {
-      const job = await this.connection.submit(body, signal, { ...trace, ...headers });
+      const job = await this.connection.submit(body, launch.key, signal, { ...trace, ...headers });
       for (const note of job.notes ?? []) this.#warnings.warn(note, job.annotations);
       return job;
     };
@@ -134,8 +135,5 @@ export class NodeLauncher {
 function adaptToPool({ options, lifetime }: Launch, isSandboxed: boolean): Launch['options'] {
   if (isSandboxed) return { ...options, shareWorkers: true };
   if (lifetime !== 'detached') return options;
-  throw new TypeError(
-    'a job of a pool continues without this program, so the cluster must store its code and run it in a sandbox. ' +
-      "Open the pool with the option sandbox: true, and grant what the code needs with network: true and env: ['NAME']",
-  );
+  throw new TypeError(needsSandboxMessage);
 }

@@ -41,8 +41,8 @@ export class OpenPools {
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
     this.#all.add(pool);
     void pool.closed.then(() => this.#forget(pool));
-    const submitter = new PoolJobs(this.connection, ({ options: own, lines }, signal) => {
-      const job: Launch = { ...common, options: { ...common.options, ...own }, lines, lifetime: 'detached' };
+    const submitter = new PoolJobs(this.connection, ({ options: own, ...input }, signal) => {
+      const job: Launch = { ...common, options: { ...common.options, ...own }, ...input, lifetime: 'detached' };
       return this.launcher.launch(job, processContext, signal);
     });
     // A submission that has begun can still need the packed code.

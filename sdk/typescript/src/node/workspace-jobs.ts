@@ -2,9 +2,9 @@ import { hasCode } from '@das/api-client';
 import type { Credentials } from '@das/cluster-home';
 import { type JobView, type ReplyOf, type api, workspaceKeyHeader } from '@das/contracts';
 import { succeeds } from '@das/kernel';
-import type { ProgramFacts } from '@das/local-workspaces';
+import { type ProgramFacts, toWorkspaceId } from '@das/local-workspaces';
 import { WorkspaceError } from '../errors.js';
-import { type Grant, type Launch, type StartedJob, describeCode } from '../launcher.js';
+import { type Grant, type Launch, type StartedJob, describeCode, toStartedJob } from '../launcher.js';
 import { assembleSubmission } from '../submission.js';
 import type { Env } from './discovery.js';
 import { ManifestWriter } from './manifest-writer.js';
@@ -61,8 +61,11 @@ export class WorkspaceJobs {
       if (nodes === undefined) throw new WorkspaceError('the command `das` is older than this client', 'update `das`');
       const spec = this.#describeJob(launch, nodes);
       await grant({ items: launch.lines ?? [] });
-      const { id } = await submit(assembleSubmission(spec, { fields: submitted }, launch.lines), headers);
-      await writer.ask({ action: 'bind', key, job: id });
+      const { id, workspace } = await submit(assembleSubmission(spec, { fields: submitted }, launch.lines), headers);
+      // An idempotency key can return an earlier job, which has its own manifest.
+      const isEarlier = workspace !== toWorkspaceId(key);
+      await writer.ask(isEarlier ? { action: 'remove', key } : { action: 'bind', key, job: id });
+      if (isEarlier) return toStartedJob({ id }, describeCode(launch.code, false));
       // A manifest that remains is erased by a later submission of this user.
       const finish = async () => void (await succeeds(writer.ask({ action: endings[launch.lifetime], key })));
       return { id, facts: describeCode(launch.code, false), headers, grant, finish };

@@ -16,6 +16,10 @@ export interface Envelope {
 /** In any other job, an object that looks like an envelope is ordinary data. */
 export const isPoolJob = ({ context }: Pick<JobView, 'context'>): boolean => context?.['poolJob'] !== undefined;
 
+/** Returns the name of the function that the job of a pool calls. For any other job, it is undefined. */
+export const readCallName = ({ context }: Pick<JobView, 'context'>): string | undefined =>
+  (context as Partial<JobContext> | undefined)?.poolJob?.name;
+
 /** Data with the key `$value` is itself put into an envelope. So in the job of a pool, nothing else has this key. */
 export const isEnvelope = (value: unknown): value is Envelope =>
   typeof value === 'object' && value !== null && Object.hasOwn(value, '$value');

@@ -1,7 +1,8 @@
 import type { Connection } from '../connection.js';
-import { readItems } from '../items.js';
-import { Job } from '../job.js';
+import { checkJsonOptions, readItems } from '../items.js';
+import type { Job } from '../job.js';
 import { type Launch, type StartedJob, abandonIfAborted } from '../launcher.js';
+import { checkKey } from '../submission.js';
 import type { PoolSubmitOptions } from '../types.js';
 import type { Submitter } from './caller.js';
 import type { JobContext } from './job-format.js';
@@ -11,6 +12,8 @@ import { storeObject } from './objects.js';
 /** These options are no part of the worker key. With any other, a job could not use the workers of its pool. */
 const optionNames: Readonly<Record<keyof PoolSubmitOptions, true>> = {
   name: true,
+  idempotencyKey: true,
+  metadata: true,
   tolerate: true,
   halt: true,
   retries: true,
@@ -23,8 +26,15 @@ const optionNames: Readonly<Record<keyof PoolSubmitOptions, true>> = {
   signal: true,
 };
 
+/** A deployment changes the code and the variables, but a repeated key must still find its job. The context names the function. */
+const sameInput = { idempotencyScope: 'input' } as const;
+
+export const needsSandboxMessage =
+  'a job of a pool continues without this program, so the cluster must store its code and run it in a sandbox. ' +
+  "Open the pool with the option sandbox: true, and grant what the code needs with network: true and env: ['NAME']";
+
 /** Starts a job with the script and the options of the pool. */
-export type LaunchJob = (job: Pick<Launch, 'options' | 'lines'>, signal: AbortSignal) => Promise<StartedJob>;
+export type LaunchJob = (job: Pick<Launch, 'options' | 'lines' | 'key'>, signal: AbortSignal) => Promise<StartedJob>;
 
 /** Submits the jobs of one pool. They are ordinary jobs, which need nothing of this program once they are stored. */
 export class PoolJobs implements Submitter {
@@ -42,9 +52,7 @@ export class PoolJobs implements Submitter {
     { signal, ...options }: PoolSubmitOptions,
   ): Promise<Job> {
     if (this.#isClosed) throw new DOMException('the pool is closed', 'AbortError');
-    if (typeof name !== 'string')
-      throw new TypeError("name the function before the items, as in pool.submit('save', rows)");
-    checkOptions(options);
+    checkSubmission(name, items, options);
     const running = this.connection.run(signal, (stop) => this.#store(name, items, options, stop.signal));
     this.#running.add(running);
     return running.finally(() => this.#running.delete(running));
@@ -58,17 +66,17 @@ export class PoolJobs implements Submitter {
   async #store(
     name: string,
     items: Iterable<unknown> | AsyncIterable<unknown>,
-    given: Omit<PoolSubmitOptions, 'signal'>,
+    { idempotencyKey: key, ...given }: Omit<PoolSubmitOptions, 'signal'>,
     signal: AbortSignal,
   ): Promise<Job> {
     const { connection } = this;
     const encoded = await readItems(items, encodeItem, signal);
     const { lines, objects } = await storeItems(encoded, (bytes) => storeObject(connection, bytes, signal));
     const context: JobContext = { poolJob: { name } };
-    const options = { ...omitUndefined(given), context, ...(objects.length > 0 && { objects }) };
-    const started = await abandonIfAborted(connection, await this.launch({ options, lines }, signal), signal);
+    const options = { ...omitUndefined(given), context, ...(objects.length > 0 && { objects }), ...(key && sameInput) };
+    const started = await abandonIfAborted(connection, await this.launch({ options, lines, key }, signal), key, signal);
     await started.finish();
-    return new Job(connection, started.id, { ...started.facts, isPoolJob: true });
+    return connection.openJob(started.id, { ...started.facts, isPoolJob: true });
   }
 }
 
@@ -76,7 +84,14 @@ export class PoolJobs implements Submitter {
 const omitUndefined = <T extends object>(options: T): T =>
   Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as T;
 
-function checkOptions(options: object): void {
+/** Checks the arguments of `submit`. @throws TypeError. */
+export function checkSubmission(name: unknown, items: unknown, options: PoolSubmitOptions): void {
+  if (typeof name !== 'string')
+    throw new TypeError("name the function before the items, as in pool.submit('save', rows)");
+  if (typeof items === 'string')
+    throw new TypeError('the items are a string, so each character would be an item; for a single item, pass [text]');
+  checkKey(options.idempotencyKey);
+  checkJsonOptions(options);
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(optionNames, name));
   if (unknown !== undefined)
     throw new TypeError(

@@ -32,6 +32,7 @@ const ignoredOptions: readonly (keyof StoredOptions)[] = [
   ...(['name', 'reuse', 'sample', 'origin', 'network', 'read', 'write', 'limits', 'timeoutMs', 'deadlineMs'] as const),
   ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'placement', 'priority', 'concurrency', 'itemsPerPart'] as const),
   ...(['cpus', 'gpus', 'itemsPerSlot', 'rate', 'speculativeAttempts', 'resume', 'hosts', 'shareWorkers'] as const),
+  'metadata',
 ];
 
 const pickCode = ({ language, code, bundle, filename, commandText, command }: JobSpec) => [

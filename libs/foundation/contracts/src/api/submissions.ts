@@ -36,8 +36,8 @@ const creation = {
     traceparent: text.optional().describe('W3C trace context; the trace of the job continues it'),
     [workspaceKeyHeader]: workspaceKeySchema,
     'Idempotency-Key': idempotencyKeySchema.describe(
-      'A random value for each submission, so that a retry on any node returns the same job. It is valid for one day ' +
-        'and until the job is deleted. With a different body: 422. While the first submission is still being uploaded: ' +
+      'A random value for each submission, so that a retry on any node returns the same job. It is valid ' +
+        'until the job is deleted. With a different body: 422. While the first submission is still being uploaded: ' +
         '409 with Retry-After',
     ),
   }),

@@ -17,8 +17,8 @@ export const blockHeadSchema = z.object({
 export type BlockHead = z.infer<typeof blockHeadSchema>;
 
 /**
- * A client's name for a submission (`Idempotency-Key`), so that a retry does not create a second job. It is stored for `limits.keyKeptMs`,
- * or until the job is deleted.
+ * A client's name for a submission (`Idempotency-Key`), so that a retry does not create a second job. It is stored until the job is
+ * deleted.
  */
 export const storedKeySchema = z.object({
   owner: z

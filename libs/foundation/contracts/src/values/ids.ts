@@ -56,7 +56,7 @@ export const idempotencyKeySchema = z
   .regex(idempotencyKeyPattern, 'expected 1 to 255 visible ASCII characters')
   .optional()
   .describe(
-    'a repeated submission with the same key returns the same job, for a day or until the job is deleted; same as the REST header Idempotency-Key',
+    'a repeated submission with the same key returns the same job, until the job is deleted; same as the REST header Idempotency-Key',
   );
 
 export const crc32Schema = z

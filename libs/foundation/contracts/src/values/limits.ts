@@ -84,11 +84,6 @@ export const limits = {
   votersMax: 15,
   /** Time after its last renewal at which a term expires (ms). */
   termLeaseMs: 3_000,
-  /**
-   * Time for which an idempotency key (the client's name for a submission) is stored (ms). Clients do not retry a submission for longer than
-   * that.
-   */
-  keyKeptMs: 24 * 3600 * 1000,
   keyOwnerChars: 128,
   timeoutMsMax: 24 * 3600 * 1000,
   deadlineMsMax: 30 * 24 * 3600 * 1000,

@@ -43,6 +43,19 @@ export async function askDas(
   }
 }
 
+/** Runs a command of `das` with `--json`, and returns its output. @throws Error with the message of `das`, or if there is no `das`. */
+export async function runDas(args: readonly string[], env: NodeJS.ProcessEnv, signal: AbortSignal): Promise<unknown> {
+  try {
+    const run = promisify(execFile)('das', ['--json', ...args], { env, signal, timeout: startMs });
+    run.child.stdin?.end();
+    return JSON.parse((await run).stdout);
+  } catch (thrown) {
+    const { code, stderr = '', message } = thrown as NodeJS.ErrnoException & { stderr?: string };
+    const reason = code === 'ENOENT' ? 'the command `das` is not on the PATH' : readError(stderr.trim()) || message;
+    throw new Error(reason, { cause: thrown });
+  }
+}
+
 /** With the flag `--json`, a line is a note or an error as JSON. The script that builds `das` in a clone prints only text. */
 const parseLine = (line: string): Partial<Note> & { readonly error?: Partial<Problem> } =>
   tryOr(() => JSON.parse(line) as object | null, null) ?? {};

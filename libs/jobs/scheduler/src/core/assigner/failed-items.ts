@@ -1,4 +1,4 @@
-import { type CommittedAttempt, type Failure, getOpenInput } from '@das/contracts';
+import { type CommittedAttempt, type Failure, countTolerated, getOpenInput } from '@das/contracts';
 import type { TrackedJob } from './tracker/tracked-job.js';
 import { failFastThreshold } from './tracker/job-results.js';
 
@@ -67,8 +67,8 @@ const exceedsTolerance = (job: TrackedJob): boolean => job.results.failed > coun
 /** Returns how many items may fail. If `tolerate` is a share of the items, failures are unlimited until the number of items is final. */
 function countAllowed({ record }: TrackedJob): number {
   const { tolerate } = record.spec.options;
-  if (typeof tolerate === 'number') return tolerate;
-  return record.sealed ? Math.floor((Number.parseFloat(tolerate) * record.items) / 100) : Number.POSITIVE_INFINITY;
+  const isKnown = record.sealed || typeof tolerate === 'number';
+  return isKnown ? countTolerated(tolerate, record.items) : Number.POSITIVE_INFINITY;
 }
 
 /**

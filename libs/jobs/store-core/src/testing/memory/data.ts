@@ -95,7 +95,6 @@ export interface MemoryObject {
 
 interface MemoryKey {
   readonly job: JobId;
-  readonly createdAt: number;
   digest: string | undefined;
 }
 

@@ -5,10 +5,10 @@ import type { MemoryJob, MemoryContext } from './data.js';
 
 type Create = RequestOf<typeof createJob>;
 
-function compareWithStored({ data, clock }: MemoryContext, { spec, key }: Create): ReturnType<typeof compareKey> {
+function compareWithStored({ data }: MemoryContext, { spec, key }: Create): ReturnType<typeof compareKey> {
   const held = key && data.keys.get(toRowKey(key));
   const state = held && data.jobs.get(held.job)?.state;
-  return compareKey(held && { ...held, state }, { job: spec.job, digest: key?.digest }, clock.now());
+  return compareKey(held && { ...held, state }, { job: spec.job, digest: key?.digest });
 }
 
 /** Returns the job that already has the key of a submission. */
@@ -26,8 +26,8 @@ export function compareStoredKey(context: MemoryContext, request: Create): Pick<
   return { key: { verdict, digest } };
 }
 
-export function claimKey({ data, clock }: MemoryContext, { spec, key }: Create): void {
-  if (key) data.keys.set(toRowKey(key), { job: spec.job, digest: key.digest, createdAt: clock.now() });
+export function claimKey({ data }: MemoryContext, { spec, key }: Create): void {
+  if (key) data.keys.set(toRowKey(key), { job: spec.job, digest: key.digest });
 }
 
 /** Stores the digest of the complete body with the idempotency key of the job. */

@@ -1,0 +1,141 @@
+import {
+  type ClusterClient,
+  type CompletedItem,
+  ProblemError,
+  followCompleted,
+  followJob,
+  readWithFailover,
+  splitLines,
+} from '@das/api-client';
+import { type Failure, type JobEvent, type JobView, api } from '@das/contracts';
+import { ItemError, JobError } from './errors.js';
+import { type CodeFacts, explainFailure } from './hints.js';
+import type { JobSource } from './job-source.js';
+import { type Envelope, isEnvelope, isPoolJob } from './pool/job-format.js';
+import type { Settled } from './types.js';
+
+/** After this time, a wait for results follows the events of the job (ms). */
+const smallJobMsMax = 5_000;
+
+/** The members of `Connection` that a job uses. That class returns jobs, so this file cannot import it. */
+interface JobConnection extends ClusterClient {
+  openEnvelope(envelope: Envelope, signal: AbortSignal): Promise<unknown>;
+  resubmit(job: string, key: string | undefined, signal: AbortSignal): Promise<JobView>;
+  runDas(args: readonly string[], signal: AbortSignal): Promise<unknown>;
+}
+
+/** The requests for one job in the cluster. */
+export class ClusterJob implements JobSource {
+  #isPoolJob: boolean | undefined;
+
+  constructor(
+    private readonly connection: JobConnection,
+    readonly id: string,
+    readonly facts: CodeFacts = {},
+  ) {
+    this.#isPoolJob = facts.isPoolJob;
+  }
+
+  read(signal: AbortSignal): Promise<JobView> {
+    return this.connection.call(api.getJob, { job: this.id }, { signal });
+  }
+
+  follow(onEvent: (event: JobEvent) => void, signal: AbortSignal): Promise<JobView> {
+    return followJob(this.connection, this.id, onEvent, signal);
+  }
+
+  async followLog(onLog: (line: string) => void, signal: AbortSignal): Promise<void> {
+    const body = readWithFailover(this.connection, api.getLogs, { job: this.id, follow: true }, { signal });
+    for await (const line of splitLines(body)) onLog(line);
+  }
+
+  cancel(signal: AbortSignal): Promise<JobView> {
+    return this.connection.call(api.cancelJob, { job: this.id }, { signal });
+  }
+
+  /** A workspace job needs its background process, which only `das` can start. */
+  async resume(signal: AbortSignal): Promise<JobView> {
+    const { id: job, workspace, options } = await this.read(signal);
+    if (workspace !== undefined && options !== undefined)
+      return (await this.connection.runDas(['job', 'resume', job], signal)) as JobView;
+    // A paused job keeps its concurrency. The job resumes when that value is set again.
+    return this.connection.call(api.setJobOptions, { job, concurrency: options?.concurrency ?? null }, { signal });
+  }
+
+  async retry(key: string | undefined, signal: AbortSignal): Promise<JobSource> {
+    const { connection } = this;
+    const { id, workspace } = await this.read(signal);
+    if (workspace !== undefined && key !== undefined)
+      throw new TypeError(
+        `job ${id} has not run in a sandbox, so \`das retry\` repeats it, which takes no idempotencyKey`,
+      );
+    const retry =
+      workspace === undefined
+        ? await connection.resubmit(id, key, signal)
+        : ((await connection.runDas(['retry', id, '--detach'], signal)) as JobView);
+    return new ClusterJob(connection, retry.id, this.facts);
+  }
+
+  /** Most jobs of a pool are small, so one request waits for the end and gets the results. In such a job, only a failure has the key `$error`. */
+  async *readResultsSoon(signal: AbortSignal): AsyncGenerator<unknown, boolean> {
+    if (!this.facts.isPoolJob) return false;
+    const request = { job: this.id, waitMs: smallJobMsMax };
+    const lines = splitLines(readWithFailover(this.connection, api.getResults, request, { signal }));
+    const first = await lines.next().catch((thrown: unknown) => {
+      if (!(thrown instanceof ProblemError)) throw thrown;
+    });
+    if (first === undefined) return false;
+    try {
+      for (let next = first; next.done !== true; next = await lines.next())
+        yield await this.#parseResult(next.value, true, signal);
+    } finally {
+      await lines.return();
+    }
+    return true;
+  }
+
+  async *readResults({ items }: JobView, signal: AbortSignal): AsyncGenerator<unknown, void> {
+    const body = readWithFailover(this.connection, api.getResults, { job: this.id }, { signal });
+    for await (const line of splitLines(body)) yield await this.#parseResult(line, items.failed > 0, signal);
+  }
+
+  async *readSettled(signal: AbortSignal): AsyncGenerator<Settled<unknown>, void> {
+    for await (const line of followCompleted(this.connection, this.id, signal)) {
+      if ('value' in line)
+        yield { status: 'fulfilled', index: line.item, value: await this.#decode(line.value, signal) };
+      else if ('error' in line) yield toSettled(line, line.item, this.facts);
+      else if (line.end.state !== 'succeeded') throw createJobError(this, line.end.state, line.end.error);
+    }
+  }
+
+  readOutput(stream: 'stdout' | 'stderr', signal: AbortSignal): AsyncIterable<Uint8Array> {
+    return readWithFailover(this.connection, api.getOutput, { job: this.id, stream, follow: true }, { signal });
+  }
+
+  #parseResult(line: string, mayHaveFailed: boolean, signal: AbortSignal): Promise<unknown> {
+    const value: unknown = JSON.parse(line);
+    const failure = mayHaveFailed ? (value as { $error?: Failure } | null)?.$error : undefined;
+    if (failure?.item !== undefined) throw new ItemError(failure.item, explainFailure(failure, this.facts));
+    return this.#decode(value, signal);
+  }
+
+  /** A handle that was created from an ID must ask whether an object that looks like an envelope is one. */
+  async #decode(value: unknown, signal: AbortSignal): Promise<unknown> {
+    if (!isEnvelope(value)) return value;
+    this.#isPoolJob ??= isPoolJob(await this.read(signal));
+    return this.#isPoolJob ? this.connection.openEnvelope(value, signal) : value;
+  }
+}
+
+/** Returns the error for a job that has not succeeded. */
+export const createJobError = (
+  { id, facts }: Pick<JobSource, 'id' | 'facts'>,
+  state: JobError['state'],
+  failure: Failure | undefined,
+): JobError => new JobError(id, state, failure && explainFailure(failure, facts));
+
+/** Converts a line of the results. `index` is the position of the item in the caller's input. */
+export const toSettled = <Result>(line: CompletedItem, index: number, facts: CodeFacts): Settled<Result> =>
+  'error' in line
+    ? { status: 'rejected', index, reason: new ItemError(index, explainFailure(line.error, facts)) }
+    : { status: 'fulfilled', index, value: line.value as Result };

@@ -1,0 +1,24 @@
+import type { JobEvent, JobView } from '@das/contracts';
+import type { CodeFacts } from './hints.js';
+import type { Settled } from './types.js';
+
+/** What the handle of a job reads and changes. It is a job in the cluster, or in this process for a test. */
+export interface JobSource {
+  readonly id: string;
+  readonly facts: CodeFacts;
+  read(signal: AbortSignal): Promise<JobView>;
+  /** Calls `onEvent` for the past and the future events of the job. Resolves with the ended job. */
+  follow(onEvent: (event: JobEvent) => void, signal: AbortSignal): Promise<JobView>;
+  followLog(onLog: (line: string) => void, signal: AbortSignal): Promise<void>;
+  cancel(signal: AbortSignal): Promise<JobView>;
+  resume(signal: AbortSignal): Promise<JobView>;
+  /** Returns the new job. `key` is its idempotency key. */
+  retry(key: string | undefined, signal: AbortSignal): Promise<JobSource>;
+  /** Yields the results of a job that ends soon, and returns true. Returns false if the caller must wait for the end itself. */
+  readResultsSoon(signal: AbortSignal): AsyncGenerator<unknown, boolean>;
+  /** Yields the results of the job, which has succeeded. @throws ItemError at a failed item. */
+  readResults(ended: JobView, signal: AbortSignal): AsyncIterable<unknown>;
+  /** @throws JobError after the last outcome, if the job has not succeeded. */
+  readSettled(signal: AbortSignal): AsyncIterable<Settled<unknown>>;
+  readOutput(stream: 'stdout' | 'stderr', signal: AbortSignal): AsyncIterable<Uint8Array>;
+}

@@ -1,0 +1,90 @@
+import { Controller, Injectable, Module, Param, Sse } from '@nestjs/common';
+import { Test } from '@nestjs/testing';
+import { from, map } from 'rxjs';
+import request from 'supertest';
+import { type EndedJobView, Fail } from '../index.js';
+import { DasModule, InjectJobs, type Jobs, OnJobEnded } from '../nest.js';
+
+@Injectable()
+class Rows {
+  save(row: { id: number }): Date {
+    if (row.id < 0) throw new Fail('negative');
+    return new Date(row.id);
+  }
+
+  merge(one: number, other: number): number {
+    return one + other;
+  }
+}
+
+@Module({ providers: [Rows] })
+class RowsModule {}
+
+@Controller()
+class ImportsController {
+  onEnded = (_job: EndedJobView): void => undefined;
+
+  constructor(@InjectJobs(Rows) readonly jobs: Jobs<Rows>) {}
+
+  @Sse(':id')
+  async follow(@Param('id') id: string) {
+    const job = await this.jobs.get('save', id);
+    return from(job.progress()).pipe(map((data) => ({ data })));
+  }
+
+  @OnJobEnded({ group: 'summaries', name: 'Rows.save' })
+  summarize(job: EndedJobView): void {
+    this.onEnded(job);
+  }
+}
+
+async function start(sandbox = true) {
+  const pool = DasModule.registerPool({ file: __filename, module: RowsModule, providers: [Rows], sandbox });
+  const imports = [DasModule.forRoot({ local: true }), pool];
+  const module = await Test.createTestingModule({ imports, controllers: [ImportsController] }).compile();
+  const app = await module.createNestApplication({ logger: false }).init();
+  return { app, controller: app.get(ImportsController) };
+}
+
+describe('the jobs of a provider without a cluster', () => {
+  it('reach the handler of their name, and their retry names them', async () => {
+    const { app, controller } = await start();
+    const awaitEnd = () => new Promise<EndedJobView>((resolve) => (controller.onEnded = resolve));
+    const first = awaitEnd();
+    await controller.jobs.submit('save', [{ id: 1 }], { name: 'other' });
+    const job = await controller.jobs.submit('save', [{ id: 1 }, { id: -1 }], { metadata: { user: 7 } });
+    expect(await first).toMatchObject({ id: job.id, state: 'failed', items: { failed: 1 }, metadata: { user: 7 } });
+    const second = awaitEnd();
+    await job.retry();
+    expect(await second).toMatchObject({ retryOf: job.id, metadata: { user: 7 } });
+    await app.close();
+  });
+
+  it('send their progress as server-sent events, and an unknown job gets 404', async () => {
+    const { app, controller } = await start();
+    const job = await controller.jobs.submit('save', [{ id: 1 }]);
+    const { text } = await request(app.getHttpServer()).get(`/${job.id}`).expect(200);
+    expect(text).toContain('data: {"state":"succeeded","done":1,"failed":0,"total":1}');
+    await request(app.getHttpServer()).get('/j-aaaaaaaaaa').expect(404);
+    await app.close();
+  });
+
+  it('have the types of the method', async () => {
+    const { app, controller } = await start();
+    const job = await controller.jobs.submit('save', [{ id: 5 }]);
+    const dates: Date[] = [];
+    for await (const date of job.results()) dates.push(date);
+    expect(dates).toEqual([new Date(5)]);
+    // @ts-expect-error -- The row lacks its ID.
+    await controller.jobs.submit('save', [{}]);
+    // @ts-expect-error -- An item is only one argument.
+    await controller.jobs.submit('merge', [1]);
+    await app.close();
+  });
+
+  it('need a sandbox, as in a cluster', async () => {
+    const { app, controller } = await start(false);
+    await expect(controller.jobs.submit('save', [])).rejects.toThrow('sandbox: true');
+    await app.close();
+  });
+});

@@ -1,0 +1,83 @@
+/* The object with which an application runs the methods of a provider as jobs. */
+import { ProblemError } from '@das/api-client';
+import { Inject, NotFoundException } from '@nestjs/common';
+import type { Das } from '../das.js';
+import type { Job } from '../job.js';
+import type { Submitter } from '../pool/caller.js';
+import { readCallName } from '../pool/job-format.js';
+import type { ArgumentsOf, ResultOf } from '../pool/pool.js';
+import type { PoolSubmitOptions } from '../types.js';
+import { joinCallName } from './provider-host.js';
+import type { ProviderClass } from './remote.js';
+
+/** The names of the methods that can be called with one item. */
+export type JobMethod<T> = { [Key in keyof T]: T[Key] extends (item: never) => unknown ? Key : never }[keyof T] &
+  string;
+
+/** Runs the methods of a provider as jobs. The cluster stores each job with its code, so it continues without the application. */
+export class Jobs<T> {
+  readonly #provider: string;
+  readonly #submitter: Submitter;
+  readonly #das: Das;
+  readonly #name: string | undefined;
+
+  /** `name` is the option of the pool. @internal */
+  constructor(provider: ProviderClass, submitter: Submitter, das: Das, name: string | undefined) {
+    this.#provider = provider.name;
+    this.#submitter = submitter;
+    this.#das = das;
+    this.#name = name;
+  }
+
+  /**
+   * Starts a job that calls the method once for each item. Resolves when the cluster has stored all items. Without the option `name`, here
+   * or in the pool, the job is named after the method, such as `Rows.save`.
+   * @example const job = await this.jobs.submit('save', rows, { idempotencyKey: upload.id, metadata: { user: user.id } });
+   * @throws the errors of `Pool.submit`.
+   */
+  submit<Method extends JobMethod<T>>(
+    method: Method,
+    items: Iterable<ArgumentsOf<T[Method]>[0]> | AsyncIterable<ArgumentsOf<T[Method]>[0]>,
+    options: PoolSubmitOptions = {},
+  ): Promise<Job<ResultOf<T[Method]>>> {
+    const call = joinCallName(this.#provider, method);
+    const job = this.#submitter.submit(call, items, { ...options, name: options.name ?? this.#name ?? call });
+    return job as Promise<Job<ResultOf<T[Method]>>>;
+  }
+
+  /**
+   * Returns the job with this ID, which any replica may have submitted. The ID can come from a request, because only a job of this method
+   * is found. Whether the sender of the request may see the job is for the application to decide, for example from its `metadata`.
+   * @throws NotFoundException if the method has no such job; ProblemError, NoClusterError.
+   */
+  async get<Method extends JobMethod<T>>(method: Method, id: string): Promise<Job<ResultOf<T[Method]>>> {
+    const job = this.#das.job<ResultOf<T[Method]>>(id);
+    const status = isId(id) ? await job.status().catch(ignoreMissing) : undefined;
+    if (status !== undefined && readCallName(status) === joinCallName(this.#provider, method)) return job;
+    throw new NotFoundException('There is no such job, or it has been deleted');
+  }
+}
+
+/** A text such as `..` would change the address of the request. */
+const isId = (id: unknown): boolean => typeof id === 'string' && /^[\w-]{1,64}$/.test(id);
+
+function ignoreMissing(thrown: unknown): undefined {
+  if (thrown instanceof ProblemError && thrown.problem.code === 'JOB_NOT_FOUND') return undefined;
+  throw thrown;
+}
+
+const tokens = new WeakMap<ProviderClass, symbol>();
+
+/** Returns the injection token of `Jobs<Provider>`, for `inject` of a factory, or to replace it in a test. */
+export function getJobsToken(provider: ProviderClass): symbol {
+  const token = tokens.get(provider) ?? Symbol(`Jobs<${provider.name}> (see DasModule.registerPool)`);
+  tokens.set(provider, token);
+  return token;
+}
+
+/**
+ * Injects an object that runs the methods of this provider as jobs. The module must import `DasModule.registerPool` for it.
+ * @example constructor(@InjectJobs(Rows) private readonly jobs: Jobs<Rows>) {}
+ */
+export const InjectJobs = (provider: ProviderClass): PropertyDecorator & ParameterDecorator =>
+  Inject(getJobsToken(provider));

@@ -1,0 +1,176 @@
+import { Condition } from '@das/api-client';
+import { type Failure, type JobEvent, type JobView, countTolerated, jobDefaults } from '@das/contracts';
+import { type Clock, toIsoString } from '@das/kernel';
+import { createJobError, toSettled } from '../../cluster-job.js';
+import { isFinal } from '../../fail.js';
+import type { JobSource } from '../../job-source.js';
+import type { PoolSubmitOptions, Settled } from '../../types.js';
+import { createProblem, describeFailure, localFields } from './local-replies.js';
+
+/** What a local job does. A retry gets the same plan, with the outcomes that it keeps. */
+export interface LocalPlan {
+  /** The name of the call, such as `Rows.save`. */
+  readonly call: string;
+  /** One function for each item. It resolves with a function that returns a new copy of the result. */
+  readonly items: readonly (() => Promise<() => unknown>)[];
+  readonly options: Pick<PoolSubmitOptions, 'name' | 'metadata' | 'retries' | 'tolerate'>;
+  readonly retry?: { readonly of: string; readonly kept: readonly (Outcome | undefined)[] };
+}
+
+type Outcome = { readonly read: () => unknown } | { readonly error: Failure };
+
+/** The job cannot import the class that creates it. */
+interface LocalOwner {
+  readonly clock: Clock;
+  startJob(plan: LocalPlan, key: string | undefined, input: string): JobSource;
+}
+
+/** A job that runs its items one after the other in this process, for a test. It repeats a failed item without a pause. */
+export class LocalJob implements JobSource {
+  readonly facts = {};
+  readonly #outcomes: Outcome[] = [];
+  readonly #waiting = new Set<Condition>();
+  readonly #createdAt: string;
+  #end: Pick<JobView, 'state' | 'finishedAt' | 'failure'> | undefined;
+
+  constructor(
+    private readonly owner: LocalOwner,
+    readonly id: string,
+    private readonly plan: LocalPlan,
+  ) {
+    this.#createdAt = this.#formatNow();
+  }
+
+  /** Runs the items until the job ends or is cancelled. Resolves with the ended job, and never fails. */
+  async run(): Promise<JobView> {
+    const { items, options, retry } = this.plan;
+    for (const [index, runItem] of items.entries()) {
+      if (this.#end !== undefined) break;
+      const outcome = retry?.kept[index] ?? (await this.#tryItem(runItem, index));
+      if (this.#end === undefined) this.#outcomes.push(outcome);
+      this.#notify();
+    }
+    const failures = this.#listFailures();
+    const hasFailed = failures.length > countTolerated(options.tolerate ?? jobDefaults.tolerate, items.length);
+    return this.#finish(hasFailed ? { state: 'failed', failure: failures[0] } : { state: 'succeeded' });
+  }
+
+  read(): Promise<JobView> {
+    return Promise.resolve(this.#toView());
+  }
+
+  async follow(onEvent: (event: JobEvent) => void, signal: AbortSignal): Promise<JobView> {
+    for await (const _ of this.#readOutcomes(signal)) {
+      const { id: job, items } = this.#toView();
+      const counts = { committed: items.committed, failed: items.failed, items: items.total };
+      onEvent({ event: 'progress', job, at: this.owner.clock.now(), ...counts, sealed: true, running: 1 });
+    }
+    return this.#toView();
+  }
+
+  /** The provider prints directly, so there are no lines to follow. */
+  followLog(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  cancel(): Promise<JobView> {
+    return Promise.resolve(this.#finish({ state: 'cancelled' }));
+  }
+
+  /** Nothing can pause a local job. */
+  async resume(): Promise<JobView> {
+    if (this.#end !== undefined) throw createProblem('JOB_ENDED', `job ${this.id} has ended`);
+    return this.read();
+  }
+
+  retry(key: string | undefined): Promise<JobSource> {
+    const { id, plan } = this;
+    const kept = this.#outcomes.map((outcome) => ('read' in outcome ? outcome : undefined));
+    if (this.#end === undefined) return Promise.reject(createProblem('JOB_UNFINISHED', `job ${id} is running`));
+    if (this.#end.state === 'succeeded' && !kept.includes(undefined))
+      return Promise.reject(createProblem('RETRY_NOTHING', `all items of job ${id} have succeeded`));
+    return Promise.resolve(this.owner.startJob({ ...plan, retry: { of: id, kept } }, key, `retry of ${id}`));
+  }
+
+  /** A local job has no faster way to its results. */
+  async *readResultsSoon(): AsyncGenerator<unknown, boolean> {
+    return false;
+  }
+
+  async *readResults(_: JobView, signal: AbortSignal): AsyncGenerator<unknown, void> {
+    for await (const outcome of this.#readOutcomes(signal)) {
+      if (outcome.status === 'rejected') throw outcome.reason;
+      yield outcome.value;
+    }
+  }
+
+  async *readSettled(signal: AbortSignal): AsyncGenerator<Settled<unknown>, void> {
+    yield* this.#readOutcomes(signal);
+    const { state, failure } = this.#toView();
+    if (state === 'failed' || state === 'cancelled') throw createJobError(this, state, failure);
+  }
+
+  readOutput(): never {
+    throw new TypeError(`job ${this.id} runs no command, so it has no output`);
+  }
+
+  async #tryItem(runItem: LocalPlan['items'][number], item: number): Promise<Outcome> {
+    for (let failures = 0; ; failures++) {
+      try {
+        return { read: await runItem() };
+      } catch (thrown) {
+        const isLast = failures >= (this.plan.options.retries ?? jobDefaults.retries) || isFinal(thrown);
+        if (isLast || this.#end !== undefined) return { error: describeFailure(thrown, item) };
+      }
+    }
+  }
+
+  async *#readOutcomes(signal: AbortSignal): AsyncGenerator<Settled<unknown>, void> {
+    const changes = new Condition(signal);
+    this.#waiting.add(changes);
+    try {
+      for (let item = 0; ; item++) {
+        await changes.waitUntil(() => item < this.#outcomes.length || this.#end !== undefined);
+        const outcome = this.#outcomes[item];
+        if (outcome === undefined) return;
+        yield toSettled('read' in outcome ? { item, value: outcome.read() } : { item, ...outcome }, item, this.facts);
+      }
+    } finally {
+      this.#waiting.delete(changes);
+    }
+  }
+
+  #finish(end: Pick<JobView, 'state' | 'failure'>): JobView {
+    this.#end ??= { ...end, finishedAt: this.#formatNow() };
+    this.#notify();
+    return this.#toView();
+  }
+
+  #notify(): void {
+    for (const changes of this.#waiting) changes.notify();
+  }
+
+  #listFailures(): Failure[] {
+    return this.#outcomes.flatMap((outcome) => ('error' in outcome ? [outcome.error] : []));
+  }
+
+  #formatNow(): string {
+    return toIsoString(this.owner.clock.now());
+  }
+
+  #toView(): JobView {
+    const { call, items, options, retry } = this.plan;
+    const failed = this.#listFailures().length;
+    return {
+      ...localFields,
+      id: this.id as JobView['id'],
+      name: options.name ?? call,
+      context: { poolJob: { name: call } },
+      ...(options.metadata && { metadata: JSON.parse(JSON.stringify(options.metadata)) as JobView['metadata'] }),
+      ...(retry && { retryOf: retry.of as JobView['id'] }),
+      items: { total: items.length, final: true, committed: this.#outcomes.length - failed, failed },
+      createdAt: this.#createdAt,
+      ...this.#end,
+    };
+  }
+}

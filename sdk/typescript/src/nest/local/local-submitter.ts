@@ -1,0 +1,52 @@
+import { createHash } from 'node:crypto';
+import { readItems } from '../../items.js';
+import type { Job } from '../../job.js';
+import type { Submitter } from '../../pool/caller.js';
+import { encodeItem } from '../../pool/job-items.js';
+import { checkSubmission, needsSandboxMessage } from '../../pool/pool-jobs.js';
+import { type EncodedValue, decodeValue, encodeValue } from '../../pool/values.js';
+import type { PoolOptions, PoolSubmitOptions } from '../../types.js';
+import type { LocalCaller } from '../local-caller.js';
+import type { LocalConnection } from './local-connection.js';
+
+/** Runs the jobs of one pool in this process, for tests. It refuses what a cluster would refuse, so that a test notices it. */
+export class LocalSubmitter implements Submitter {
+  constructor(
+    private readonly connection: LocalConnection,
+    private readonly caller: LocalCaller,
+    private readonly pool: PoolOptions,
+  ) {}
+
+  submit(call: string, items: Iterable<unknown> | AsyncIterable<unknown>, given: PoolSubmitOptions): Promise<Job> {
+    return this.connection.run(given.signal, async ({ signal }) => {
+      checkSubmission(call, items, given);
+      if (this.pool.sandbox === false) throw new TypeError(needsSandboxMessage);
+      const copies = await readItems(items, copyItem, signal);
+      const options = { ...given, retries: given.retries ?? this.pool.retries };
+      const plan = { call, options, items: copies.map((copy) => () => this.#runItem(call, copy)) };
+      const { id } = this.connection.startJob(plan, given.idempotencyKey, describeInput(call, copies));
+      return this.connection.openJob(id);
+    });
+  }
+
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async #runItem(call: string, item: EncodedValue): Promise<() => unknown> {
+    const result = await this.caller.runItem(call, item);
+    return () => decodeValue(result, 'result');
+  }
+}
+
+/** @throws ItemError, as for a cluster. */
+function copyItem(item: unknown, index: number): EncodedValue {
+  encodeItem(item, index);
+  return encodeValue(item, 'item');
+}
+
+function describeInput(call: string, items: readonly EncodedValue[]): string {
+  const hash = createHash('sha256').update(call);
+  for (const { text, bytes } of items) hash.update(JSON.stringify([text, bytes.length])).update(bytes);
+  return hash.digest('hex');
+}
