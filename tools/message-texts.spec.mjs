@@ -32,7 +32,7 @@ const exceptions = {
     'pool/probe-worker.ts': 1,
     'core/fallbacks.ts': 2,
     'typescript/src/errors.ts': 1,
-    'typescript/src/hints.ts': 2,
+    'typescript/src/hints.ts': 3,
     'pool/values.ts': 1,
   },
   'The code only avoids showing one text twice, or chooses its punctuation. It knows no wording.': {

@@ -27,6 +27,13 @@ describe('the items of a job', () => {
     (value) => expect(() => toLine({ deep: [value] }, 3)).toThrow(/^item 4 failed: .* cannot be sent as JSON/),
   );
 
+  it('are rejected if JSON would lose their class', () => {
+    class Order {
+      price = 1;
+    }
+    expect(() => toLine({ orders: [new Order()] }, 0)).toThrow('item.orders[0] is an instance of Order');
+  });
+
   it('can define their own JSON', () => {
     expect(toLine([new Date(0), { absent: undefined }], 0)).toBe('["1970-01-01T00:00:00.000Z",{}]');
   });

@@ -120,7 +120,10 @@ describe('a pool', () => {
     const job = await cluster.waitForItems(0, 4);
     job.send({ item: 2, error: { code: 'WORKER_CRASHED', message: 'killed' } });
     job.send({ item: 3, value: { text: '[["Function"]]' } });
-    expect(await Promise.all(others)).toMatchObject([{ name: 'CallError' }, { message: 'Unknown type Function' }]);
+    expect(await Promise.all(others)).toMatchObject([
+      { name: 'CallError' },
+      { message: expect.stringContaining('Unknown type Function') },
+    ]);
     await pool.close();
     expect(cluster.jobs.map(({ state }) => state)).toEqual(['succeeded']);
     await expect(pool.run('negate', 1)).rejects.toThrow('the pool is closed');
