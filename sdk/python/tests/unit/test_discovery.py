@@ -127,6 +127,18 @@ class Discovery(ClientTest):
         self.start_node(url)
         self.assertEqual(connection.list_nodes(), [])
 
+    def test_a_request_waits_for_das_up_if_das_starts_no_cluster(self):
+        self.install_das('if test -e down; then rm down; echo no cluster >&2; exit 1; fi; cat answer')
+        url = self.serve(Node)
+        node = self.start_node(url)
+        connection = Connection(find_cluster())
+        connection.list_nodes()
+        node.kill()
+        node.wait()
+        self.start_node(url)
+        (self.home / 'down').touch()
+        self.assertEqual(connection.list_nodes(), [])
+
     def test_a_stream_finds_a_restarted_node_and_starts_no_cluster(self):
         self.install_das()
         url = self.serve(Node)
