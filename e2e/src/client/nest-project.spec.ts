@@ -45,7 +45,7 @@ describe('a new project from the Nest CLI, on one machine', () => {
     } finally {
       application.child.kill();
     }
-    expect((await application.ended).stderr).not.toContain('DasWarning');
+    expect((await application.ended).stdout).not.toContain('WARN');
     expect((await running.node(1).call('GET /v1/jobs', {})).jobs).toMatchObject([{ state: 'succeeded' }]);
   });
 
@@ -101,6 +101,7 @@ describe('the built application, on a cluster whose policy is the sandbox', () =
         application.child.kill();
         await application.ended;
       }
+      expect(application.stdout()).not.toContain('WARN');
     },
     waitMs,
   );

@@ -12,11 +12,12 @@ const traffic = `
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { connect } from '@das-node/client';
-const das = await connect({ sandbox: true });
+const das = await connect();
 let isWanted = true;
 process.on('SIGUSR2', () => (isWanted = false));
 const uses = {
   call: (pool, bytes) => pool.run('getSize', bytes),
+  workspace: (pool, bytes) => pool.run('getSize', bytes),
   async job(pool, bytes) {
     const job = await pool.submit('getSize', [bytes]);
     await job.wait();
@@ -28,7 +29,7 @@ async function repeat(name) {
     isLast = !isWanted;
     const file = new URL(\`./\${name}-\${round}.js\`, import.meta.url);
     writeFileSync(file, \`export * from './work.js'; // \${randomBytes(8).toString('hex')}\`);
-    const pool = das.pool(file, { env: [] });
+    const pool = das.pool(file, { env: [], sandbox: name !== 'workspace' });
     const size = await uses[name](pool, randomBytes(200_000)).catch((error) => error);
     console.log(name, size === 200_000 ? 'ok' : \`\${size} \${size.problem?.code}\`);
     await pool.close();

@@ -65,7 +65,7 @@ it(
     } finally {
       traffic.child.kill();
     }
-    expect(new Set(listLines(traffic))).toEqual(new Set(['call ok', 'job ok']));
+    expect(new Set(listLines(traffic))).toEqual(new Set(['call ok', 'workspace ok', 'job ok']));
     expect(await das(`results ${job}`)).toBe('"hello"\n'.repeat(30));
   },
   2 * waitMs,
