@@ -98,8 +98,11 @@ describe('the package @das-node/client, installed in an empty folder', () => {
       const request = (path: string, method = 'GET') => fetch(`${url}/primes/${path}`, { method });
       for (const way of ['rest', 'nats']) {
         const { id } = (await (await request(`${way}?blocks=10`, 'POST')).json()) as { id: string };
-        expect(await (await request(`${id}/progress`)).text()).toContain('data: {"done":10,"failed":0,"total":10}');
+        expect(await (await request(`${id}/progress`)).text()).toContain(
+          'data: {"state":"succeeded","done":10,"failed":0,"total":10}',
+        );
         expect(await (await request(id)).json()).toEqual({ primes: 78_498 });
+        await until('the end is reported', async () => service.stdout().includes(`job ${id} has ended as succeeded`));
       }
       for (const id of ['j-missing', 'last']) expect((await request(id)).status).toBe(404);
     } finally {

@@ -59,7 +59,7 @@ console.log(JSON.stringify({
     await jobs.submit('remove', rows, options).catch(describe),
     await jobs.submit('save', rows, { idempotencyKey: 'a b' }).catch(describe),
     await jobs.submit('save', 'text').catch(describe),
-    ...(await Promise.all([['remove', job.id], ['save', 'j-aaaaaaaaaa'], ['save', '..']].map((args) => jobs.get(...args).catch(describe)))),
+    ...(await Promise.all([['remove', job.id], ['save', 'j-aaaaaaaaaa'], ['save', '..'], ['save', 'last']].map((args) => jobs.get(...args).catch(describe)))),
     await strict.wait().catch(describe),
     await good.wait().then(() => good.retry()).catch(describe),
     await good.resume().catch(describe),

@@ -37,7 +37,8 @@ describe('the jobs of a provider', () => {
         isRepeated: true,
         refusals: [
           ...['IDEMPOTENCY_KEY_REUSED', 'IDEMPOTENCY_KEY_REUSED', 'TypeError', 'TypeError'],
-          ...['NotFoundException', 'NotFoundException', 'NotFoundException', 'JobError', 'RETRY_NOTHING', 'JOB_ENDED'],
+          ...Array<string>(4).fill('NotFoundException'),
+          ...['JobError', 'RETRY_NOTHING', 'JOB_ENDED'],
         ],
         retry: { ...status, items: { ...items, committed: 3, failed: 1 }, isOfJob: true, third: { id: 3 } },
         isRetryRepeated: true,

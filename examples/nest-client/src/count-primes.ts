@@ -1,4 +1,4 @@
-/** Counts the primes in the block with this number. The nodes get only the source of this function, so it uses nothing outside its body. */
+/** Counts the primes in the block with this number. Over NATS, the nodes get only the source of this function, so it uses nothing outside its body. */
 export function countPrimes(block: number, { blockSize }: { blockSize: number }): number {
   let count = 0;
   for (let n = Math.max(2, block * blockSize); n < (block + 1) * blockSize; n++) {

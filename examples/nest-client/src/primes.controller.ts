@@ -1,8 +1,10 @@
 import { Das, type Job, type JobView, ProblemError } from '@das-node/client';
+import { InjectJobs, type Jobs } from '@das-node/client/nest';
 import {
   BadRequestException,
   Controller,
   Get,
+  Headers,
   Inject,
   type MessageEvent,
   NotFoundException,
@@ -13,14 +15,14 @@ import {
   Sse,
 } from '@nestjs/common';
 import type { ClientProxy } from '@nestjs/microservices';
-import { Observable, firstValueFrom, timeout } from 'rxjs';
+import { type Observable, firstValueFrom, from, map, timeout } from 'rxjs';
 import { countPrimes } from './count-primes.js';
 import { sender } from './nats-access.js';
+import { Primes, blockSize } from './primes-worker.module.js';
 
 /** The injection token of the `ClientProxy`. */
 export const NATS = Symbol('NATS');
 
-const params = { blockSize: 100_000 };
 const blocksMax = 10_000;
 
 /** Counts the primes below `blocks` × 100,000, with one item for each block. */
@@ -28,21 +30,25 @@ const blocksMax = 10_000;
 export class PrimesController {
   constructor(
     private readonly das: Das,
+    @InjectJobs(Primes) private readonly jobs: Jobs<Primes>,
     @Inject(NATS) private readonly nats: ClientProxy,
   ) {}
 
-  /** Submits the job over REST. The compiler checks the items and `params` against the function. */
+  /** Runs the provider as a job, which the client submits over REST. A request that repeats its key gets the same job. */
   @Post('rest')
-  async submitOverRest(@Query('blocks', ParseIntPipe) blocks: number): Promise<{ id: string }> {
-    const { id } = await this.das.submit(countPrimes, listBlocks(blocks), { name: 'primes', params });
+  async submitOverRest(
+    @Query('blocks', ParseIntPipe) blocks: number,
+    @Headers('idempotency-key') idempotencyKey?: string,
+  ): Promise<{ id: string }> {
+    const { id } = await this.jobs.submit('count', listBlocks(blocks), { name: 'primes', idempotencyKey });
     return { id };
   }
 
-  /** Submits the same job over NATS. This needs no code of DAS Node. The subject ends in the name of the sender. */
+  /** Submits the same work over NATS. This needs no code of DAS Node. The subject ends in the name of the sender. */
   @Post('nats')
   async submitOverNats(@Query('blocks', ParseIntPipe) blocks: number): Promise<{ id: string }> {
     const code = { filename: 'primes.js', text: `export const map = ${countPrimes.toString()}` };
-    const submission = { name: 'primes', code, input: { items: listBlocks(blocks) }, params };
+    const submission = { name: 'primes', code, input: { items: listBlocks(blocks) }, params: { blockSize } };
     const { id } = await firstValueFrom(
       this.nats.send<JobView>(`das.v1.jobs.submit.${sender}`, submission).pipe(timeout(30_000)),
     );
@@ -53,14 +59,7 @@ export class PrimesController {
   @Sse(':id/progress')
   async followProgress(@Param('id') id: string): Promise<Observable<MessageEvent>> {
     const job = await this.findJob(id);
-    return new Observable((subscriber) => {
-      const left = new AbortController();
-      job.wait({ signal: left.signal, onProgress: (data) => subscriber.next({ data }) }).then(
-        () => subscriber.complete(),
-        (error: unknown) => subscriber.error(error),
-      );
-      return () => left.abort();
-    });
+    return from(job.progress()).pipe(map((data) => ({ data })));
   }
 
   /** Waits for the job, and adds up its results. */
@@ -72,7 +71,7 @@ export class PrimesController {
     return { primes };
   }
 
-  /** The ID comes from the caller, so it can be unknown, or belong to a job with other results. */
+  /** The ID comes from the caller, so it can be unknown, or belong to a job with other results. `jobs.get` would not find the jobs of NATS. */
   private async findJob(id: string): Promise<Job<number>> {
     const job = this.das.job<number>(id);
     const view = await job.status().catch((error: unknown) => {

@@ -53,7 +53,8 @@ export class Jobs<T> {
   async get<Method extends JobMethod<T>>(method: Method, id: string): Promise<Job<ResultOf<T[Method]>>> {
     const job = this.#das.job<ResultOf<T[Method]>>(id);
     const status = isId(id) ? await job.status().catch(ignoreMissing) : undefined;
-    if (status !== undefined && readCallName(status) === joinCallName(this.#provider, method)) return job;
+    // The cluster also accepts `last` for an ID, with which a stranger could find the job of someone else.
+    if (status?.id === id && readCallName(status) === joinCallName(this.#provider, method)) return job;
     throw new NotFoundException('There is no such job, or it has been deleted');
   }
 }
