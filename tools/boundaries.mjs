@@ -490,7 +490,7 @@ export const folders = {
     environments: ['output', 'workers'],
     host: ['output', 'workers'],
     attempts: ['code', 'commands', 'environments', 'files', 'output', 'workers'],
-    inspection: ['code', 'environments', 'files', 'workers'],
+    inspection: ['code', 'environments', 'files', 'store', 'workers'],
     node: ['attempts', 'output', 'workers'],
   },
   'apps/results-store': {

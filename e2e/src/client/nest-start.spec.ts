@@ -89,7 +89,8 @@ describe('the start of a Nest application', () => {
   });
 
   it('starts no cluster with autoStart: false, but uses one that runs', async () => {
-    const [options, home] = [{ root: { autoStart: false } }, join(createTestFolder(), 'home')];
+    const options = { root: { autoStart: false } };
+    const home = join(createTestFolder(), 'home');
     const { code, stdout } = await start(options, home).ended;
     expect({ code, stdout }).toEqual({ code: 1, stdout: expect.stringContaining('autoStart: false forbids') });
     expect(existsSync(home)).toBe(false);

@@ -8,7 +8,7 @@ export interface NestPackages {
   readonly common: Pick<typeof Common, 'HttpException'>;
 }
 
-/** What Nest knows about a provider. */
+/** The record that Nest keeps for a provider. */
 interface Wrapper {
   readonly token: Common.InjectionToken;
   readonly isTransient: boolean;

@@ -22,7 +22,7 @@ export class SandboxCode {
   constructor(
     private readonly client: ClusterClient,
     private readonly pack: (file: UnlinkedFile) => Promise<CodeVersion>,
-    /** Is told of the steps that can take long. */
+    /** Receives the steps that can take long. */
     private readonly report: (step: string) => void = () => undefined,
   ) {}
 

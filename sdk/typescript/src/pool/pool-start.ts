@@ -1,4 +1,4 @@
-/* The start of a pool is a call that only loads the module. This file waits for it, and tells the user what takes the time. */
+/* The start of a pool is a call that only loads the module. This file waits for it, and reports the reason for a delay. */
 import { ProblemError } from '@das/api-client';
 import { api } from '@das/contracts';
 import { getErrorMessage, withTimeout } from '@das/kernel';
