@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { type TestPostgres, startTestPostgres } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { findFreePorts } from '../grpc/clients.js';
@@ -11,7 +12,7 @@ import { addDasToPath } from '../support/das-on-path.js';
 import { clusterForTests, repository, until, userHome, writeFiles } from '../support/harness.js';
 import { Project } from './project.js';
 
-needs('nest-project', 'nodejs-newest');
+needs('nest-project', 'nodejs-newest', 'psql', 'curl');
 const waitMs = 300_000;
 // Each page continues the application of the previous page.
 const guide = [
@@ -22,7 +23,8 @@ const guide = [
   .map((page) => readPage(page))
   .join('\n');
 const running = clusterForTests({ nodes: 1 });
-const project = new Project(join(createTestFolder(), 'primes'));
+const project = new Project(join(createTestFolder(), 'shop'));
+let postgres: TestPostgres;
 let env: NodeJS.ProcessEnv;
 let application: ReturnType<Project['start']> | undefined;
 
@@ -33,7 +35,10 @@ beforeAll(async () => {
   // The Nest CLI and Vitest need a newer Node.js than the client.
   const PATH = `${dirname(process.env['DAS_TEST_NODEJS_NEWEST']!)}:${addDasToPath(project.folder)}`;
   env = { ...userHome, DAS_HOME: running.home, PATH, PORT: String(await findFreePorts(1)), NO_COLOR: '1' };
+  postgres = await startTestPostgres();
+  env['DATABASE_URL'] = (await postgres.freshDatabase()).url;
 }, waitMs);
+afterAll(() => postgres?.close());
 
 async function stopApplication(): Promise<void> {
   if (application?.child.exitCode === null) process.kill(-application.child.pid!, 'SIGINT');
@@ -67,12 +72,12 @@ describe('the guide to NestJS, in a new project from the Nest CLI', () => {
     'passes its test with CommonJS and Jest, after the change that it describes',
     async () => {
       const { code: fileOption } = listBlocks(guide).find(({ code }) => code.startsWith('file: require'))!;
-      // The last root module of the guide has no pool, so this test restores the one for production.
-      const { code: rootModule } = listBlocks(guide).find(({ code }) => code.includes('DasModule.forRootAsync'))!;
+      // The last root module of the guide has no pool, so this test restores the first one.
+      const { code: rootModule } = listBlocks(guide).find(({ code }) => code.startsWith('// src/app.module.ts'))!;
       await writeFiles(project.folder, { 'src/app.module.ts': rootModule });
       const names = [
         'app.module.ts',
-        ...readdirSync(join(project.folder, 'src/primes')).map((name) => `primes/${name}`),
+        ...readdirSync(join(project.folder, 'src/products')).map((name) => `products/${name}`),
       ];
       const convert = (name: string) =>
         readFileSync(join(project.folder, 'src', name), 'utf8')
