@@ -7,7 +7,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { findFreePorts } from '../grpc/clients.js';
 import { addDasToPath } from '../support/das-on-path.js';
 import { needsCluster, patientDetectors, until } from '../support/harness.js';
-import { listDescendants, readLines, signalAll } from '../support/processes.js';
+import { findProcesses, listDescendants, readLines, signalAll } from '../support/processes.js';
 import { type Progress, ShopBrowser } from './shop-browser.js';
 import { Shop, listRows, shopTables } from './shop.js';
 
@@ -32,8 +32,10 @@ const das = (line: string) =>
     HOME: clusterFolder,
   });
 const startCluster = () => das('up --detach --slots 4');
+const killCluster = () => signalAll(listDescendants(...findProcesses('environ', `HOME=${clusterFolder}`)), 'SIGKILL');
 const query = async (sql: string) =>
   (await queryOnce<object>(env.DATABASE_URL, sql)).map((row) => Object.values(row).join(',')).sort();
+const countRuns = async () => Number(await query('select count(*) from run'));
 const listNames = (from: number, to: number) => Array.from({ length: to - from }, (_, n) => `u${from + n}`);
 const readSummaries = () => readLines(join(shop.folder, 'mail.log')).sort();
 const listSummaries = () =>
@@ -72,6 +74,11 @@ const send = (names: readonly string[]) =>
 /** Returns the versions of the uploads that have some of their rows, but not all. */
 const listUnfinishedVersions = () =>
   query(`select distinct version from run group by version, left(sku, -4) having count(distinct sku) < ${rowCount}`);
+
+async function waitForRuns(count: number): Promise<void> {
+  const goal = (await countRuns()) + count;
+  await until(`${count} more rows have run`, async () => (await countRuns()) >= goal, waitMs);
+}
 
 async function waitForSummaries(): Promise<void> {
   await until('each upload has a summary', async () => new Set(readSummaries()).size >= uploads.size, waitMs);
@@ -121,8 +128,14 @@ it(
   waitMs,
 );
 
+it('responds with 404 to an unknown job', async () => {
+  const url = `http://localhost:${ports[0]}/imports/j-aaaaaaaaaa`;
+  expect((await fetch(`${url}/progress`)).status).toBe(404);
+  expect((await fetch(`${url}/retry`, { method: 'POST' })).status).toBe(404);
+});
+
 it(
-  'finishes each upload with its own version, while the replicas are killed and replaced, and the cluster restarts',
+  'finishes each upload with its own version, while the replicas are killed and replaced, and the cluster stops and crashes',
   async () => {
     // At this pace, the uploads need minutes.
     await query('update pause set seconds = 2');
@@ -133,14 +146,18 @@ it(
     await until('a job is half done', async () => (await listUnfinishedVersions()).length > 0, waitMs);
 
     await killReplicas();
-    const runsAtKill = (await query('select sku from run')).length;
-    await until('rows run without a replica', async () => (await query('select sku from run')).length > runsAtKill + 4);
+    expect(await listUnfinishedVersions()).toEqual(['1']);
+    await waitForRuns(5);
     await deploy(2);
     expect(await listUnfinishedVersions()).toEqual(['1']);
     await send([...listNames(30, 45), ...listNames(5, 20)]);
     await until('both versions have jobs half done', async () => (await listUnfinishedVersions()).length > 1, waitMs);
 
     await das('down');
+    expect(await listUnfinishedVersions()).toEqual(['1', '2']);
+    await startCluster();
+    await waitForRuns(5);
+    killCluster();
     expect(await listUnfinishedVersions()).toEqual(['1', '2']);
     await query('update pause set seconds = 0');
     await Promise.all([send([...listNames(45, 50), ...listNames(25, 35)]), startCluster()]);
@@ -149,6 +166,8 @@ it(
     expect(uploads.size).toBe(50);
     await expectOneJobForEachUpload();
     expect(await query('select distinct sku, version from run')).toEqual(listRuns().sort());
+    // Some rows have run twice, so the upsert was needed.
+    expect(await countRuns()).toBeGreaterThan(50 * rowCount);
     const rows = [...uploads.keys()].flatMap((name) => listRows(name, rowCount));
     expect(await query('select * from product')).toEqual(rows.sort());
     expect([...new Set(readSummaries())]).toEqual(listSummaries());
