@@ -1,3 +1,5 @@
+import { deleteOldest } from '@das/kernel';
+
 /** Why a worker was stopped although its job could still use it. */
 export type EvictionCause = 'memory' | 'count';
 
@@ -24,8 +26,7 @@ export class Evictions {
     const { open = 0, restarts = 0 } = this.#findRecent(binding, nowMs) ?? {};
     this.#byBinding.delete(binding);
     this.#byBinding.set(binding, { cause, atMs: nowMs, open: open + 1, restarts });
-    const [oldest = ''] = this.#byBinding.keys();
-    if (this.#byBinding.size > bindingsMax) this.#byBinding.delete(oldest);
+    deleteOldest(this.#byBinding, bindingsMax);
   }
 
   /** Counts the start of a worker. Returns the cause once, when the starts have become a repetition. */
