@@ -73,7 +73,7 @@ describe('the guide to bundlers', () => {
       const { project, env } = await createProject('nx', 'Nx');
       await project.run(['npx', 'nx', 'build', 'api'], env);
       await serve(project, 'node dist/apps/api/main.js', env, async (request) => {
-        expect(await request('GET')).toBe('{"call":49}');
+        expect(await request('GET')).toBe('{"call":49,"job":[4,9]}');
       });
     },
     waitMs,
