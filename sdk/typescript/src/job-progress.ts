@@ -10,7 +10,7 @@ const repeatMs = 15_000;
 
 export type ProgressEvent = Extract<JobEvent, { event: 'progress' }>;
 
-/** Returns whether only `resume` ends the wait. With the code `client`, the job has lost its background process. */
+/** Returns whether the job waits for `resume`. With the code `client`, the job has lost its background process. */
 export const isPaused = ({ waiting }: Pick<JobView, 'waiting'>): boolean =>
   waiting?.code === 'paused' || waiting?.code === 'client';
 

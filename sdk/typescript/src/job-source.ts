@@ -2,7 +2,7 @@ import type { JobEvent, JobView } from '@das/contracts';
 import type { CodeFacts } from './hints.js';
 import type { Settled } from './types.js';
 
-/** What the handle of a job reads and changes. It is a job in the cluster, or in this process for a test. */
+/** The job behind a handle. It runs in the cluster, or in this process for a test. */
 export interface JobSource {
   readonly id: string;
   readonly facts: CodeFacts;

@@ -220,10 +220,10 @@ export interface Progress {
 /** A job as its handle shows it. Its state is `paused` while it waits for `resume`. */
 export type JobStatus = Omit<JobView, 'state'> & { readonly state: JobView['state'] | 'paused' };
 
-/** How far a job is, and what it does. */
+/** The progress of a job with its state. */
 export interface JobProgress extends Progress {
   readonly state: JobStatus['state'];
-  /** A sentence that says why the job waits or has failed. */
+  /** The reason for a wait or a failure, as a sentence. */
   readonly reason?: string | undefined;
 }
 

@@ -24,6 +24,7 @@ describe('a submission', () => {
     ['an unknown field', { ...script, retires: 2 }, { code: 'REQUEST_INVALID', details: { field: 'retires' } }],
     ['an unknown field inside', { code: { text: 'x', txet: 1 } }, { details: { field: 'code.txet' } }],
     ['negative retries', { ...script, retries: -1 }, { details: { field: 'retries', expected: 'at least 0' } }],
+    ['large metadata', { ...script, metadata: { text: 'x'.repeat(4_096) } }, { details: { field: 'metadata' } }],
     ['a share above 100%', { ...script, tolerate: '101%' }, { details: { field: 'tolerate' } }],
     ['a strange tolerance', { ...script, tolerate: 'some' }, { details: { field: 'tolerate' } }],
     [

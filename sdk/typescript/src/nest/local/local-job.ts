@@ -7,7 +7,7 @@ import type { JobSource } from '../../job-source.js';
 import type { PoolSubmitOptions, Settled } from '../../types.js';
 import { createProblem, describeFailure, localFields } from './local-replies.js';
 
-/** What a local job does. A retry gets the same plan, with the outcomes that it keeps. */
+/** The work of a local job. A retry gets the same plan, with the outcomes that it keeps. */
 export interface LocalPlan {
   /** The name of the call, such as `Rows.save`. */
   readonly call: string;

@@ -1,4 +1,4 @@
-/* What a cluster would reply about a job, for the jobs that run in the process of a test. */
+/* The replies of a cluster, imitated for the jobs that run in the process of a test. */
 import { ProblemError } from '@das/api-client';
 import { type ErrorCode, type Failure, type JobView, errorCodes } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
