@@ -254,3 +254,56 @@ describe('a generated hostile result', () => {
     expect(describePrototypes()).toEqual(before);
   });
 });
+
+describe('a hostile instance', () => {
+  class Digits {
+    constructor(readonly text: string) {}
+  }
+  class Account {
+    toJSON(): object {
+      return {};
+    }
+  }
+  const decode = jest.fn((text: string) => new Digits(text));
+  registerClass(Digits, { encode: ({ text }) => text, decode });
+  registerClass(Account);
+  const read = (...entries: unknown[]): unknown => decodeValue(toEncoded(JSON.stringify(entries)), 'result');
+
+  it('cannot make the reader walk through the holes of an array', () => {
+    const sparse = [-7, 2 ** 32 - 1];
+    const instance = read(['Instance', 1], { class: 2, hidden: 3, $content: 4 }, 'Account', sparse, {});
+    expect(instance).toBeInstanceOf(Account);
+    expect(() => read(['Instance', 1], { class: 2, isEncoded: 3, $content: 4 }, 'Digits', true, sparse)).toThrow(
+      'too much',
+    );
+  });
+
+  it('cannot pass one large text to decode without end', () => {
+    const places = Array.from({ length: 5_000 }, (_, place) => 5 + place);
+    const shared = [{ class: 2, isEncoded: 3, $content: 4 }, 'Digits', true, '1'.repeat(100_000)];
+    expect(() => read(places, ...shared, ...places.map(() => ['Instance', 1]))).toThrow('repeat too much content');
+    expect(decode.mock.calls.length).toBeLessThan(400);
+    expect(copy(places.map(() => new Digits('1.50')))).toHaveLength(5_000);
+  });
+
+  it.each(['toJSON', 'constructor'])('cannot hide the member %s, on which serializers rely', (key) => {
+    expect(() => read(['Instance', 1], { class: 2, $content: 3 }, 'Account', { [key]: 4 }, null)).toThrow('would hide');
+  });
+});
+
+describe('a thrown error of an unknown class', () => {
+  class RequestError extends Error {
+    config = { password: 'secret' };
+
+    toJSON(): object {
+      return { message: this.message };
+    }
+  }
+
+  it('keeps its JSON, also inside another error', () => {
+    const thrown = Object.assign(new RequestError('outer'), { response: { cause: new RequestError('inner') } });
+    const arrived = copyThrown(thrown);
+    expect(JSON.stringify([arrived, arrived.response])).toBe(JSON.stringify([thrown, thrown.response]));
+    expect(arrived.response.cause).toMatchObject({ message: 'inner', config: { password: 'secret' } });
+  });
+});

@@ -16,6 +16,13 @@ export function describeError(value: unknown): ValueRecord | false {
   return Object.fromEntries([...hidden, ...Object.entries(value)]) as ValueRecord;
 }
 
+/** Like {@link describeError}, for a thrown error whose class is lost. Its `toJSON` may hide fields from a response, so that result travels too. */
+export function describeThrownError(value: unknown): ValueRecord | false {
+  const record = describeError(value);
+  const toJSON: unknown = record && Reflect.get(value as object, 'toJSON');
+  return record && typeof toJSON === 'function' ? { ...record, $json: toJSON.call(value) } : record;
+}
+
 /** Creates an error of the built-in class with this name, or else a plain `Error`. */
 export function createError(name: unknown): Error {
   if (name === 'AggregateError') return new AggregateError([]);
@@ -28,6 +35,9 @@ export const createErrorReviver = (): ((record: unknown) => Error) =>
   createRecordReviver(({ name }) => createError(name), fillError);
 
 function fillError(error: Error, record: ValueRecord): void {
-  for (const [key, value] of Object.entries(record))
+  const { $json, ...fields } = record;
+  if ('$json' in record)
+    Object.defineProperty(error, 'toJSON', { value: () => $json, writable: true, configurable: true });
+  for (const [key, value] of Object.entries(fields))
     Object.defineProperty(error, key, { value, enumerable: !hiddenKeys.has(key), writable: true, configurable: true });
 }

@@ -3,6 +3,7 @@
  * Thrown errors are converted leniently, because a refusal would hide the actual failure.
  */
 import { type Registration, findClassByName, findClassOf, isReplaced } from './classes.js';
+import type { DecodeBudget } from './decode-budget.js';
 import { describeError, isError } from './error-values.js';
 import { findClassName, hasCustomClass } from './prototypes.js';
 import { type ValueRecord, checkRecord, createRecordReviver, getTag, isPlainArray } from './records.js';
@@ -55,7 +56,7 @@ export function describeByJson(value: object): { $content: unknown } | false {
 }
 
 /** Returns a function that converts the records of {@link describeInstance} to instances. If it `isLenient`, it accepts unknown classes. */
-export function createInstanceReviver(isLenient: boolean): (record: unknown) => unknown {
+export function createInstanceReviver(isLenient: boolean, budget: DecodeBudget): (record: unknown) => unknown {
   const used = new Set<unknown>();
   const restore = createRecordReviver(
     (record) => createInstance(record, isLenient),
@@ -64,6 +65,7 @@ export function createInstanceReviver(isLenient: boolean): (record: unknown) => 
   return (given) => {
     const record = checkRecord(given);
     if (record['isEncoded'] !== true) return restore(record);
+    budget.spend(record['$content']);
     try {
       return decodeInstance(record);
     } catch (thrown) {
@@ -113,12 +115,19 @@ function fillInstance(instance: object, { hidden, $content }: ValueRecord, used:
   // With shared parts, a short hostile text could demand a lot of work.
   if (used.has($content) || used.has(hidden)) throw new TypeError('several instances have the same content');
   used.add($content).add(hidden ?? $content);
-  const hiddenKeys = new Set(isPlainArray(hidden) ? hidden : []);
-  for (const [key, value] of Object.entries(checkRecord($content)))
+  // An iterator would visit each hole of a hostile array.
+  const hiddenKeys = new Set(isPlainArray(hidden) ? Object.values(hidden) : []);
+  for (const [key, value] of Object.entries(checkRecord($content))) {
+    if (hidesMethod(instance, key)) throw new TypeError(`an instance has a property that would hide its method ${key}`);
     Object.defineProperty(instance, key, {
       value,
       enumerable: !hiddenKeys.has(key),
       writable: true,
       configurable: true,
     });
+  }
 }
+
+/** Without its `constructor` or its `toJSON`, a serializer would show the fields that the class excludes. */
+const hidesMethod = (instance: object, key: string): boolean =>
+  (key === 'constructor' || key === 'toJSON') && typeof Reflect.get(instance, key) === 'function';

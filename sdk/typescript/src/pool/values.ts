@@ -6,7 +6,8 @@ import { DevalueError, parse, stringify } from 'devalue';
 import { markFinal } from '../fail.js';
 import { BytesReader, BytesWriter } from './bytes.js';
 import { findClassOf } from './classes.js';
-import { createErrorReviver, describeError, isError } from './error-values.js';
+import { DecodeBudget } from './decode-budget.js';
+import { createErrorReviver, describeError, describeThrownError, isError } from './error-values.js';
 import { createInstanceReviver, describeByJson, describeInstance, findClassProblem, toUserPath } from './instances.js';
 import { type ValueRecord, checkRecord, createRecordReviver, getTag } from './records.js';
 
@@ -74,7 +75,7 @@ function write(value: unknown, isLenient: boolean): EncodedValue {
   const reducers = {
     Instance: reduce(describeInstance),
     Bytes: reduce(writer.write),
-    Error: reduce(describeError),
+    Error: reduce(isLenient ? describeThrownError : describeError),
     ...(isLenient && { Json: reduce(describeByJson) }),
     ArrayWithFields: reduce(describeArrayWithFields),
   };
@@ -91,7 +92,7 @@ function write(value: unknown, isLenient: boolean): EncodedValue {
 
 const read = ({ text, bytes }: EncodedValue, isLenient: boolean): unknown =>
   parse(text, {
-    Instance: createInstanceReviver(isLenient),
+    Instance: createInstanceReviver(isLenient, new DecodeBudget(text.length + bytes.length)),
     Bytes: new BytesReader(bytes).read,
     Error: createErrorReviver(),
     Json: (record: unknown) => checkRecord(record)['$content'],
