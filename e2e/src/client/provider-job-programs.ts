@@ -86,7 +86,7 @@ const warned = {};
 warned.promise = new Promise((resolve) => (warned.resolve = resolve));
 const das = await connect({ onWarning: (text) => text.includes('is paused') && warned.resolve(text) });
 const sandbox = process.argv[2] === 'sandbox';
-const code = async (n) => { await new Promise((end) => setTimeout(end, 300)); if (n === 0) throw new Error('zero'); return n; };
+const code = async (n) => { await new Promise((end) => setTimeout(end, 300)); if (n === 0) throw new Error('token: ' + process.env.API_TOKEN); return n; };
 const items = Array.from({ length: 20 }, (_, n) => n);
 const options = { sandbox, env: [], retries: 0, tolerate: 1, itemsPerPart: 1, metadata: { a: 1 }, idempotencyKey: 'script-' + sandbox };
 const job = await das.submit(code, items, options);
@@ -96,10 +96,28 @@ const paused = [(await job.status()).state, (await job.progress().next()).value.
 const isRepeated = (await das.submit(code, items, options)).id === job.id;
 const resumed = (await job.resume()).state;
 const { items: counts } = await waiting;
-const { retryOf, metadata } = await (await job.retry()).wait();
+process.env.API_TOKEN = 'secret';
+const retry = await job.retry({ idempotencyKey: 'retry-' + sandbox });
+delete process.env.API_TOKEN;
+const { retryOf, metadata } = await retry.wait();
+const failure = await retry.results().next().catch((error) => error.cause.message);
+const ofId = await das.job(retry.id).retry().then((next) => next.wait()).then(({ state }) => state, (error) => error.name);
 const runs = [1, 2].map(() => das.run(() => Math.random(), [1], { sandbox, env: [], idempotencyKey: 'run-' + sandbox }));
 const [first, second] = await Promise.all(runs);
-console.log(JSON.stringify({ paused, isRepeated, resumed, counts, isRetry: retryOf === job.id, metadata, isOneRun: first[0] === second[0] }));
+console.log(JSON.stringify({ paused, isRepeated, resumed, counts, isRetry: retryOf === job.id, failure, ofId, metadata, isOneRun: first[0] === second[0] }));
+await das.close();`;
+
+/** Two pools have a function with the same name. */
+const twoPools = `
+import { writeFileSync } from 'node:fs';
+import { connect } from '@das-node/client';
+const das = await connect({ sandbox: true });
+const submit = (name) => {
+  writeFileSync(name, 'export const save = (n) => n;');
+  return das.pool(new URL(name, import.meta.url), { env: [] }).submit('save', [1], { idempotencyKey: 'upload-3' });
+};
+await submit('users.js');
+console.log(JSON.stringify(await submit('orders.js').catch((error) => error.problem.code)));
 await das.close();`;
 
 export const providerJobProject = {
@@ -107,5 +125,6 @@ export const providerJobProject = {
   'application.js': application,
   'tour.js': tour,
   'deploy.js': deploy,
+  'two-pools.js': twoPools,
   'handle.js': handle,
 };

@@ -61,6 +61,12 @@ describe('the jobs of a provider', () => {
   );
 });
 
+describe('an idempotency key', () => {
+  it('does not return the job of another pool', async () => {
+    expect(await run('two-pools.js')).toBe('IDEMPOTENCY_KEY_REUSED');
+  });
+});
+
 describe('the handle of a job', () => {
   it.each(['sandbox', 'workspace'])(
     'shows a pause, resumes and retries a %s job',
@@ -71,6 +77,8 @@ describe('the handle of a job', () => {
         resumed: 'running',
         counts: { total: 20, final: true, committed: 19, failed: 1 },
         isRetry: true,
+        failure: 'token: undefined',
+        ofId: mode === 'sandbox' ? 'succeeded' : 'WorkspaceError',
         metadata: { a: 1 },
         isOneRun: true,
       });

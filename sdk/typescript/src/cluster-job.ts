@@ -8,9 +8,10 @@ import {
   splitLines,
 } from '@das/api-client';
 import { type Failure, type JobEvent, type JobView, api } from '@das/contracts';
-import { ItemError, JobError } from './errors.js';
+import { ItemError, JobError, WorkspaceError } from './errors.js';
 import { type CodeFacts, explainFailure } from './hints.js';
 import type { JobSource } from './job-source.js';
+import type { JobRequest, Launch, StartedJob } from './launcher.js';
 import { type Envelope, isEnvelope, isPoolJob } from './pool/job-format.js';
 import type { Settled } from './types.js';
 
@@ -20,7 +21,8 @@ const smallJobMsMax = 5_000;
 /** The members of `Connection` that a job uses. That class returns jobs, so this file cannot import it. */
 interface JobConnection extends ClusterClient {
   openEnvelope(envelope: Envelope, signal: AbortSignal): Promise<unknown>;
-  resubmit(job: string, key: string | undefined, signal: AbortSignal): Promise<JobView>;
+  submit(request: JobRequest, signal: AbortSignal): Promise<JobView>;
+  launch(launch: Launch, signal: AbortSignal): Promise<StartedJob>;
   runDas(args: readonly string[], signal: AbortSignal): Promise<unknown>;
 }
 
@@ -32,6 +34,7 @@ export class ClusterJob implements JobSource {
     private readonly connection: JobConnection,
     readonly id: string,
     readonly facts: CodeFacts = {},
+    private readonly launch?: Launch,
   ) {
     this.#isPoolJob = facts.isPoolJob;
   }
@@ -62,18 +65,20 @@ export class ClusterJob implements JobSource {
     return this.connection.call(api.setJobOptions, { job, concurrency: options?.concurrency ?? null }, { signal });
   }
 
+  /** The files and variables of a workspace job are no part of the stored job. Only its launch says which of them the code may have. */
   async retry(key: string | undefined, signal: AbortSignal): Promise<JobSource> {
-    const { connection } = this;
+    const { connection, facts, launch } = this;
     const { id, workspace } = await this.read(signal);
-    if (workspace !== undefined && key !== undefined)
-      throw new TypeError(
-        `job ${id} has not run in a sandbox, so \`das retry\` repeats it, which takes no idempotencyKey`,
+    if (workspace === undefined)
+      return new ClusterJob(connection, (await connection.submit({ body: {}, key, retryOf: id }, signal)).id, facts);
+    if (launch === undefined)
+      throw new WorkspaceError(
+        `only the handle that submit has returned knows the files and variables of job ${id}`,
+        `run das retry ${id} in the folder of its submitter; any handle can retry a job with sandbox: true`,
       );
-    const retry =
-      workspace === undefined
-        ? await connection.resubmit(id, key, signal)
-        : ((await connection.runDas(['retry', id, '--detach'], signal)) as JobView);
-    return new ClusterJob(connection, retry.id, this.facts);
+    const started = await connection.launch({ ...launch, key, retryOf: id }, signal);
+    await started.finish();
+    return new ClusterJob(connection, started.id, facts, launch);
   }
 
   /** Most jobs of a pool are small, so one request waits for the end and gets the results. In such a job, only a failure has the key `$error`. */

@@ -5,7 +5,14 @@ import { SystemClock } from '@das/platform/clock';
 import { ClusterJob } from './cluster-job.js';
 import type { CodeFacts } from './hints.js';
 import { Job } from './job.js';
-import { type Launch, type StartedJob, describeCode, toSandboxSubmission, toStartedJob } from './launcher.js';
+import {
+  type JobRequest,
+  type Launch,
+  type StartedJob,
+  describeCode,
+  toSandboxSubmission,
+  toStartedJob,
+} from './launcher.js';
 import type { OpenPool } from './pool/caller.js';
 import type { Envelope } from './pool/job-format.js';
 import type { PoolSource } from './pool/worker-script.js';
@@ -18,7 +25,6 @@ const keyTriesMax = 30;
 /** Maximum time to wait for the cancellation of a job that the caller has given up (ms). */
 const abandonMs = 5_000;
 
-type Headers = Readonly<Record<string, string>>;
 export type HoldPurpose = 'call' | 'clean-up';
 
 /** The client that all calls of one `Das` share. */
@@ -55,13 +61,13 @@ export class Connection extends ClusterClient {
    * @throws TypeError if the code cannot be sent; the errors of {@link submit}.
    */
   async launch(launch: Launch, signal: AbortSignal): Promise<StartedJob> {
-    const job = await this.submit(toSandboxSubmission(launch), launch.key, signal);
+    const job = await this.submit({ body: toSandboxSubmission(launch), key: launch.key }, signal);
     return toStartedJob(job, describeCode(launch.code, false));
   }
 
-  /** Returns the handle of a job, without a request. */
-  openJob<Result>(id: string, facts?: CodeFacts): Job<Result> {
-    return new Job(this, new ClusterJob(this, id, facts));
+  /** Returns the handle of a job, without a request. `launch` is known if this program has submitted the job. */
+  openJob<Result>(id: string, facts?: CodeFacts, launch?: Launch): Job<Result> {
+    return new Job(this, new ClusterJob(this, id, facts, launch));
   }
 
   /** Runs the command `das` for this cluster, and returns its output. @throws TypeError, because a browser cannot. */
@@ -138,20 +144,18 @@ export class Connection extends ClusterClient {
     }
   }
 
-  /** Creates one job, even if several nodes get the request. Without `key`, it takes a random one. @throws ProblemError, NoClusterError. */
-  submit(upload: object, key: string | undefined, signal: AbortSignal, headers: Headers = {}): Promise<JobView> {
-    const options = { upload: upload as FormData, headers: { ...headers, 'idempotency-key': key ?? createKey() } };
-    return this.#create(signal, (late) => this.call(api.submitJob, {}, { ...options, signal: late }));
-  }
-
-  /** Like {@link submit}, for the failed items of a sandbox job. */
-  resubmit(job: string, key: string | undefined, signal: AbortSignal): Promise<JobView> {
-    const options = { upload: { items: 'failed' } as const, headers: { 'idempotency-key': key ?? createKey() } };
-    return this.#create(signal, (late) => this.call(api.retryJob, { job }, { ...options, signal: late }));
-  }
-
-  async #create(signal: AbortSignal, send: (signal: AbortSignal) => Promise<JobView>): Promise<JobView> {
+  /** Creates one job, even if several nodes get the request. @throws ProblemError, NoClusterError. */
+  async submit({ body, key = createKey(), retryOf, headers }: JobRequest, signal: AbortSignal): Promise<JobView> {
     void this.discover();
+    const options = { upload: body as FormData, headers: { ...headers, 'idempotency-key': key } };
+    const send = (late: AbortSignal): Promise<JobView> =>
+      retryOf === undefined
+        ? this.call(api.submitJob, {}, { ...options, signal: late })
+        : this.call(api.retryJob, { job: retryOf }, { ...options, signal: late });
+    return this.#repeatWhileKeyInUse(send, signal);
+  }
+
+  async #repeatWhileKeyInUse(send: (signal: AbortSignal) => Promise<JobView>, signal: AbortSignal): Promise<JobView> {
     // The request outlives the signal for a moment. Otherwise the caller could not cancel a job that is already created.
     const late = new AbortController();
     let cancel = (): void => undefined;

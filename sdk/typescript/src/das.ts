@@ -112,7 +112,7 @@ export class Das {
   ): Promise<Job<Received<Result>>> {
     return this.#connection.run(signal, async (stop) => {
       const started = await this.#start({ code, options, key, lifetime: 'detached' }, items, stop.signal);
-      return this.#connection.openJob<Received<Result>>(started.id, started.facts);
+      return this.#connection.openJob<Received<Result>>(started.id, started.facts, started.launch);
     });
   }
 
@@ -138,13 +138,14 @@ export class Das {
     launch: Launch,
     items: Iterable<unknown> | AsyncIterable<unknown> | undefined,
     signal: AbortSignal,
-  ): Promise<StartedJob> {
+  ): Promise<StartedJob & { readonly launch: Launch | undefined }> {
     checkJsonOptions(launch.options);
     checkKey(launch.key);
     const lines = items === undefined ? undefined : await readItems(items, toLine, signal);
     const started = await this.#connection.launch({ ...launch, lines }, signal);
     await abandonIfAborted(this.#connection, started, launch.key, signal);
     if (launch.lifetime === 'detached') await started.finish();
-    return started;
+    // Only the retry of a workspace job needs the items again.
+    return { ...started, launch: started.facts.isSandboxed ? undefined : { ...launch, lines } };
   }
 }

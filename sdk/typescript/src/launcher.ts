@@ -31,8 +31,20 @@ export interface Launch {
   readonly lifetime: 'session' | 'attached' | 'detached';
   /** The caller's idempotency key. With it, the job can be an earlier one, on which others rely. */
   readonly key?: string | undefined;
+  /** The ended workspace job of an equal launch. The new job runs its failed items, with the same files and variables. */
+  readonly retryOf?: string;
   /** True if the caller shows the output of the job itself. */
   readonly isQuiet?: boolean;
+}
+
+/** A request that creates a job. */
+export interface JobRequest {
+  readonly body: object;
+  /** The idempotency key. The default is a random one. */
+  readonly key?: string | undefined;
+  /** With the ID of an ended job, the body has only the changes for its retry. */
+  readonly retryOf?: string | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** The arguments of calls, or items as JSON. Both can name paths. */

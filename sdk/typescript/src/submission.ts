@@ -71,10 +71,11 @@ function createArchive(files: NonNullable<Script['files']>): Blob {
   return new Blob([zipSync(Object.fromEntries(entries))]);
 }
 
-/** Returns the key. @throws TypeError if no header can carry it. */
+/** Returns the key. @throws TypeError if no header can carry it unchanged. The cluster removes the quotes around a key. */
 export function checkKey(key: string | undefined): string | undefined {
-  if (key === undefined || (typeof key === 'string' && idempotencyKeyPattern.test(key))) return key;
+  if (key === undefined || (typeof key === 'string' && idempotencyKeyPattern.test(key) && !key.startsWith('"')))
+    return key;
   throw new TypeError(
-    'idempotencyKey must be a string of 1 to 255 visible ASCII characters, without spaces; encode or hash any other value',
+    'idempotencyKey must be a string of 1 to 255 visible ASCII characters, without spaces or a leading quote; encode or hash any other value',
   );
 }

@@ -61,6 +61,14 @@ describe('a workspace job', () => {
     expect(await send()).toMatchObject(reused);
   });
 
+  it('shares its Idempotency-Key with a workspace of the same name', async () => {
+    const send = async (workspaceName: string, given: string) =>
+      (await post('/v1/jobs', { ...map, workspaceName }, given).set('Idempotency-Key', 'named')).body;
+    const { id } = await send('/srv/shop', key);
+    expect(await send('/srv/shop', newKey)).toMatchObject({ id });
+    expect(await send('/srv/blog', newKey)).toMatchObject({ code: 'IDEMPOTENCY_KEY_REUSED' });
+  });
+
   it('needs no scope for the network and for folders', async () => {
     const user = await api.createUser('eve', ['submit']);
     const body = { ...map, network: true, read: ['/data'] };

@@ -63,8 +63,8 @@ function describeSubmission(submission: CheckedSubmission, envDigest: string | u
     ...rest
   } = submission;
   const format = input !== undefined && ('items' in input || 'files' in input) ? { items: true } : input;
-  // Each submission of a client has a new workspace, also if it repeats a key.
-  const workspace = rest.workspace && { ...rest.workspace, id: undefined };
+  // Each call of a client has a new workspace, also if it repeats the key of its user.
+  const workspace = rest.workspace && { ...rest.workspace, id: rest.workspaceName ?? rest.workspace.id };
   const textDigest = createHash('sha256').update(text).digest('hex');
   return `${JSON.stringify([recipe, { ...rest, workspace, code, input: format, envDigest }])}\n${textDigest}\n`;
 }

@@ -206,7 +206,7 @@ export function planJob(
 ): JobPlan {
   const { ownNodes: _nodes, series: _series, isUntrusted: _trust, workspace, ...others } = submission;
   const { code, command, input: _, params: __, envFrom: _job, hostPrograms: _programs, ...rest } = others;
-  const { requiresMap, idempotencyScope: _scope, ...given } = rest;
+  const { requiresMap, idempotencyScope: _scope, workspaceName: _name, ...given } = rest;
   if (requiresMap === true) checkMap(defined, code);
   const selected = hasTrait(code.language, 'runsCommand')
     ? listCommandFunctions(submission)

@@ -123,6 +123,13 @@ export const submissionSchema = z
       .describe(
         'what must be equal when an idempotency key is repeated. submission (default): everything; input: only the items, `params` and `context`, so the first job is returned although the code, the variables or the options have changed',
       ),
+    workspaceName: z
+      .string()
+      .max(8_192)
+      .optional()
+      .describe(
+        'with an idempotency key: workspaces with the same name count as one, so the key can return the job of another one',
+      ),
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
   })
   .describe('a job to submit');

@@ -90,7 +90,7 @@ const provideRemoteAndJobs = (provider: ProviderClass): FactoryProvider[] => [
 
 async function openLocalPool(module: Type, connection: LocalConnection, options: PoolOptions): Promise<OpenPool> {
   const caller = await startingModule.run(module.name, () => LocalCaller.create(module));
-  return { caller, submitter: new LocalSubmitter(connection, caller, options) };
+  return { caller, submitter: new LocalSubmitter(connection, caller, options, module.name) };
 }
 
 async function openPool(

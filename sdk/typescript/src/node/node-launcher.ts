@@ -85,7 +85,8 @@ export class NodeLauncher {
     // The session of a pool serves many callers, so it belongs to the trace of none of them.
     const trace = isGenerated(launch.code) && launch.lifetime === 'session' ? undefined : readTraceHeaders();
     const submit: Submit = async (body, headers) => {
-      const job = await this.connection.submit(body, launch.key, signal, { ...trace, ...headers });
+      const request = { body, key: launch.key, retryOf: launch.retryOf, headers: { ...trace, ...headers } };
+      const job = await this.connection.submit(request, signal);
       for (const note of job.notes ?? []) this.#warnings.warn(note, job.annotations);
       return job;
     };

@@ -1,10 +1,11 @@
-import { basename } from 'node:path';
+import { createHash } from 'node:crypto';
+import { basename, relative } from 'node:path';
 import type { Connection } from '../connection.js';
 import { type Launch, isUrl } from '../launcher.js';
 import { openInput } from '../map.js';
 import { Dispatcher } from '../pool/dispatcher.js';
 import type { OpenPool } from '../pool/caller.js';
-import { PoolJobs } from '../pool/pool-jobs.js';
+import { type LaunchJob, PoolJobs } from '../pool/pool-jobs.js';
 import type { SessionContext } from '../pool/wire.js';
 import { type PoolSource, createWorkerScript } from '../pool/worker-script.js';
 import type { PoolOptions } from '../types.js';
@@ -41,10 +42,12 @@ export class OpenPools {
     if (this.#all.size === 0) process.on('beforeExit', this.#endSessions);
     this.#all.add(pool);
     void pool.closed.then(() => this.#forget(pool));
-    const submitter = new PoolJobs(this.connection, ({ options: own, ...input }, signal) => {
+    const launchJob: LaunchJob = ({ options: own, ...input }, signal) => {
       const job: Launch = { ...common, options: { ...common.options, ...own }, ...input, lifetime: 'detached' };
       return this.launcher.launch(job, processContext, signal);
-    });
+    };
+    const identity = options.name ?? identifySource(source, processContext.folder);
+    const submitter = new PoolJobs(this.connection, launchJob, identity);
     // A submission that has begun can still need the packed code.
     void pool.closed.then(() => submitter.close()).then(() => this.launcher.forget(launch.code));
     return { caller: pool, submitter };
@@ -65,6 +68,12 @@ export class OpenPools {
     this.#all.delete(pool);
     if (this.#all.size === 0) process.off('beforeExit', this.#endSessions);
   }
+}
+
+/** A deployment can move the application to another folder. A function has nothing but its text, because many have the same name. */
+function identifySource(source: PoolSource, folder: string): string {
+  if ('function' in source) return createHash('sha256').update(String(source.function)).digest('hex');
+  return source.nestModule ?? relative(folder, source.file);
 }
 
 /** Returns what the sessions and the jobs of a pool have in common. It includes all of the worker key, so they can share their workers. */

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { hasCode } from '@das/api-client';
 import type { Credentials } from '@das/cluster-home';
 import { type JobView, type ReplyOf, type api, workspaceKeyHeader } from '@das/contracts';
@@ -59,9 +60,10 @@ export class WorkspaceJobs {
     try {
       // An older `das` would send all variables to other machines.
       if (nodes === undefined) throw new WorkspaceError('the command `das` is older than this client', 'update `das`');
-      const spec = this.#describeJob(launch, nodes);
+      const spec = { ...this.#describeJob(launch, nodes), ...nameWorkspace(launch, processContext) };
+      const body = launch.retryOf === undefined ? assembleSubmission(spec, { fields: submitted }, launch.lines) : spec;
       await grant({ items: launch.lines ?? [] });
-      const { id, workspace } = await submit(assembleSubmission(spec, { fields: submitted }, launch.lines), headers);
+      const { id, workspace } = await submit(body, headers);
       // An idempotency key can return an earlier job, which has its own manifest.
       const isEarlier = workspace !== toWorkspaceId(key);
       await writer.ask(isEarlier ? { action: 'remove', key } : { action: 'bind', key, job: id });
@@ -84,7 +86,8 @@ export class WorkspaceJobs {
     const { sandbox: _, include: __, env: ___, ...options } = launch.options;
     const ownNodes = this.cluster.ownNodes.slice(0, ownNodesMax);
     return {
-      ...options,
+      // A retry inherits the options.
+      ...(launch.retryOf === undefined && options),
       ...(ownNodes.length > 0 && { ownNodes }),
       ...(nodes !== null && { placement: { ...options.placement, name: nodes } }),
     };
@@ -96,6 +99,14 @@ export class WorkspaceJobs {
       this.#writer = new ManifestWriter(home === undefined ? [] : [`--home=${home}`], env, this.warn);
     return this.#writer;
   }
+}
+
+/** The values of the variables must not reach the cluster, and neither must a hash of a weak password. So only their names count. */
+function nameWorkspace({ key, options }: Launch, processContext: ProcessContext): object {
+  if (key === undefined) return {};
+  const names = options.env && Object.keys(selectVariables(options.env, processContext).values);
+  const described = JSON.stringify([processContext.folder, names, options.include]);
+  return { workspaceName: createHash('sha256').update(described).digest('hex') };
 }
 
 /** Without its grant, an item runs on this machine. */

@@ -104,7 +104,10 @@ async function passTurns(): Promise<void> {
 function setUp(options: PoolOptions = {}) {
   const cluster = new FakeCluster();
   const startJob = jest.fn(async () => toStartedJob({ id: String(cluster.jobs.push(new FakeJob()) - 1) }, {}));
-  const open = { caller: new Dispatcher(cluster, startJob, options), submitter: new PoolJobs(cluster, jest.fn()) };
+  const open = {
+    caller: new Dispatcher(cluster, startJob, options),
+    submitter: new PoolJobs(cluster, jest.fn(), 'pool'),
+  };
   return { cluster, startJob, pool: new Pool<typeof functions>(open) };
 }
 

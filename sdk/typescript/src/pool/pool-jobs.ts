@@ -26,7 +26,7 @@ const optionNames: Readonly<Record<keyof PoolSubmitOptions, true>> = {
   signal: true,
 };
 
-/** A deployment changes the code and the variables, but a repeated key must still find its job. The context names the function. */
+/** A deployment changes the code and the variables, but a repeated key must still find its job. The context names the pool and the function. */
 const sameInput = { idempotencyScope: 'input' } as const;
 
 export const needsSandboxMessage =
@@ -44,6 +44,8 @@ export class PoolJobs implements Submitter {
   constructor(
     private readonly connection: Connection,
     private readonly launch: LaunchJob,
+    /** Tells the functions of this pool from those of other pools with the same names, also after a deployment. */
+    private readonly identity: string,
   ) {}
 
   async submit(
@@ -72,7 +74,7 @@ export class PoolJobs implements Submitter {
     const { connection } = this;
     const encoded = await readItems(items, encodeItem, signal);
     const { lines, objects } = await storeItems(encoded, (bytes) => storeObject(connection, bytes, signal));
-    const context: JobContext = { poolJob: { name } };
+    const context: JobContext = { poolJob: { name, ...(key && { pool: this.identity }) } };
     const options = { ...omitUndefined(given), context, ...(objects.length > 0 && { objects }), ...(key && sameInput) };
     const started = await abandonIfAborted(connection, await this.launch({ options, lines, key }, signal), key, signal);
     await started.finish();

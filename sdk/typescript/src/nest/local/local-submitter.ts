@@ -15,6 +15,7 @@ export class LocalSubmitter implements Submitter {
     private readonly connection: LocalConnection,
     private readonly caller: LocalCaller,
     private readonly pool: PoolOptions,
+    private readonly moduleName: string,
   ) {}
 
   submit(call: string, items: Iterable<unknown> | AsyncIterable<unknown>, given: PoolSubmitOptions): Promise<Job> {
@@ -24,7 +25,11 @@ export class LocalSubmitter implements Submitter {
       const copies = await readItems(items, copyItem, signal);
       const options = { ...given, retries: given.retries ?? this.pool.retries };
       const plan = { call, options, items: copies.map((copy) => () => this.#runItem(call, copy)) };
-      const { id } = this.connection.startJob(plan, given.idempotencyKey, describeInput(call, copies));
+      const { id } = this.connection.startJob(
+        plan,
+        given.idempotencyKey,
+        describeInput([this.pool.name ?? this.moduleName, call], copies),
+      );
       return this.connection.openJob(id);
     });
   }
@@ -45,8 +50,8 @@ function copyItem(item: unknown, index: number): EncodedValue {
   return encodeValue(item, 'item');
 }
 
-function describeInput(call: string, items: readonly EncodedValue[]): string {
-  const hash = createHash('sha256').update(call);
+function describeInput(names: readonly string[], items: readonly EncodedValue[]): string {
+  const hash = createHash('sha256').update(JSON.stringify(names));
   for (const { text, bytes } of items) hash.update(JSON.stringify([text, bytes.length])).update(bytes);
   return hash.digest('hex');
 }
