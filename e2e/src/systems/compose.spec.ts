@@ -1,11 +1,12 @@
 // @tier systems
 // Builds the images, and follows the README and the guide to containers. Each `describe` has one cluster, and its tests run in order.
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { JobView, NodeView } from '@das/contracts';
 import { createWheel } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { createPhoto, makeThumbnail } from '../client/nest-project.js';
+import { Shop, expectImport } from '../client/shop.js';
 import { listBlocks, readPage } from '../pages/page.js';
 import { lines, until, writeFiles } from '../support/harness.js';
 import { DockerEngine } from './docker-engine.js';
@@ -161,6 +162,45 @@ print(json.dumps(job.gather(job.map(answer, {"cpu_ms": 0}) for answer in answers
     const findWorker = async () => (await listNodes()).nodes.find(({ role }) => role === 'worker');
     await until('the worker has left', async () => (await findWorker())?.state === 'left');
   });
+});
+
+describe('the shop of the guides to NestJS', () => {
+  const [start = ''] = listCommands(guide, 'Run your own jobs');
+  const shop = new Shop();
+  const database = 'postgres://postgres:secret@$(docker exec shop-db hostname -i)/postgres';
+
+  // The database of the shop is a further container in the network of the cluster.
+  beforeAll(async () => {
+    await shop.build(1);
+    await engine.run(start);
+    await writeFiles(join(shop.folder, 'db'), {
+      password: 'secret',
+      'empty.sql': '',
+      hba: 'host all all all md5\nlocal all all trust',
+    });
+    await engine.run(`docker run -d --name shop-db --network clone_default -v ${shop.folder}/db:/docker-entrypoint-initdb.d:ro \
+      -e POSTGRES_PASSWORD_FILE=/docker-entrypoint-initdb.d/password postgres:17 postgres -c hba_file=/docker-entrypoint-initdb.d/hba`);
+    await until('the database listens', async () => (await engine.shell(`psql ${database} -c ''`)).code === 0, waitMs);
+  }, waitMs);
+  afterAll(() => engine.run('docker rm --force --volumes shop-db; docker compose down --volumes --timeout 1'));
+
+  it(
+    'runs on the host, and saves its rows in the containers',
+    async () => {
+      const prepare = [
+        ...listCommands(guide, 'Connect a NestJS application').slice(0, 2),
+        `export PORT=3000 DATABASE_URL=${database} PATH=${dirname(shop.node)}:$PATH`,
+        `cd ${shop.folder}`,
+      ];
+      const addresses = await expectImport((lines) => engine.run(prepare.join('\n') + lines));
+      const nodes = await engine.run(
+        'for node in node-1 node-2 node-3 worker; do docker compose exec -T $node hostname -i; done',
+      );
+      expect(addresses).not.toEqual([]);
+      expect(nodes.split('\n')).toEqual(expect.arrayContaining(addresses));
+    },
+    waitMs,
+  );
 });
 
 describe('the separate services', () => {
