@@ -1,4 +1,4 @@
-/* What a browser does with the shop. Like a load balancer, it tries the next replica if one does not respond. */
+/* A browser that uses the shop. Like a load balancer, it tries the next replica if one does not respond. */
 import { until } from '../support/harness.js';
 import { formatCsv } from './shop.js';
 
