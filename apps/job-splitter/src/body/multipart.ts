@@ -1,4 +1,4 @@
-import { Transform } from 'node:stream';
+import { Transform, finished } from 'node:stream';
 import { Busboy, type BusboyFileStream, type BusboyInstance } from '@fastify/busboy';
 import { decodeSource } from '@das/bundles';
 import { Fault, limits } from '@das/contracts';
@@ -132,9 +132,8 @@ class MultipartReader {
       this.#fail(createInvalidFault('the request has too many parts', `at most ${partsMax} parts`)),
     );
     busboy.on('error', (error) => this.#fail(createInterruptedFault(getErrorMessage(error))));
-    request.once('close', () => {
-      if (!request.complete) this.#fail(createInterruptedFault('the connection was closed'));
-    });
+    // `request.complete` would not help: a body that has arrived completely is lost too, if it has not been read yet.
+    finished(request, (error) => void (error && this.#fail(createInterruptedFault('the connection was closed'))));
     onIdleBody(request, () => this.#fail(createUploadIdleFault()));
     this.deadline = new TransferDeadline(clock, (fault) => this.#fail(fault));
     request.pipe(gate).pipe(busboy);
