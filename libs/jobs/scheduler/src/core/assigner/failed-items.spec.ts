@@ -61,6 +61,7 @@ describe('a job with failed items', () => {
     ['continues if an item has succeeded', {}, 1, 20, false],
     ['continues if all items may fail', { tolerate: '100%' }, 0, 20, false],
     ['continues if the tolerated number includes all items', { tolerate: 100 }, 0, 20, false],
+    ['continues if it shares its workers', { shareWorkers: true }, 0, 20, false],
     ['ends early if only some items may fail', { tolerate: '90%' }, 0, 20, true],
   ])('%s', (_rule, options, committed, failed, ends) => {
     const counts = { committed, failed, firstFailure: failure(0) };
