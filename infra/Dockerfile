@@ -1,9 +1,17 @@
 # One image with the package: a node (default), some of its services (DAS_NODE_SERVICES), or `das`.
 # docker build -f infra/Dockerfile -t das-node .
-FROM node:22-bookworm-slim AS build
+FROM node:22-bookworm-slim AS manifests
 WORKDIR /clone
 COPY . .
-RUN npm ci --no-audit --no-fund && npm run package -- /package && npm install --global --prefix /installed /package/das-node-*.tgz
+RUN mkdir /manifests && find . -name package.json -exec cp --parents --target-directory /manifests .npmrc package-lock.json {} +
+
+FROM node:22-bookworm-slim AS build
+WORKDIR /clone
+# The packages have a layer of their own, so that a change of the sources does not download them again.
+COPY --from=manifests /manifests .
+RUN npm ci --no-audit --no-fund
+COPY . .
+RUN npm run package -- /package && npm install --global --prefix /installed /package/das-node-*.tgz
 
 # The examples for the demo: the stand-in for a DAS server, and the NestJS application with the packed client.
 FROM build AS build-examples

@@ -20,7 +20,8 @@ const zipkin = {
 /** A Docker engine for the tests of one file. It has the images of this working tree, and a network without a way out. */
 export class DockerEngine {
   readonly #folder = createTestFolder();
-  readonly #engineFolder = join(this.#folder, 'engine');
+  /** A folder that is kept between runs saves the download of all packages. Only one run can use it at a time. */
+  readonly #engineFolder = process.env['DAS_TEST_DOCKER_FOLDER'] ?? join(this.#folder, 'engine');
   /** A copy of the working tree, in which all commands run. */
   readonly clone = join(this.#folder, 'clone');
   readonly #env = { PATH: process.env['PATH'], HOME: this.#folder, DAS_TEST_RUN: process.env['DAS_TEST_RUN'] };
