@@ -56,7 +56,9 @@ export class Scratch {
     /** The environment of the tests. The settings of the user's own cluster are not in it. */
     this.env = {
       ...Object.fromEntries(
-        Object.entries(process.env).filter(([name]) => !/^DAS_(?!PG_BIN$|TEST_DEADLINE$)/.test(name)),
+        Object.entries(process.env).filter(
+          ([name]) => !/^DAS_(?!PG_BIN$|TEST_DEADLINE$|TEST_DOCKER_FOLDER$)/.test(name),
+        ),
       ),
       ...programEnv,
       ...env,
