@@ -55,7 +55,13 @@ services:
   telemetry:
     <<: *service
     image: ${DAS_TELEMETRY_IMAGE:-das-node}
-    environment: { <<: *environment, DAS_NODE_SERVICES: telemetry, DAS_METRICS_PORT: 9464, DAS_METRICS_BIND: 0.0.0.0 }
+    environment:
+      <<: *environment
+      DAS_NODE_SERVICES: telemetry
+      DAS_METRICS_PORT: 9464
+      DAS_METRICS_BIND: 0.0.0.0
+      # The replicas have no telemetry service of their own.
+      DAS_METRICS_NODES: all
 
   # These two services can have several replicas.
   results-store:

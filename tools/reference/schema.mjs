@@ -32,6 +32,10 @@ function commentOnColumn(relations, relation, name, comment) {
   columns.set(name, { ...columns.get(name), comment: unquote(comment) });
 }
 
+function dropIndex(relations, name) {
+  for (const table of relations.values()) table.rules = table.rules.filter((rule) => !rule.includes(`index ${name} `));
+}
+
 /** Each kind of statement, with a function that gets the relations and the groups of the pattern. */
 const statementKinds = [
   [/^create table (\w+) \((.*?)\)(?: with \(.*\))?$/s, addTable],
@@ -50,6 +54,7 @@ const statementKinds = [
     (relations, name, comment) => (relations.get(name).comment = unquote(comment)),
   ],
   [/^comment on column (\w+)\.(\w+) is\s+'(.*)'$/s, commentOnColumn],
+  [/^drop index (\w+)$/, dropIndex],
   [/^insert into |^alter table \w+ alter column \w+ set storage /, () => undefined],
 ];
 

@@ -11,6 +11,7 @@ const isRoot = process.getuid?.() === 0;
 /** The workers and servers of root run as other users, who may have no access to the clone. */
 const chooseFolder = (name) => (isRoot ? `/opt/das-test-${name}` : join(root, '.ci', name));
 const condaFolder = chooseFolder('programs');
+const prometheusFolder = chooseFolder('prometheus');
 /** The oldest Python that sdk/python/pyproject.toml declares. */
 const oldestVersion = '3.9';
 /** The newest Python that it declares. */
@@ -50,7 +51,7 @@ const userFolders = (process.env.PATH ?? '').split(delimiter).filter((folder) =>
  * tests keep those of the system.
  */
 export const programEnv = {
-  PATH: [...new Set([...userFolders, join(condaFolder, 'bin'), ...downloadFolders])].join(delimiter),
+  PATH: [...new Set([...userFolders, join(condaFolder, 'bin'), prometheusFolder, ...downloadFolders])].join(delimiter),
   DAS_SERVER_BIN: process.env.DAS_SERVER_BIN ?? join(chooseFolder('servers'), 'bin'),
   DAS_TEST_OTHER_PG_BIN: process.env.DAS_TEST_OTHER_PG_BIN ?? join(otherPostgres, 'bin'),
   DAS_TEST_DOWNLOADS: chooseFolder('downloads'),
@@ -215,6 +216,10 @@ export const table = {
   mypy: { programs: ['mypy'], conda: fromConda(['mypy']) },
   minio: { programs: ['minio'], conda: fromConda(['minio-server']) },
   jaeger: { programs: ['jaeger-all-in-one'], conda: fromConda(['jaeger-all-in-one']) },
+  prometheus: {
+    programs: ['prometheus', 'promtool'],
+    command: ['sh', join(root, 'tools/test/unpack-prometheus.sh'), prometheusFolder],
+  },
   grpcurl: { programs: ['grpcurl'], conda: fromConda(['grpcurl']) },
   actionlint: { programs: ['actionlint'], conda: fromConda(['actionlint']) },
   helm: { programs: ['helm'], conda: fromConda(['kubernetes-helm']) },

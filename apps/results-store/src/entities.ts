@@ -7,6 +7,7 @@ import { IdempotencyKeyEntity } from './jobs/idempotency-key.entity.js';
 import { JobNodeEntity } from './jobs/job-node.entity.js';
 import { JobEntity } from './jobs/job.entity.js';
 import { FenceFloorEntity, UserLockEntity } from './locks/lock.entity.js';
+import { MetricIncrementEntity, MetricTotalsEntity } from './metrics/metric.entity.js';
 import { NodeEntity } from './nodes/node.entity.js';
 import { BlobEntity } from './objects/blob.entity.js';
 import { GoneObjectEntity, JobObjectEntity, ObjectEntity } from './objects/object.entity.js';
@@ -43,6 +44,8 @@ export const entities = [
   EndedJobEntity,
   EndedJobStreamEntity,
   ConsumerGroupEntity,
+  MetricIncrementEntity,
+  MetricTotalsEntity,
   ObjectEntity,
   GoneObjectEntity,
   UserLockEntity,

@@ -10,6 +10,7 @@ import { HealthModule } from './health/health.module.js';
 import { InputsModule } from './inputs/inputs.module.js';
 import { JobsModule } from './jobs/jobs.module.js';
 import { LocksModule } from './locks/locks.module.js';
+import { MetricsModule } from './metrics/metrics.module.js';
 import { NodesModule } from './nodes/nodes.module.js';
 import { ObjectsModule } from './objects/objects.module.js';
 import { OutputsModule } from './outputs/outputs.module.js';
@@ -31,6 +32,7 @@ import { TermsModule } from './terms/terms.module.js';
     InputsModule,
     JobsModule,
     LocksModule,
+    MetricsModule,
     NodesModule,
     OutputsModule,
     PartsModule,

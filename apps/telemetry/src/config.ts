@@ -5,9 +5,16 @@ import { z } from 'zod';
 export const telemetryConfig = z.object({
   DAS_METRICS_PORT: optionalIntegerSetting(
     { min: 0, max: 65_535 },
-    'Port for GET /metrics (Prometheus text format) on DAS_METRICS_BIND. It requires no token. 0 selects a free port. Default: no port.',
+    'Port for GET /metrics (Prometheus text format) on DAS_METRICS_BIND. It requires no token. 0 selects a free port. With `das up --nodes N`, the other nodes get the following ports. Default: no port.',
   ).meta({ topic: 'watch' }),
   DAS_METRICS_BIND: z.string().default('127.0.0.1').describe('Address of DAS_METRICS_PORT.').meta({ topic: 'watch' }),
+  DAS_METRICS_NODES: z
+    .enum(['own', 'all'])
+    .default('own')
+    .describe(
+      'Nodes whose executors and logs the metrics cover. Use `all` only for the single telemetry service of a cluster whose services run separately.',
+    )
+    .meta({ topic: 'watch' }),
   OTEL_EXPORTER_OTLP_ENDPOINT: z
     .string()
     .regex(/^https?:\/\/\S+$/, 'expected http://host:port')

@@ -8,7 +8,7 @@ it('exports the names, units and values of the samples, and sends the last ones 
   jest.replaceProperty(process, 'env', { ...process.env, OTEL_METRICS_EXPORTER: 'console' });
   const print = jest.spyOn(console, 'dir').mockImplementation(() => undefined);
   const { meter, shutdown } = (await loadSdk()).exportMetrics({ node: 'a', service: 'telemetry' }, 60_000);
-  observeMetrics(meter, (): Sample[] => [
+  observeMetrics(meter, async (): Promise<Sample[]> => [
     { metric: metrics.slots, attributes: { node: 'a' }, value: 3 },
     { metric: metrics.log, attributes: { level: 'warn' }, value: 1 },
     { metric: metrics.log, attributes: { level: 'error' }, value: 2 },

@@ -1,3 +1,5 @@
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
 import {
   type BodyOf,
   type MembershipMetrics,
@@ -6,6 +8,7 @@ import {
   type RequestOf,
   checkSurvival,
   clusterActivity,
+  clusterMetrics,
   clusterStatus,
   examineNode,
   listRunningAttempts,
@@ -28,8 +31,8 @@ import { CollectorService } from './collector.service.js';
 import { listFindings } from './core/alerts/cluster-checks.js';
 import { withoutPrimary } from './core/alerts/survival.js';
 import { TelemetryView } from './core/view.js';
+import { MetricsService } from './metrics.service.js';
 import { ReporterService } from './reporter.service.js';
-import { TelemetryService } from './telemetry.service.js';
 
 /** Maximum number of alerts in a reply. Active alerts come first. */
 const alertsMax = 100;
@@ -40,7 +43,7 @@ export class TelemetryController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     private readonly view: TelemetryView,
-    private readonly telemetry: TelemetryService,
+    private readonly metrics: MetricsService,
     private readonly alerts: AlertMonitorService,
     private readonly reporter: ReporterService,
     private readonly collector: CollectorService,
@@ -96,7 +99,13 @@ export class TelemetryController {
 
   @HandlesRequest(nodeMetrics)
   async getMetrics(): Promise<ReplyOf<typeof nodeMetrics>> {
-    return { text: await this.telemetry.formatMetrics() };
+    return { text: await this.metrics.formatMetrics('node') };
+  }
+
+  @HandlesRequest(clusterMetrics)
+  async getClusterMetrics(): Promise<ReplyOf<typeof clusterMetrics>> {
+    const compressed = await promisify(gzip)(await this.metrics.formatMetrics('cluster'));
+    return { gzip: compressed.toString('base64') };
   }
 
   @HandlesRequest(runChecks)

@@ -1,4 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
 import {
   type AlertsView,
   type Member,
@@ -10,6 +12,7 @@ import {
   type Outage,
   Fault,
   checkSurvival,
+  clusterMetrics,
   clusterActivity,
   clusterStatus,
   currentTerm,
@@ -141,10 +144,13 @@ export class ClusterService {
     return (await this.bus.request(checkSurvival, {}, { timeoutMs: checksMs })).body;
   }
 
-  /** Returns the metrics of the other services of this node. They are empty if its telemetry service does not reply. */
+  /** Returns the metrics of the other services of this node, and those of the cluster. Omits the ones whose service does not reply. */
   async readMetrics(): Promise<string> {
-    const reply = await this.#askOwnNode(nodeMetrics).catch(() => undefined);
-    return reply?.text ?? '';
+    const texts = await Promise.allSettled([
+      this.#askOwnNode(nodeMetrics).then(({ text }) => text),
+      this.#askOwnNode(clusterMetrics).then(({ gzip }) => decompress(gzip)),
+    ]);
+    return texts.map((text) => (text.status === 'fulfilled' ? text.value : '')).join('');
   }
 
   /** Returns the reasons why this node cannot run jobs. Returns an empty list if the node is ready. */
@@ -216,6 +222,11 @@ export class ClusterService {
     return (await this.bus.request(operation, {}, { node: this.node, timeoutMs: askMs })).body;
   }
 }
+
+/** The limits for labels keep the text of the metrics far below this size. */
+const metricsBytesMax = 64 * 1024 * 1024;
+const decompress = async (base64: string): Promise<string> =>
+  String(await promisify(gunzip)(Buffer.from(base64, 'base64'), { maxOutputLength: metricsBytesMax }));
 
 export const formatOutage = ({ component, quote }: Outage): string => `${component}: ${quote}`;
 

@@ -31,6 +31,7 @@ import { Injectable } from '@nestjs/common';
 import { Database } from '../database/database.service.js';
 import { empty, nowMs, sql, toSubquery } from '../database/sql.js';
 import { createEventInsert } from '../events/event-rows.js';
+import { countRejected } from '../metrics/increment-rows.js';
 import { readJobNodes } from './job-node-rows.js';
 import {
   type CountsRow,
@@ -124,8 +125,10 @@ export class JobsRepository {
       const decided = decideChange(job, changes);
       if (decided.outcome !== 'changed') return { outcome: decided.outcome, job };
       const { spec, note, nextStartInMs } = decided;
+      // The metrics measure the wait of a job from `touched_at`, and a pause is no wait.
       writeAtCommit(
-        sql`update jobs set spec = ${JSON.stringify(spec)}, is_paused = ${spec.paused === true} where no = ${no}`,
+        sql`update jobs set spec = ${JSON.stringify(spec)}, is_paused = ${spec.paused === true},
+          touched_at = case when is_paused then ${nowMs} else touched_at end where no = ${no}`,
       );
       if (nextStartInMs !== undefined)
         writeAtCommit(
@@ -139,8 +142,12 @@ export class JobsRepository {
 
   async renewJob({ job, rejected = 0 }: RequestOf<typeof renewJob>): Promise<ReplyOf<typeof renewJob>> {
     const [row] = await this.db.query<Pick<FactsRow, 'state' | 'sealed' | 'items'>>(
-      sql`update jobs set touched_at = ${nowMs}, rejected = greatest(rejected, ${rejected}) where id = ${job}
-      returning state, sealed, items`,
+      sql`with before as (select no, rejected as known from jobs where id = ${job} for no key update),
+        renewed as (update jobs set touched_at = ${nowMs}, rejected = greatest(rejected, ${rejected})
+          from before where jobs.no = before.no
+          returning state, sealed, items, owner, name, open_input, is_kept, is_sample, rejected, known),
+        counted as (${countRejected})
+      select state, sealed, items from renewed`,
     );
     return requireRow(job, row);
   }

@@ -5,6 +5,7 @@ import { encodeEndedState, encodePartKind } from '../database/codes.js';
 import type { Query, WriteAtCommit } from '../database/database.service.js';
 import { inline, nowMs, raw, sql } from '../database/sql.js';
 import { createEventInsert } from '../events/event-rows.js';
+import { countEndedJobs } from '../metrics/increment-rows.js';
 import { type FactsRow, createStateEvent, failedItems } from './job-rows.js';
 
 const mapCode = inline(encodePartKind('map'));
@@ -35,14 +36,15 @@ export async function hasDoneItem(query: Query, { no, generation }: FactsRow): P
 
 /**
  * Changes the state of a job. The caller must have locked the job's row. If the job ends, its open parts are cancelled, and it is added to
- * its owner's stream of ended jobs.
+ * its owner's stream of ended jobs and to the metrics.
  */
 export function moveJob(writeAtCommit: WriteAtCommit, job: FactsRow, to: JobState, failure?: Failure): void {
   if (isJobEnded(to)) endOpenParts(writeAtCommit, job);
   writeAtCommit(
     sql`with ended as (update jobs set state = ${to}, failure = ${failure ? JSON.stringify(failure) : null},
        finished_at = ${isJobEnded(to) ? nowMs : null} where no = ${job.no}
-       returning finished_at, owner, id, state, is_kept, open_input)
+       returning no, id, name, owner, state, generation, items, cut, created_at, finished_at, is_kept, is_sample, open_input),
+     counted as (${countEndedJobs({ isOpen: Boolean(job.openInput) })})
      ${raw(endedJobsInsertSql)}`,
   );
   writeAtCommit(createEventInsert(job.id, [createStateEvent(job.id, job.now, to, job.generation, failure)]));

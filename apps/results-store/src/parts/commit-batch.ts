@@ -3,9 +3,10 @@ import type { JobId, PartId } from '@das/kernel';
 import { type RepeatedCommit, decideCommit, hasEndedJob, isSameCommit, sliceRows, toOpenPart } from '@das/store-core';
 import { compress } from '../database/compression.js';
 import type { Database, Query, WriteAtCommit } from '../database/database.service.js';
-import { sql } from '../database/sql.js';
+import { empty, sql } from '../database/sql.js';
 import { type FactsRow, lockJobs } from '../jobs/job-rows.js';
 import { seal } from '../jobs/move-job.js';
+import { countEndedParts } from '../metrics/increment-rows.js';
 import { type NewOutput, createOutputInsert } from '../outputs/output-rows.js';
 import { CommitNumbers, endJobs, recordNodeWork, recordSandboxes } from './commit-jobs.js';
 import type { AcceptedCommit, CommitReply, CommitRequest, CommitTask } from './commit-task.js';
@@ -157,7 +158,9 @@ async function writeCommits(
   // The counters are the last rows that the transaction may have to wait for, which prevents deadlocks.
   numbers.take(query);
   const outputs = createOutputInsert(collectRows((one) => collectOutputs(one, numbers.countLater(one))));
-  const commitStatement = sql`with gone as (${createOpenDelete(gone)}), ended as (${createEndedInsert(settled)}) ${outputs}`;
+  const counted = accepted.some(mayChangeMetrics) ? sql`, counted as (${countEndedParts})` : empty;
+  const commitStatement = sql`with gone as (${createOpenDelete(gone)}),
+    ended as (${createEndedInsert(settled)} returning job_no, kind, state, from_item, to_item) ${counted} ${outputs}`;
   writeAtCommit(commitStatement, 'changesRows');
   const children = collectRows(({ job, decision }) => decision.children.map((part) => toOpenPartJson(job, part)));
   if (children.length > 0) writeAtCommit(createOpenInsert(children));
@@ -167,6 +170,10 @@ async function writeCommits(
     if (decision.sealed !== undefined) await seal(query, job);
   }
 }
+
+/** The metrics count only failed items and the calls of pools, so most commits need not look up their jobs again. */
+const mayChangeMetrics = ({ job, decision }: AcceptedCommit): boolean =>
+  Boolean(job.openInput) || decision.settled.some(({ state }) => state === 'failed');
 
 function collectOutputs({ task, job, decision }: AcceptedCommit, laterCommits: number | undefined): NewOutput[] {
   const own = task.request.rows.flatMap((row, i): NewOutput[] => {

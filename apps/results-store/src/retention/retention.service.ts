@@ -4,6 +4,7 @@ import { ConsumerGroupsRepository } from '../ended-jobs/consumer-groups.reposito
 import { EndedJobsRepository } from '../ended-jobs/ended-jobs.repository.js';
 import { EventsRepository } from '../events/events.repository.js';
 import { LocksRepository } from '../locks/locks.repository.js';
+import { MetricsRepository } from '../metrics/metrics.repository.js';
 import { RetentionRepository } from './retention.repository.js';
 
 /** Deletes the expired data of all features. */
@@ -15,6 +16,7 @@ export class RetentionService {
     private readonly events: EventsRepository,
     private readonly endedJobs: EndedJobsRepository,
     private readonly groups: ConsumerGroupsRepository,
+    private readonly metrics: MetricsRepository,
   ) {}
 
   /**
@@ -28,6 +30,8 @@ export class RetentionService {
     await this.events.deleteOldEvents(stop);
     await this.endedJobs.deleteOldEnds(keptMs, stop);
     await this.groups.deleteUnusedGroups(keptMs);
+    // Without this, the increments would pile up in a cluster whose metrics nobody reads.
+    await this.metrics.updateMetrics();
     return deleted;
   }
 }

@@ -112,7 +112,7 @@ describe('the metrics of a node', () => {
     for (const node of ['a', 'a', 'b']) view.recordFinished(createFinished(node), 0);
     view.recordFinished(createFinished('a', { outcome: 'staleAttempt', kind: 'gather' }), 0);
     for (const node of ['a', 'b'])
-      view.countLogLine({ node: parseNodeId(node), service: 'executor', level: 'warn', message: 'm', at: 0 });
+      view.countLogLine({ node: parseNodeId(node), service: 'executor', level: 'warn', message: 'm', at: 0 }, 0);
     const values = Object.fromEntries(
       view
         .listSamples(0)

@@ -4,7 +4,9 @@ import { metrics, toPrometheusName } from './metrics.js';
 
 const root = join(__dirname, '../../../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const names = Object.values(metrics).map((metric) => toPrometheusName(metric));
+const names = Object.values(metrics).flatMap((metric) =>
+  (metric.kind === 'histogram' ? ['_bucket', '_sum', '_count'] : ['']).map((end) => toPrometheusName(metric) + end),
+);
 const files = ['prometheus', 'grafana/dashboards'].flatMap((folder) =>
   readdirSync(join(root, 'infra', folder)).map((file) => `infra/${folder}/${file}`),
 );

@@ -25,6 +25,8 @@ const lateMs = 2_000;
 const finishedMs = 10_000;
 /** The leader reports the wanted slots every 5 s. After this time (ms) the metric is omitted, so that no autoscaler follows an old value. */
 const wantedAgeMsMax = 15_000;
+/** The counters of another node are deleted after it has been silent for this time (ms), because each new replica has a new name. */
+const counterAgeMsMax = 3_600_000;
 
 /** The state of one telemetry service: the metrics of its own node and, on a collector, the load of all nodes. */
 export class TelemetryView {
@@ -42,7 +44,14 @@ export class TelemetryView {
   /** When the last message of a leader arrived. */
   #leaderAt: number | undefined;
 
-  constructor(private readonly self: NodeId) {}
+  /** When each of the other nodes with counters sent its last message. */
+  readonly #heardAt = new Map<NodeId, number>();
+
+  /** With `reportsAll`, the metrics also cover the other nodes, which must then have no telemetry service of their own. */
+  constructor(
+    private readonly self: NodeId,
+    private readonly reportsAll = false,
+  ) {}
 
   /** Records a heartbeat. `now` and `at` are the time of its arrival: `now` on the monotonic clock, `at` since 1970 (both in ms). */
   recordHeartbeat(received: ExecutorHeartbeat, now: number, at: EpochMs): void {
@@ -50,11 +59,13 @@ export class TelemetryView {
     const gapMs = this.#heartbeats.recordHeartbeat(heartbeat, now);
     if (gapMs !== undefined) this.#heartbeatGaps.add(heartbeat.node, gapMs > lateMs && gapMs <= silentMsMax, now);
     this.activity.recordHeartbeat(heartbeat, at);
+    this.#noteSender(heartbeat.node, now);
   }
 
   /** Records the current use of the slots, and finds nodes that became silent. Call it about once per second. */
   sample(now: number, at: EpochMs, isConnected: boolean): void {
     this.activity.check(at, isConnected);
+    this.#forgetSilentNodes(now);
     if (isConnected) this.history.record(this.#listAvailable(now), at);
     else this.#leaderAt = now;
   }
@@ -71,7 +82,8 @@ export class TelemetryView {
     const busyMs = finished.outcome === 'abandoned' ? 0 : (finished.busyMs ?? 0);
     this.#finished.add(node, false, now);
     this.#attempts.add(node, outcome === 'abandoned', now);
-    if (node !== this.self) return;
+    if (!this.#isReported(node)) return;
+    this.#noteSender(node, now);
     this.#counters.add(metrics.finished, { node, outcome, kind }, 1);
     this.#counters.add(metrics.busy, { node, kind }, busyMs / 1_000);
     if (finished.outcome === 'committed') this.#counters.add(metrics.items, { node, kind }, finished.items);
@@ -93,8 +105,26 @@ export class TelemetryView {
     };
   }
 
-  countLogLine({ node, service, level }: BodyOf<typeof serviceLog>): void {
-    if (node === this.self) this.#counters.add(metrics.log, { node, service, level }, 1);
+  countLogLine({ node, service, level }: BodyOf<typeof serviceLog>, now: number): void {
+    if (!this.#isReported(node)) return;
+    this.#noteSender(node, now);
+    this.#counters.add(metrics.log, { node, service, level }, 1);
+  }
+
+  #isReported(node: NodeId): boolean {
+    return this.reportsAll || node === this.self;
+  }
+
+  #noteSender(node: NodeId, now: number): void {
+    if (this.reportsAll && node !== this.self) this.#heardAt.set(node, now);
+  }
+
+  #forgetSilentNodes(now: number): void {
+    for (const [node, at] of this.#heardAt) {
+      if (now - at <= counterAgeMsMax) continue;
+      this.#heardAt.delete(node);
+      this.#counters.forgetNode(node);
+    }
   }
 
   recordMembership(report: MembershipMetrics): void {
@@ -131,10 +161,12 @@ export class TelemetryView {
   listSamples(now: number): Sample[] {
     const node = this.self;
     const own = this.findOwnStatus(now);
+    const others = this.reportsAll ? this.#listAvailable(now).filter((status) => status.node !== node) : [];
     const term = { metric: metrics.term, attributes: { node }, value: this.#term };
     const wanted = this.#wanted;
     return [
       ...(own === undefined ? [] : toSamples(own)),
+      ...others.flatMap(toSamples),
       term,
       ...(wanted && now - wanted.at <= wantedAgeMsMax
         ? [{ metric: metrics.wanted, attributes: { node }, value: wanted.slots }]

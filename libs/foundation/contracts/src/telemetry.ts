@@ -168,3 +168,11 @@ export const defineRecentLog = (service: string) =>
 
 /** Returns the metrics of a node in the text format of Prometheus. */
 export const nodeMetrics = defineNodeOperation('telemetry', 'metrics', z.object({}), z.object({ text: z.string() }));
+
+/** Returns the metrics of the whole cluster in the text format of Prometheus. Without compression, they could exceed the size of a message. */
+export const clusterMetrics = defineNodeOperation(
+  'telemetry',
+  'cluster-metrics',
+  z.object({}),
+  z.object({ gzip: z.base64().describe('the text, compressed with gzip') }),
+);

@@ -79,3 +79,4 @@ export {
 } from './core/series/series-jobs.js';
 export { type ItemMatch, NumberMatch, SeriesMatch } from './core/series/series-match.js';
 export { type StoredReport, addInstanceReport, deriveInstanceStates } from './core/instances.js';
+export { type Increment, MetricTotals, type StoredTotals } from './core/metric-totals.js';

@@ -64,6 +64,7 @@ describe('the gossip settings of createNodeEnvironment', () => {
     expect([0, 2].map((index) => createEnvironment({ DAS_GOSSIP_PORT: '7946' }, {}, index)['DAS_GOSSIP_PORT'])).toEqual(
       ['7946', '7948'],
     );
+    expect(createEnvironment({ DAS_METRICS_PORT: '9464' }, {}, 2)['DAS_METRICS_PORT']).toBe('9466');
     expect(createEnvironment({ DAS_GOSSIP_PORT: '0' }, {}, 2)['DAS_GOSSIP_PORT']).toBe('0');
   });
 

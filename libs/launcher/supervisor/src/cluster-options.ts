@@ -69,11 +69,12 @@ const servicesOfWorker = 'membership,executor,telemetry';
 export const nodeProgram = locateProgram('node');
 
 /**
- * Returns where one node listens for other nodes. DAS_GOSSIP_PORT and DAS_OBJECTS_PORT are the ports of the first node on this machine.
+ * Returns where one node listens for other nodes and for monitoring. The settings have the ports of the first node on this machine.
  * The other nodes get the ports after them, in order.
  */
 function createPeerEnvironment({ env, gossipBind }: ClusterOptions, index: number): Record<string, string> {
-  const fixed = ['DAS_GOSSIP_PORT', 'DAS_OBJECTS_PORT', 'DAS_HEALTH_PORT'].filter((name) => Number(env[name] ?? 0) > 0);
+  const ports = ['DAS_GOSSIP_PORT', 'DAS_OBJECTS_PORT', 'DAS_HEALTH_PORT', 'DAS_METRICS_PORT'];
+  const fixed = ports.filter((name) => Number(env[name] ?? 0) > 0);
   return {
     ...Object.fromEntries(fixed.map((name) => [name, String(Number(env[name]) + index)])),
     ...(gossipBind === undefined || env['DAS_GOSSIP_BIND'] ? {} : { DAS_GOSSIP_BIND: gossipBind }),

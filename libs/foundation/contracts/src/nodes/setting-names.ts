@@ -47,6 +47,7 @@ export const settingNames: readonly string[] = [
   'DAS_LOOPBACK',
   'DAS_MEMORY_MB',
   'DAS_METRICS_BIND',
+  'DAS_METRICS_NODES',
   'DAS_METRICS_PORT',
   'DAS_MQTT_PASSWORD',
   'DAS_MQTT_PASSWORD_FILE',

@@ -22,6 +22,7 @@ export * from './consumer-groups.js';
 export * from './events.js';
 export * from './input.js';
 export * from './job-changes.js';
+export * from './job-metrics.js';
 export * from './leader.js';
 export * from './live-attempts.js';
 export * from './locks.js';

@@ -3,6 +3,7 @@ import { consumerGroups } from './migrations/consumer-groups.js';
 import { databaseIdentity } from './migrations/database-identity.js';
 import { endedJobs } from './migrations/ended-jobs.js';
 import { initial } from './migrations/initial.js';
+import { jobMetrics } from './migrations/job-metrics.js';
 import { logOnlyJobs } from './migrations/log-only-jobs.js';
 import { readableSchema } from './migrations/readable-schema.js';
 
@@ -16,6 +17,7 @@ export const migrations: readonly Migration[] = [
   readableSchema,
   logOnlyJobs,
   consumerGroups,
+  jobMetrics,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */

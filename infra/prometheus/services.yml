@@ -1,0 +1,9 @@
+# Reads the metrics of infra/compose/services.yml. Its telemetry service also reports the executors.
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+rule_files: ['/etc/prometheus/alerts.yml']
+scrape_configs:
+  - job_name: das
+    static_configs:
+      - targets: ['telemetry:9464']
