@@ -5,7 +5,7 @@ import { closeTestServers, startTestServer as serve } from '@das/testing/http';
 import { selectAddresses } from './addresses.js';
 import { ClusterClient } from './cluster-client.js';
 import { ProblemError, parseProblem } from './errors.js';
-import { followJob, readWithFailover } from './job-follower.js';
+import { followJob, readPastEvents, readWithFailover } from './job-follower.js';
 
 describe('a client of several nodes', () => {
   /** A URL at which no server listens. */
@@ -30,6 +30,17 @@ describe('a client of several nodes', () => {
   it('sends a request to the next node if one is unavailable', async () => {
     const url = await serve((_, response) => response.end('{"ok":true}'));
     expect(await createClient(unreachable, url).call(api.listNodes, {})).toEqual({ ok: true });
+  });
+
+  it('notes once that it skips invalid events', async () => {
+    const state = { event: 'state', job: 'j-abcdefghij', at: 1, state: 'running', generation: 0 };
+    const events = [{ ...state, at: 'now' }, { event: 'new' }, state];
+    const url = await serve((_, response) =>
+      response.end(events.map((one) => `data: ${JSON.stringify(one)}\n\n`).join('')),
+    );
+    const seen: unknown[] = [];
+    await readPastEvents(createClient(url), state.job, (event) => seen.push(event));
+    expect(seen).toMatchObject([{ event: 'note', message: expect.stringContaining('at: expected number') }, state]);
   });
 
   it('reports an error response without asking another node', async () => {

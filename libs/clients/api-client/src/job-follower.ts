@@ -1,4 +1,12 @@
-import { type JobEvent, type JobView, api, isJobEnded, jobEventSchema, toHttpRequest } from '@das/contracts';
+import {
+  type JobEvent,
+  type JobView,
+  api,
+  isJobEnded,
+  createValidationFault,
+  jobEventSchema,
+  toHttpRequest,
+} from '@das/contracts';
 import { readBody } from './body.js';
 import { type Operation, type RequestAt, type RequestOptions, type Route, getRoute, joinUrl } from './client.js';
 import type { ClusterClient } from './cluster-client.js';
@@ -51,6 +59,7 @@ async function readEvents(
 ): Promise<string | undefined> {
   let last = after;
   const broken = new AbortController();
+  const report = createEventReporter(client, request.job, onEvent);
   try {
     const headers: Record<string, string> = after === undefined ? {} : { 'last-event-id': after };
     const { body } = await openWatched(client, api.followEvents, request, {
@@ -61,7 +70,7 @@ async function readEvents(
     const watch = () => callAfterSilence(client.clock, responseTimeoutMs, () => broken.abort());
     for await (const event of readServerEvents(withWatch(body, watch))) {
       last = event.id ?? last;
-      reportEvent(event, onEvent);
+      report(event);
     }
   } catch (thrown) {
     if (thrown instanceof NoClusterError) throw thrown;
@@ -82,12 +91,22 @@ export async function readPastEvents(
   signal?: AbortSignal,
 ): Promise<void> {
   const body = readWithFailover(client, api.followEvents, { job: id, follow: false }, { signal });
-  for await (const event of readServerEvents(body)) reportEvent(event, onEvent);
+  const report = createEventReporter(client, id, onEvent);
+  for await (const event of readServerEvents(body)) report(event);
 }
 
-function reportEvent({ data }: ServerEvent, onEvent: (event: JobEvent) => void): void {
-  const parsed = jobEventSchema.safeParse(JSON.parse(data));
-  if (parsed.success) onEvent(parsed.data);
+/** Returns the function that passes on the events of one stream. Its first invalid event becomes a note, and the others are skipped. */
+function createEventReporter(client: ClusterClient, job: string, onEvent: (event: JobEvent) => void) {
+  let hasNoted = false;
+  return ({ data }: ServerEvent): void => {
+    const parsed = jobEventSchema.safeParse(JSON.parse(data));
+    if (parsed.success) return onEvent(parsed.data);
+    if (hasNoted) return;
+    hasNoted = true;
+    const what = 'this client skips events that it cannot read; update it to the version of the cluster';
+    const { message } = createValidationFault(parsed.error, what);
+    onEvent({ event: 'note', job: job as JobEvent['job'], at: client.clock.now(), message });
+  };
 }
 
 /**

@@ -1,6 +1,6 @@
 import { Fault, type Problem, errorCodes, isErrorCode, problemSchema } from '@das/contracts';
 import { DasError, getErrorMessage } from '@das/kernel';
-import { decodeJson, encodeJson } from './codec.js';
+import { encodeJson } from './codec.js';
 import type { BusMessage, Reply } from './ports/message-bus.js';
 
 /** Header of an error reply. It contains the code of the fault. The payload is a problem document, which any NATS client can read. */
@@ -50,8 +50,5 @@ export function createErrorReply(thrown: unknown): Reply {
   return { payload: encodeJson(toProblem(fault)), headers: { [errorHeader]: fault.code } };
 }
 
-/** Returns the fault of an error reply, or undefined for any other message. */
-export function parseErrorReply(message: BusMessage): Fault | undefined {
-  if (message.headers?.[errorHeader] === undefined) return undefined;
-  return parseProblem(decodeJson(message.payload));
-}
+/** Returns whether the payload of a reply is a problem document. */
+export const isErrorReply = ({ headers }: BusMessage): boolean => headers?.[errorHeader] !== undefined;

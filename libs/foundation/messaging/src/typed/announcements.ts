@@ -5,6 +5,7 @@ import { SenderSequences } from '../core/sender-sequences.js';
 import type { BusLog } from '../log.js';
 import type { BusMessage, Envelope } from '../ports/message-bus.js';
 import type { CallContext } from '../ports/service-bus.js';
+import type { InvalidMessageLog } from './invalid-messages.js';
 import { callContext, type SenderCheck } from './senders.js';
 import { compileIfHot } from './validate.js';
 import { toLinkedContext } from './tracing.js';
@@ -30,6 +31,7 @@ export function createSubscriber<Body>(
   announcement: Announcement<Body>,
   listener: (body: Body, context: CallContext) => void,
   log: BusLog,
+  invalid: InvalidMessageLog,
   checkSender?: SenderCheck<Body>,
 ): (message: BusMessage) => Promise<undefined> {
   const sequences = new SenderSequences();
@@ -41,16 +43,18 @@ export function createSubscriber<Body>(
     const check =
       epoch === undefined || seq === undefined ? 'next' : sequences.checkSequence(`${from} ${service}`, epoch, seq);
     if (check === 'duplicate') return undefined;
-    let failed = 'dropped an invalid announcement';
+    let isValid = false;
     try {
       const { body, raw } = decodeBody(message);
       const valid = parseValid(compileIfHot(announcement.body), body, announcement.name);
       checkSender?.(valid, from);
-      failed = 'the handler of an announcement failed';
+      isValid = true;
       const sender = toLinkedContext(message.envelope.traceparent, ownContext);
       context.with(sender, () => listener(valid, callContext(message, raw, check === 'gap')));
     } catch (error) {
-      log.warn({ announcement: announcement.name, from, err: error }, failed);
+      const { name } = announcement;
+      if (isValid) log.warn({ announcement: name, from, err: error }, 'the handler of an announcement failed');
+      else invalid.report('announcement', name, from, error);
     }
     return undefined;
   };

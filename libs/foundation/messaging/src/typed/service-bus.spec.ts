@@ -11,6 +11,7 @@ import { z } from 'zod';
 import { MemoryHub } from '../testing/memory/hub.js';
 import type { BusMessage } from '../ports/message-bus.js';
 import type { CallContext } from '../ports/service-bus.js';
+import { invalidLineEveryMs } from './invalid-messages.js';
 import { TypedServiceBus } from './typed-service-bus.js';
 
 const double = defineOperation('jobs.double', z.object({ n: z.int().min(0).default(1) }), z.object({ n: z.number() }));
@@ -438,8 +439,30 @@ describe('TypedServiceBus: announcements', () => {
     await flushPromises();
     expect(received).toEqual([5]);
     expect(lines.map(({ level, text }) => [level, text])).toEqual([
-      ['warn', 'dropped an invalid announcement'],
-      ['warn', 'dropped an invalid announcement'],
+      ['warn', 'dropped an invalid announcement from me: telemetry.heartbeat: n: expected number, got string'],
     ]);
+  });
+});
+
+describe('TypedServiceBus: invalid replies', () => {
+  it('logs the sender and the field at a limited rate, although the caller ignores the fault', async () => {
+    await responder.handle(double, () => Promise.resolve({ n: 'x' as unknown as number }));
+    for (const waitMs of [0, invalidLineEveryMs - 1, 1]) {
+      clock.advance(toDurationMs(waitMs));
+      expect(await getFault(caller.request(double, { n: 1 }))).toMatchObject({ code: 'INTERNAL' });
+    }
+    const fields = { reply: 'jobs.double', from: 'n2/store', field: 'n' };
+    expect(lines.map((line) => line.fields)).toEqual([0, 1].map((omitted) => ({ ...fields, omitted })));
+    expect(lines[0]?.text).toMatch(/^dropped an invalid reply from n2\/store: .*jobs.double.*: n: expected number/);
+  });
+
+  it.each([
+    ['no JSON', { payload: Buffer.from('pong') }, 'not JSON'],
+    ['an error without a problem document', { payload: json({}), headers: { 'das-error': 'INTERNAL' } }, ': type: '],
+  ])('logs a reply that is %s, with the node that was asked', async (_, reply, reason) => {
+    await raw.subscribe('das.v1.execution.n3.ping.*', {}, () => Promise.resolve(reply));
+    const fault = await getFault(caller.request(ping, {}, { node: parseNodeId('n3') }));
+    expect(fault).toMatchObject({ code: 'INTERNAL' });
+    expect(lines).toMatchObject([{ fields: { from: 'n3' }, text: expect.stringContaining(reason) }]);
   });
 });

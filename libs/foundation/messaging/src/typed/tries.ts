@@ -1,24 +1,17 @@
-import type { Fault } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
-import type { BusMessage } from '../ports/message-bus.js';
+import type { Outcome } from './replies.js';
 
 /** Maximum time by which stalls postpone a deadline (ms). After a longer one, a request may be outdated. */
 const lateMsMax = 30_000;
-
-/** Result of one try. `reply` is valid only if there is no fault. */
-export interface Outcome {
-  readonly reply: BusMessage;
-  readonly fault: Fault | undefined;
-}
 
 /**
  * The tries of one request. A late reply to an earlier try is accepted until the deadline of the request. This helps on a slow network,
  * where every reply may arrive after the timeout of its try. A late fault of an earlier try is ignored, because the newest try may still
  * succeed on another node.
  */
-export class Tries {
+export class Tries<Body> {
   #count = 0;
-  readonly #arrived: Outcome[] = [];
+  readonly #arrived: Outcome<Body>[] = [];
   #notify: Cancel = () => undefined;
   readonly #deadline: number;
   #lateMs = 0;
@@ -36,7 +29,7 @@ export class Tries {
   }
 
   /** Adds the next try. `outcome` must never reject. */
-  add(outcome: Promise<Outcome>): void {
+  add(outcome: Promise<Outcome<Body>>): void {
     const number = (this.#count += 1);
     void outcome.then((arrived) => {
       if (arrived.fault !== undefined && number < this.#count) return;
@@ -46,7 +39,7 @@ export class Tries {
   }
 
   /** Returns the next result of any try, or undefined if none arrives within `timeoutMs`, or before `until` has resolved. */
-  async waitForNext(timeoutMs: number, until?: Promise<unknown>): Promise<Outcome | undefined> {
+  async waitForNext(timeoutMs: number, until?: Promise<unknown>): Promise<Outcome<Body> | undefined> {
     if (this.#arrived.length === 0) {
       const due = this.clock.monotonic() + Math.max(0, timeoutMs);
       await new Promise<void>((resolve) => {

@@ -6,24 +6,26 @@ import {
   findSenderFilter,
   insertKey,
   insertNode,
+  parseReceiver,
 } from '@das/contracts';
 import { type Cancel, type Clock, type NodeId, succeeds } from '@das/kernel';
 import { type Tracer, context } from '@opentelemetry/api';
 import { createTimeoutFault } from '../bus-faults.js';
-import { decodeBody, encodeJson } from '../codec.js';
+import { encodeJson } from '../codec.js';
 import { planRetry } from '../core/retry.js';
 import { type BusLog, silentLog } from '../log.js';
 import type { BusHandler, BusMessage, MessageBus } from '../ports/message-bus.js';
 import type { AnnouncementFilter, TypedReply, CallContext, CallOptions, ServiceBus } from '../ports/service-bus.js';
-import { parseErrorReply, toFault } from '../rpc.js';
+import { toFault } from '../rpc.js';
 import { Numbering, createSubscriber } from './announcements.js';
 import { acceptNestPackets } from './nest-packets.js';
 import { type OperationHandler, createRequestHandler } from './request-handler.js';
 import { LocalFirstRouter } from './local-first-router.js';
 import { createSenderCheck } from './senders.js';
 import { SpanKind, getTraceparent, runInSpan } from './tracing.js';
-import { type Outcome, Tries } from './tries.js';
-import { validateReply } from './validate.js';
+import { InvalidMessageLog } from './invalid-messages.js';
+import { type Outcome, readReply } from './replies.js';
+import { Tries } from './tries.js';
 
 /** The sender in envelopes: `<node>/<service>`. All instances of a service share one queue, whose name is `service`. */
 export interface BusIdentity {
@@ -34,7 +36,7 @@ export interface BusIdentity {
 }
 
 /** Default timeout of a request, including all tries (ms). */
-const callTimeoutMs = 5_000;
+export const callTimeoutMs = 5_000;
 /** Default timeout of one try (ms). */
 export const callTryMs = 2_000;
 
@@ -46,6 +48,7 @@ export class TypedServiceBus implements ServiceBus {
   readonly #from: string;
   readonly #numbering: Numbering;
   readonly #log: BusLog;
+  readonly #invalid: InvalidMessageLog;
   readonly #tracer: Tracer | undefined;
   readonly #router = new LocalFirstRouter();
   #closed = false;
@@ -63,6 +66,7 @@ export class TypedServiceBus implements ServiceBus {
     this.#from = `${identity.node}/${identity.service}`;
     this.#numbering = new Numbering(createId());
     this.#log = options.log ?? silentLog;
+    this.#invalid = new InvalidMessageLog(this.#log, clock);
     this.#tracer = options.tracer;
   }
 
@@ -103,7 +107,7 @@ export class TypedServiceBus implements ServiceBus {
     { key, from }: AnnouncementFilter = {},
   ): Promise<Cancel> {
     const checkSender = this.role && createSenderCheck(announcement, this.#log);
-    const subscriber = createSubscriber(announcement, listener, this.#log, checkSender);
+    const subscriber = createSubscriber(announcement, listener, this.#log, this.#invalid, checkSender);
     return this.#subscribe(announcement, insertKey(announcement.subject, key), { from }, subscriber);
   }
 
@@ -116,7 +120,7 @@ export class TypedServiceBus implements ServiceBus {
     const busHandler = acceptNestPackets(
       createRequestHandler(operation, handler, this.#tracer, this.#log, checkSender),
     );
-    const cancel = await this.#subscribe(operation, operation.subject, { queue }, busHandler);
+    const cancel = await this.#subscribe(operation, operation.subject, { queue }, this.#nameSender(busHandler));
     if (operation.near === undefined) return cancel;
     const cancelNear = await this.#subscribe(operation, operation.near, {}, busHandler);
     return () => (cancel(), cancelNear());
@@ -140,12 +144,10 @@ export class TypedServiceBus implements ServiceBus {
       raw: options.raw,
     };
     const timeoutMs = options.timeoutMs ?? callTimeoutMs;
-    const tries = new Tries(this.clock, timeoutMs);
+    const tries = new Tries<Reply>(this.clock, timeoutMs);
     const near =
       options.node === undefined ? await this.#requestLocal(operation, message, timeoutMs, options, tries) : undefined;
-    const reply = near ?? (await this.#requestAny(message, options, tries));
-    const decoded = decodeBody(reply);
-    return { body: validateReply(operation.reply, decoded.body, operation.name), raw: decoded.raw };
+    return near ?? this.#requestAny(operation, message, options, tries);
   }
 
   /**
@@ -157,29 +159,31 @@ export class TypedServiceBus implements ServiceBus {
     message: BusMessage,
     timeoutMs: number,
     { tryMs = callTryMs }: CallOptions,
-    tries: Tries,
-  ): Promise<BusMessage | undefined> {
+    tries: Tries<Reply>,
+  ): Promise<TypedReply<Reply> | undefined> {
     const subject = this.#router.findSubject(operation, this.node, this.clock.monotonic());
     // The broker would report that a worker has no such service, but only after the whole request has crossed the link.
     if (subject === undefined || this.#findSenders(operation) === undefined) return undefined;
-    tries.add(this.#try({ ...message, subject: this.#address(subject) }, timeoutMs));
+    tries.add(this.#try(operation, { ...message, subject: this.#address(subject) }, timeoutMs));
     const waitMs = Math.min(tryMs, timeoutMs / 2);
-    const { reply, fault } = (await tries.waitForNext(waitMs)) ?? toTimeout(message, waitMs);
-    if (fault === undefined) return reply;
+    const outcome = (await tries.waitForNext(waitMs)) ?? toTimeout(message, waitMs);
+    if (outcome.fault === undefined) return outcome.reply;
+    const { fault } = outcome;
     if (fault.code === 'BUS_UNAVAILABLE') return undefined;
     if (!this.#router.skipAfterFault(operation.name, fault.code, this.clock.monotonic())) throw fault;
     return undefined;
   }
 
   /** Sends the message to the service on any node. Repeats it until there is a reply or a permanent fault, or until the deadline. */
-  async #requestAny(
+  async #requestAny<Request, Reply>(
+    operation: Operation<Request, Reply>,
     message: BusMessage,
     { tryMs = callTryMs, once = false }: CallOptions,
-    tries: Tries,
-  ): Promise<BusMessage> {
+    tries: Tries<Reply>,
+  ): Promise<TypedReply<Reply>> {
     for (let made = 1; ; made += 1) {
       const { leftMs } = tries;
-      tries.add(this.#try(message, leftMs));
+      tries.add(this.#try(operation, message, leftMs));
       const first = await tries.waitForNext(Math.min(tryMs, leftMs));
       const arrived = first ?? (once ? undefined : await this.#waitForLink(tries, tryMs));
       const outcome = arrived ?? toTimeout(message, Math.min(tryMs, leftMs));
@@ -195,7 +199,7 @@ export class TypedServiceBus implements ServiceBus {
    * Waits for a request or a reply that is still on a slow link, where a repetition would only add to the queue. The link is empty after a
    * round trip. If that was slow, the request may have only just arrived, so the service gets up to `tryMs` again.
    */
-  async #waitForLink(tries: Tries, tryMs: number): Promise<Outcome | undefined> {
+  async #waitForLink<Reply>(tries: Tries<Reply>, tryMs: number): Promise<Outcome<Reply> | undefined> {
     const from = this.clock.monotonic();
     if (tries.leftMs <= 0) return undefined;
     let isFlushed = false;
@@ -206,13 +210,27 @@ export class TypedServiceBus implements ServiceBus {
     return arrived ?? (againMs > 0 ? tries.waitForNext(againMs) : undefined);
   }
 
-  async #try(message: BusMessage, timeoutMs: number): Promise<Outcome> {
+  async #try<Reply>(
+    operation: Operation<unknown, Reply>,
+    message: BusMessage,
+    timeoutMs: number,
+  ): Promise<Outcome<Reply>> {
     try {
       const reply = await this.bus.request(message, { timeoutMs });
-      return { reply, fault: parseErrorReply(reply) };
+      return readReply(operation, message.subject, reply, this.#invalid);
     } catch (error) {
-      return { reply: message, fault: toFault(error) };
+      return { fault: toFault(error) };
     }
+  }
+
+  /** If any node can reply to a service, only this header tells it who has sent an invalid reply. */
+  #nameSender(handler: BusHandler): BusHandler {
+    const headers = { 'das-from': this.#from };
+    return async (message, wantsReply) => {
+      const reply = await handler(message, wantsReply);
+      const isNeeded = message.envelope.id !== undefined && parseReceiver(message.subject) === undefined;
+      return reply && isNeeded ? { ...reply, headers } : reply;
+    };
   }
 
   #createEnvelope(type: string): BusMessage['envelope'] {
@@ -255,7 +273,6 @@ export class TypedServiceBus implements ServiceBus {
   }
 }
 
-const toTimeout = (message: BusMessage, timeoutMs: number): Outcome => ({
-  reply: message,
+const toTimeout = (message: BusMessage, timeoutMs: number): Outcome<never> => ({
   fault: createTimeoutFault(message.subject, timeoutMs),
 });

@@ -1,6 +1,5 @@
 import { limits } from '@das/contracts';
 import { decodeBody, encodeJson } from '../../codec.js';
-import { parseErrorReply } from '../../rpc.js';
 import { type Bench, getFaultCode, collector, message, decodePayload } from './tools.contract.js';
 
 /** The contract tests for the size limits of payloads, and for raw bytes. */
@@ -17,7 +16,7 @@ export function payloadsContract(bench: Bench): void {
     expect(await getFaultCode(caller.request(tooLarge, { timeoutMs: 60_000 }))).toBe('PAYLOAD_TOO_LARGE');
     expect(await getFaultCode(caller.publish(tooLarge))).toBe('PAYLOAD_TOO_LARGE');
     const reply = await caller.request(message('r.large', String(limits.payloadBytesMax + 1)), { timeoutMs: 60_000 });
-    expect(parseErrorReply(reply)?.code).toBe('PAYLOAD_TOO_LARGE');
+    expect(reply.headers?.['das-error']).toBe('PAYLOAD_TOO_LARGE');
     const most = await caller.request(message('r.large', String(limits.payloadBytesMax)), { timeoutMs: 60_000 });
     expect(most.payload.byteLength).toBe(limits.payloadBytesMax);
     expect(seen.got).toHaveLength(2);

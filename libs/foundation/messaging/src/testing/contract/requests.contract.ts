@@ -1,5 +1,6 @@
 import { Fault } from '@das/contracts';
-import { parseErrorReply } from '../../rpc.js';
+import { decodeJson } from '../../codec.js';
+import { parseProblem } from '../../rpc.js';
 import { type Bench, bytes, collector, getFaultCode, message, decodePayload } from './tools.contract.js';
 
 /** The contract tests for requests. A request gets one reply, or a fault with the reason. */
@@ -60,7 +61,9 @@ export function requestsContract(bench: Bench): void {
       Promise.reject(new Fault('JOB_NOT_FOUND', 'no job x', { field: 'job', expected: 'an id', hint: 'das jobs' })),
     );
     await responder.subscribe('r.bug', {}, () => Promise.reject(new TypeError('oops')));
-    const fault = parseErrorReply(await caller.request(message('r.fault', ''), { timeoutMs: 60_000 }));
+    const fault = parseProblem(
+      decodeJson((await caller.request(message('r.fault', ''), { timeoutMs: 60_000 })).payload),
+    );
     expect(fault).toMatchObject({
       code: 'JOB_NOT_FOUND',
       message: 'no job x',
@@ -68,7 +71,7 @@ export function requestsContract(bench: Bench): void {
       details: { field: 'job', expected: 'an id' },
     });
     const bug = await caller.request(message('r.bug', ''), { timeoutMs: 60_000 });
-    expect(parseErrorReply(bug)?.code).toBe('INTERNAL');
+    expect(bug.headers?.['das-error']).toBe('INTERNAL');
     expect(decodePayload(bug)).not.toContain('at ');
   });
 }
