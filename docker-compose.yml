@@ -148,7 +148,12 @@ services:
       # `das token create` signs certificates and credentials for NATS with it.
       DAS_AUTHORITY: /setup/nodes/authority.json
     working_dir: /project
-    volumes: ['${DAS_PROJECT:-.}:/project', 'admin:/setup/admin:ro', 'authority:/setup/nodes:ro']
+    volumes:
+      - ${DAS_PROJECT:-.}:/project
+      - admin:/setup/admin:ro
+      - authority:/setup/nodes:ro
+      # For `das cluster credential`: docs/guides/cluster/replace-a-service.md.
+      - credentials:/setup/credentials
     healthcheck: { disable: true }
 
   bus:
@@ -285,6 +290,7 @@ services:
 volumes:
   admin:
   authority:
+  credentials:
   invitation:
   demo:
   bus:

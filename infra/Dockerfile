@@ -44,7 +44,7 @@ COPY --from=build /installed /usr/local
 # Scripts run as the user of the container, `node`, which can write only to /data and /tmp.
 # New volumes get the owner and the mode of these folders.
 RUN install -d -o node -g node /data /setup /setup/db \
-  && install -d -o node -g node -m 700 /setup/admin /setup/nodes /setup/bus /setup/worker /setup/demo
+  && install -d -o node -g node -m 700 /setup/admin /setup/nodes /setup/bus /setup/worker /setup/demo /setup/credentials
 USER node
 VOLUME /data
 ENV NODE_ENV=production DAS_HOME=/data DAS_BIND=0.0.0.0 DAS_REST_PORT=8080

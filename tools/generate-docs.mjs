@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatAs } from './format.mjs';
 import { formatRest, updateNats } from './reference/api.mjs';
+import { createAsyncApi } from './reference/asyncapi/document.mjs';
 import { formatCli } from './reference/cli.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
@@ -22,6 +23,8 @@ const root = join(import.meta.dirname, '..');
 const parallelPage = 'docs/coming-from/gnu-parallel.md';
 const addNotice = (page) => `<!-- Do not edit: \`node tools/generate-docs.mjs\` generates this page. -->\n\n${page}`;
 
+const asyncApi = createAsyncApi();
+
 let outdated = 0;
 for (const [path, generate] of [
   ['docs/reference/cli.md', () => addNotice(formatCli())],
@@ -29,7 +32,8 @@ for (const [path, generate] of [
   ['docs/reference/settings.md', () => addNotice(formatSettings())],
   ['docs/reference/options.md', () => addNotice(formatOptions())],
   ['docs/reference/errors.md', () => addNotice(formatErrors())],
-  ['docs/reference/messages.md', () => addNotice(formatMessages())],
+  ['docs/reference/asyncapi.json', () => JSON.stringify(asyncApi)],
+  ['docs/reference/messages.md', () => addNotice(formatMessages(asyncApi))],
   ['docs/reference/paths.md', () => addNotice(formatPaths())],
   ['docs/reference/variables.md', () => addNotice(formatVariables())],
   ['docs/internals/schema.md', () => addNotice(formatSchema())],

@@ -94,6 +94,7 @@ services:
 volumes:
   admin:
   authority:
+  credentials:
   bus:
   db-setup:
   db:

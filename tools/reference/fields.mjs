@@ -20,10 +20,15 @@ export function formatValues({ enum: choices, minimum, maximum }) {
 /** Names the type of a schema. A reference becomes a link to the heading of its type on the same page. */
 export const formatType = (schema) => joinDistinct(listVariants(schema).map(formatVariant));
 
+const isMap = ({ properties, additionalProperties }) => !properties && typeof additionalProperties === 'object';
+
 function formatVariant(schema) {
   const name = schema.$ref?.split('/').at(-1);
   if (name) return `[${name}](#${toAnchor(name)})`;
   if (schema.enum) return formatValues(schema);
+  if ('const' in schema) return `\`${schema.const}\``;
+  if (Array.isArray(schema.items)) return `array of ${schema.items.map(formatType).join(', then ')}`;
+  if (isMap(schema)) return `map to ${formatType(schema.additionalProperties)}`;
   if (schema.format === 'binary') return 'bytes';
   if (schema.type === 'array') return schema.items ? `array of ${formatType(schema.items)}` : 'array';
   return [schema.type ?? 'any JSON', formatValues(schema), schema.nullable && 'or null'].filter(Boolean).join(', ');
@@ -42,16 +47,18 @@ export function formatField({ name, schema, required, in: place }, depth = 1) {
 
 const indent = (text) => text.replace(/^/gm, '  ');
 
+function formatVariantFields(variant, depth) {
+  const { items, additionalProperties, properties = {}, required = [] } = variant;
+  if (items || isMap(variant)) return formatFields(items ?? additionalProperties, depth);
+  return Object.entries(properties)
+    .map(([name, field]) => formatField({ name, schema: field, required: required.includes(name) }, depth))
+    .join('\n');
+}
+
 /** Lists the fields of an object, of the items of an array, or of each variant of a union. Returns '' if there are none. */
 export function formatFields(schema, depth = 1) {
   const lists = listVariants(schema)
-    .map(({ items, properties = {}, required = [] }) =>
-      items
-        ? formatFields(items, depth)
-        : Object.entries(properties)
-            .map(([name, field]) => formatField({ name, schema: field, required: required.includes(name) }, depth))
-            .join('\n'),
-    )
+    .map((variant) => formatVariantFields(variant, depth))
     .filter(Boolean);
   if (lists.length <= 1) return lists[0] ?? '';
   return lists.map((list, index) => `- ${index === 0 ? 'Either' : 'Or'}:\n${indent(list)}`).join('\n');

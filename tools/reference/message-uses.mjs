@@ -81,13 +81,22 @@ function readImportedContracts({ statements }) {
   return new Map(elements.map((element) => [element.name.text, contracts[getOriginalName(element)]]));
 }
 
+const namesOfServices = new Set(contracts.listMessages().flatMap(({ name }) => (name.startsWith('*.') ? name : [])));
+
+/** Returns the message of an export of the contracts. A function such as `defineHealth` defines one for each service, here for `*`. */
+export function toMessage(value) {
+  if (typeof value !== 'function') return isMessage(value) ? value : undefined;
+  const message = /^define/.test(value.name) && value.length === 1 ? value('*') : undefined;
+  return namesOfServices.has(message?.name) ? message : undefined;
+}
+
 /** Returns the message for which an expression stands: `getLeader`, `api.getJob` or `defineHealth(…)`. */
 function findMessage(node, imported) {
   const evaluate = (part) => (ts.isIdentifier(part) && part.parent.name !== part ? imported.get(part.text) : undefined);
   if (ts.isPropertyAccessExpression(node) && evaluate(node.expression) === contracts.api)
     return contracts.api[node.name.text].bus;
   const called = ts.isCallExpression(node) ? evaluate(node.expression) : undefined;
-  if (called === contracts.defineHealth || called === contracts.defineRecentLog) return called('*');
+  if (typeof called === 'function') return toMessage(called);
   return isMessage(evaluate(node)) ? evaluate(node) : undefined;
 }
 

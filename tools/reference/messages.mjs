@@ -1,111 +1,107 @@
-// Generates docs/reference/messages.md from the declarations of the messages, and from their uses in the services.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { globSync } from 'tinyglobby';
-import ts from 'typescript';
-import { z } from 'zod';
+// Generates docs/reference/messages.md from the AsyncAPI document.
 import { toAnchor } from '../../docs/.vitepress/anchor.mjs';
-import * as contracts from '../../libs/foundation/contracts/dist/index.js';
-import { formatFields } from './fields.mjs';
-import { formatFacts, formatText, joinBlocks } from './markdown.mjs';
-import { findMessageUses, listModules } from './message-uses.mjs';
+import { rules } from './asyncapi/texts.mjs';
+import { formatFields, formatType } from './fields.mjs';
+import { formatFacts, formatSentence, formatText, joinBlocks } from './markdown.mjs';
 
-const root = join(import.meta.dirname, '../..');
-/** With this depth, a list has no nested fields. The declaration of a message shows them. */
-const flatDepth = 3;
+/** With this depth, a list shows all nested fields. */
+const anyDepth = -Infinity;
 
 const introduction = `# Messages between the services
 
-This page lists the messages that each service handles and sends. Use it to [replace a service](../guides/cluster/services.md#replace-a-service), as the [example election](../../examples/lease-election/README.md) does. These messages [can change in any release](stability.md). Clients use the [API over NATS](nats.md) instead.
+This page lists the messages that each service handles and sends. Use it to [replace a service](../guides/cluster/replace-a-service.md). It is derived from [asyncapi.json](asyncapi.json), an AsyncAPI 3 document with the complete JSON Schemas. These messages [can change in any release](stability.md). Clients use the [API over NATS](nats.md) instead.
 
-- **Requests** have one reply. The sender repeats a request if no reply arrives, so its handler must be idempotent.
-- **Announcements** have no reply, and arrive at most once.
-- **Subjects.** \`{node}\` is the name of the receiving node. On the bus, the name of the sending node follows each subject.
-- **Fields.** A field in bold is required. The declaration of a message also has its nested fields.
-- **In code**, import the declaration from \`@das/contracts\`, and pass it to the [bus](../../libs/foundation/messaging/src/ports/service-bus.ts) of the service, or to the decorators \`@HandlesRequest\` and \`@HandlesAnnouncement\`.
+A field in bold is required. In Node.js, import the declaration of a message from \`@das/contracts\`, and pass it to the [bus](../../libs/foundation/messaging/src/ports/service-bus.ts) of the service, which follows all rules of this page.
 
-The lists come from the code of the services. They include messages that a service sends only in rare situations, or that one of its shared classes can send. A replacement must handle the requests that other services send to it, and send the announcements that they handle. It can omit the messages that only instances of the same service exchange.`;
+The lists come from the code of the services. They include messages that a service sends only in rare situations, or that one of its shared classes can send.`;
 
-const commonNote =
-  '`runMain` of `@das/platform` provides these messages, also for a replacement. `*` stands for the name of a service.';
+const getName = ({ $ref }) => $ref.split('/').at(-1);
+const formatParagraphs = (text) => text.split('\n\n').map(formatText);
 
-/** Returns the source file and the JSDoc comment of each constant of the contracts, by the name of the constant. */
-function readDeclarations() {
-  const files = globSync('libs/foundation/contracts/src/**/*.ts', { cwd: root, ignore: ['**/*.spec.ts'] }).sort();
-  const entries = files.flatMap((file) => {
-    const text = readFileSync(join(root, file), 'utf8');
-    const { statements } = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
-    const constants = statements.filter((one) =>
-      /\bdefine\w*(?:Operation|Announcement)\(/.test(text.slice(one.pos, one.end)),
-    );
-    return constants.filter(ts.isVariableStatement).map(({ declarationList, jsDoc }) => {
-      const comment = ts.getTextOfJSDocComment(jsDoc?.at(-1)?.comment) ?? '';
-      return [declarationList.declarations[0].name.text, { file, comment }];
-    });
-  });
-  return new Map(entries);
-}
-
-/** Returns the messages between services, each with the name of its constant. The requests of clients have their own page. */
-function listDeclaredMessages() {
-  const declarations = readDeclarations();
-  const ofServices = { defineHealth: contracts.defineHealth('*'), defineRecentLog: contracts.defineRecentLog('*') };
-  return Object.entries({ ...contracts, ...ofServices })
-    .filter(([constant, value]) => declarations.has(constant) && typeof value.subject === 'string')
-    .map(([constant, message]) => ({ constant, message, ...declarations.get(constant) }));
-}
+/** Returns the operations with their service and channel. The second subject of a request is omitted. */
+const listOperations = ({ operations, channels }) =>
+  Object.entries(operations)
+    .filter(([id]) => !id.endsWith('.at-node'))
+    .map(([, one]) => ({ ...one, service: getName(one.tags[0]), channel: channels[getName(one.channel)] }));
 
 function formatSchema(label, schema) {
-  const json = z.toJSONSchema(schema, { io: 'input', target: 'openapi-3.0', unrepresentable: 'any' });
-  const fields = formatFields(json, flatDepth);
+  if (schema.$ref !== undefined || schema.allOf !== undefined) return `${label} is ${formatType(schema)}.`;
+  const fields = formatFields(schema, anyDepth);
   return fields === '' ? `${label} has no fields.` : [`${label}:`, fields];
 }
 
-function formatDeclaration({ constant, message, file, comment }) {
-  const facts = { Kind: message.kind === 'operation' ? 'request' : 'announcement', Subject: `\`${message.subject}\`` };
+function formatMessage([id, channel], { channels, components: { messages } }, operations) {
+  const own = operations.filter((one) => one.channel === channel);
+  const listServices = (action) => own.flatMap((one) => (one.action === action ? one.service : [])).join(', ');
+  const { constant, file } = channel['x-das-declaration'];
+  const reply = messages[`${id}.reply`];
+  const addresses = [channel, channels[`${id}.at-node`]].filter(Boolean).map(({ address }) => `\`${address}\``);
   return [
-    formatText(comment.replaceAll(/\{@link (\S+?) ?\}/g, '`$1`')),
-    formatFacts({ ...facts, Declaration: `[\`${constant}\`](../../${file})` }),
-    message.kind === 'operation'
-      ? [formatSchema('The request', message.request), formatSchema('The reply', message.reply)]
-      : formatSchema('The announcement', message.body),
+    `### \`${channel.title}\``,
+    formatFacts({ 'Handled by': listServices('receive'), 'Sent by': listServices('send') }),
+    formatParagraphs(channel.description),
+    formatFacts({
+      Kind: reply ? 'request' : 'announcement',
+      Subject: addresses.join(' or '),
+      'Queue group': own.find(({ bindings }) => bindings)?.bindings.nats.queue,
+      'Lowest role of the sender': channel['x-das-roles'].sender,
+      Declaration: `[\`${constant}\`](../../${file})`,
+    }),
+    formatSchema(reply ? 'The request' : 'The announcement', messages[id].payload),
+    reply && formatSchema('The reply', reply.payload),
   ];
 }
 
-function formatMessage(name, declared, services) {
-  const listServices = (use) =>
-    services
-      .filter(({ uses }) => uses[use].has(name))
-      .map(({ title }) => title)
-      .join(', ');
+function formatService({ name, description, 'x-das-role': role }, operations) {
+  const formatLink = ({ channel: { title, 'x-das-declaration': isInternal } }) =>
+    `[\`${title}\`](${isInternal ? '' : 'nats.md'}#${toAnchor(title)})`;
+  const formatList = (label, action, isRequired) => {
+    const found = operations.filter((one) => one.service === name && one.action === action);
+    return formatFacts({
+      [label]: found
+        .filter((one) => one['x-das-required'] === isRequired)
+        .map(formatLink)
+        .join(', '),
+    });
+  };
   return [
-    `### \`${name}\``,
-    formatFacts({ 'Handled by': listServices('handles'), 'Sent by': listServices('sends') }),
-    declared.filter(({ message }) => message.name === name).map(formatDeclaration),
+    `## ${name}`,
+    description,
+    formatFacts({ 'Role of its credential': role }),
+    formatList('Must answer', 'receive', true),
+    formatList('Must publish', 'send', true),
+    formatList('Also handles', 'receive', false),
+    formatList('Also sends', 'send', false),
   ];
 }
 
-function formatService({ title, note, uses }, internalNames) {
-  const formatLink = (name) => `[\`${name}\`](${internalNames.includes(name) ? '' : 'nats.md'}#${toAnchor(name)})`;
-  const formatList = (names) => [...names].sort().map(formatLink).join(', ');
-  return [`## ${title}`, note, `**Handles:** ${formatList(uses.handles)}`, `**Sends:** ${formatList(uses.sends)}`];
+/** Returns the names of the types that these values use, directly or through other types. */
+function listUsedTypes(values, schemas) {
+  const find = (value) => [...JSON.stringify(value).matchAll(/#\/components\/schemas\/(\w+)/g)].map(([, name]) => name);
+  const names = new Set(find(values));
+  for (const name of names) for (const inner of find(schemas[name])) names.add(inner);
+  return [...names].sort();
 }
 
-/** Returns the page of the messages. */
-export function formatMessages() {
-  const findUses = (...entries) => findMessageUses(entries.flatMap((entry) => listModules(join(root, entry))));
-  const extensions = { executor: ['libs/workspace/workspace-executor/dist/workspace.module.js'] };
-  const listEntries = (service) => [`apps/${service}/dist/service.js`, ...(extensions[service] ?? [])];
-  const services = [
-    ...contracts.serviceNames.map((title) => ({ title, uses: findUses(...listEntries(title)) })),
-    { title: 'every service', note: commonNote, uses: findUses('libs/foundation/platform/dist/service/run-main.js') },
-  ];
-  const declared = listDeclaredMessages();
-  const names = [...new Set(declared.map(({ message }) => message.name))].sort();
+/** Returns the page of the messages. The requests of clients have their own page. */
+export function formatMessages(document) {
+  const { tags, messages, schemas } = document.components;
+  const operations = listOperations(document);
+  const internal = Object.entries(document.channels).filter(([id, one]) => one['x-das-declaration'] && id in messages);
+  const shown = ['error', ...internal.flatMap(([id]) => [id, `${id}.reply`])].map((id) => messages[id]);
+  const types = listUsedTypes(shown, schemas);
+  const formatTypes = (isHeader) =>
+    types
+      .filter((name) => name.endsWith('Headers') === isHeader)
+      .map((name) => [`### ${name}`, formatSentence(schemas[name].description), formatFields(schemas[name], anyDepth)]);
   return joinBlocks(
     introduction,
-    services.map((service) => formatService(service, names)),
-    '## Messages',
-    names.map((name) => formatMessage(name, declared, services)),
+    ['## Rules', rules],
+    Object.values(tags).map((tag) => formatService(tag, operations)),
+    '## Headers',
+    `The payload of an error reply is ${formatType(messages.error.payload)}, with one of the [codes](errors.md).`,
+    formatTypes(true),
+    ['## Messages', internal.map((entry) => formatMessage(entry, document, operations))],
+    ['## Types', formatTypes(false)],
   );
 }

@@ -87,7 +87,22 @@ export function addMaintenanceCommands(program: Command, bound: Bind): void {
     .option('--database-only', 'without a file: prepare the database in DAS_DATABASE_URL after pg_restore')
     .action(bound(async () => (await import('../commands/maintenance/backup.js')).restore));
   addSetupCommand(cluster, bound);
+  addCredentialCommand(cluster, bound);
   addKeyCommands(cluster.command('rotate-keys').description('replace all secrets, or only the keys of gossip'), bound);
+}
+
+function addCredentialCommand(cluster: Command, bound: Bind): void {
+  cluster
+    .command('credential <service>')
+    .summary('issue the credential with which your own program replaces a service')
+    .description(
+      'Issue the credential with which your own program replaces a service of a node. Run it on a machine with the authority, while the cluster runs. See docs/guides/cluster/replace-a-service.md.',
+    )
+    .requiredOption('--out <dir>', 'folder for SERVICE.creds and ca.crt')
+    .option('--node <name>', 'node to which the program belongs', 'node-1')
+    .option('--expires <duration>', 'time after which the credential is invalid, such as 90d (default: never)')
+    .option('--renew', 'replace the files; the earlier credential stays valid until you revoke it')
+    .action(bound(async () => (await import('../commands/access/service-credential.js')).issueServiceCredential));
 }
 
 function addSetupCommand(cluster: Command, bound: Bind): void {

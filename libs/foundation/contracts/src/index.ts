@@ -1,6 +1,7 @@
 export * from './operation.js';
 export * from './bus/messages.js';
 export { type Claim, type MessageAccess, aboutSender, hasRole } from './access/senders.js';
+export { findServiceRole, serviceRoles } from './bus/service-roles.js';
 export { type Permissions, listMessages, listPermissions } from './bus/permissions.js';
 export * from './access/renewal.js';
 export * from './access/scopes.js';

@@ -141,7 +141,7 @@ export const slotHistory = defineOperation(
 );
 export type SlotHistoryReply = z.infer<typeof slotHistory.reply>;
 
-/** Defines the request with which a caller asks a service whether it is ready. */
+/** Asks a service whether it is ready. `reasons` says why it is not, and `startedAt` is in ms since 1970. */
 export const defineHealth = (service: string) =>
   defineNodeOperation(
     service,
@@ -160,7 +160,7 @@ export const defineHealth = (service: string) =>
 /** Number of log lines that each service keeps in memory. */
 export const recentLogLinesMax = 100;
 
-/** Defines the request for the newest lines of the log of a service, oldest first. */
+/** Asks for the newest lines of the log of a service, oldest first. */
 export const defineRecentLog = (service: string) =>
   defineNodeOperation(service, 'recent-log', z.object({}), z.object({ lines: z.array(serviceLogLineSchema) }), {
     to: 'worker',

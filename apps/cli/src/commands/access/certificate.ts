@@ -53,7 +53,7 @@ export async function prepareCertificate(
 }
 
 /** Loads the authority of the client's cluster from this machine, for the named option. @throws UsageError if it is not here. */
-async function loadClusterAuthority(
+export async function loadClusterAuthority(
   { io, options }: Context,
   client: ClusterClient,
   option: string,

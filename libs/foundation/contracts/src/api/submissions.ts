@@ -5,7 +5,7 @@ import { bundleSchema } from '../job.js';
 import { resubmissionRequestSchema } from '../resubmission.js';
 import { idempotencyKeySchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
-import type { OptionField } from '../values/option-text.js';
+import { optionFieldSchema } from '../values/option.js';
 import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { binary, digest, flag, limit, noFields, ofJob, text, wholeNumber } from './fields.js';
@@ -109,7 +109,7 @@ export const listJobOptions = defineApiOperation('jobs.options', {
   scope: 'read',
   private: true,
   request: noFields,
-  reply: z.object({ options: z.array(z.unknown() as z.ZodType<OptionField>) }),
+  reply: z.object({ options: z.array(optionFieldSchema) }),
 });
 
 export const getJobDefaults = defineRoute({

@@ -191,6 +191,7 @@ export const readItems = defineOperation(
   { from: 'worker', claims: ({ job, from }) => ({ runs: job, item: from }) },
 );
 
+/** Lists the blocks of a job's input without their items, in pages. */
 export const listBlocks = defineOperation(
   'store.list-blocks',
   z.object({

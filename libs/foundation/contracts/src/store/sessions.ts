@@ -35,6 +35,7 @@ export const startSession = defineOperation(
 /** Replaces a ticket by a session. Only the first request and its repetitions get the session. */
 export const redeemTicket = defineOperation('store.redeem-ticket', z.object({ ticket: hash, hash }), foundSchema);
 
+/** Finds a session of the dashboard by the hash of its secret. */
 export const findSession = defineOperation('store.find-session', z.object({ hash }), foundSchema);
 
 /** Deletes one session, or all sessions and tickets. */

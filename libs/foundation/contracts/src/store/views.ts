@@ -15,6 +15,7 @@ import { generation, phasesSchema } from './attempt.js';
 
 /* Requests that the API sends on behalf of users. */
 
+/** Returns a job with its counts. `job` is omitted if the ID is unknown. */
 export const getJob = defineOperation(
   'store.get-job',
   z.object({ job: jobIdSchema, withNodeStatistics: z.boolean().optional() }),
@@ -26,6 +27,7 @@ export const getJob = defineOperation(
   { from: 'worker', claims: ({ job }) => ({ ran: job }) },
 );
 
+/** Lists the complete records of the jobs that match all given filters, newest first. */
 export const listJobs = defineOperation(
   'store.list-jobs',
   z.object({
@@ -96,6 +98,7 @@ const listedPartSchema = partViewSchema.extend({
 });
 export type ListedPart = z.infer<typeof listedPartSchema>;
 
+/** Lists the parts of a job, in pages. */
 export const listParts = defineOperation(
   'store.list-parts',
   z.object({
@@ -121,6 +124,7 @@ export const deleteJob = defineOperation(
   }),
 );
 
+/** Cancels a job. A repeated request has no further effect. */
 export const cancelJob = defineOperation(
   'store.cancel-job',
   z.object({

@@ -1,6 +1,21 @@
 import { z } from 'zod';
 import { type OptionField, type OptionMeta, type OptionUnit, optionUnits } from './option-text.js';
 
+/** An {@link OptionField} in a reply. Units, groups and needs are any text, so that a client accepts those of a newer cluster. */
+export const optionFieldSchema = z.object({
+  path: z.string(),
+  flag: z.string(),
+  unit: z.string(),
+  group: z.string(),
+  help: z.string(),
+  fallback: z.string(),
+  placeholder: z.string().optional(),
+  needs: z.string().optional(),
+  bounds: z.array(z.number().nullable()).length(2).optional(),
+  range: z.string().optional(),
+  choices: z.array(z.string()).optional(),
+}) as z.ZodType as z.ZodType<OptionField>;
+
 const declared = new WeakMap<z.ZodType, Omit<OptionField, 'path'>>();
 const apiUnits: Partial<Record<OptionUnit, string>> = { duration: 'ms; ', size: 'bytes; ' };
 

@@ -31,6 +31,7 @@ const hash = (text: string): Buffer => createHash('sha256').update(text).digest(
 /**
  * Lets NATS clients sign in with the token of a loopback cluster. A server with accounts accepts no token. So this port checks the token,
  * signs in with a credential that has all rights, and then only copies bytes. The credential never leaves this process.
+ * The server itself checks a client that has its own credential, so such a client can use the same address.
  */
 export class TokenAuthProxy {
   port = 0;
@@ -80,13 +81,20 @@ export class TokenAuthProxy {
 
   async #signIn(client: Socket, broker: Socket): Promise<boolean> {
     // A client that is offered TLS would refuse the certificate.
-    const { nonce, tls_available: _, ...info } = await readOperation(broker, 'INFO');
+    const { tls_available: _, ...info } = await readOperation(broker, 'INFO');
     client.write(`INFO ${JSON.stringify({ ...info, port: this.port })}\r\n`);
     const { auth_token: token, ...login } = await readOperation(client, 'CONNECT');
-    if (typeof token !== 'string' || !timingSafeEqual(hash(token), hash(this.options.token))) return false;
+    const proof =
+      token === undefined && typeof login['jwt'] === 'string' ? {} : await this.#prove(token, String(info['nonce']));
+    if (proof !== undefined) broker.write(`CONNECT ${JSON.stringify({ ...login, ...proof })}\r\n`);
+    return proof !== undefined;
+  }
+
+  /** Returns the fields that replace the token, or undefined if the token is wrong. */
+  async #prove(token: unknown, nonce: string): Promise<Fields | undefined> {
+    if (typeof token !== 'string' || !timingSafeEqual(hash(token), hash(this.options.token))) return undefined;
     const sign = await (this.#signer ??= createSigner(this.options.authority));
-    broker.write(`CONNECT ${JSON.stringify({ ...login, ...sign(String(nonce)) })}\r\n`);
-    return true;
+    return sign(nonce);
   }
 }
 
