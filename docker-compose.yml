@@ -55,7 +55,7 @@ x-control: &control
     <<: *environment
     # Each of the six services has its own process, and the node restarts one that exits.
     DAS_NODE_PROCESSES: ${DAS_NODE_PROCESSES:-split}
-    DAS_TLS_NAMES: nodes
+    DAS_TLS_NAMES: nodes,${DAS_ADDRESS:-127.0.0.1},${DAS_TLS_NAMES:-localhost}
     # The containers have neither the files nor the programs of a user, so no workspace job could run.
     DAS_INITIAL_CONFIG: sandbox=on ${DAS_INITIAL_CONFIG:-}
     DAS_JAEGER_URL:
@@ -87,7 +87,7 @@ services:
   setup:
     <<: *restricted
     image: das-node
-    build: { context: ., dockerfile: infra/Dockerfile }
+    build: { context: ., dockerfile: infra/Dockerfile, target: das }
     network_mode: none
     command: das cluster setup --out /setup --control node-1,node-2,node-3 --bus bus --database db
     volumes: ['admin:/setup/admin', 'authority:/setup/nodes', 'bus:/setup/bus', 'db-setup:/setup/db']
@@ -96,17 +96,17 @@ services:
   node-1:
     <<: *control
     command: node --env-file=/setup/nodes/node-1.env /usr/local/lib/node_modules/das-node/dist/node.js
-    ports: ['127.0.0.1:8081:8080']
+    ports: ['${DAS_ADDRESS:-127.0.0.1}:8081:8080']
     volumes: ['node-1:/data', 'authority:/setup/nodes', 'admin:/setup/admin:ro']
   node-2:
     <<: *control
     command: node --env-file=/setup/nodes/node-2.env /usr/local/lib/node_modules/das-node/dist/node.js
-    ports: ['127.0.0.1:8082:8080']
+    ports: ['${DAS_ADDRESS:-127.0.0.1}:8082:8080']
     volumes: ['node-2:/data', 'authority:/setup/nodes', 'admin:/setup/admin:ro']
   node-3:
     <<: *control
     command: node --env-file=/setup/nodes/node-3.env /usr/local/lib/node_modules/das-node/dist/node.js
-    ports: ['127.0.0.1:8083:8080']
+    ports: ['${DAS_ADDRESS:-127.0.0.1}:8083:8080']
     volumes: ['node-3:/data', 'authority:/setup/nodes', 'admin:/setup/admin:ro']
 
   # Each `docker compose up` writes a new invitation for workers, which is valid for one hour.
@@ -144,7 +144,7 @@ services:
     network_mode: host
     environment:
       <<: *client
-      DAS_URL: https://127.0.0.1:8081,https://127.0.0.1:8082,https://127.0.0.1:8083
+      DAS_URL: https://${DAS_ADDRESS:-127.0.0.1}:8081,https://${DAS_ADDRESS:-127.0.0.1}:8082,https://${DAS_ADDRESS:-127.0.0.1}:8083
       # `das token create` signs certificates and credentials for NATS with it.
       DAS_AUTHORITY: /setup/nodes/authority.json
     working_dir: /project
@@ -156,13 +156,51 @@ services:
       - credentials:/setup/credentials
     healthcheck: { disable: true }
 
+  # Writes a backup into a folder of the host. It depends on no service, so a nightly run starts and replaces no container.
+  backup:
+    <<: *das
+    profiles: [cli]
+    # Only root can both read the secrets of the user `node` and write to the folder of any user. The owner of the folder gets the file.
+    user: root
+    cap_add: [CHOWN, DAC_OVERRIDE]
+    environment:
+      DAS_HOME: /tmp/home
+      DAS_AUTHORITY: /setup/nodes/authority.json
+      DAS_DATABASE_URL_FILE: /setup/nodes/database-url
+      DAS_TOKEN_FILE: /setup/admin/token
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        file=/backups/${COMPOSE_PROJECT_NAME}-$$(date -u +%FT%H%M%SZ).tar.gz
+        das cluster backup "$$file" "$$@"
+        chown --reference /backups "$$file"
+      - backup
+    volumes:
+      - admin:/setup/admin:ro
+      - authority:/setup/nodes:ro
+      # A folder that Docker creates would belong to root.
+      - { type: bind, source: '${DAS_BACKUPS:-~/das-backups}', target: /backups, bind: { create_host_path: false } }
+    healthcheck: { disable: true }
+
+  # Fills the volumes of a cluster that has never started from the backup on its standard input.
+  restore:
+    <<: *das
+    profiles: [cli]
+    environment: { DAS_HOME: /data/home, DAS_DATABASE_URL_FILE: /setup/nodes/database-url }
+    # The restore reads the file twice, so it needs a copy. `run --rm` deletes that copy with the volume /data.
+    entrypoint: [sh, -ec, 'cat > /data/backup.tar.gz; exec das cluster restore /data/backup.tar.gz --setup /setup']
+    volumes: ['admin:/setup/admin', 'authority:/setup/nodes', 'bus:/setup/bus']
+    depends_on: { db: { condition: service_healthy } }
+    healthcheck: { disable: true }
+
   bus:
     <<: [*restricted, *server]
     image: nats:2-alpine
     command: -c /setup/bus/bus.conf
     # The owner of the files of `setup`.
     user: '1000:1000'
-    ports: ['127.0.0.1:${DAS_BUS_PORT:-4222}:4222']
+    ports: ['${DAS_ADDRESS:-127.0.0.1}:${DAS_BUS_PORT:-4222}:4222']
     volumes: ['bus:/setup/bus:nocopy']
     depends_on: *after-setup
     healthcheck:
@@ -259,7 +297,7 @@ services:
       NATS_URL: tls://bus:4222
       NATS_CREDS: /setup/demo/nats.creds
       ATOMSPACE_URL: ${ATOMSPACE_URL:-http://das-server:40009}
-      DASHBOARD_URL: https://127.0.0.1:8081
+      DASHBOARD_URL: https://${DAS_ADDRESS:-127.0.0.1}:8081
       # The real score takes microseconds, so one node would finish the job before the others have started.
       SCORE_CPU_MS: ${SCORE_CPU_MS:-5}
       THUMBNAIL_WIDTH: 64
@@ -274,7 +312,7 @@ services:
     <<: *server
     image: prom/prometheus:v3.5.0
     profiles: [metrics]
-    volumes: ['./infra/prometheus:/etc/prometheus:ro']
+    volumes: ['./infra/prometheus:/etc/prometheus:ro', 'prometheus:/prometheus']
     ports: ['127.0.0.1:9090:9090']
 
   grafana:
@@ -283,6 +321,7 @@ services:
     profiles: [metrics]
     environment: { GF_AUTH_ANONYMOUS_ENABLED: 'true' }
     volumes:
+      - grafana:/var/lib/grafana
       - ./infra/grafana/provisioning:/etc/grafana/provisioning:ro
       - ./infra/grafana/dashboards:/var/lib/grafana/dashboards:ro
     ports: ['127.0.0.1:3000:3000']
@@ -299,3 +338,5 @@ volumes:
   node-1:
   node-2:
   node-3:
+  prometheus:
+  grafana:

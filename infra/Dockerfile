@@ -13,22 +13,7 @@ RUN npm ci --no-audit --no-fund
 COPY . .
 RUN npm run package -- /package && npm install --global --prefix /installed /package/das-node-*.tgz
 
-# The examples for the demo: the stand-in for a DAS server, and the NestJS application with the packed client.
-FROM build AS build-examples
-# The clone has the packages of the thumbnails only for its tests, so they are moved to the packages that remain.
-RUN npx tsc -p examples/nest-client && npm run package:client -- /package \
-  && npm install --save-prod --omit=dev --no-audit --no-fund @nestjs/config sharp && npm prune --omit=dev --no-audit --no-fund \
-  && mkdir -p node_modules/@das-node/client \
-  && tar -xzf /package/das-node-client-*.tgz -C node_modules/@das-node/client --strip-components 1
-
-FROM node:22-bookworm-slim AS examples
-WORKDIR /examples
-COPY --from=build-examples /clone/node_modules node_modules
-COPY --from=build-examples /clone/examples .
-USER node
-
-# The last stage is the default of `docker build`.
-FROM node:22-bookworm-slim
+FROM node:22-bookworm-slim AS das
 LABEL org.opencontainers.image.title="DAS Node" \
   org.opencontainers.image.description="Runs a script on all your machines" \
   org.opencontainers.image.licenses="Apache-2.0"
@@ -58,3 +43,20 @@ HEALTHCHECK --interval=5s --timeout=10s --start-period=600s --retries=3 CMD ["no
   const ask = (scheme) => require(scheme).get(request, (reply) => process.exit(reply.statusCode === 200 ? 0 : 1)); \
   ask('https').on('error', () => ask('http').on('error', () => process.exit(1)));"]
 CMD ["node", "/usr/local/lib/node_modules/das-node/dist/node.js"]
+
+# The examples for the demo: the stand-in for a DAS server, and the NestJS application with the packed client.
+FROM build AS build-examples
+# The clone has the packages of the thumbnails only for its tests, so they are moved to the packages that remain.
+RUN npx tsc -p examples/nest-client && npm run package:client -- /package \
+  && npm install --save-prod --omit=dev --no-audit --no-fund @nestjs/config sharp && npm prune --omit=dev --no-audit --no-fund \
+  && mkdir -p node_modules/@das-node/client \
+  && tar -xzf /package/das-node-client-*.tgz -C node_modules/@das-node/client --strip-components 1
+
+FROM node:22-bookworm-slim AS examples
+WORKDIR /examples
+COPY --from=build-examples /clone/node_modules node_modules
+COPY --from=build-examples /clone/examples .
+USER node
+
+# The last stage is the default of `docker build`. Compose names its stage, because the classic builder builds all earlier ones.
+FROM das

@@ -17,7 +17,7 @@ const load = (path) =>
   );
 const files = ['docker-compose.yml', 'infra/compose/services.yml'];
 const [compose, separate] = files.map(load);
-const listSources = ({ volumes = [] }) => volumes.map((volume) => volume.split(':')[0]);
+const listSources = ({ volumes = [] }) => volumes.map((volume) => volume.source ?? volume.split(':')[0]);
 const listReaders = (volume) =>
   Object.keys(compose.services).filter((name) => listSources(compose.services[name]).includes(volume));
 
@@ -39,20 +39,25 @@ it('follows the compose specification', () => {
 it('needs no variable, and mounts only volumes and files that exist', () => {
   for (const file of files) assert.doesNotMatch(read(file), /(?<!\$)\$\{\w+(?:\}|:?\?)/);
   for (const source of Object.values(compose.services).flatMap(listSources))
-    assert.ok(source in compose.volumes || existsSync(toUrl(source)), source);
+    assert.ok(source in compose.volumes || source === '~/das-backups' || existsSync(toUrl(source)), source);
 });
 
 it('gives each secret only to the containers that need it', () => {
   const control = ['setup', 'node-1', 'node-2', 'node-3'];
-  assert.deepEqual(listReaders('authority'), [...control, 'das', 'app-setup']);
-  assert.deepEqual(listReaders('admin'), [...control, 'invite', 'das', 'mqtt', 'app-setup']);
-  assert.deepEqual(listReaders('bus'), ['setup', 'bus']);
+  assert.deepEqual(listReaders('authority'), [...control, 'das', 'backup', 'restore', 'app-setup']);
+  assert.deepEqual(listReaders('admin'), [...control, 'invite', 'das', 'backup', 'restore', 'mqtt', 'app-setup']);
+  assert.deepEqual(listReaders('bus'), ['setup', 'restore', 'bus']);
   assert.deepEqual(listReaders('db-setup'), ['setup', 'db']);
   assert.deepEqual(listReaders('invitation'), ['invite', 'worker']);
   assert.deepEqual(listReaders('demo'), ['app-setup', 'app']);
 });
 
-it('publishes ports only on loopback', () => {
+it('keeps the data of Prometheus and Grafana when their containers are replaced', () => {
+  assert.ok(compose.services.prometheus.volumes.includes('prometheus:/prometheus'));
+  assert.ok(compose.services.grafana.volumes.includes('grafana:/var/lib/grafana'));
+});
+
+it('publishes ports only on loopback, unless DAS_ADDRESS is set', () => {
   const services = [compose, separate].flatMap((file) => Object.values(file.services));
   for (const port of services.flatMap(({ ports = [] }) => ports)) assert.match(port, /^127\.0\.0\.1:/);
 });

@@ -24,6 +24,7 @@ x-service: &service
 # These variables take precedence over the file that `setup` writes for node-1.
 x-environment: &environment
   DAS_HEALTH_PORT: 8081
+  DAS_TLS_NAMES: ${DAS_ADDRESS:-127.0.0.1},${DAS_TLS_NAMES:-localhost}
   DAS_INITIAL_CONFIG: sandbox=on ${DAS_INITIAL_CONFIG:-}
   DAS_JAEGER_URL:
   OTEL_TRACES_EXPORTER:
@@ -51,7 +52,7 @@ services:
     image: ${DAS_JOB_SPLITTER_IMAGE:-das-node}
     environment: { <<: *environment, DAS_NODE_SERVICES: job-splitter }
     networks: { default: { aliases: [node-1] } }
-    ports: ['127.0.0.1:8081:8080']
+    ports: ['${DAS_ADDRESS:-127.0.0.1}:8081:8080']
   telemetry:
     <<: *service
     image: ${DAS_TELEMETRY_IMAGE:-das-node}
@@ -89,7 +90,11 @@ services:
     extends: { file: ../../docker-compose.yml, service: jaeger }
   das:
     extends: { file: ../../docker-compose.yml, service: das }
-    environment: { DAS_URL: 'https://127.0.0.1:8081' }
+    environment: { DAS_URL: 'https://${DAS_ADDRESS:-127.0.0.1}:8081' }
+  backup:
+    extends: { file: ../../docker-compose.yml, service: backup }
+  restore:
+    extends: { file: ../../docker-compose.yml, service: restore }
 
 volumes:
   admin:

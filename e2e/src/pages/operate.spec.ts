@@ -24,8 +24,8 @@ describe.each(pages)('%s', (page) => {
       await shell('ADDR=127.0.0.1');
       await followSteps(listSteps(readPage(page)), folder, shell);
     } finally {
-      // team.md starts a second cluster in the folder `drill`.
-      await shell('[ -d drill ] && das --home drill down; das down');
+      // team.md starts a second cluster in the folder `~/drill`.
+      await shell('[ -d ~/drill ] && das --home ~/drill down; das down');
     }
   }, 400_000);
 });

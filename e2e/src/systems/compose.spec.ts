@@ -87,15 +87,15 @@ print(json.dumps(job.gather(job.map(answer, {"cpu_ms": 0}) for answer in answers
   it('prints an address that signs a browser on the host in', async () => {
     const { origin, hash } = new URL(await das('open'));
     const ticket = new URLSearchParams(hash.slice(1)).get('ticket');
-    await engine.run(`${compose} cp node-1:/setup/admin/ca.crt .`);
+    await engine.run(`${compose} cp node-1:/setup/admin/ca.crt ~`);
     await engine.run(
-      `curl -sSf --cacert ca.crt -H 'Origin: ${origin}' ${origin}/v1/session --json '{"ticket":"${ticket}"}'`,
+      `curl -sSf --cacert ~/ca.crt -H 'Origin: ${origin}' ${origin}/v1/session --json '{"ticket":"${ticket}"}'`,
     );
   });
 
   it('serves a NestJS application in the network of the cluster, and one on the host, over REST and NATS', async () => {
     const variables = ['DAS_URL', 'DAS_TOKEN', 'DAS_CA_FILE', 'NATS_URL', 'NATS_CREDS'].map((name) => `-e ${name}`);
-    const run = `docker run -d --name on-host --network host --user 0 -v $PWD:$PWD:ro ${variables.join(' ')}`;
+    const run = `docker run -d --name on-host --network host --user 0 -v $HOME:$HOME:ro ${variables.join(' ')}`;
     const recipe = listCommands(guide, 'Connect a NestJS application');
     await engine.run([...recipe, `${run} das-node-examples node nest-client/dist/main.js`].join('\n'));
     await until('the application listens', async () => (await engine.shell('curl localhost:3000')).code === 0, waitMs);
@@ -106,6 +106,7 @@ print(json.dumps(job.gather(job.map(answer, {"cpu_ms": 0}) for answer in answers
         expect(await engine.run(`curl -sSf localhost:${port}/primes/${id}`)).toBe('{"primes":78498}');
       }
     await engine.run('docker rm --force on-host');
+    expect(await engine.run('git status --porcelain --ignored')).toBe('!! .das/');
   });
 
   it(

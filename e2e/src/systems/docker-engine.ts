@@ -11,6 +11,11 @@ const script = join(repository, 'tools/docker/local-docker.sh');
 /** The build installs and compiles the whole project (ms). */
 const buildMsMax = 1_800_000;
 
+/** The image names its commit. With fixed dates, the same files give the same commit, so a kept engine builds nothing again. */
+const commitAll = `cd "$0"; export GIT_AUTHOR_DATE='@0 +0000' GIT_COMMITTER_DATE='@0 +0000'
+  git init --quiet --initial-branch main; git config user.name test; git config user.email test@example.com
+  git add --all; git commit --quiet --message 'the working tree'`;
+
 /** The stand-in for Jaeger has no OTLP receiver. */
 const zipkin = {
   OTEL_TRACES_EXPORTER: 'zipkin',
@@ -22,7 +27,9 @@ export class DockerEngine {
   readonly #folder = createTestFolder();
   /** A folder that is kept between runs saves the download of all packages. Only one run can use it at a time. */
   readonly #engineFolder = process.env['DAS_TEST_DOCKER_FOLDER'] ?? join(this.#folder, 'engine');
-  /** A copy of the working tree, in which all commands run. */
+  /** The home of the user who runs the commands. */
+  readonly home = this.#folder;
+  /** A repository with one commit of the working tree, in which all commands run. */
   readonly clone = join(this.#folder, 'clone');
   readonly #env = { PATH: process.env['PATH'], HOME: this.#folder, DAS_TEST_RUN: process.env['DAS_TEST_RUN'] };
   #server: { child: ChildProcess; exited: Promise<unknown> } | undefined;
@@ -53,6 +60,7 @@ export class DockerEngine {
     const standIns = process.env['DAS_TEST_STAND_INS']!;
     for (const words of [
       ['sh', '-c', `${copy} | tar -x -C "$0"`, this.clone],
+      ['sh', '-ec', commitAll, this.clone],
       [script, 'build', this.#engineFolder, standIns, this.clone],
     ])
       readOutput(words.join(' '), await startProcess(words, repository, this.#env).ended);

@@ -81,14 +81,30 @@ export function addMaintenanceCommands(program: Command, bound: Bind): void {
     .description('write the jobs, results, files and keys of the cluster to a new .tar.gz file; jobs can keep running')
     .option('--no-secrets', 'omit the token, the authority and the gossip keys')
     .action(bound(async () => (await import('../commands/maintenance/backup.js')).backUp));
+  addRestoreCommand(cluster, bound);
+  addSetupCommand(cluster, bound);
+  addCredentialCommand(cluster, bound);
+  addKeyCommands(cluster.command('rotate-keys').description('replace all secrets, or only the keys of gossip'), bound);
+}
+
+function addRestoreCommand(cluster: Command, bound: Bind): void {
   cluster
     .command('restore [file]')
     .description('fill an empty home and an empty database from a backup')
     .option('--database-only', 'without a file: prepare the database in DAS_DATABASE_URL after pg_restore')
-    .action(bound(async () => (await import('../commands/maintenance/backup.js')).restore));
-  addSetupCommand(cluster, bound);
-  addCredentialCommand(cluster, bound);
-  addKeyCommands(cluster.command('rotate-keys').description('replace all secrets, or only the keys of gossip'), bound);
+    .addOption(
+      new Option(
+        '--trial',
+        'make a copy for a test: it has neither the address nor the alert-webhook of the old cluster, and runs no items',
+      ).conflicts('databaseOnly'),
+    )
+    .addOption(
+      new Option(
+        '--setup <dir>',
+        'put the keys into this folder of `das cluster setup`, which must then run again; Compose does both',
+      ).conflicts(['databaseOnly', 'trial']),
+    )
+    .action(bound(async () => (await import('../commands/maintenance/restore.js')).restore));
 }
 
 function addCredentialCommand(cluster: Command, bound: Bind): void {

@@ -8,3 +8,4 @@ export { ReadyProbe } from './ready-probe.js';
 export { replaceHomeSecrets } from './replace-secrets.js';
 export { setUpDeployment, setUpKubernetes } from './setup/deployment.js';
 export { setUpOwnNats } from './setup/nats-files.js';
+export { adoptRestoredKeys } from './setup/restored-keys.js';

@@ -16,10 +16,26 @@ export const originSchema = z.object({
   migrations: z.array(z.string()).min(1),
 });
 
+const portText = z.string().max(20);
+
+const settingsSchema = z.object({
+  DAS_TLS: z.string().max(20),
+  DAS_TLS_NAMES: z.string(),
+  DAS_GOSSIP_BIND: z.string().max(255),
+  DAS_GOSSIP_PORT: portText,
+  DAS_GRPC_PORT: portText,
+  DAS_HEALTH_PORT: portText,
+  DAS_METRICS_BIND: z.string().max(255),
+  DAS_METRICS_PORT: portText,
+  DAS_OBJECTS_PORT: portText,
+});
+/** The names of the settings whose values a backup keeps. */
+export const keptSettings: readonly string[] = Object.keys(settingsSchema.shape);
+
 /** The options and settings of `das up` with which other machines reach the cluster. None of them is secret or names a file. */
 const reachSchema = z.object({
-  options: z.object({ bind: z.string().regex(/^[\w.:%-]{1,255}$/), relayPort: z.string().max(20) }).partial(),
-  settings: z.object({ DAS_TLS: z.string().max(20), DAS_TLS_NAMES: z.string() }).partial(),
+  options: z.object({ bind: z.string().regex(/^[\w.:%-]{1,255}$/), relayPort: portText }).partial(),
+  settings: settingsSchema.partial(),
   omitted: z.array(z.string().regex(/^\w+$/)).describe('names of the other settings'),
 });
 export type NetworkSettings = z.infer<typeof reachSchema>;

@@ -32,6 +32,8 @@ export interface RestoreOptions extends ToolOptions {
   readonly home: string;
   /** DAS_OBJECTS of the new cluster. */
   readonly storage: string;
+  /** Runs when all tables and files are back, while nodes still refuse the database. If it throws, the restore is undone. */
+  readonly finish?: () => Promise<void>;
 }
 
 /**
@@ -45,6 +47,7 @@ export async function restoreBackup(db: pg.Client, url: string, options: Restore
   const created = new Set<string>();
   try {
     const lost = await unpackAndLoad(db, url, options, created);
+    await options.finish?.();
     await db.query(`drop table ${unfinishedRestore.table}`);
     return { lost };
   } catch (thrown) {
@@ -55,13 +58,16 @@ export async function restoreBackup(db: pg.Client, url: string, options: Restore
   }
 }
 
+/** @throws MaintenanceError with this hint if the database has a table. */
+export async function checkDatabaseIsEmpty(db: pg.Client, hint: string): Promise<void> {
+  const [used] = await listTables(db);
+  if (used !== undefined) throw new MaintenanceError(`the database is in use: it has the table ${used}`, { hint });
+}
+
 /** The mark keeps nodes and a second restore away. pg_restore commits on its own, even after a kill of this process. */
 async function markDatabase(db: pg.Client): Promise<void> {
-  const [used] = await listTables(db);
-  if (used !== undefined)
-    throw new MaintenanceError(`the database is in use: it has the table ${used}`, {
-      hint: 'nothing was restored; set DAS_DATABASE_URL to an empty database, on which no node has started',
-    });
+  const hint = 'nothing was restored; set DAS_DATABASE_URL to an empty database, on which no node has started';
+  await checkDatabaseIsEmpty(db, hint);
   await db.query(`create table ${unfinishedRestore.table} ()`);
 }
 

@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+import { clusterToken } from '@das/contracts';
 import { DasError, getErrorMessage } from '@das/kernel';
 import type pg from 'pg';
 import { DatabaseClient } from '../database/database-client.js';
@@ -89,6 +91,13 @@ export async function listOuterObjects(db: pg.Client) {
 /** Returns the number of jobs in the database, including ended ones. */
 export async function countStoredJobs(db: pg.Client): Promise<number> {
   return (await db.query<{ jobs: number }>('select count(*)::int as jobs from jobs')).rows[0]!.jobs;
+}
+
+/** Returns true if the nodes of this database have last started with this token. */
+export async function isClusterToken(db: pg.Client, token: string): Promise<boolean> {
+  // The store keeps the hash of the hash that the nodes send.
+  const statement = 'select from tokens where id = $1 and hash = sha256($2)';
+  return (await db.query(statement, [clusterToken.id, createHash('sha256').update(token).digest()])).rowCount === 1;
 }
 
 /** Records the time of the last backup, for `das doctor`. */

@@ -54,3 +54,8 @@ export async function keepExpiredJobs(db: pg.Client): Promise<{ jobs: number; fr
   await db.query(`update policies set value = $1 where name = 'job-retention'`, [to]);
   return { jobs, from, to };
 }
+
+/** Removes the policy `alert-webhook`, so that a copy of a cluster alerts nobody. */
+export async function forgetAlertWebhook(db: pg.Client): Promise<void> {
+  await db.query(`delete from policies where name = 'alert-webhook'`);
+}

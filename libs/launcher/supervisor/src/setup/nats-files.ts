@@ -5,12 +5,15 @@ import { basename, join } from 'node:path';
 import type { Authority } from '@das/authority';
 import { listPermissions } from '@das/contracts';
 import { ensureAuthority } from '@das/cluster-home';
+import { ignoreMissing } from '@das/kernel';
 import { type Env, StartError, computePin, replaceFile } from '@das/platform/basics';
 import { requiredNatsSettings } from '@das/embedded-servers';
 import { readIfPresent, toName, updateFile } from './files.js';
 
 const text = JSON.stringify;
 const routePort = 6222;
+/** A restore leaves an empty file in this subfolder for each key that NATS must refuse. */
+export const revokedFolder = 'revoked';
 
 /** The place and time of a setup. */
 interface NatsSetup {
@@ -72,7 +75,8 @@ async function writeConfiguration(setup: NatsSetup, name: string, own: readonly 
     keyFile: identityFile,
     certificateFile: identityFile,
   };
-  const configuration = `${[stamp, ...settings, await renderNatsAccess(authority, paths)].join('\n')}\n`;
+  const revoked = await readdir(join(folder, revokedFolder)).catch(ignoreMissing);
+  const configuration = `${[stamp, ...settings, await renderNatsAccess(authority, paths, revoked)].join('\n')}\n`;
   await replaceFile(file, configuration);
   return configuration;
 }

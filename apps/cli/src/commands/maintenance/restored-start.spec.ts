@@ -1,7 +1,7 @@
 import { createContext } from '../../context.js';
 import { describeNewAddress } from '../../core/saved-start.js';
 import type { ProcessIo } from '../../process-io.js';
-import { selectNetworkSettings, suggestStart } from './backup.js';
+import { omitForeignAddresses, selectNetworkSettings, suggestStart } from './restored-start.js';
 
 async function suggest(bind: string) {
   const notes: string[] = [];
@@ -20,6 +20,12 @@ it('names the complete start of a restored cluster, and the settings that the ba
 
 it('names the steps for other machines if this one lacks the old address', async () => {
   expect((await suggest('203.0.113.9')).step).toMatch(/old address 203.0.113.9.*--bind ADDR`.*das join NEW_URL/);
+});
+
+it('keeps the ports, and those addresses that the new machine has', async () => {
+  const kept = { DAS_METRICS_PORT: '9464', DAS_OBJECTS_PORT: '8500', DAS_METRICS_BIND: '0.0.0.0' };
+  const reach = selectNetworkSettings({ options: {}, settings: { ...kept, DAS_GOSSIP_BIND: '203.0.113.9' } });
+  expect(await omitForeignAddresses(reach)).toEqual({ options: {}, settings: kept, omitted: ['DAS_GOSSIP_BIND'] });
 });
 
 it('reports a new address only if the old one stops working', () => {
