@@ -1,5 +1,6 @@
-// `node tools/programs/lock.mjs` pins the newest builds of recipes.mjs in libs/launcher/binary-installer/lock.json. It needs the build, micromamba, readelf,
-// gpgv, xz and Debian's keyring. An architecture lacks the programs that the repositories do not offer for it.
+// `node tools/programs/lock.mjs [NAME…]` pins the newest builds of all or some recipes.mjs in libs/launcher/binary-installer/lock.json.
+// It needs the build, micromamba, readelf, gpgv, xz and Debian's keyring.
+// An architecture lacks the programs that the repositories do not offer for it.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -76,11 +77,13 @@ async function createPin(name, arch, { conda, debian, omit, ...recipe }) {
   return { id: `${name.replace(/-\d+$/, '')}-${version}-${arch}-${digest}`, ...pin };
 }
 
-const lock = {};
+const file = join(root, 'libs/launcher/binary-installer/lock.json');
+const names = process.argv.slice(2);
+const lock = names.length === 0 ? {} : JSON.parse(readFileSync(file, 'utf8'));
 try {
   for (const arch of Object.keys(architectures))
-    for (const [name, recipe] of Object.entries(recipes))
-      await createPin(name, arch, recipe).then(
+    for (const name of names.length === 0 ? Object.keys(recipes) : names)
+      await createPin(name, arch, recipes[name]).then(
         (pin) => console.log(((lock[arch] ??= {})[name] = pin).id),
         (error) => {
           if (arch === 'x64') throw error;
@@ -90,6 +93,5 @@ try {
 } finally {
   rmSync(work, { recursive: true });
 }
-const file = join(root, 'libs/launcher/binary-installer/lock.json');
 writeFileSync(file, JSON.stringify(lock, undefined, 2));
 execFileSync('npx', ['oxfmt', file], { cwd: root });

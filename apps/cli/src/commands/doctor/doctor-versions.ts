@@ -40,11 +40,14 @@ export function checkNatsVersion(version: string): Finding[] {
   return [{ level: 'warning', what: 'advisory', message }];
 }
 
-/** Checks the NATS servers that other machines can reach. `urls` are separated by commas. */
-export async function checkNatsServers(urls: string, clock: Clock): Promise<Finding[]> {
+/**
+ * Checks the NATS servers that other machines can reach. `urls` are separated by commas. With `isOpen`, they also reach a server whose URL
+ * has a loopback address, because it listens on all addresses or behind a relay.
+ */
+export async function checkNatsServers(urls: string, clock: Clock, isOpen = false): Promise<Finding[]> {
   const servers = urls.split(',').flatMap((url) => (/^(nats|tls):/.test(url) && URL.canParse(url) ? new URL(url) : []));
   const replies = servers
-    .filter(({ hostname }) => !isLoopback(hostname))
+    .filter(({ hostname }) => isOpen || !isLoopback(hostname))
     .map(({ hostname, port }) => readNatsInfo(hostname.replace(/^\[|\]$/g, ''), Number(port || 4222), clock));
   const versions = (await Promise.all(replies)).flatMap(
     (info) => /^\d+\.\d+\.\d+/.exec(String(info?.version))?.[0] ?? [],

@@ -4,6 +4,7 @@ import { readState, resolveEndpoint } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
 import { isPortFree, readServerRecord } from '@das/embedded-servers';
 import { CliClient } from '../../client/cli-client.js';
+import { checkNatsServers } from '../../commands/doctor/doctor-versions.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import { trustLines } from './access-lines.js';
 import {
@@ -37,6 +38,7 @@ export async function printCluster(
   const isComplete = !state?.omittedServices?.length;
   await warnOfSandboxes(context, home, nodes, !isJoined && isComplete);
   await warnOfNoexec(context, home);
+  if (!isJoined && isReachable(context.options)) await warnOfOldNats(context, state?.nats?.url ?? '');
   noteOmittedServices(context, home, state);
   const { command, text } = isJoined ? {} : await inviteMachines(context, home, isComplete);
   const servers = isJoined || !isComplete ? [] : await inviteServers(context, home);
@@ -61,6 +63,11 @@ export async function printCluster(
     nodes: nodes.map(({ name, rest }) => ({ name, rest })),
   };
   await context.print(value, lines.join('\n'));
+}
+
+/** The nats-server of the system takes precedence over the one that `das` downloads, and can be much older. */
+async function warnOfOldNats({ clock, warn }: Context, urls: string): Promise<void> {
+  for (const { message } of await checkNatsServers(urls, clock, true)) warn(message);
 }
 
 const openHome = async ({ io, clock }: Context, home: string): Promise<CliClient> =>
