@@ -229,6 +229,7 @@ export const table = {
   },
   git: { programs: ['git'], apt: ['git'] },
   curl: { programs: ['curl'], apt: ['curl'] },
+  pgbouncer: { programs: ['pgbouncer'], apt: ['pgbouncer'] },
   psql: { programs: ['psql'], apt: ['postgresql-client'] },
   sqlite: { programs: ['sqlite3'], apt: ['sqlite3'] },
   'cpython-tests': { paths: ['/usr/lib/python3.11/test/test_os.py'], apt: ['libpython3.11-testsuite'] },

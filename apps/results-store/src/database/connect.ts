@@ -17,6 +17,7 @@ import type { StoreConfig } from '../config.js';
 import { entities } from '../entities.js';
 import { getErrorCode } from './database.service.js';
 import { checkMigrations, checkNoRestore } from './migration-checks.js';
+import { checkSessionIsDirect, explainRefusedSettings } from './pooler-checks.js';
 import { PrimaryPool } from './primary-pool.js';
 
 /** Maximum duration of one statement in milliseconds, including the time that it waits for locks. */
@@ -97,13 +98,15 @@ export async function connectDatabase(
     const dataSource = createDataSource(pool, log);
     try {
       if (pool instanceof PrimaryPool) await pool.findPrimary();
+      await checkSessionIsDirect(pool);
       await dataSource.initialize();
       await migrate(dataSource);
       if (pool instanceof PrimaryPool) await followFile(pool, config);
       return { dataSource, pool };
     } catch (thrown) {
       await (dataSource.isInitialized ? dataSource.destroy() : endPool(pool)).catch(() => undefined);
-      if (thrown instanceof StartError) throw thrown;
+      const final = thrown instanceof StartError ? thrown : explainRefusedSettings(thrown);
+      if (final) throw final;
       const error = createStartError(config, thrown);
       if (!canRetry(thrown) || !(await wait(error.message))) throw error;
     }
