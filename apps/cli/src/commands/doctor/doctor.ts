@@ -5,7 +5,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { NoClusterError } from '@das/api-client';
 import { type Finding, api, serverRecordName } from '@das/contracts';
-import { findSupervisor, readHomeRecord, readState, resolveHome, resolveOwnHome } from '@das/cluster-home';
+import {
+  findGivenUrl,
+  findSupervisor,
+  readHomeRecord,
+  readState,
+  resolveHome,
+  resolveOwnHome,
+} from '@das/cluster-home';
 import { getErrorMessage, startLimitMs, succeeds } from '@das/kernel';
 import { installCommand, listProgramFolders } from '@das/platform/basics';
 import { findServerPrograms } from '@das/replication/check';
@@ -41,7 +48,7 @@ export async function runDoctor(given: Context<GlobalOptions & { readonly instal
     ...checkOpenFiles(await readFile('/proc/self/limits', 'utf8').catch(() => '')),
     ...checkProxy(context.io.env),
     ...(await describePythonClient()),
-    ...(await checkMachine(context, !mqttUrl)),
+    ...(await checkMachine(context, !mqttUrl, await isOnlyClient(context, home.state))),
     ...(mqttUrl ? [await checkMqtt(context, mqttUrl)] : []),
     ...(await checkNatsServers(usedUrl, context.clock)),
     ...home.findings,
@@ -53,6 +60,14 @@ export async function runDoctor(given: Context<GlobalOptions & { readonly instal
     findings.map(({ level, what, message }) => `${marks[level]}  ${what}: ${message}`).join('\n'),
   );
   if (findings.some(({ level }) => level === 'fault')) throw new ExitError(exitCodes.failed);
+}
+
+/** Returns true if the commands of this machine use a cluster at a given address, and no node is set up here. */
+async function isOnlyClient({ options, io }: Context, state: LocalState): Promise<boolean> {
+  if (findGivenUrl(options, io.env) === undefined || state !== undefined) return false;
+  const home = resolveOwnHome(options, io);
+  const record = home === undefined ? undefined : await readHomeRecord(home);
+  return (record?.up ?? record?.join) === undefined;
 }
 
 async function findStartCommand(home: string | undefined): Promise<'up' | 'join' | 'server'> {
@@ -70,12 +85,13 @@ async function installPrograms(context: Context): Promise<void> {
 }
 
 /** Checks the programs of a node. If some are missing, the last finding is the command that installs them. */
-async function checkMachine(context: Context, usesNats: boolean): Promise<Finding[]> {
+async function checkMachine(context: Context, usesNats: boolean, isClient: boolean): Promise<Finding[]> {
   const { options, io } = context;
   const unsupported = describeUnsupportedSystem();
   if (unsupported) return [{ level: 'ok', what: 'system', message: unsupported.message }];
   const home = resolveOwnHome(options, io);
-  const command = await findStartCommand(home);
+  // Like a machine that joins, a client needs neither NATS nor Postgres.
+  const command = isClient ? 'join' : await findStartCommand(home);
   const isServer = command === 'server';
   const checks = [
     runCheck('machine', () => checkRestrictions(context, home)),
