@@ -37,6 +37,9 @@ const clientConfig = z.object({
     'A line that the shell of an SSH host runs first, such as `conda activate ml`. `das` remembers it for the hosts that the command names.',
   ).meta({ topic: 'install', isSaved: false }),
   DAS_SSH_IDLE_MS: textSetting('Time for which an idle host waits for a new connection.').meta({ isSaved: false }),
+  DAS_PRINT_LOG: textSetting(
+    'With `on`, `das join` also prints the log of its node on the standard output, where Docker and Kubernetes collect it. Default: `off`.',
+  ).meta({ isSaved: false }),
   DAS_SERVER_BIN: textSetting('The only folder in which `das` looks for the programs of a server machine.').meta({
     isPath: true,
   }),

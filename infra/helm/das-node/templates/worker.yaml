@@ -31,6 +31,7 @@ spec:
             - name: DAS_LABELS
               value: "temporary=kubernetes{{ range $key, $value := .Values.worker.labels }},{{ $key }}={{ $value }}{{ end }}"
             - {name: DAS_HEALTH_PORT, value: "8081"}
+            - {name: DAS_PRINT_LOG, value: "on"}
             {{- range .Values.worker.env }}
             - {{ toJson . }}
             {{- end }}

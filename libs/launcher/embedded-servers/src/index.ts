@@ -29,7 +29,7 @@ export {
 export { type PostgresServer, startPostgres } from './postgres/postgres.js';
 export { createServerSettings, loginSeconds, nodeRole, superuser } from './postgres/settings.js';
 export { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
-export { openLog, readLastLine, rotateLog } from './processes/log-file.js';
+export { followLog, openLog, readLastLine, rotateLog } from './processes/log-file.js';
 export { findStablePort, freePort, isPortFree, listenOnce } from './processes/ports.js';
 export { createServerEnvironment } from './processes/server-environment.js';
 export { type ReapedServer, ServerReaper } from './processes/server-reaper.js';

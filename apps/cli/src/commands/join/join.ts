@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import {
   type JoinedCluster,
   findSupervisor,
@@ -7,9 +8,10 @@ import {
   resolveHomes,
   signalProcess,
 } from '@das/cluster-home';
-import { readSecretSetting } from '@das/platform/basics';
-import { readServerRecord } from '@das/embedded-servers';
+import { loadConfig, readSecretSetting } from '@das/platform/basics';
+import { followLog, readServerRecord } from '@das/embedded-servers';
 import { JoinedNode, startCluster } from '@das/supervisor';
+import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { findMountWarning } from '../../output/cluster/mount-warning.js';
 import { hasSlots } from '../../output/cluster/start-warnings.js';
@@ -25,6 +27,8 @@ import { type NodeLifetimePlan, planNodeLifetime, withAllocationHome } from './a
 import { enrolOrReuseCredential, readJoinedCluster } from './enrol.js';
 import { parseJoinUrl, readInvitation } from './invitation.js';
 import { joinAsServer } from './join-server.js';
+
+const joinConfig = z.object({ DAS_PRINT_LOG: z.enum(['on', 'off']).default('off') });
 
 /** `das join [URL [INVITATION]]`: runs a node of an existing cluster on this machine. */
 export const joinCluster = (given: Context<StartOptions>, url: string, all: readonly string[]): Promise<void> =>
@@ -95,8 +99,16 @@ async function serveJoinedNode(
       nodeEnv: () => stay.env,
       signal,
     });
-  await serve(context, 'join', start, stay.stopAt);
+  const stopPrinting =
+    loadConfig(joinConfig, io.env).DAS_PRINT_LOG === 'on'
+      ? printLog(context, join(home, 'log', `${joined.name}.log`))
+      : undefined;
+  await serve(context, 'join', start, stay.stopAt).finally(stopPrinting);
 }
+
+/** A closed output must not stop the node, and the file still has the lines. */
+const printLog = ({ io, clock }: Context, file: string) =>
+  followLog(file, clock, (lines) => void io.out(lines).catch(() => undefined));
 
 /**
  * `das join URL` without an invitation: saves the new address of the cluster. Returns true if a supervisor runs the node already.

@@ -1,7 +1,8 @@
-import { closeSync, statSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
+import { appendFileSync, closeSync, statSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import { readLastLine, openLog } from './log-file.js';
+import { followLog, readLastLine, openLog } from './log-file.js';
 
 describe('log files', () => {
   let folder: string;
@@ -13,6 +14,21 @@ describe('log files', () => {
     const file = join(folder, 'log', 'a.log');
     closeSync(openLog(file));
     expect(statSync(file).mode & 0o777).toBe(0o600);
+  });
+
+  it('are followed in whole lines, also after a rotation and until the end', () => {
+    const file = join(folder, 'a.log');
+    const clock = new FakeClock();
+    const written: string[] = [];
+    writeFileSync(file, 'of an earlier start\n');
+    const stop = followLog(file, clock, (lines) => written.push(lines));
+    for (const text of ['one\ntw', 'o\n']) {
+      appendFileSync(file, text);
+      clock.advance(1_000);
+    }
+    writeFileSync(file, 'three\n');
+    stop();
+    expect(written).toEqual(['one\n', 'two\n', 'three\n']);
   });
 
   it('are appended to', () => {

@@ -11,10 +11,12 @@ import {
 } from 'node:fs';
 import { copyFile, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import type { Cancel, Clock } from '@das/kernel';
 
 /** Maximum size of a log (bytes). A larger log is moved to a file with the suffix `.1`, which replaces the previous file with that name. */
 const logBytesMax = 16 * 1024 * 1024;
 const tailBytes = 8 * 1024;
+const followEveryMs = 250;
 
 /** Opens a log to which a child process will append its output. The caller must close the descriptor. */
 export function openLog(file: string): number {
@@ -64,6 +66,27 @@ export function readLastLine(file: string, start = ''): string | undefined {
     .split('\n')
     .filter((line) => line.trim() !== '' && line.startsWith(start))
     .at(-1);
+}
+
+/** Passes the complete lines that a log gains from now on to `write`, until the result is called. That call passes the last ones. */
+export function followLog(file: string, clock: Clock, write: (lines: string) => void): Cancel {
+  const readSize = (): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  let position = readSize();
+  const copy = (): void => {
+    const size = readSize();
+    // The log was rotated.
+    if (size < position) position = 0;
+    if (size === position) return;
+    const gained = readFrom(file, position);
+    const bytes = gained.lastIndexOf('\n') + 1;
+    position += bytes;
+    if (bytes > 0) write(gained.toString('utf8', 0, bytes));
+  };
+  const cancel = clock.callEvery(followEveryMs, copy);
+  return () => {
+    cancel();
+    copy();
+  };
 }
 
 function readFrom(file: string, from: number): Buffer {
