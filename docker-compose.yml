@@ -129,8 +129,14 @@ services:
 
   worker:
     <<: *node
-    command: das join https://nodes:8080 --invitation-file /setup/worker/invitation --bind 0.0.0.0
-    environment: { <<: *environment, DAS_HEALTH_PORT: 8081 }
+    # A replaced container keeps the volume /data. It must also keep its name, or the old name would stay in the list of nodes.
+    command:
+      - sh
+      - -ec
+      - |
+        [ -e /data/credentials ] || set -- --name "worker-$$HOSTNAME"
+        exec das join https://nodes:8080 --invitation-file /setup/worker/invitation --bind 0.0.0.0 "$$@"
+    environment: { <<: *environment, DAS_HEALTH_PORT: 8081, DAS_PRINT_LOG: 'on' }
     volumes: ['invitation:/setup/worker:ro']
     deploy: { replicas: '${DAS_WORKERS:-1}' }
     depends_on: { invite: { condition: service_completed_successfully } }
@@ -145,6 +151,8 @@ services:
     environment:
       <<: *client
       DAS_URL: https://${DAS_ADDRESS:-127.0.0.1}:8081,https://${DAS_ADDRESS:-127.0.0.1}:8082,https://${DAS_ADDRESS:-127.0.0.1}:8083
+      # It runs no items, so `das doctor` checks no sandbox.
+      DAS_SLOTS: 0
       # `das token create` signs certificates and credentials for NATS with it.
       DAS_AUTHORITY: /setup/nodes/authority.json
     working_dir: /project
@@ -172,7 +180,7 @@ services:
       - sh
       - -ec
       - |
-        file=/backups/${COMPOSE_PROJECT_NAME}-$$(date -u +%FT%H%M%SZ).tar.gz
+        file=/backups/${COMPOSE_PROJECT_NAME:-das}-$$(date -u +%FT%H%M%SZ).tar.gz
         das cluster backup "$$file" "$$@"
         chown --reference /backups "$$file"
       - backup

@@ -3,6 +3,11 @@
 #   docker compose -f infra/compose/services.yml run --rm das status
 name: das-services
 
+x-after-servers: &after-servers
+  setup: { condition: service_completed_successfully, restart: true }
+  bus: { condition: service_healthy }
+  db: { condition: service_healthy }
+
 x-service: &service
   command: node --env-file=/setup/nodes/node-1.env /usr/local/lib/node_modules/das-node/dist/node.js
   init: true
@@ -16,10 +21,8 @@ x-service: &service
   pids_limit: 2048
   stop_grace_period: 30s
   volumes: ['authority:/setup/nodes', 'admin:/setup/admin:ro']
-  depends_on:
-    setup: { condition: service_completed_successfully, restart: true }
-    bus: { condition: service_healthy }
-    db: { condition: service_healthy }
+  # Compose stops the stores last, so they record that the others have left. Otherwise these would count as failed.
+  depends_on: { <<: *after-servers, results-store: { condition: service_healthy } }
 
 # These variables take precedence over the file that `setup` writes for node-1.
 x-environment: &environment
@@ -31,11 +34,15 @@ x-environment: &environment
   OTEL_EXPORTER_OTLP_TRACES_ENDPOINT:
   OTEL_EXPORTER_ZIPKIN_ENDPOINT:
 
-# Each replica needs a name of its own. Without DAS_NODE, it takes the host name of its container.
 x-replica: &replica
   <<: *environment
-  DAS_NODE: ''
   DAS_REST_URL: ''
+
+# Each replica needs a name of its own, which consists of its service and the host name of its container.
+x-replica-command: &replica-command
+  - sh
+  - -c
+  - DAS_NODE=$$DAS_NODE_SERVICES-$$HOSTNAME exec node --env-file=/setup/nodes/node-1.env /usr/local/lib/node_modules/das-node/dist/node.js
 
 services:
   # These four services together form the node with the name node-1.
@@ -68,10 +75,13 @@ services:
   results-store:
     <<: *service
     image: ${DAS_RESULTS_STORE_IMAGE:-das-node}
+    command: *replica-command
     environment: { <<: *replica, DAS_NODE_SERVICES: results-store }
+    depends_on: *after-servers
   executor:
     <<: *service
     image: ${DAS_EXECUTOR_IMAGE:-das-node}
+    command: *replica-command
     environment:
       <<: *replica
       DAS_NODE_SERVICES: executor

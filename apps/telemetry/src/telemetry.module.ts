@@ -3,6 +3,7 @@ import { NODE_ID } from '@das/platform';
 import { Module } from '@nestjs/common';
 import { AlertMonitorService } from './alerts/alert-monitor.service.js';
 import { ClusterChecksService } from './alerts/cluster-checks.service.js';
+import { FormerNodesService } from './alerts/former-nodes.service.js';
 import { CollectorService } from './collector.service.js';
 import { TelemetrySettings } from './config.js';
 import { TelemetryView } from './core/view.js';
@@ -26,6 +27,7 @@ const createView = (node: NodeId, settings: TelemetrySettings): TelemetryView =>
     AlertMonitorService,
     CollectorService,
     ClusterChecksService,
+    FormerNodesService,
     JobTracerService,
   ],
 })

@@ -66,6 +66,11 @@ print(json.dumps(job.gather(job.map(answer, {"cpu_ms": 0}) for answer in answers
 
   it('has the same commands in the guide', () => expect(listCommands(guide, 'Run the demo')).toEqual([start, ask]));
 
+  it('passes `das doctor`, and shows the log of the worker under its name', async () => {
+    await das('doctor');
+    expect(await engine.run(`${compose} logs worker`)).toMatch(/"node":"worker-\w+".*executor is up/);
+  });
+
   it('takes a query, but neither code nor an address', async () => {
     const post = (form: string) => engine.run(`curl -s -w ' %{http_code}' localhost:3001/ranking -d '${form}'`);
     expect(await post('query=(A $b)&url=http://db:5432')).toMatch(/the only field is query.* 400$/);
@@ -207,7 +212,7 @@ describe('the shop of the guides to NestJS', () => {
 describe('the separate services', () => {
   const [start = '', status = ''] = listCommands(guide, 'Give each service its own container');
   const compose = 'docker compose -f infra/compose/services.yml';
-  const { das, readJob } = useCluster(compose);
+  const { das, readJob, listNodes } = useCluster(compose);
   const waitForStatus = (...patterns: RegExp[]) =>
     until(
       `the status has ${patterns.join(', ')}`,
@@ -227,7 +232,7 @@ describe('the separate services', () => {
   afterAll(() => engine.run(`${compose} down --volumes --timeout 1`));
 
   it('run a job with the image of the executor, while one of two stores is killed', async () => {
-    await waitForStatus(/^results-store +2 +0 /m, /^executor +2 +0 /m, /^election +1 +0 +node-1$/m);
+    await waitForStatus(/^results-store +2 +0 +results-store-\w+, /m, /^executor +2 +0 /m, /^election +1 +0 +node-1$/m);
     const output = das(`run --range 0:200 --command 'sleep 1; only-here {}'`);
     await until(
       'results are stored',
@@ -240,4 +245,19 @@ describe('the separate services', () => {
     expect(`${await output}\n`).toBe(lines(200, (n) => n));
     await waitForStatus(/^results-store +1 +1 .*; lost on /m);
   });
+
+  it(
+    'show no failure after the lost store is removed, and all containers are replaced',
+    async () => {
+      const [, lost] = /run `das (node remove \S+)`/.exec(await engine.run(status))!;
+      await das(lost!);
+      await engine.run(`${start} --force-recreate`);
+      await engine.run(`${compose} down`);
+      await engine.run(start);
+      await waitForStatus(/^results-store +2 +0 /m, /^executor +2 +0 /m);
+      expect((await listNodes()).nodes.filter(({ state }) => state === 'dead')).toEqual([]);
+      await das('doctor');
+    },
+    waitMs,
+  );
 });

@@ -140,6 +140,11 @@ export class Activity {
       this.#nodes.set(node, { seenAt: now, availableAt: 0, attempts: undefined, state: 'available', loss: '' });
   }
 
+  /** Forgets a node that nobody expects back, which ends its alert. */
+  forget(node: NodeId): void {
+    this.#nodes.delete(node);
+  }
+
   /** Forgets all nodes and changes. */
   clear(): void {
     this.#nodes.clear();

@@ -64,6 +64,13 @@ describe('das status', () => {
     expect((await stub.das(['status'])).out).toContain('far: run `das status` on that machine');
   });
 
+  it('names the removal of a dead replica, which has no machine of its own', async () => {
+    replyWithNode({ name: 'executor-3f2a', state: 'dead', slots: 4, services: ['executor'] });
+    const { out } = await stub.das(['status']);
+    expect(out).toContain('if it was replaced, run `das node remove executor-3f2a`');
+    expect(out).not.toContain('on that machine');
+  });
+
   it('says that commits wait, without asking for the jobs', async () => {
     reply('/v1/survival', { survives: false, commitsWait: true, reasons: ['no standby'], primary: 'm1', standbys: [] });
     expect(await stub.das(['status'])).toMatchObject({

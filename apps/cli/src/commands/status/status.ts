@@ -87,11 +87,20 @@ function describeServices(nodes: ClusterState['nodes']): Promise<string[]> {
   );
 }
 
-/** Only the machine of a dead node knows the cause. */
+/** Only the machine of a dead node knows the cause. A replica of a service has no machine of its own, and its successor has another name. */
 function suggestForDead(nodes: ClusterView['nodes']): string[] {
-  const dead = nodes.flatMap(({ name, state }) => (state === 'dead' ? name : []));
-  if (dead.length === 0) return [];
-  return [`${formatList(dead)}: run \`das status\` on ${dead.length === 1 ? 'that' : 'each'} machine to see the cause`];
+  const isReplica = ({ services = [] }: ClusterView['nodes'][number]): boolean =>
+    services.length > 0 && !services.includes('membership');
+  const dead = nodes.filter(({ state }) => state === 'dead');
+  const machines = dead.flatMap((node) => (isReplica(node) ? [] : node.name));
+  const replicas = dead.flatMap((node) => (isReplica(node) ? node.name : []));
+  const where = machines.length === 1 ? 'that' : 'each';
+  return [
+    ...(machines.length > 0
+      ? [`${formatList(machines)}: run \`das status\` on ${where} machine to see the cause`]
+      : []),
+    ...replicas.map((name) => `${name}: start this replica again; if it was replaced, run \`das node remove ${name}\``),
+  ];
 }
 
 function formatCluster({ nodes, summary, caller, leader, survival, jobs }: ClusterView): string[] {
