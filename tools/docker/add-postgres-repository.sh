@@ -1,8 +1,9 @@
 #!/bin/sh
-# Takes the place of the script that adds the package repository of Postgres. It installs Debian's client, and an empty package
-# that provides the names of the newer ones. So the Dockerfile runs unchanged, but the pg_dump of such an image has version 15.
+# Takes the place of the script that adds the package repository of Postgres. It links the programs for backups that build-stand-ins.sh
+# has installed, and installs an empty package that provides the names of the clients. So the Dockerfile runs unchanged.
 set -eu
-apt-get install -y --no-install-recommends postgresql-client
+mkdir -p /usr/lib/postgresql/17/bin
+ln -s /opt/postgres/bin/pg_dump /opt/postgres/bin/pg_restore /usr/lib/postgresql/17/bin
 mkdir -p /tmp/stand-in/DEBIAN
 cat >/tmp/stand-in/DEBIAN/control <<END
 Package: postgresql-client-stand-in

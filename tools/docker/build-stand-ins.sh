@@ -44,6 +44,7 @@ build_node() {
   script=/usr/share/postgresql-common/pgdg/apt.postgresql.org.sh
   chroot "$root" dpkg-divert --local --no-rename $script
   install -D "$here/add-postgres-repository.sh" "$root$script"
+  micromamba create --yes --quiet --always-copy --channel conda-forge --prefix "$root/opt/postgres" --relocate-prefix /opt/postgres postgresql=17
 }
 
 build_servers() {

@@ -57,7 +57,7 @@ export const programEnv = {
   DAS_TEST_DOWNLOADS: chooseFolder('downloads'),
   DAS_TEST_BARE_DEBIAN: chooseFolder('bare-debian'),
   DAS_TEST_SYSTEMS: chooseFolder('systems'),
-  DAS_TEST_STAND_INS: chooseFolder('stand-ins'),
+  DAS_TEST_STAND_INS: chooseFolder('stand-ins-2'),
   DAS_TEST_NEST_PROJECT: chooseFolder('nest-project-2'),
   DAS_TEST_BUNDLER_PROJECTS: chooseFolder('bundler-projects'),
   DAS_TEST_OLDEST_RELEASE: chooseFolder(`release-${oldestRelease.version}`),

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { readHomeRecord, readState } from '@das/cluster-home';
+import { readHomeRecord, readState, resolveHomes } from '@das/cluster-home';
 import { findNatsServer } from '@das/embedded-servers';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
@@ -63,7 +63,10 @@ it('lets a worker node print its log', async () => {
     worker.child.kill();
   }
   const { stdout } = await worker.ended;
-  const log = readFileSync(join(folder, 'worker/log/printer.log'), 'utf8');
+  const log = readFileSync(
+    join(resolveHomes({ home: 'worker' }, { cwd: folder, env: {} }).join, 'log/printer.log'),
+    'utf8',
+  );
   expect(log).toContain('executor is up');
   expect(stdout.match(/^\{.*/gm)).toEqual(log.match(/^\{.*/gm));
 });

@@ -69,126 +69,128 @@ async function runEcho(): Promise<string> {
 
 const jobs = { handled: '', unhandled: '', unfinished: '' };
 
-beforeAll(async () => {
-  await writeFiles(engine.home, files);
-  await run('ip address add 192.0.2.10/32 dev lo; ln -s $PWD ~/das-node');
-  await run(readBlock('Start the cluster'));
-}, waitMs);
-afterAll(() => run('docker rm --force gate; docker compose down --volumes --timeout 1'), waitMs);
+describe('a server', () => {
+  beforeAll(async () => {
+    await writeFiles(engine.home, files);
+    await run('ip address add 192.0.2.10/32 dev lo; ln -s $PWD ~/das-node');
+    await run(readBlock('Start the cluster'));
+  }, waitMs);
+  afterAll(() => run('docker rm --force gate; docker compose down --volumes --timeout 1'), waitMs);
 
-it(
-  'runs the jobs of a user who logs in at the address of the server',
-  async () => {
-    const login = await run(readBlock('Let other machines in'));
-    expect(login).toContain('https://192.0.2.10:8081');
-    await asAda(login);
-    await callApi('PUT', 'consumer-groups/mail', {});
-    jobs.handled = await runEcho();
-    expect(await consumeJobs()).toEqual([jobs.handled]);
-    jobs.unhandled = await runEcho();
-  },
-  waitMs,
-);
+  it(
+    'runs the jobs of a user who logs in at the address of the server',
+    async () => {
+      const login = await run(readBlock('Let other machines in'));
+      expect(login).toContain('https://192.0.2.10:8081');
+      await asAda(login);
+      await callApi('PUT', 'consumer-groups/mail', {});
+      jobs.handled = await runEcho();
+      expect(await consumeJobs()).toEqual([jobs.handled]);
+      jobs.unhandled = await runEcho();
+    },
+    waitMs,
+  );
 
-it(
-  'makes a private backup while a job runs, and each night deletes the old ones',
-  async () => {
-    jobs.unfinished = await asAda('OFFSET=7 das run job.mjs --range 0:12 --network --env OFFSET --detach');
-    await until('some items are done', async () => (await readJob(jobs.unfinished)).items.committed > 0, waitMs);
-    for (const user of ['kept', 'revoked']) await admin(`token create ${user} --nats-credential - > ~/${user}.creds`);
-    await admin(`token revoke ${await admin(`token list | awk '$2 == "revoked" { print $1 }'`)}`);
-    await run(readBlock('Back up'));
-    await run(`touch -d '40 days ago' ${findLastBackup()}; chown ${owner} ${backups}`);
-    await run(`cd; sh -c "$LINE"`, { LINE: readBlock('Back up every night').replace('0 3 * * * ', '') });
+  it(
+    'makes a private backup while a job runs, and each night deletes the old ones',
+    async () => {
+      jobs.unfinished = await asAda('OFFSET=7 das run job.mjs --range 0:12 --network --env OFFSET --detach');
+      await until('some items are done', async () => (await readJob(jobs.unfinished)).items.committed > 0, waitMs);
+      for (const user of ['kept', 'revoked']) await admin(`token create ${user} --nats-credential - > ~/${user}.creds`);
+      await admin(`token revoke ${await admin(`token list | awk '$2 == "revoked" { print $1 }'`)}`);
+      await run(readBlock('Back up'));
+      await run(`touch -d '40 days ago' ${findLastBackup()}; chown ${owner} ${backups}`);
+      await run(`cd; sh -c "$LINE"`, { LINE: readBlock('Back up every night').replace('0 3 * * * ', '') });
 
-    expect(readdirSync(backups)).toEqual([expect.stringMatching(/^das-[\d-]+T\d+Z\.tar\.gz$/)]);
-    expect(statSync(findLastBackup())).toMatchObject({ uid: owner, mode: 0o100600 });
-    expect(await run('docker compose exec -T db psql -U postgres das -Atc "select count(*) from last_backup"')).toBe(
-      '1',
-    );
-  },
-  waitMs,
-);
+      expect(readdirSync(backups)).toEqual([expect.stringMatching(/^das-[\d-]+T\d+Z\.tar\.gz$/)]);
+      expect(statSync(findLastBackup())).toMatchObject({ uid: owner, mode: 0o100600 });
+      expect(await run('docker compose exec -T db psql -U postgres das -Atc "select count(*) from last_backup"')).toBe(
+        '1',
+      );
+    },
+    waitMs,
+  );
 
-it(
-  'tests a backup beside the cluster, and refuses to restore it over the cluster',
-  async () => {
-    const given = { ...env, BACKUP: findLastBackup() };
-    expect(await run(readBlock('Test a backup'), given)).toContain('restored 3 jobs');
-    const { code, stderr } = await engine.shell(readBlock('Restore'), given);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/the database is in use[^]*down --volumes/)]);
-    expect((await readJob(jobs.unfinished)).finishedAt).toBeUndefined();
-  },
-  waitMs,
-);
+  it(
+    'tests a backup beside the cluster, and refuses to restore it over the cluster',
+    async () => {
+      const given = { ...env, BACKUP: findLastBackup() };
+      expect(await run(readBlock('Test a backup'), given)).toContain('restored 3 jobs');
+      const { code, stderr } = await engine.shell(readBlock('Restore'), given);
+      expect([code, stderr]).toEqual([1, expect.stringMatching(/the database is in use[^]*down --volumes/)]);
+      expect((await readJob(jobs.unfinished)).finishedAt).toBeUndefined();
+    },
+    waitMs,
+  );
 
-it(
-  'has results, tokens, consumer groups and unfinished jobs again after the loss of all volumes',
-  async () => {
-    await run('docker compose down --volumes --timeout 1; docker rmi --no-prune das-node');
-    expect(await run('docker volume ls --quiet --filter name=das_')).toBe('');
-    await run(readBlock('Restore'), { BACKUP: findLastBackup() });
+  it(
+    'has results, tokens, consumer groups and unfinished jobs again after the loss of all volumes',
+    async () => {
+      await run('docker compose down --volumes --timeout 1; docker rmi --no-prune das-node');
+      expect(await run('docker volume ls --quiet --filter name=das_')).toBe('');
+      await run(readBlock('Restore'), { BACKUP: findLastBackup() });
 
-    expect(await asAda(`das results ${jobs.handled}`)).toBe('a\nb');
-    expect(await consumeJobs()).toEqual([jobs.unhandled]);
-    expect(await run('node ~/connect.mjs ~/kept.creds')).toBe('accepted');
-    expect(await run('node ~/connect.mjs ~/revoked.creds')).toMatch(/authorization violation/i);
-    const gate = `node -e "http.createServer((_, reply) => reply.end()).listen(8000)"`;
-    await run(`docker run --detach --rm --name gate --network das_default das-node ${gate}`);
-    expect(`${await asAda(`das results ${jobs.unfinished} --follow`)}\n`).toBe(lines(12, (n) => 3 * n + 7));
-    await run('docker rm --force gate');
-  },
-  waitMs,
-);
+      expect(await asAda(`das results ${jobs.handled}`)).toBe('a\nb');
+      expect(await consumeJobs()).toEqual([jobs.unhandled]);
+      expect(await run('node ~/connect.mjs ~/kept.creds')).toBe('accepted');
+      expect(await run('node ~/connect.mjs ~/revoked.creds')).toMatch(/authorization violation/i);
+      const gate = `node -e "http.createServer((_, reply) => reply.end()).listen(8000)"`;
+      await run(`docker run --detach --rm --name gate --network das_default das-node ${gate}`);
+      expect(`${await asAda(`das results ${jobs.unfinished} --follow`)}\n`).toBe(lines(12, (n) => 3 * n + 7));
+      await run('docker rm --force gate');
+    },
+    waitMs,
+  );
 
-it(
-  'upgrades to a new commit and rolls back, and keeps the data of Prometheus',
-  async () => {
-    const readCommits = async () => [await run('git rev-parse --short=8 HEAD'), await admin('--version')] as const;
-    await run(`git clone --quiet . ~/origin; git remote add origin ~/origin; git fetch --quiet; git branch -u origin/main
+  it(
+    'upgrades to a new commit and rolls back, and keeps the data of Prometheus',
+    async () => {
+      const readCommits = async () => [await run('git rev-parse --short=8 HEAD'), await admin('--version')] as const;
+      await run(`git clone --quiet . ~/origin; git remote add origin ~/origin; git fetch --quiet; git branch -u origin/main
     git -C ~/origin -c user.name=test -c user.email=test@example.com commit --allow-empty --message next
     docker compose exec -T prometheus touch /prometheus/history`);
-    const [old] = await readCommits();
-    await run(readBlock('Upgrade'));
-    const BACKUP = findLastBackup();
-    const [next, upgraded] = await readCommits();
-    expect([next === old, upgraded]).toEqual([false, expect.stringContaining(next)]);
-    const { nodes } = JSON.parse(await admin('nodes --json')) as { nodes: NodeView[] };
-    expect(nodes.filter(({ state }) => state !== 'left').map(({ state }) => state)).toEqual(Array(4).fill('alive'));
-    const later = await runEcho();
+      const [old] = await readCommits();
+      await run(readBlock('Upgrade'));
+      const BACKUP = findLastBackup();
+      const [next, upgraded] = await readCommits();
+      expect([next === old, upgraded]).toEqual([false, expect.stringContaining(next)]);
+      const { nodes } = JSON.parse(await admin('nodes --json')) as { nodes: NodeView[] };
+      expect(nodes.filter(({ state }) => state !== 'left').map(({ state }) => state)).toEqual(Array(4).fill('alive'));
+      const later = await runEcho();
 
-    await run(readBlock('Roll back'), { BACKUP });
-    expect(await readCommits()).toEqual([old, expect.stringContaining(old)]);
-    expect(await asAda(`das results ${jobs.handled}`)).toBe('a\nb');
-    expect(await asAda('das jobs')).not.toContain(later);
-    await run('docker compose exec -T prometheus test -e /prometheus/history');
-  },
-  waitMs,
-);
+      await run(readBlock('Roll back'), { BACKUP });
+      expect(await readCommits()).toEqual([old, expect.stringContaining(old)]);
+      expect(await asAda(`das results ${jobs.handled}`)).toBe('a\nb');
+      expect(await asAda('das jobs')).not.toContain(later);
+      await run('docker compose exec -T prometheus test -e /prometheus/history');
+    },
+    waitMs,
+  );
 
-it(
-  'restores the backup into the cluster with separate services, and backs that one up',
-  async () => {
-    await run('docker compose down --volumes --timeout 1');
-    const separate = (section: string) =>
-      readBlock(section).replaceAll('docker compose', 'docker compose -f infra/compose/services.yml');
-    try {
-      await run('cp .env infra/compose');
-      await run(separate('Restore'), { BACKUP: findLastBackup() });
-      const id = await runEcho();
-      await run(separate('Back up'));
-      await run('docker compose -f infra/compose/services.yml down --volumes --timeout 1');
-      await run(separate('Restore'), { BACKUP: findLastBackup() });
-      expect(await asAda(`das results ${id}`)).toBe('a\nb');
-    } finally {
-      await run('docker compose -f infra/compose/services.yml down --volumes --timeout 1');
-    }
-  },
-  waitMs,
-);
+  it(
+    'restores the backup into the cluster with separate services, and backs that one up',
+    async () => {
+      await run('docker compose down --volumes --timeout 1');
+      const separate = (section: string) =>
+        readBlock(section).replaceAll('docker compose', 'docker compose -f infra/compose/services.yml');
+      try {
+        await run('cp .env infra/compose');
+        await run(separate('Restore'), { BACKUP: findLastBackup() });
+        const id = await runEcho();
+        await run(separate('Back up'));
+        await run('docker compose -f infra/compose/services.yml down --volumes --timeout 1');
+        await run(separate('Restore'), { BACKUP: findLastBackup() });
+        expect(await asAda(`das results ${id}`)).toBe('a\nb');
+      } finally {
+        await run('docker compose -f infra/compose/services.yml down --volumes --timeout 1');
+      }
+    },
+    waitMs,
+  );
 
-it('has left only the settings in the clone', async () => {
-  expect(await run('git status --porcelain')).toBe('');
-  expect(await run('git status --porcelain --ignored')).toBe('!! .env\n!! infra/compose/.env');
-  expect(readFileSync(join(engine.clone, '.env'), 'utf8')).not.toContain('das_');
+  it('has left only the settings in the clone', async () => {
+    expect(await run('git status --porcelain')).toBe('');
+    expect(await run('git status --porcelain --ignored')).toBe('!! .env\n!! infra/compose/.env');
+    expect(readFileSync(join(engine.clone, '.env'), 'utf8')).not.toContain('das_');
+  });
 });
