@@ -38,7 +38,7 @@ const readToken = (): string => readFileSync(join(folder, 'real/token'), 'utf8')
 beforeAll(() => network.open());
 afterAll(async () => {
   for (const home of ['real', 'drill']) await start(home, 'down').ended;
-  await network.close();
+  network.close();
 });
 
 it('warns at the start if a stranger can crash its NATS', async () => {
@@ -58,7 +58,7 @@ it('lets a worker node print its log', async () => {
   const [invitation] = /das_\S+/.exec((await das('real', 'node invite')).stdout)!;
   const worker = start('worker', `join https://127.0.0.1:8443 ${invitation} --name printer`, { DAS_PRINT_LOG: 'on' });
   try {
-    await until('the node is ready', () => worker.stdout().includes('ready; press'));
+    await until('the node is ready', () => Promise.resolve(worker.stdout().includes('ready; press')));
   } finally {
     worker.child.kill();
   }

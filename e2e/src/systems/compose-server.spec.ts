@@ -116,8 +116,8 @@ describe('a server', () => {
     async () => {
       const given = { ...env, BACKUP: findLastBackup() };
       expect(await run(readBlock('Test a backup'), given)).toContain('restored 3 jobs');
-      const { code, stderr } = await engine.shell(readBlock('Restore'), given);
-      expect([code, stderr]).toEqual([1, expect.stringMatching(/the database is in use[^]*down --volumes/)]);
+      const stderr = expect.stringMatching(/the database is in use[^]*down --volumes/) as string;
+      expect(await engine.shell(readBlock('Restore'), given)).toMatchObject({ code: 1, stderr });
       expect((await readJob(jobs.unfinished)).finishedAt).toBeUndefined();
     },
     waitMs,
@@ -138,6 +138,7 @@ describe('a server', () => {
       await run(`docker run --detach --rm --name gate --network das_default das-node ${gate}`);
       expect(`${await asAda(`das results ${jobs.unfinished} --follow`)}\n`).toBe(lines(12, (n) => 3 * n + 7));
       await run('docker rm --force gate');
+      await admin(`node remove ${await admin(`nodes | awk '/^worker-.* dead/ { print $1 }'`)}`);
     },
     waitMs,
   );
@@ -153,7 +154,8 @@ describe('a server', () => {
       await run(readBlock('Upgrade'));
       const BACKUP = findLastBackup();
       const [next, upgraded] = await readCommits();
-      expect([next === old, upgraded]).toEqual([false, expect.stringContaining(next)]);
+      expect(next).not.toBe(old);
+      expect(upgraded).toContain(next);
       const { nodes } = JSON.parse(await admin('nodes --json')) as { nodes: NodeView[] };
       expect(nodes.filter(({ state }) => state !== 'left').map(({ state }) => state)).toEqual(Array(4).fill('alive'));
       const later = await runEcho();
