@@ -60,9 +60,10 @@ export class TelemetryController {
     this.reporter.record(presence);
   }
 
+  /** A job-splitter calls the roll even after its election has failed, so this message does not show that the cluster has a leader. */
   @HandlesAnnouncement(rollCall)
   onRollCall({ term }: BodyOf<typeof rollCall>): void {
-    this.view.recordLeader(term, false, this.clock.monotonic());
+    this.view.recordTerm(term);
   }
 
   @HandlesAnnouncement(memberLeft)

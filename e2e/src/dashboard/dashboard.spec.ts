@@ -122,6 +122,15 @@ describe('the web page', () => {
     expect(found).toEqual([]);
   });
 
+  it('names a missing service', async () => {
+    const restore = await replaceStream(page, {}, false, { services: { node: 'node-1', missing: ['election'] } });
+    await page.goto(url);
+    await page.reload();
+    await page.getByRole('status').getByText('the service election of node-1 is missing').waitFor();
+    expect(await checkState(page, 'missing service')).toEqual([]);
+    await restore();
+  });
+
   it('keeps its bar and its other pages if one page cannot be shown', async () => {
     await page.route(summary, (route) => route.fulfill({ json: {} }));
     await page.goto(`${running.node(1).url}/#/jobs`);

@@ -14,10 +14,15 @@ const counts = { running: 0, waiting: 0, succeeded: 0, failed: 0, cancelled: 0 }
  * values for fields of the event `cluster`. If `isBroken` is true, the page receives the events once, and then cannot connect again.
  * Returns a function that restores the real events.
  */
-export async function replaceStream(page: Page, change: object, isBroken = false): Promise<() => Promise<void>> {
+export async function replaceStream(
+  page: Page,
+  change: object,
+  isBroken = false,
+  here = {},
+): Promise<() => Promise<void>> {
   const event = (name: string, data: object): string => `event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
   // `retry` tells the browser to connect again 300 ms after the end of the response.
-  const body = `retry: 300\n${event('cluster', { ...cluster, ...change })}${event('jobs', { now: 1, counts, rows: [] })}`;
+  const body = `retry: 300\n${event('cluster', { ...cluster, ...change })}${event('jobs', { now: 1, counts, rows: [] })}${event('here', here)}`;
   let opened = 0;
   const pattern = /\/v1\/live\?/;
   await page.route(pattern, (route) =>

@@ -30,6 +30,7 @@ const createTitle = (problem: string) => (node: string) => `${node}: ${problem}`
 const titles: Readonly<Record<AlertCode, (node: string) => string>> = {
   BUS_UNAVAILABLE: createTitle('no message bus'),
   DATABASE_UNAVAILABLE: () => 'No database',
+  SERVICE_MISSING: () => 'A service is missing',
   REDUNDANCY_LOST: () => 'No spare server',
   LEADER_MISSING: () => 'No leader',
   NODE_UNAVAILABLE: createTitle('unavailable'),

@@ -1,4 +1,4 @@
-import { formatInstances, summarizeServices } from '@das/contracts';
+import { dropMissingInstances, formatInstances, summarizeServices } from '@das/contracts';
 import { formatNumber } from '../format.js';
 import { useLive } from '../live/connection.js';
 import { Panel } from '../ui/panel.js';
@@ -7,9 +7,13 @@ import styles from './cluster.module.css';
 /** The instances of each of the six services, with the nodes on which they run. */
 export function ServicesPanel() {
   const cluster = useLive('cluster');
+  const missing = useLive('services');
   if (cluster === undefined) return null;
   // The live state of a large cluster has a summary, and only some of the nodes.
-  const services = cluster.summary?.services ?? summarizeServices(cluster.nodes);
+  const services = dropMissingInstances(
+    cluster.summary?.services ?? summarizeServices(cluster.nodes),
+    missing ?? undefined,
+  );
   return (
     <Panel title="Services">
       <ul className={styles.changes}>

@@ -1,18 +1,27 @@
+import { describeMissingService } from '@das/contracts';
 import { useEffect, useState } from 'react';
 import { useSession } from '../api.js';
 import { formatAge } from '../format.js';
 import { type Connection, useLive } from '../live/connection.js';
 import styles from './frame.module.css';
 
-/** Appears if the node, the message bus or the database does not respond. */
+/** Appears if the node, the message bus, a service or the database does not respond. */
 export function Banner() {
   const connection = useLive('connection');
   const cluster = useLive('cluster');
+  const services = useLive('services');
   const isLost = connection?.state === 'lost';
   useEffect(() => {
     document.documentElement.toggleAttribute('data-lost', isLost);
   }, [isLost]);
   if (isLost) return <LostBanner connection={connection} />;
+  if (services)
+    return (
+      <p className={styles.banner} role="status">
+        <b>The cluster is incomplete:</b>{' '}
+        {services.missing.map((service) => describeMissingService(service, services.node)).join('; ')}.
+      </p>
+    );
   if (cluster?.isStoreAway !== true) return null;
   return (
     <p className={styles.banner} role="status">
@@ -43,7 +52,7 @@ function LostBanner({ connection: { at, isBusAway = false } }: { readonly connec
       {cluster !== undefined && `The data on this page is ${formatAge(now - at)} old.`}{' '}
       {!isBusAway && (
         <span>
-          Run <code>das open</code> to continue on another node.
+          Its service job-splitter serves this page. Run <code>das open</code> to continue on another node.
         </span>
       )}
     </section>

@@ -1,4 +1,4 @@
-import type { Change, ClusterEvent, JobsEvent, LiveJob, SpansEvent } from '@das/contracts';
+import type { Change, ClusterEvent, JobsEvent, LiveJob, MissingServices, SpansEvent } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { RequestError, client, queries, toSessionUrl } from '../api.js';
 import { addChange, mergeCluster } from './merge.js';
@@ -27,6 +27,8 @@ interface LiveData {
   changes: readonly Change[];
   /** The change of the cluster that arrived last, for example a lost node. */
   clusterChange: Change;
+  /** The services that the node misses. */
+  services: MissingServices | null;
   /** Difference between the clocks: time of the node minus time of the browser (ms). */
   clock: number;
 }
@@ -162,7 +164,10 @@ class LiveConnection {
       put('changes', (before = []) => addChange(before, change));
       if (change.job === undefined) put('clusterChange', () => change);
     });
-    on<{ isBusAway?: boolean }>('here', ({ isBusAway = false }) => this.#noteBus(isBusAway));
+    on<{ isBusAway?: boolean; services?: MissingServices }>('here', ({ isBusAway = false, services = null }) => {
+      this.#noteBus(isBusAway);
+      put('services', () => services);
+    });
     source.onerror = () => this.#handleError(source);
   }
 

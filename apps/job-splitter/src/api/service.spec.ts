@@ -52,6 +52,7 @@ describe('the API', () => {
       'GET /assets/{name}',
       'GET /health/live',
       'GET /health/ready',
+      'GET /health/services',
       'GET /v1/ca',
       'POST /v1/nodes/join',
       'POST /v1/nodes/renew',

@@ -5,6 +5,7 @@ import { ClusterController } from './cluster.controller.js';
 import { ClusterService } from './cluster.service.js';
 import { GossipKeyRotationService } from './gossip-key-rotation.service.js';
 import { JoiningController } from './joining.controller.js';
+import { MissingServicesService } from './missing-services.service.js';
 import { ServersController } from './servers.controller.js';
 import { PoliciesController } from './policies.controller.js';
 import { ProcessController } from './process.controller.js';
@@ -17,12 +18,13 @@ import { RestAddressService } from './rest-address.service.js';
   controllers: [ClusterController, JoiningController, PoliciesController, ProcessController, ServersController],
   providers: [
     ClusterService,
+    MissingServicesService,
     NodesService,
     GossipKeyRotationService,
     RestAddressService,
     { provide: READINESS, useFactory: createReadiness, inject: [ClusterService] },
   ],
-  exports: [ClusterService, NodesService, RestAddressService],
+  exports: [ClusterService, MissingServicesService, NodesService, RestAddressService],
 })
 export class ClusterModule {}
 

@@ -66,7 +66,8 @@ function viewNodes(nodes: readonly KnownNode[], { self, loads, leader }: Observa
   });
 }
 
-const isWorking = (load: NodeStatus | undefined): boolean =>
+/** Returns whether a heartbeat shows an executor that runs now. */
+export const isWorking = (load: NodeStatus | undefined): boolean =>
   load !== undefined && load.agoMs <= heartbeatTrustMs && (!load.draining || load.running > 0);
 
 /** Returns the state and the services of a node: from gossip, or for a node without a membership service from the reports of its services. */

@@ -1,5 +1,6 @@
-import { type Outage, Fault, api } from '@das/contracts';
+import { type MissingServices, type Outage, Fault, api, listMissingServices } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+import { HandlesRequest } from '@das/messaging';
 import { CLOCK, CredentialFile } from '@das/platform';
 import { Controller, Header, Inject, Res } from '@nestjs/common';
 import type { Response } from 'express';
@@ -7,6 +8,7 @@ import { openApiDocument } from '../operations/openapi.js';
 import { Serves } from '../operations/serves.js';
 import { MetricsService } from '../shared/metrics.service.js';
 import { ClusterService, formatOutage } from './cluster.service.js';
+import { MissingServicesService } from './missing-services.service.js';
 
 const keptMs = 1_000;
 
@@ -45,6 +47,7 @@ export class ProcessController {
   constructor(
     @Inject(CLOCK) clock: Clock,
     private readonly cluster: ClusterService,
+    private readonly services: MissingServicesService,
     private readonly metrics: MetricsService,
     private readonly credential: CredentialFile,
   ) {
@@ -63,6 +66,17 @@ export class ProcessController {
     response
       .status(reasons.length === 0 ? 200 : 503)
       .json({ ready: reasons.length === 0, reasons, ...(reasons.length > 0 && { annotations }) });
+  }
+
+  @Serves(api.listMissingServices)
+  async checkServices(_: object, @Res() response: Response): Promise<void> {
+    const found = await this.services.read();
+    response.status(found.missing.length === 0 ? 200 : 503).json(found);
+  }
+
+  @HandlesRequest(listMissingServices)
+  listMissingServices(): Promise<MissingServices> {
+    return this.services.read();
   }
 
   @Serves(api.getMetrics)

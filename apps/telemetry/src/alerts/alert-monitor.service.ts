@@ -2,6 +2,7 @@ import {
   type Alert,
   type AlertCode,
   type AlertEvent,
+  type MissingServices,
   alertCodes,
   clusterEvents,
   parsePolicy,
@@ -18,11 +19,12 @@ import { TelemetryView } from '../core/view.js';
 import { ReporterService } from '../reporter.service.js';
 import { AlertExchange } from './alert-exchange.js';
 import { ClusterChecksService } from './cluster-checks.service.js';
+import { findMissingServices } from './find-missing-services.js';
 import { StoreWatch, storeCodes } from './store-watch.js';
 import { Webhook } from './webhook.js';
 
 const checkMs = 1_000;
-/** Interval between two requests to the results store (ms). */
+/** Interval between two requests to the results store, and between two searches for missing services (ms). */
 const storeMs = 5_000;
 /** Interval between two reads of the policies (ms). */
 const policiesMs = 10_000;
@@ -48,6 +50,7 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
   readonly #store: StoreWatch;
   readonly #stops: Cancel[] = [];
   #storeAskedAt = -Infinity;
+  #services: MissingServices | undefined;
   #isReporter = false;
   #webhook: Webhook | undefined;
   #waitMsMax = parsePolicy({}, 'alert-wait');
@@ -136,6 +139,7 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
     this.#book.takeOver([...clusterCodes, ...survivalCodes], this.clock.now());
     this.#store.restart(this.read().filter(({ code, until }) => code === 'JOB_WAITS' && until === undefined));
     this.#storeAskedAt = -Infinity;
+    this.#services = undefined;
     // The previous reporter may have stopped while the database was unavailable.
     for (const alert of this.read()) if (alert.until === undefined) this.#exchange.add(this.#toEvent(alert));
   }
@@ -149,9 +153,13 @@ export class AlertMonitorService implements OnApplicationBootstrap, OnApplicatio
       const running = facts.nodes.flatMap(({ jobSlots = {} }) => Object.keys(jobSlots) as JobId[]);
       const hasFreeSlot = facts.nodes.some(({ slots, running, drained }) => running < slots && drained !== true);
       void this.#store.check([...new Set(running)], hasFreeSlot, at);
+      void findMissingServices(this.bus).then((found) => (this.#services = found));
     }
     const codes = clusterCodes.filter((code) => !storeCodes.includes(code) || this.#store.checked.includes(code));
-    this.#update(codes, findProblems({ ...facts, ...this.#store.getFacts(at, this.#waitMsMax) }));
+    this.#update(
+      codes,
+      findProblems({ ...facts, ...this.#store.getFacts(at, this.#waitMsMax), services: this.#services }),
+    );
   }
 
   /** If the store does not reply, the alerts stay as they are. DATABASE_UNAVAILABLE reports that problem. */

@@ -9,6 +9,9 @@ import {
   executorHeartbeat,
   listJobRows,
   listMembers,
+  listMissingServices,
+  rollCall,
+  type ServiceName,
   readPolicies,
 } from '@das/contracts';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
@@ -66,6 +69,8 @@ describe('alerts', () => {
   let waiting: JobId[];
   let hasLeader: boolean;
   let isStoreLost: boolean;
+  let missing: ServiceName[];
+  let stopJobSplitter: () => unknown;
   let ids = 0;
 
   const log = createTestLog((line) => logged.push(line));
@@ -98,6 +103,8 @@ describe('alerts', () => {
     isStoreLost = false;
     url = await receiver.listen();
     bus = new TypedServiceBus(hub.connect(), { node: a, service: 'results-store' }, clock, () => `id-${(ids += 1)}`);
+    missing = [];
+    stopJobSplitter = await bus.handle(listMissingServices, async () => ({ node: a, missing }));
     await bus.handle(currentTerm, async () => {
       if (isStoreLost) throw new Fault('STORE_UNAVAILABLE', 'the database is unavailable');
       return { term: 1, renewedAgoMs: 1 };
@@ -124,6 +131,32 @@ describe('alerts', () => {
   afterEach(async () => {
     await Promise.all(running.splice(0).map((service) => service.close()));
     await bus.close();
+  });
+
+  it('name each missing service, and do not blame the database for a missing results-store', async () => {
+    const listActive = async () =>
+      (await bus.request(clusterActivity, {})).body.alerts.flatMap(({ id, until }) =>
+        until ? [] : id.replace(/:\d+$/, ''),
+      );
+    await start(a);
+    missing = ['membership', 'results-store'];
+    isStoreLost = true;
+    await pass(20, [a]);
+    expect((await listActive()).sort()).toEqual(['SERVICE_MISSING:membership', 'SERVICE_MISSING:results-store']);
+    isStoreLost = false;
+    stopJobSplitter();
+    await pass(25, [a]);
+    expect(await listActive()).toEqual(['SERVICE_MISSING:job-splitter']);
+  });
+
+  it('report a missing leader although a job-splitter still calls the roll', async () => {
+    await start(a);
+    hasLeader = false;
+    for (let calls = 0; calls < 4; calls++) {
+      bus.publish(rollCall, { term: 1 });
+      await pass(5, [a]);
+    }
+    expect(await codes()).toEqual(['LEADER_MISSING']);
   });
 
   it('go to a webhook that was set after the start, also while the database is unavailable', async () => {

@@ -94,7 +94,7 @@ export class TelemetryView {
   }
 
   /** Returns the facts about nodes and jobs from which alerts are created. */
-  getFacts(now: number): Omit<ClusterFacts, 'storeError' | 'waitingJobs'> {
+  getFacts(now: number): Omit<ClusterFacts, 'storeError' | 'waitingJobs' | 'services'> {
     return {
       leaderSilentMs: now - (this.#leaderAt ??= now),
       nodes: this.#listAvailable(now),
@@ -131,9 +131,13 @@ export class TelemetryView {
     if (report.node === this.self) this.#membership.recordReport(report);
   }
 
-  /** Records a message of a leader. A leader that has resigned is ignored. */
-  recordLeader(term: number, hasResigned: boolean, now: number): void {
+  recordTerm(term: number): void {
     this.#term = Math.max(this.#term, term);
+  }
+
+  /** Records a message of the election of a leader. A leader that has resigned is ignored. */
+  recordLeader(term: number, hasResigned: boolean, now: number): void {
+    this.recordTerm(term);
     if (!hasResigned) this.#leaderAt = now;
   }
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { missingServicesSchema } from './nodes/missing-services.js';
 import { survivalSchema } from './nodes/survival.js';
 import { nodeSummarySchema } from './nodes/filter.js';
 import { tokenIdSchema, tokenScopesSchema, userNameSchema } from './access/tokens.js';
@@ -237,7 +238,12 @@ export const liveEventSchemas = {
     survival: survivalSchema.optional(),
   }),
   change: changeSchema,
-  here: z.object({}).describe('sent every 5 s, so that a page notices a lost connection'),
+  here: z
+    .object({
+      isBusAway: z.boolean().optional().describe('the node cannot reach the message bus, so it has no new data'),
+      services: missingServicesSchema.optional().describe('omitted if no service is missing'),
+    })
+    .describe('sent every 5 s, so that a page notices a lost connection'),
   job: jobRowSchema.extend({
     newestLog: z
       .int()

@@ -68,7 +68,14 @@ export * from './values/remote/stored-fit.js';
 export * from './nodes/running-attempts.js';
 export { type NodePermit, limitOffer, listExcess, nodePermitSchema } from './values/node-permit.js';
 export { type ServiceName, serviceNames } from './values/service-names.js';
-export { formatInstances, instanceReportEveryMs, summarizeServices } from './nodes/instances.js';
+export * from './nodes/missing-services.js';
+export {
+  describeMissingService,
+  dropMissingInstances,
+  formatInstances,
+  instanceReportEveryMs,
+  summarizeServices,
+} from './nodes/instances.js';
 export { selectNodes } from './nodes/selection.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';

@@ -4,6 +4,7 @@ import { afterField, nextField } from './values/pages.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { pendingOutputSchema } from './values/output/item-output.js';
 import { jobIdSchema, nodeIdSchema } from './values/ids.js';
+import { serviceNames } from './values/service-names.js';
 import { machineLoadSchema } from './values/machine-load.js';
 import { defineAnnouncement, defineNodeOperation, defineOperation } from './operation.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
@@ -81,6 +82,7 @@ export type Change = z.infer<typeof changeSchema>;
 export const alertCodes = [
   'BUS_UNAVAILABLE',
   'DATABASE_UNAVAILABLE',
+  'SERVICE_MISSING',
   'REDUNDANCY_LOST',
   'LEADER_MISSING',
   'NODE_UNAVAILABLE',
@@ -108,6 +110,7 @@ export const alertSchema = z.object({
   text: z.string().max(1_000),
   node: nodeIdSchema.optional(),
   job: jobIdSchema.optional(),
+  service: z.enum(serviceNames).optional().describe('the missing service'),
   since: z.number().describe('ms since 1970'),
   until: z.number().optional().describe('omitted while the alert is active'),
 });

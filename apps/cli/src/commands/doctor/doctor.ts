@@ -220,11 +220,15 @@ function describeCluster({ nodes, leader, survival }: ClusterView): Finding[] {
     {
       level: alive === nodes.length ? 'ok' : 'warning',
       what: 'cluster',
-      message: `${alive} of ${nodes.length} nodes alive, leader ${leader.leader ?? 'none'}`,
+      message: `${alive} of ${nodes.length} nodes alive, leader ${leader?.leader ?? 'none'}`,
     },
     ...checkSandboxes(nodes),
     ...checkLimits(nodes),
-    ...listLeaderProblems(leader).map((message): Finding => ({ level: 'fault', what: 'election', message })),
+    ...(leader ? listLeaderProblems(leader) : []).map((message): Finding => ({
+      level: 'fault',
+      what: 'election',
+      message,
+    })),
   ];
 }
 

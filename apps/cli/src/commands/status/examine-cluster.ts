@@ -1,6 +1,10 @@
 import { type ClusterClient, ProblemError } from '@das/api-client';
 import {
+  type HttpRoute,
   type JobRow,
+  type MissingServices,
+  dropMissingInstances,
+  missingServicesSchema,
   type ReplyOf,
   type Survival,
   type getLeader,
@@ -24,14 +28,15 @@ const readinessSchema = z.object({ reasons: z.array(z.string().max(2_000)).max(2
 /** The state of a cluster that replies. */
 export interface ClusterView extends Pick<ReplyOf<typeof api.listNodes>, 'nodes' | 'summary'> {
   readonly caller: Caller;
-  readonly leader: ReplyOf<typeof api.getLeader>;
+  /** Undefined while the election of the node is missing. */
+  readonly leader: ReplyOf<typeof api.getLeader> | undefined;
   readonly survival: Survival;
   /** Undefined while the database does not reply. */
   readonly jobs: OpenJobs | undefined;
 }
 
 /**
- * Lets the client use the first address that accepts a connection, and asks that node once why it is not ready. Sends no token.
+ * Lets the client use the first address that accepts a connection, and asks that node once what it lacks. Sends no token.
  * @throws the reason of `signal`.
  */
 export async function checkReadiness(client: ClusterClient, signal: AbortSignal): Promise<ClusterFacts> {
@@ -43,40 +48,60 @@ export async function checkReadiness(client: ClusterClient, signal: AbortSignal)
   found.abort();
   if (open === undefined) return { unreachable: await Promise.all(probes) };
   while (client.current !== open) client.leaveNode(client.current);
-  const { method, target } = toHttpRequest(api.isReady.http, {});
+  const ask = async (route: HttpRoute): Promise<unknown> => {
+    const { method, target } = toHttpRequest(route, {});
+    return JSON.parse(await (await client.request(`${open}${target}`, { method, signal })).text());
+  };
   try {
-    const reply = await client.request(`${open}${target}`, { method, signal });
-    return readinessSchema.parse(JSON.parse(await reply.text()));
+    const readiness = await ask(api.isReady.http);
+    // The node keeps both replies for a second. In this order, the services are at least as recent as an outage that they explain.
+    const services = await ask(api.listMissingServices.http).catch(() => undefined);
+    return { ...readinessSchema.parse(readiness), services: missingServicesSchema.safeParse(services).data };
   } catch {
     // The next request explains other errors, such as a foreign certificate.
     return signal.aborted ? { unreachable: [{ name: open, reach: 'open' }] } : {};
   }
 }
 
-/** Reads the nodes, the caller, the leader, the servers and the open jobs. @throws ProblemError, NoClusterError; the reason of `signal`. */
+/**
+ * Reads the nodes, the caller, the leader, the servers and the open jobs. Omits the requests that a missing service would delay.
+ * @throws ProblemError, NoClusterError; the reason of `signal`.
+ */
 export async function readCluster(
   client: ClusterClient,
   signal: AbortSignal,
-  isStoreAway: boolean,
+  { isStoreAway, services }: { readonly isStoreAway: boolean; readonly services: MissingServices | undefined },
 ): Promise<ClusterView> {
+  const missing = services?.missing ?? [];
   const [{ nodes, summary }, leader, survival, caller] = await Promise.all([
     client.call(api.listNodes, {}, { signal }),
-    client.call(api.getLeader, {}, { signal }),
-    readSurvival(client, signal),
+    missing.includes('election') ? undefined : client.call(api.getLeader, {}, { signal }),
+    missing.includes('telemetry') ? toUnchecked('the service telemetry is missing') : readSurvival(client, signal),
     readCaller(client, signal),
   ]);
   // The list of jobs does not reply while commits wait, and the other lines then matter most.
   const jobs =
     isStoreAway || survival.commitsWait ? undefined : await listOpenJobs(client, caller, signal).catch(() => undefined);
-  return { nodes, summary, caller, leader, survival, jobs };
+  return {
+    nodes,
+    summary: { ...summary, services: dropMissingInstances(summary.services, services) },
+    caller,
+    leader,
+    survival,
+    jobs,
+  };
 }
+
+const toUnchecked = (cause: string): Survival => ({
+  survives: false,
+  commitsWait: false,
+  reasons: [`the servers were not checked: ${cause}`],
+  standbys: [],
+});
 
 /** Asks whether the cluster survives the loss of one machine. If the request fails, its error is the reason. */
 const readSurvival = (client: ClusterClient, signal: AbortSignal): Promise<Survival> =>
-  client.call(api.getSurvival, {}, { signal }).catch((thrown: unknown) => {
-    const reasons = [`the servers were not checked: ${getErrorMessage(thrown)}`];
-    return { survives: false, commitsWait: false, reasons, standbys: [] };
-  });
+  client.call(api.getSurvival, {}, { signal }).catch((thrown: unknown) => toUnchecked(getErrorMessage(thrown)));
 
 async function listOpenJobs(client: ClusterClient, { scopes }: Caller, signal: AbortSignal): Promise<OpenJobs> {
   const rows: JobRow[] = [];

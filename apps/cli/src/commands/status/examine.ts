@@ -1,5 +1,6 @@
 import { type Outage, listOutages } from '@das/contracts';
 import { readHomeCa, readHomeRecord } from '@das/cluster-home';
+import { withTimeout } from '@das/kernel';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { diagnoseCluster, diagnoseMachine, hasOnlyTexts } from '../../core/status/diagnose.js';
@@ -9,7 +10,9 @@ import { type ClusterView, checkReadiness, isOutage, readCluster } from './exami
 import { examineMachine } from './examine-machine.js';
 
 /** Time for the replies of the API (ms). If the cause of an outage is already known, they only add details. */
-const askMs = { usual: 20_000, duringOutage: 4_000 };
+const askMs = { usual: 20_000, duringOutage: 4_000, beforeSecondCheck: 1_500 };
+
+type Findings = ClusterFacts & { readonly cluster?: ClusterView };
 
 /** The facts that `das status` and `das doctor` show. */
 export interface Examination {
@@ -38,10 +41,12 @@ export async function examine(context: Context): Promise<Examination> {
   if (machine && !isLogin && (client.urls.length === 0 || machine.phase === 'stopped'))
     return { machine, troubles: hasFault(local) ? local : [...local, ...(await askAdmittingNode(context, machine))] };
   const signal = AbortSignal.timeout(hasFault(local) ? askMs.duringOutage : askMs.usual);
-  const facts = await checkReadiness(client, signal);
+  const readiness = await checkReadiness(client, signal);
   const isAnonymous = token === undefined && machine?.role === 'control';
-  const { cluster, ...more } = isAnonymous ? {} : await askCluster(client, facts, signal);
-  const remote = diagnoseCluster({ ...facts, ...more, survival: cluster?.survival }, isLogin ? undefined : machine);
+  const { cluster, ...facts }: Findings = isAnonymous
+    ? readiness
+    : await askUntilOutage(context, client, readiness, signal);
+  const remote = diagnoseCluster({ ...facts, survival: cluster?.survival }, isLogin ? undefined : machine);
   return { machine, cluster, troubles: hasFault(local) ? local : [...local, ...remote] };
 }
 
@@ -56,21 +61,40 @@ async function findMachine(context: Context, { endpoint, urls }: CliClient): Pro
   return endpoint.isLogin && machine?.role === 'first' ? undefined : machine;
 }
 
-/** Reads the cluster, unless `facts` shows that it cannot reply. */
-async function askCluster(
+const lacks = (facts: ClusterFacts, wanted: Outage['component']): boolean =>
+  listOutages(facts).some(({ component }) => component === wanted);
+const isCauseKnown = (facts: ClusterFacts): boolean =>
+  lacks(facts, 'bus') || lacks(facts, 'store') || (facts.services?.missing.length ?? 0) > 0;
+
+/** If the cluster is slow to reply, an outage may have begun after `facts` were read. The node is then asked for its cause once more. */
+async function askUntilOutage(
+  { clock }: Context,
   client: CliClient,
   facts: ClusterFacts,
-  usual: AbortSignal,
-): Promise<ClusterFacts & { cluster?: ClusterView }> {
-  const lacks = (wanted: Outage['component']): boolean =>
-    listOutages(facts).some(({ component }) => component === wanted);
-  if (facts.unreachable || lacks('bus')) return {};
-  const signal = lacks('store') ? AbortSignal.timeout(askMs.duringOutage) : usual;
+  signal: AbortSignal,
+): Promise<Findings> {
+  const first = new AbortController();
+  const asked = askCluster(client, facts, AbortSignal.any([signal, first.signal]));
+  if (isCauseKnown(facts)) return asked;
+  return withTimeout(clock, askMs.beforeSecondCheck, asked, async () => {
+    const later = await checkReadiness(client, signal);
+    if (!isCauseKnown(later)) return asked;
+    first.abort();
+    return askCluster(client, later, signal);
+  });
+}
+
+/** Reads the cluster, unless `facts` shows that it cannot reply. */
+async function askCluster(client: CliClient, facts: ClusterFacts, usual: AbortSignal): Promise<Findings> {
+  const { services } = facts;
+  if (facts.unreachable || lacks(facts, 'bus') || services?.missing.includes('membership')) return facts;
+  const signal = isCauseKnown(facts) ? AbortSignal.timeout(askMs.duringOutage) : usual;
   try {
-    return { cluster: await readCluster(client, signal, lacks('store')) };
+    return { ...facts, cluster: await readCluster(client, signal, { isStoreAway: lacks(facts, 'store'), services }) };
   } catch (thrown) {
     if (!isOutage(thrown, signal)) throw thrown;
-    return lacks('store') || hasOnlyTexts(facts) ? {} : { unreachable: [{ name: client.current, reach: 'open' }] };
+    if (isCauseKnown(facts) || hasOnlyTexts(facts)) return facts;
+    return { ...facts, unreachable: [{ name: client.current, reach: 'open' }] };
   }
 }
 

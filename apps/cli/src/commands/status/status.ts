@@ -112,7 +112,10 @@ function formatCluster({ nodes, summary, caller, leader, survival, jobs }: Clust
     formatServices(summary.services),
     '',
     ...label('user', [formatCaller(caller)]),
-    ...label('leader', [`${leader.leader ?? 'none'}, term ${leader.term}`, ...listLeaderProblems(leader)]),
+    ...label(
+      'leader',
+      leader ? [`${leader.leader ?? 'none'}, term ${leader.term}`, ...listLeaderProblems(leader)] : ['unknown'],
+    ),
     ...label('jobs', jobs ? describeJobs(jobs, nodes) : ['unknown']),
     ...label('servers', describeSurvival(survival)),
   ];

@@ -1,4 +1,5 @@
-import type { Outage } from '@das/contracts';
+import type { Outage, ServiceName } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
 import { diagnoseCluster, diagnoseMachine } from './diagnose.js';
 import type { ClusterFacts, LocalNode, MachineFacts, Reachability, Diagnosis } from './facts.js';
 
@@ -105,6 +106,23 @@ describe('the diagnosis of a machine', () => {
   });
 });
 
+describe('the diagnosis of a missing service', () => {
+  const annotations: Outage[] = [{ code: 'outage', component: 'store', quote: 'no reply' }];
+  const diagnose = (missing: ServiceName[], machine?: MachineFacts): string =>
+    format(diagnoseCluster({ annotations, services: { node: parseNodeId('n1'), missing } }, machine));
+
+  it('names the service instead of its consequence', () =>
+    expect(diagnose(['results-store'])).toMatch(
+      /^fault service: the service results-store .* → .*docker compose up[^\n]*$/,
+    ));
+
+  it('leads to the logs on the machine of the node', () =>
+    expect(diagnose(['election'], healthy)).toMatch(/election of n1 .* → .*\/h\/log/));
+
+  it('only warns of the telemetry service, which hides no other trouble', () =>
+    expect(diagnose(['telemetry'])).toMatch(/^warning service: .*\nfault store: /));
+});
+
 describe('the diagnosis of a cluster', () => {
   const lack = (outages: Record<string, string>): ClusterFacts => ({
     reasons: Object.entries(outages).map((outage) => outage.join(': ')),
@@ -124,7 +142,7 @@ describe('the diagnosis of a cluster', () => {
       { unreachable: [{ name: 'https://127.0.0.1:8080', reach: 'refused' }, ...probes('silent')] },
       /→ start the program .* kubectl port-forward(?!.*das up)/,
     ],
-    ['a node that hangs', { unreachable: probes('open') }, /does not reply → run `das status` on that machine/],
+    ['a node that hangs', { unreachable: probes('open') }, /does not reply .*job-splitter\) → run `das status` on that machine/],
     ['the bus', lack({ bus: 'not connected' }), /^fault bus: .*on the first machine/],
     [
       'the database, and not the leader that needs it',

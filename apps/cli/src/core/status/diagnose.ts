@@ -1,4 +1,11 @@
-import { type Outage, formatList, limits, listOutages } from '@das/contracts';
+import {
+  type MissingServices,
+  type Outage,
+  describeMissingService,
+  formatList,
+  limits,
+  listOutages,
+} from '@das/contracts';
 import { isLoopbackUrl, restoreTunnel } from '../cli-errors.js';
 import { formatCount } from '../format.js';
 import type { ClusterFacts, LocalNode, MachineFacts, Probe, Diagnosis } from './facts.js';
@@ -151,26 +158,44 @@ function suggestPrimary(machine: MachineFacts | undefined): string | undefined {
 export const hasOnlyTexts = ({ reasons = [], annotations }: ClusterFacts): boolean =>
   reasons.length > 0 && annotations === undefined;
 
+const restartStep = 'in Compose, run `docker compose up --wait`; in Kubernetes, `kubectl get pods` shows the cause';
+const getLogsStep = ({ home }: MachineFacts): string =>
+  `wait 30 s; if this lasts, remove the cause that the logs in ${home}/log show`;
+
+function diagnoseUnreachable(probes: readonly Probe[], machine: MachineFacts | undefined): Diagnosis {
+  const cause = `no node replies: ${describe(probes)} (the API belongs to the service job-splitter)`;
+  if (machine) return createFault('unreachable', cause, getLogsStep(machine));
+  const step = probes.some(({ name }) => isLoopbackUrl(name)) ? restoreTunnel : suggestReturn(probes);
+  return createFault('unreachable', cause, `${step}. If the cluster has a new address, run \`das login NEW_URL\` here`);
+}
+
+/** Jobs run without the telemetry service, so it is only a warning. */
+function diagnoseServices({ node, missing }: MissingServices, machine: MachineFacts | undefined): Diagnosis[] {
+  const next = machine
+    ? `if DAS_NODE_SERVICES omits it, start its replacement; otherwise ${getLogsStep(machine)}`
+    : `start it again: ${restartStep}; otherwise run \`das status\` on its machine`;
+  return missing.map((service) => {
+    const trouble = createFault('service', describeMissingService(service, node), next);
+    return service === 'telemetry' ? toWarning(trouble) : trouble;
+  });
+}
+
 /** Returns the troubles that the API reveals. `machine` is given if this machine serves the API. */
 export function diagnoseCluster(facts: ClusterFacts, machine?: MachineFacts): Diagnosis[] {
-  const { unreachable, reasons = [], survival } = facts;
+  if (facts.unreachable) return [diagnoseUnreachable(facts.unreachable, machine)];
+  const missing = facts.services ? diagnoseServices(facts.services, machine) : [];
+  return missing.some(({ level }) => level === 'fault') ? missing : [...missing, ...diagnoseReadiness(facts, machine)];
+}
+
+function diagnoseReadiness(facts: ClusterFacts, machine: MachineFacts | undefined): Diagnosis[] {
+  const { reasons = [], survival } = facts;
   const hasServers = machine?.role === 'first' || machine?.role === 'server';
-  const logsStep = `wait 30 s; if this lasts, remove the cause that the logs in ${machine?.home ?? ''}/log show`;
-  if (unreachable)
-    return [
-      createFault(
-        'unreachable',
-        `no node replies: ${describe(unreachable)}`,
-        machine
-          ? logsStep
-          : `${unreachable.some(({ name }) => isLoopbackUrl(name)) ? restoreTunnel : suggestReturn(unreachable)}. If the cluster has a new address, run \`das login NEW_URL\` here`,
-      ),
-    ];
-  const next = hasServers ? logsStep : serversStep;
+  const next = hasServers ? getLogsStep(machine) : `${serversStep}${machine ? '' : `; ${restartStep}`}`;
   if (hasOnlyTexts(facts)) return [createFault('unready', `the node is not ready (${reasons.join('; ')})`, next)];
   const find = (wanted: Outage['component']): string | undefined =>
     listOutages(facts).find(({ component }) => component === wanted)?.quote;
-  if (find('bus') !== undefined) return [createFault('bus', 'the node has no connection to the message bus', next)];
+  if (find('bus') !== undefined)
+    return [createFault('bus', 'the node has no connection to the message bus (NATS or MQTT)', next)];
   if (survival?.commitsWait && survival.primary !== undefined) {
     const step = `run \`das up --detach\` on the other server machines; if DAS already runs there, let them reach the port 5432 of ${survival.primary}`;
     return [createFault('standby', 'no standby confirms the commits, so jobs wait', step)];
@@ -178,7 +203,9 @@ export function diagnoseCluster(facts: ClusterFacts, machine?: MachineFacts): Di
   const store = find('store');
   const leader = find('leader');
   if (store !== undefined || survival?.commitsWait)
-    return [createFault('store', 'the database does not reply, so jobs wait', suggestPrimary(machine) ?? next)];
+    return [
+      createFault('store', 'the database does not reply, so jobs wait for Postgres', suggestPrimary(machine) ?? next),
+    ];
   if (leader === undefined) return [];
   return [
     createFault(

@@ -1,4 +1,4 @@
-import type { LocalReport, Survival, Annotated } from '@das/contracts';
+import type { LocalReport, MissingServices, Survival, Annotated } from '@das/contracts';
 
 /** `refused`: the machine runs, but nothing listens. `silent`: the machine is off, or the network is cut. `unknown`: its name has no address. */
 export type Reachability = 'open' | 'refused' | 'silent' | 'unknown';
@@ -44,6 +44,8 @@ export interface ClusterFacts extends Annotated {
   readonly unreachable?: readonly Probe[] | undefined;
   /** The reasons of `/health/ready`, such as `store: …`. The annotations name their components. */
   readonly reasons?: readonly string[] | undefined;
+  /** The reply of `/health/services`. A node of version 0.3.0 has none. */
+  readonly services?: MissingServices | undefined;
   readonly survival?: Survival | undefined;
 }
 
@@ -63,6 +65,7 @@ export interface Diagnosis {
     | 'unreachable'
     | 'unready'
     | 'bus'
+    | 'service'
     | 'store'
     | 'leader';
   readonly cause: string;

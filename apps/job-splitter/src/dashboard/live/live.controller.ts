@@ -1,15 +1,16 @@
 import { Controller, Inject, Res } from '@nestjs/common';
-import { type RequestOf, api } from '@das/contracts';
-import type { Clock } from '@das/kernel';
+import { type MissingServices, type RequestOf, api } from '@das/contracts';
+import type { Cancel, Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { Response } from 'express';
+import { MissingServicesService } from '../../cluster/missing-services.service.js';
 import { HistoryService } from './history.service.js';
 import { LiveStateService } from './live-state.service.js';
 import { LiveStream, parseSubjects, type WatchedState } from './live-stream.js';
 import { LiveUpdates } from './live-updates.js';
 import { TimelinesService } from '../timeline/timelines.service.js';
-import { createSink, startStream } from '../../shared/streaming.js';
+import { type TextSink, createSink, startStream } from '../../shared/streaming.js';
 import { type Call, Serves } from '../../operations/serves.js';
 import { OwnersService } from '../../shared/owners.service.js';
 import { type Identity, getCaller, getVisibleOwner } from '../../shared/caller.js';
@@ -31,6 +32,7 @@ export class LiveController {
     private readonly state: LiveStateService,
     private readonly history: HistoryService,
     private readonly timelines: TimelinesService,
+    private readonly services: MissingServicesService,
     @Inject(BUS) private readonly bus: ServiceBus,
   ) {
     this.#updates = new LiveUpdates(clock, state);
@@ -52,17 +54,32 @@ export class LiveController {
       this.timelines,
       this.clock,
     );
-    // Without the message bus, the node gets no new data. The event `here` tells this to the page, so that the page can show a message.
-    const sendHere = (): void =>
-      sink.write(`event: here\ndata: ${JSON.stringify(this.bus.connected ? {} : { isBusAway: true })}\n\n`);
-    if (!this.bus.connected) sendHere();
-    const stops = [
-      this.bus.onConnection(sendHere),
-      this.clock.callEvery(stillHereMs, sendHere),
-      this.#updates.add(stream),
-    ];
+    const stops = [...this.#reportOutages(sink), this.#updates.add(stream)];
     await sink.closed;
     for (const stop of stops) stop();
+  }
+
+  /** Without the message bus or a service, the other events may stop. So the event `here` reports these outages, and waits for nothing. */
+  #reportOutages(sink: TextSink): Cancel[] {
+    let services: MissingServices | undefined;
+    let isOpen = true;
+    const send = (): void => {
+      const here = this.bus.connected ? { services } : { isBusAway: true };
+      if (isOpen) sink.write(`event: here\ndata: ${JSON.stringify(here)}\n\n`);
+    };
+    const check = async (): Promise<void> => {
+      const found = await this.services.read();
+      const isChanged = found.missing.join() !== (services?.missing ?? []).join();
+      services = found.missing.length > 0 ? found : undefined;
+      if (isChanged) send();
+    };
+    if (!this.bus.connected) send();
+    void check();
+    return [
+      this.bus.onConnection(send),
+      this.clock.callEvery(stillHereMs, () => (send(), void check())),
+      () => (isOpen = false),
+    ];
   }
 
   @Serves(api.getTimeline)

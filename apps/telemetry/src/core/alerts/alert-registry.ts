@@ -13,7 +13,7 @@ const textMs = 60_000;
 export const renewMs = 21_600_000;
 
 /** A problem that exists now. It becomes an alert if it continues to exist for long enough. */
-export interface Problem extends Pick<Alert, 'code' | 'text' | 'node' | 'job'> {
+export interface Problem extends Pick<Alert, 'code' | 'text' | 'node' | 'job' | 'service'> {
   /** Start of the problem, if it is known. */
   readonly since?: EpochMs;
 }
@@ -178,6 +178,6 @@ function renewAlert(entry: Entry, text: string, now: EpochMs): Alert | undefined
 }
 
 /** Returns the key of a problem. There is at most one active alert for each key. */
-const toKey = ({ code, node, job }: Pick<Alert, 'code' | 'node' | 'job'>): string =>
-  [code, node ?? job].filter((word) => word !== undefined).join(':');
+const toKey = ({ code, node, job, service }: Pick<Alert, 'code' | 'node' | 'job' | 'service'>): string =>
+  [code, node ?? job ?? service].filter((word) => word !== undefined).join(':');
 const parseCode = (key: string): AlertCode => key.split(':')[0] as AlertCode;

@@ -19,6 +19,8 @@ export const alertRules: Readonly<Record<AlertCode, AlertRule>> = {
   // The affected node can publish this alert only after it has reconnected. The problem has ended by then, so the alert ends at once.
   BUS_UNAVAILABLE: { beginAfterMs: 10 * second, endAfterMs: 0 },
   DATABASE_UNAVAILABLE: { beginAfterMs: 10 * second, endAfterMs: 15 * second },
+  // The check runs every 5 s. A service that restarts within that time causes no alert.
+  SERVICE_MISSING: { beginAfterMs: 10 * second, endAfterMs: 15 * second },
   // The check runs every 10 s. A standby that restarts causes no alert.
   REDUNDANCY_LOST: { beginAfterMs: 15 * second, endAfterMs: 15 * second },
   // An election takes less than 5 s, so a change of the leader causes no alert.

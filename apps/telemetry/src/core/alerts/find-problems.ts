@@ -1,4 +1,4 @@
-import type { NodeStatus } from '@das/contracts';
+import { type MissingServices, type NodeStatus, describeMissingService } from '@das/contracts';
 import { type EpochMs, type JobId, type NodeId, formatBytes } from '@das/kernel';
 import type { Problem } from './alert-registry.js';
 import type { EndCounts } from './end-counts.js';
@@ -16,6 +16,8 @@ export interface ClusterFacts {
   readonly leaderSilentMs: number;
   /** The reason why the results store does not reply. Undefined if it replies. */
   readonly storeError: string | undefined;
+  /** The services that did not reply in the last check. Undefined if that is unknown. */
+  readonly services?: MissingServices | undefined;
   /** Jobs that have waited for too long. */
   readonly waitingJobs: readonly { readonly id: JobId; readonly name: string; readonly since: EpochMs }[];
 }
@@ -42,15 +44,19 @@ export function findProblems(facts: ClusterFacts): Problem[] {
   ];
 }
 
-function findClusterProblems({ leaderSilentMs, storeError, jobs }: ClusterFacts): Problem[] {
-  const problems: Problem[] = [];
-  if (storeError !== undefined)
+function findClusterProblems({ leaderSilentMs, storeError, services, jobs }: ClusterFacts): Problem[] {
+  const problems = services === undefined ? [] : toServiceProblems(services);
+  // Only a results-store can observe the database.
+  if (storeError !== undefined && services?.missing.includes('results-store') !== true)
     problems.push({ code: 'DATABASE_UNAVAILABLE', text: `the database does not respond (${storeError})` });
-  else if (leaderSilentMs > leaderSilentMsMax)
+  if (storeError === undefined && leaderSilentMs > leaderSilentMsMax)
     problems.push({ code: 'LEADER_MISSING', text: 'the cluster has no leader, so no job starts' });
   if (haveMostFailed(jobs)) problems.push({ code: 'JOBS_FAIL', text: `${describeCounts(jobs)} jobs failed` });
   return problems;
 }
+
+const toServiceProblems = ({ node, missing }: MissingServices): Problem[] =>
+  missing.map((service) => ({ code: 'SERVICE_MISSING', service, text: describeMissingService(service, node) }));
 
 function findNodeProblems(
   status: NodeStatus,

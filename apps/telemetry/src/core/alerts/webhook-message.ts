@@ -30,10 +30,10 @@ export function createWebhookMessage(alerts: readonly Alert[]) {
 const describeAlert = ({ code, text, until }: Alert): string =>
   until === undefined ? `${code}: ${text}` : `ended: ${code}: ${text}`;
 
-function toAlertmanagerAlert({ id, code, text, node, job, since, until }: Alert) {
+function toAlertmanagerAlert({ id, code, text, node, job, service, since, until }: Alert) {
   return {
     status: until === undefined ? 'firing' : 'resolved',
-    labels: { alertname: code, ...(node === undefined ? {} : { node }), ...(job === undefined ? {} : { job }) },
+    labels: { alertname: code, ...(node && { node }), ...(job && { job }), ...(service && { service }) },
     annotations: { summary: text },
     startsAt: toIsoString(since),
     // Alertmanager sends this value for alerts that have not ended.

@@ -17,7 +17,7 @@ it.each<[TokenScope, string]>([
 });
 
 it.each([
-  ['open', 'getAsset getCa getPage isLive isReady joinNode joinServer renewNode signIn'],
+  ['open', 'getAsset getCa getPage isLive isReady joinNode joinServer listMissingServices renewNode signIn'],
   ['operate', 'drainNode resumeNode'],
   [
     'admin',

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { drainedNodeSchema, nodeViewSchema } from '../api-bodies.js';
 import { runChecks } from './checks.js';
+import { missingServicesSchema } from '../nodes/missing-services.js';
 import { survivalSchema } from '../nodes/survival.js';
 import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
@@ -134,6 +135,17 @@ export const isReady = defineRoute({
   request: anyQuery,
   reply: z.object({ ready: z.boolean(), reasons: z.array(text), annotations: annotationsSchema }),
   statuses: { 200: 'ready', 503: 'not ready, with the reasons' },
+});
+
+export const listMissingServices = defineRoute({
+  summary:
+    'List the services that do not reply to this node. A missing telemetry service is listed too, although jobs still run. ' +
+    'While the message bus is unavailable, the list is empty, and `/health/ready` reports the outage.',
+  http: 'GET /health/services',
+  scope: 'open',
+  request: anyQuery,
+  reply: missingServicesSchema,
+  statuses: { 200: 'no service is missing', 503: 'at least one service is missing' },
 });
 
 export const getMetrics = defineRoute({

@@ -8,6 +8,7 @@ export * from '../events.js';
 export * from '../execution.js';
 export * from '../folders.js';
 export * from '../membership.js';
+export * from '../nodes/missing-services.js';
 export * from '../nodes/running-attempts.js';
 export * from '../policy/messages.js';
 export * from '../running-item.js';

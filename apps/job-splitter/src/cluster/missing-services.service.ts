@@ -1,0 +1,91 @@
+import {
+  Fault,
+  type MissingServices,
+  type ServiceName,
+  clusterStatus,
+  currentTerm,
+  defineHealth,
+  getLeader,
+  isAvailable,
+  listMembers,
+  serviceNames,
+  serviceReplyMsMax,
+} from '@das/contracts';
+import { type Clock, type NodeId, succeeds, withTimeout } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK, NODE_ID } from '@das/platform';
+import { Inject, Injectable } from '@nestjs/common';
+import { shareResult } from '../shared/shared-result.js';
+import { ClusterService } from './cluster.service.js';
+import { isWorking } from './node-views.js';
+
+const once = { once: true, tryMs: serviceReplyMsMax, timeoutMs: serviceReplyMsMax };
+/** Callers without a token must not cause load, so all calls within this time share one result (ms). */
+const sharedMs = 1_000;
+/** Maximum number of listed executors that are asked. One reply is enough. */
+const executorsMax = 8;
+const executorHealth = defineHealth('executor');
+
+/**
+ * Finds missing services by sending them the requests that the API needs anyway (ADR 174). So a replacement of a service needs no further
+ * message, and a service that has exited is noticed at once, because the broker reports a request without a subscriber.
+ */
+@Injectable()
+export class MissingServicesService {
+  /** Returns the services that do not reply. Never throws. Without the message bus, nothing is known, and the list is empty. */
+  readonly read: () => Promise<MissingServices>;
+
+  constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(BUS) private readonly bus: ServiceBus,
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly cluster: ClusterService,
+  ) {
+    this.read = shareResult(
+      clock,
+      () => sharedMs,
+      async () => ({ node, missing: bus.connected ? await this.#askAll() : [] }),
+    );
+  }
+
+  async #askAll(): Promise<ServiceName[]> {
+    const { bus, node } = this;
+    const loads = bus.request(clusterStatus, {}, once);
+    const hasHeartbeat = loads.then(({ body }) => body.nodes.some(isWorking)).catch(() => false);
+    const checks: Record<ServiceName, Promise<boolean> | false> = {
+      membership: isUnanswered(bus.request(listMembers, {}, { ...once, node })),
+      election: isUnanswered(bus.request(getLeader, {}, { ...once, node })),
+      'job-splitter': false,
+      executor: withTimeout(this.clock, serviceReplyMsMax, this.#lacksExecutor(hasHeartbeat), () => false),
+      // A store also stays silent while it waits for the database, which has its own report.
+      'results-store': isUnanswered(bus.request(currentTerm, {}, { once: true }), ['SERVICE_UNAVAILABLE']),
+      telemetry: isUnanswered(loads),
+    };
+    const results = await Promise.all(serviceNames.map(async (service) => checks[service]));
+    return serviceNames.filter((_, index) => results[index]);
+  }
+
+  /**
+   * No request goes to any executor, so this looks for a sign of one: on this node, in the heartbeats, and in the list of nodes. The list
+   * is needed if the telemetry service is missing or has just started. Without the list, nothing is known.
+   */
+  async #lacksExecutor(hasHeartbeat: Promise<boolean>): Promise<boolean> {
+    const ask = (node: NodeId) => this.bus.request(executorHealth, {}, { ...once, node });
+    if ((await hasHeartbeat) || (await succeeds(ask(this.node)))) return false;
+    const view = await this.cluster.readRecentNodes().catch(() => undefined);
+    if (view === undefined) return false;
+    const hosts = view.nodes.filter((one) => isAvailable(one) && one.services?.includes('executor'));
+    return !(await succeeds(Promise.any(hosts.slice(0, executorsMax).map(({ name }) => ask(name)))));
+  }
+}
+
+/** Any other fault comes from the service itself or from the message bus, so it does not show that the service is missing. */
+function isUnanswered(
+  request: Promise<unknown>,
+  codes: readonly Fault['code'][] = ['SERVICE_UNAVAILABLE', 'REQUEST_TIMEOUT'],
+): Promise<boolean> {
+  return request.then(
+    () => false,
+    (thrown: unknown) => thrown instanceof Fault && codes.includes(thrown.code),
+  );
+}
