@@ -5,6 +5,7 @@ import { EventEntity } from './events/event.entity.js';
 import { BlockEntity } from './inputs/block.entity.js';
 import { IdempotencyKeyEntity } from './jobs/idempotency-key.entity.js';
 import { JobNodeEntity } from './jobs/job-node.entity.js';
+import { JobCountEntity } from './jobs/job-count.entity.js';
 import { JobEntity } from './jobs/job.entity.js';
 import { FenceFloorEntity, UserLockEntity } from './locks/lock.entity.js';
 import { MetricIncrementEntity, MetricTotalsEntity } from './metrics/metric.entity.js';
@@ -35,6 +36,7 @@ export const jobTables = [
  */
 export const entities = [
   JobEntity,
+  JobCountEntity,
   DeletedJobEntity,
   ...jobTables,
   BlobEntity,

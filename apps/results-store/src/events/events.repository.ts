@@ -26,9 +26,15 @@ export const eventLimits = { keptMs: 86_400_000, perKindMax: 4_096, bytesMax: 2 
 /** Maximum number of rows that one statement deletes. Log events can be large, and a statement must not time out. */
 const rowsMax = 1_000;
 
+/** An event is usually visible within this time after its `stored_at` (ms). A later one is counted with the next event of its job. */
+const commitMsMax = 10_000;
+
 /** Stores the event log of each job. */
 @Injectable()
 export class EventsRepository {
+  /** Only a job with events after this time can have too many. Counting all events of a day would take most of the retention's time. */
+  #uncheckedSince = 0;
+
   constructor(private readonly db: Database) {}
 
   /** Uses one transaction for each job. A transaction with the locks of several jobs could deadlock with a group commit. */
@@ -70,18 +76,17 @@ export class EventsRepository {
 
   /** Deletes the oldest events that exceed a limit. If `stop` is aborted, returns after the current statement. */
   async deleteOldEvents(stop?: AbortSignal, limits = eventLimits): Promise<void> {
-    const deleteAll = async (where: Sql): Promise<void> => {
-      const some = sql`select ctid from events where ${where} limit ${rowsMax} for update skip locked`;
-      const deletion = sql`delete from events where ctid = any(array(${some})) returning 1`;
-      while (stop?.aborted !== true && (await this.db.query(deletion)).length === rowsMax);
-    };
+    const deleteAll = (where: Sql): Promise<void> => this.#deleteAll(where, stop);
     await deleteAll(sql`stored_at < (select ${nowMs} - ${limits.keptMs})`);
+    const [clock] = await this.db.query<{ now: number }>(sql`select ${nowMs} as now`);
     const crowded = await this.db.query<{ job: string; kind: string; seq: number }>(
       sql`select job, kind, (select seq from events where job = e.job and kind = e.kind
         order by seq desc offset ${limits.perKindMax} limit 1) as seq
-      from events e group by job, kind having count(*) > ${limits.perKindMax}`,
+      from events e where job = any(array(select distinct job from events where stored_at >= ${this.#uncheckedSince}))
+      group by job, kind having count(*) > ${limits.perKindMax}`,
     );
     for (const { job, kind, seq } of crowded) await deleteAll(sql`job = ${job} and kind = ${kind} and seq <= ${seq}`);
+    if (stop?.aborted !== true) this.#uncheckedSince = clock!.now - commitMsMax;
     // The size of the files is known at once. So the events are added up only if they can exceed the limit.
     const [excess] = await this.db.query<{ stored_at: number; seq: number }>(
       sql`select stored_at, seq from (
@@ -90,5 +95,17 @@ export class EventsRepository {
       where bytes > ${limits.bytesMax} order by stored_at desc, seq desc limit 1`,
     );
     if (excess) await deleteAll(sql`(stored_at, seq) <= (${excess.stored_at}, ${excess.seq})`);
+  }
+
+  /** Deletes the events of deleted jobs, which nobody can read any more. If this is interrupted, the rest expires by its age. */
+  async deleteEventsOf(jobs: readonly string[], stop?: AbortSignal): Promise<void> {
+    for (let from = 0; from < jobs.length; from += rowsMax)
+      await this.#deleteAll(sql`job = any(${jobs.slice(from, from + rowsMax)})`, stop);
+  }
+
+  async #deleteAll(where: Sql, stop: AbortSignal | undefined): Promise<void> {
+    const some = sql`select ctid from events where ${where} limit ${rowsMax} for update skip locked`;
+    const deletion = sql`delete from events where ctid = any(array(${some})) returning 1`;
+    while (stop?.aborted !== true && (await this.db.query(deletion)).length === rowsMax);
   }
 }

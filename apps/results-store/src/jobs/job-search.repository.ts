@@ -14,9 +14,10 @@ import { Injectable } from '@nestjs/common';
 import type { ObjectLiteral, SelectQueryBuilder } from 'typeorm';
 import { encodeEndedState, encodeOutputKind } from '../database/codes.js';
 import { Database } from '../database/database.service.js';
-import { type Sql, inline, nowMs, sql, toSubquery } from '../database/sql.js';
+import { type Sql, empty, inline, nowMs, raw, sql, toSubquery } from '../database/sql.js';
 import { type SumsRow, sumsColumns, sumsJoin, toColumnText, toJobSums } from './job-rows.js';
 import { JobEntity } from './job.entity.js';
+import { type Position, getNewestFirst, whereOlder, whereState } from './newest-jobs.js';
 
 /**
  * Number of jobs that one statement searches. After each statement, the search stops if it has taken too long or has searched too many
@@ -28,6 +29,8 @@ const chunkJobs = 10_000;
  * this sum.
  */
 const sizedOutputsMax = 100;
+/** Maximum number of rows of `job_counts` that one round merges, so that the statement stays short after a mass deletion. */
+const mergedRowsMax = 100_000;
 const hourMs = 3_600_000;
 const endedStates = ['succeeded', 'failed', 'cancelled'] as const;
 
@@ -38,11 +41,7 @@ interface Row extends SumsRow, Pick<JobEntity, JobColumn | 'created_at' | 'finis
   readonly result_rows: number;
 }
 const foundColumns =
-  'no, id, name, state, generation, sealed, is_paused, items, cut, rejected, reduces, gathers, failure, created_at, finished_at';
-interface Position {
-  readonly createdAt: number;
-  readonly job: string;
-}
+  'no, id, owner, name, state, generation, sealed, is_paused, items, cut, rejected, reduces, gathers, failure, created_at, finished_at';
 
 type Builder = SelectQueryBuilder<ObjectLiteral>;
 type Request = RequestOf<typeof listJobRows>;
@@ -82,19 +81,14 @@ export class JobSearchRepository {
     };
   }
 
-  /** Counts the jobs by state, and by the hour of their creation. */
+  /** Counts the jobs by state, and by the hour of their creation. Only the few open jobs are read, because ended ones have totals. */
   async summarizeJobs({ hours, owner }: RequestOf<typeof summarizeJobs>): Promise<ReplyOf<typeof summarizeJobs>> {
-    const rows = await this.db.withEntityManager((entities) =>
-      entities
-        .createQueryBuilder(JobEntity, 'job')
-        .select(`created_at / ${hourMs}`, 'hour')
-        .addSelect(nowMs.text, 'now')
-        .addSelect('count(*) filter (where finished_at is null)', 'open')
-        .addSelect(endedStates.map((state) => `count(*) filter (where state = '${state}') as ${state}`))
-        .where('not is_sample')
-        .andWhere(owner === undefined ? 'true' : { owner })
-        .groupBy('hour')
-        .getRawMany<Counts & { hour: number; now: number }>(),
+    const isOwn = owner === undefined ? empty : sql`where owner = ${owner}`;
+    const rows = await this.db.query<Counts & { hour: number; now: number }>(
+      sql`select hour, ${nowMs} as now, ${sumOf('open')}, ${sumOf('succeeded')}, ${sumOf('failed')}, ${sumOf('cancelled')} from (
+        select hour, owner, state, jobs from job_counts
+        union all select (created_at / ${inline(hourMs)})::int, owner, 'open', 1 from jobs where finished_at is null and not is_sample
+      ) as counts ${isOwn} group by hour having sum(jobs) > 0`,
     );
     const sum = (key: keyof Counts): number => rows.reduce((all, row) => all + row[key], 0);
     const byHour = new Map(rows.map((row) => [row.hour, row]));
@@ -108,17 +102,32 @@ export class JobSearchRepository {
       hours: rows.length === 0 ? [] : Array.from({ length: hours }, (_, i) => toHour(first + i, byHour.get(first + i))),
     };
   }
+
+  /** Replaces the rows of `job_counts` that belong together by their sum. Stores that do this at the same time take different rows. */
+  async mergeCounts(): Promise<void> {
+    await this.db.query(sql`with merged as (
+        delete from job_counts where seq = any(array(
+          select seq from job_counts where seq = any(array(
+            select unnest(array_agg(seq)) from job_counts group by hour, owner, state having count(*) > 1
+            limit ${inline(mergedRowsMax)}))
+          for update skip locked))
+        returning hour, owner, state, jobs)
+      insert into job_counts (hour, owner, state, jobs)
+      select hour, owner, state, sum(jobs) from merged group by hour, owner, state having sum(jobs) <> 0`);
+  }
 }
 
-const newestFirst = { created_at: 'DESC', id: 'DESC' } as const;
+const sumOf = (state: keyof Counts): Sql => raw(`coalesce(sum(jobs) filter (where state = '${state}'), 0) as ${state}`);
+
 const selectJobs = (db: Database): Builder =>
   db.createQueryBuilder().select(foundColumns).from(JobEntity, 'job').where('not is_sample');
 
 /** Selects the jobs to search, starting after `position`. The few open jobs have an index of their own. */
-function selectOlder(db: Database, position: Position, { ended, owner }: Filter): Builder {
-  const jobs = selectJobs(db).andWhere('(created_at, id) < (:createdAt, :job)', position).orderBy(newestFirst);
-  if (owner !== undefined) jobs.andWhere('owner = :owner', { owner });
-  return ended.length === 0 ? jobs.andWhere('finished_at is null') : jobs;
+function selectOlder(db: Database, position: Position, { ended, owner, running, waiting }: Filter): Builder {
+  const jobs = whereOlder(selectJobs(db), position, owner);
+  const [state, ...others] = ended;
+  if (state === undefined) return jobs.andWhere('finished_at is null');
+  return others.length > 0 || running || waiting ? jobs : whereState(jobs, state);
 }
 
 const isInGroups = `(state = any(:ended)
@@ -136,7 +145,7 @@ function selectMatching(db: Database, position: Position, filter: Filter): Build
   const chunk = selectOlder(db, position, filter).limit(chunkJobs);
   const jobs = db.createQueryBuilder().select('*').from(`(${chunk.getQuery()})`, 'c').where(isInGroups);
   if (filter.plain !== '') jobs.andWhere(hasText);
-  return jobs.setParameters({ ...chunk.getParameters(), ...filter }).orderBy(newestFirst);
+  return jobs.setParameters({ ...chunk.getParameters(), ...filter }).orderBy(getNewestFirst(filter.owner));
 }
 
 const gather = inline(encodeOutputKind('gather'));

@@ -8,6 +8,6 @@ import { JobsRepository } from './jobs.repository.js';
 @Module({
   controllers: [JobsController],
   providers: [JobsRepository, JobCreationRepository, JobSearchRepository],
-  exports: [JobsRepository],
+  exports: [JobsRepository, JobSearchRepository],
 })
 export class JobsModule {}

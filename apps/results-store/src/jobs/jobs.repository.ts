@@ -54,6 +54,7 @@ import {
 } from './job-rows.js';
 import { JobEntity } from './job.entity.js';
 import { countParts, moveJob, seal } from './move-job.js';
+import { newestPosition, whereOlder, whereState } from './newest-jobs.js';
 import { hideIfTooNew } from './unreadable-job.js';
 
 const withCounts = sql`select ${recordColumns}, ${countsColumns} from jobs j ${countsJoin}`;
@@ -185,12 +186,17 @@ export class JobsRepository {
 
 function selectNewest(db: Database, request: RequestOf<typeof listJobs>) {
   const { state, code, once, owner, folder, sample = false, cursor } = request;
-  const jobs = db.createQueryBuilder().select('*').from(JobEntity, 'job').where({ is_sample: sample });
-  if (state !== undefined) jobs.andWhere({ state });
-  if (owner !== undefined) jobs.andWhere({ owner });
-  if (folder !== undefined) jobs.andWhere({ folder_digest: toFolderDigest(folder) });
+  const jobs = db
+    .createQueryBuilder()
+    .select('*')
+    .from(JobEntity, 'job')
+    .where(sample ? 'is_sample' : 'not is_sample');
+  if (state !== undefined) whereState(jobs, state);
   if (code !== undefined) jobs.andWhere({ code });
   if (once !== undefined) jobs.andWhere(once ? 'job.command is not null' : 'job.command is null');
-  if (cursor !== undefined) jobs.andWhere('(job.created_at, job.id) < (:createdAt, :job)', parseJobCursor(cursor));
-  return jobs.orderBy({ created_at: 'DESC', id: 'DESC' });
+  const position = (cursor === undefined ? undefined : parseJobCursor(cursor)) ?? newestPosition;
+  if (folder === undefined) return whereOlder(jobs, position, owner);
+  // The jobs of a folder have an index of their own.
+  jobs.andWhere({ folder_digest: toFolderDigest(folder), ...(owner !== undefined && { owner }) });
+  return whereOlder(jobs, position, undefined);
 }

@@ -41,8 +41,10 @@ export class RetentionTimerService implements OnModuleInit, OnApplicationShutdow
   async #deleteOld(): Promise<void> {
     try {
       const keptMs = parsePolicy(await this.policies.read(), 'job-retention');
+      const from = this.clock.monotonic();
       const deleted = await this.retention.deleteOld(keptMs, this.#stop.signal);
-      if (deleted.length > 0) this.log.info({ jobs: deleted.length }, 'deleted old jobs');
+      const durationMs = Math.round(this.clock.monotonic() - from);
+      if (deleted.length > 0) this.log.info({ jobs: deleted.length, durationMs }, 'deleted old jobs');
     } catch (thrown) {
       this.log.warn({ err: getErrorMessage(thrown) }, 'old jobs could not be deleted; retrying in a minute');
     } finally {

@@ -1,6 +1,7 @@
 import { Module } from '@nestjs/common';
 import { EndedJobsModule } from '../ended-jobs/ended-jobs.module.js';
 import { EventsModule } from '../events/events.module.js';
+import { JobsModule } from '../jobs/jobs.module.js';
 import { LocksModule } from '../locks/locks.module.js';
 import { MetricsModule } from '../metrics/metrics.module.js';
 import { ObjectStorageModule } from '../objects/object-storage.module.js';
@@ -12,7 +13,7 @@ import { RetentionService } from './retention.service.js';
 
 /** Deletion, on request and after the retention period. */
 @Module({
-  imports: [EndedJobsModule, EventsModule, LocksModule, MetricsModule, ObjectStorageModule, PoliciesModule],
+  imports: [EndedJobsModule, EventsModule, JobsModule, LocksModule, MetricsModule, ObjectStorageModule, PoliciesModule],
   controllers: [RetentionController],
   providers: [RetentionRepository, RetentionService, RetentionTimerService],
 })

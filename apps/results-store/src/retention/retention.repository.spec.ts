@@ -52,6 +52,38 @@ describe('the retention of the store', () => {
       expect({ table, count: await count(`${table} where ${old}`) }).toEqual({ table, count: 0 });
   });
 
+  it('keeps the totals of the dashboard equal to a count of all jobs, in one row for each state', async () => {
+    const expectTotals = async () => {
+      const states = ['succeeded', 'failed', 'cancelled'].map(
+        (one) => `count(*) filter (where state = '${one}')::int as ${one}`,
+      );
+      const [counted] = await sql(
+        `select count(*) filter (where finished_at is null)::int as open, ${states.join()} from jobs`,
+      );
+      expect(await store.summarizeJobs({ hours: 1 })).toMatchObject(counted!);
+    };
+    const [old, deleted, done] = [await s.create(), await s.create(), await s.create(), await s.create()];
+    for (const job of [old, deleted, await s.create(), await s.create()])
+      await store.cancelJob({ job, reason: 'enough' });
+    await sql(`update jobs set state = 'succeeded', finished_at = created_at where id = '${done}'`);
+    await expectTotals();
+    await sql(`update jobs set finished_at = finished_at - ${2 * hourMs} where id = '${old}'`);
+    await store.deleteJob({ job: deleted });
+    await expectTotals();
+    await Promise.all([store.deleteOld(hourMs), store.deleteOld(hourMs)]);
+    await store.deleteOld(hourMs);
+    await expectTotals();
+    expect(await sql('select from job_counts group by hour, state having count(*) > 1')).toEqual([]);
+  });
+
+  it('deletes the events of an expired job, and keeps those of other jobs', async () => {
+    const [old, recent] = [await s.create(), await s.create()];
+    for (const job of [old, recent]) await store.cancelJob({ job, reason: 'enough' });
+    await sql(`update jobs set finished_at = finished_at - ${2 * hourMs} where id = '${old}'`);
+    await store.deleteOld(hourMs);
+    expect(await sql('select distinct job from events')).toEqual([{ job: recent }]);
+  });
+
   it('deletes a job with keep: false soon after its end, but not while a client follows it', async () => {
     const create = (keep: boolean) => s.create(createJobSpec({ options: { keep } }));
     const gone = await create(false);

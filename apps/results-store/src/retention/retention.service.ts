@@ -3,6 +3,7 @@ import { Injectable } from '@nestjs/common';
 import { ConsumerGroupsRepository } from '../ended-jobs/consumer-groups.repository.js';
 import { EndedJobsRepository } from '../ended-jobs/ended-jobs.repository.js';
 import { EventsRepository } from '../events/events.repository.js';
+import { JobSearchRepository } from '../jobs/job-search.repository.js';
 import { LocksRepository } from '../locks/locks.repository.js';
 import { MetricsRepository } from '../metrics/metrics.repository.js';
 import { RetentionRepository } from './retention.repository.js';
@@ -17,6 +18,7 @@ export class RetentionService {
     private readonly endedJobs: EndedJobsRepository,
     private readonly groups: ConsumerGroupsRepository,
     private readonly metrics: MetricsRepository,
+    private readonly search: JobSearchRepository,
   ) {}
 
   /**
@@ -27,11 +29,13 @@ export class RetentionService {
     await this.locks.deleteIdleLocks(stop);
     const deleted = await this.retention.deleteExpired(keptMs, stop);
     await this.retention.deleteUnusedObjects(stop);
+    await this.events.deleteEventsOf(deleted, stop);
     await this.events.deleteOldEvents(stop);
     await this.endedJobs.deleteOldEnds(keptMs, stop);
     await this.groups.deleteUnusedGroups(keptMs);
     // Without this, the increments would pile up in a cluster whose metrics nobody reads.
     await this.metrics.updateMetrics();
+    await this.search.mergeCounts();
     return deleted;
   }
 }

@@ -5,6 +5,7 @@ import { endedJobs } from './migrations/ended-jobs.js';
 import { initial } from './migrations/initial.js';
 import { jobMetrics } from './migrations/job-metrics.js';
 import { logOnlyJobs } from './migrations/log-only-jobs.js';
+import { manyJobs } from './migrations/many-jobs.js';
 import { readableSchema } from './migrations/readable-schema.js';
 
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
@@ -18,6 +19,7 @@ export const migrations: readonly Migration[] = [
   logOnlyJobs,
   consumerGroups,
   jobMetrics,
+  manyJobs,
 ];
 
 /** Returns whether the migrations that have run on a database stop before the last one of 0.3.0. A new database has run none. */
