@@ -25,7 +25,7 @@ export function withClientFolder(name, packages, use) {
 }
 
 /** Returns the environment for the programs in the folder. */
-async function prepareFolder(name, packages, { cwd, signal }) {
+export async function prepareFolder(name, packages, { cwd, signal }) {
   // If root starts the cluster, Postgres runs as another user.
   chmodSync(cwd, 0o755);
   cpSync(join(repository, 'bench', name), cwd, { recursive: true });
