@@ -55,7 +55,11 @@ const statementKinds = [
   ],
   [/^comment on column (\w+)\.(\w+) is\s+'(.*)'$/s, commentOnColumn],
   [/^drop index (\w+)$/, dropIndex],
-  [/^insert into |^alter table \w+ alter column \w+ set storage /, () => undefined],
+  [
+    /^create (trigger \w+ after .+?) on (\w+) .*(execute function \w+\(\))$/s,
+    (relations, trigger, table, action) => relations.get(table).rules.push(`${trigger} ${action}`),
+  ],
+  [/^insert into |^create function |^alter table \w+ alter column \w+ set storage /, () => undefined],
 ];
 
 /** @throws Error for an unknown kind of statement, because the page would then be wrong. */

@@ -1,5 +1,5 @@
 import { type JobState, isJobEnded, jobStateSchema } from '@das/contracts';
-import type { ObjectLiteral, SelectQueryBuilder } from 'typeorm';
+import type { ObjectLiteral, OrderByCondition, SelectQueryBuilder } from 'typeorm';
 
 /*
  * Postgres plans a statement once, without the values of its parameters. If one application has submitted nearly all jobs, and nearly all
@@ -17,8 +17,10 @@ export interface Position {
 export const newestPosition: Position = { createdAt: Number.MAX_SAFE_INTEGER, job: '' };
 
 /** Returns the order of {@link whereOlder}. */
-export const getNewestFirst = (owner: string | undefined) =>
-  ({ ...(owner !== undefined && { owner: 'DESC' }), created_at: 'DESC', id: 'DESC' }) as const;
+export function getNewestFirst(owner: string | undefined): OrderByCondition {
+  const order = { created_at: 'DESC', id: 'DESC' } as const;
+  return owner === undefined ? order : { owner: 'DESC', ...order };
+}
 
 /** Selects the jobs after `position`, newest first. The owner is a range instead of one value, so only `jobs_owner` has this order. */
 export function whereOlder(jobs: Builder, position: Position, owner: string | undefined): Builder {
