@@ -282,7 +282,7 @@ services:
       - pipefail
       - -c
       - |
-        if [ -s token ] && DAS_TOKEN_FILE=token das jobs > /dev/null; then exit 0; fi
+        if [ -s token ] && grep -qs CERTIFICATE nats.creds && DAS_TOKEN_FILE=token das jobs > /dev/null; then exit 0; fi
         umask 077
         rm -f nats.creds
         cp /setup/admin/ca.crt .

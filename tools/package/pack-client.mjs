@@ -60,8 +60,12 @@ function createManifest() {
       './nest': listConditions('nest'),
       './package.json': './package.json',
     },
-    peerDependencies: { '@nestjs/common': '>=11', '@nestjs/core': '>=11' },
-    peerDependenciesMeta: { '@nestjs/common': { optional: true }, '@nestjs/core': { optional: true } },
+    peerDependencies: { '@nestjs/common': '>=11', '@nestjs/core': '>=11', '@nestjs/microservices': '>=11' },
+    peerDependenciesMeta: {
+      '@nestjs/common': { optional: true },
+      '@nestjs/core': { optional: true },
+      '@nestjs/microservices': { optional: true },
+    },
   };
 }
 

@@ -1,13 +1,17 @@
-import { DasModule } from '@das-node/client/nest';
+import { readFileSync } from 'node:fs';
+import { DasModule, createNatsOptions } from '@das-node/client/nest';
 import { Module } from '@nestjs/common';
-import { ClientsModule, Transport } from '@nestjs/microservices';
-import { natsOptions } from './nats-access.js';
+import { ClientsModule } from '@nestjs/microservices';
 import { NATS, PrimesController } from './primes.controller.js';
 import { PrimesReporter } from './primes-reporter.js';
 import { Primes, PrimesWorkerModule } from './primes-worker.module.js';
 import { RankingController } from './ranking.controller.js';
 import { RankingService } from './ranking.service.js';
 import { ThumbnailsModule } from './thumbnails/thumbnails.module.js';
+
+// For a cluster on this machine, `eval "$(das env)"` sets NATS_URL and DAS_TOKEN. Any other cluster needs a credential in NATS_CREDS.
+const { NATS_URL: url = 'nats://127.0.0.1:4222', NATS_CREDS, DAS_TOKEN: token = '' } = process.env;
+const natsAccess = NATS_CREDS === undefined ? { url, token } : { url, credential: readFileSync(NATS_CREDS) };
 
 @Module({
   imports: [
@@ -22,7 +26,7 @@ import { ThumbnailsModule } from './thumbnails/thumbnails.module.js';
       env: [],
     }),
     ThumbnailsModule,
-    ClientsModule.register([{ name: NATS, transport: Transport.NATS, options: natsOptions }]),
+    ClientsModule.register([{ name: NATS, ...createNatsOptions(natsAccess) }]),
   ],
   controllers: [PrimesController, RankingController],
   providers: [PrimesReporter, RankingService],

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { Das, type Job, type JobView, ProblemError } from '@das-node/client';
 import { InjectJobs, type Jobs } from '@das-node/client/nest';
 import {
@@ -15,9 +16,8 @@ import {
   Sse,
 } from '@nestjs/common';
 import type { ClientProxy } from '@nestjs/microservices';
-import { type Observable, firstValueFrom, from, map, timeout } from 'rxjs';
+import { type Observable, firstValueFrom, from, map, retry, timeout } from 'rxjs';
 import { countPrimes } from './count-primes.js';
-import { sender } from './nats-access.js';
 import { Primes, blockSize } from './primes-worker.module.js';
 
 /** The injection token of the `ClientProxy`. */
@@ -44,13 +44,22 @@ export class PrimesController {
     return { id };
   }
 
-  /** Submits the same work over NATS. This needs no code of DAS Node. The subject ends in the name of the sender. */
+  /** Submits the same work over NATS. A node can fail before it replies, so the request has a timeout, and is repeated with its key. */
   @Post('nats')
-  async submitOverNats(@Query('blocks', ParseIntPipe) blocks: number): Promise<{ id: string }> {
+  async submitOverNats(
+    @Query('blocks', ParseIntPipe) blocks: number,
+    @Headers('idempotency-key') idempotencyKey: string = randomUUID(),
+  ): Promise<{ id: string }> {
     const code = { filename: 'primes.js', text: `export const map = ${countPrimes.toString()}` };
-    const submission = { name: 'primes', code, input: { items: listBlocks(blocks) }, params: { blockSize } };
+    const submission = {
+      name: 'primes',
+      code,
+      input: { items: listBlocks(blocks) },
+      params: { blockSize },
+      idempotencyKey,
+    };
     const { id } = await firstValueFrom(
-      this.nats.send<JobView>(`das.v1.jobs.submit.${sender}`, submission).pipe(timeout(30_000)),
+      this.nats.send<JobView>('jobs.submit', submission).pipe(timeout(10_000), retry({ count: 3, delay: 500 })),
     );
     return { id };
   }

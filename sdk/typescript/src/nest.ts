@@ -20,6 +20,7 @@ import {
 
 export { OnJobEnded, type OnJobEndedOptions } from './nest/on-job-ended.js';
 export { InjectJobs, type JobMethod, Jobs, getJobsToken } from './nest/jobs.js';
+export { type NatsAccess, type NatsClientOptions, createNatsOptions } from './nest/nats-options.js';
 export { DAS_OPTIONS, type DasModuleOptions } from './nest/options.js';
 export { WORKER_LOGGER } from './nest/provider-host.js';
 export type { AsyncPoolOptions, PoolModule, ProviderPoolOptions } from './nest/provider-pool.js';

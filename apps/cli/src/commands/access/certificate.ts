@@ -84,7 +84,8 @@ export async function prepareNatsCredential(
   const { natsKey, natsSeed } = createNatsKeys();
   const write = async ({ id: tokenId, expiresAt }: TokenRecord): Promise<void> => {
     const jwt = await issueNatsCredential(authority, { tokenId, natsKey, expiresAt });
-    const credential = Buffer.from(formatCreds(jwt, natsSeed)).toString();
+    // With the certificate, an application needs no second file. NATS clients read only the first two blocks.
+    const credential = `${Buffer.from(formatCreds(jwt, natsSeed)).toString()}\n${authority.ca.certificate.trimEnd()}\n`;
     if (path === undefined) await context.print({ id: tokenId, credential }, credential.trimEnd());
     else await createFile(path, credential);
     const saved = path === undefined ? '' : `wrote ${file}; `;
