@@ -48,14 +48,14 @@ it('a program with only a NATS client replaces a service, until its credential i
     expect((await first.request('das.v1.store.current-term.node-1', '{}')).json()).toHaveProperty('term');
     await expect(first.request('das.v1.store.current-term.node-2', '{}')).rejects.toThrow(/permission/i);
     await expect(first.request('das.v1.store.register-node.node-1', '{}')).rejects.toThrow(/permission/i);
-    expect(await shell('das cluster credential executor --out credentials')).toMatchObject({ code: 0 });
+    expect(await shell('das cluster credential executor node-1 --out credentials')).toMatchObject({ code: 0 });
     const executor = await open('executor');
     await expect(executor.request('das.v1.store.list-jobs.node-1', '{}')).rejects.toThrow(/permission/i);
 
     for (const [words, reason] of [
-      ['telemetry', 'telemetry.creds exists'],
-      ['election --node node-9', 'no node node-9'],
-      ['store', 'results-store'],
+      ['telemetry node-1', 'telemetry.creds exists'],
+      ['election node-9', 'no node node-9'],
+      ['store node-1', 'results-store'],
     ])
       expect((await shell(`das cluster credential ${words} --out credentials`)).stderr).toContain(reason);
 

@@ -107,7 +107,7 @@ function createComponents(declarations) {
   };
   const messages = Object.fromEntries(declarations.flatMap((one) => listPayloads(one, schemas)));
   const toTag = ([name, description]) => [name, { name, description, 'x-das-role': contracts.serviceRoles[name] }];
-  const description = 'A `.creds` file of NATS, from `das cluster credential SERVICE`.';
+  const description = 'A `.creds` file of NATS, from `das cluster credential SERVICE NODE`.';
   return {
     tags: Object.fromEntries(Object.entries(duties).map(toTag)),
     parameters: Object.fromEntries(Object.entries(parameters).map(([name, text]) => [name, { description: text }])),

@@ -109,13 +109,12 @@ function addRestoreCommand(cluster: Command, bound: Bind): void {
 
 function addCredentialCommand(cluster: Command, bound: Bind): void {
   cluster
-    .command('credential <service>')
+    .command('credential <service> <node>')
     .summary('issue the credential with which your own program replaces a service')
     .description(
-      'Issue the credential with which your own program replaces a service of a node. Run it on a machine with the authority, while the cluster runs. See docs/guides/cluster/replace-a-service.md.',
+      'Issue the credential with which your own program replaces a service of a node. Run it while the cluster runs, on the machine that has started it. See docs/guides/cluster/replace-a-service.md.',
     )
     .requiredOption('--out <dir>', 'folder for SERVICE.creds and ca.crt')
-    .option('--node <name>', 'node to which the program belongs', 'node-1')
     .option('--expires <duration>', 'time after which the credential is invalid, such as 90d (default: never)')
     .option('--renew', 'replace the files; the earlier credential stays valid until you revoke it')
     .action(bound(async () => (await import('../commands/access/service-credential.js')).issueServiceCredential));

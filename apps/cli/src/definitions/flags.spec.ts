@@ -73,6 +73,7 @@ describe('a flag of several commands', () => {
     '--label': 'only nodes with this label',
     '--name': 'the name of what the command creates',
     '--nodes': 'the number of nodes to start',
+    '--out': 'the folder for the secrets that the command creates',
     '--output-dir': 'the folder for the files of the job',
     '--overwrite': 'replace files in --output-dir',
     '--port': 'the REST port of this machine',

@@ -11,19 +11,22 @@ import { UsageError, createValueError, parseDuration } from '../../core/parse.js
 import { loadClusterAuthority } from './certificate.js';
 
 interface CredentialOptions extends GlobalOptions {
-  readonly node: string;
   readonly out: string;
   readonly expires?: string;
   readonly renew?: boolean;
 }
 
 /**
- * `das cluster credential SERVICE`: writes the files with which a program connects to NATS as a service of a node. The key is recorded as
+ * `das cluster credential SERVICE NODE`: writes the files with which a program connects to NATS as a service of a node. The key is recorded as
  * a token whose secret nobody sees, so `das token list` and `das token revoke` also manage these credentials (ADR 173).
  * @throws UsageError; ProblemError.
  */
-export async function issueServiceCredential(context: Context<CredentialOptions>, given: string): Promise<void> {
-  const { node, out, expires, renew } = context.options;
+export async function issueServiceCredential(
+  context: Context<CredentialOptions>,
+  given: string,
+  [, node = '']: readonly string[],
+): Promise<void> {
+  const { out, expires, renew } = context.options;
   const service = serviceNames.find((name) => name === given);
   if (service === undefined) throw createValueError(given, 'a service', 'SERVICE', serviceNames.join(', '));
   const validMs = expires === undefined ? undefined : parseDuration(expires, '--expires');
@@ -56,7 +59,7 @@ export async function issueServiceCredential(context: Context<CredentialOptions>
 async function chooseRole(client: ClusterClient, service: ServiceName, node: string): Promise<NodeRole> {
   const { nodes } = await client.call(api.listNodes, { name: node });
   const nodeRole = nodes.find(({ name }) => name === node)?.role;
-  const hint = 'name another node with --node; `das nodes` lists the nodes and their roles';
+  const hint = 'name another node; `das nodes` lists the nodes and their roles';
   if (nodeRole === undefined) throw new UsageError(`the cluster lists no node ${node} with a role`, { hint });
   const role = findServiceRole(service, nodeRole);
   if (role === undefined) throw new UsageError(`${node} has the role ${nodeRole}, and cannot run ${service}`, { hint });
