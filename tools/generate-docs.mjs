@@ -21,6 +21,8 @@ import { formatVariables } from './reference/variables.mjs';
 
 const root = join(import.meta.dirname, '..');
 const parallelPage = 'docs/coming-from/gnu-parallel.md';
+const rulesFile = 'infra/prometheus/alerts.yml';
+const read = (path) => readFileSync(join(root, path), 'utf8');
 const addNotice = (page) => `<!-- Do not edit: \`node tools/generate-docs.mjs\` generates this page. -->\n\n${page}`;
 
 const asyncApi = createAsyncApi();
@@ -43,6 +45,9 @@ for (const [path, generate] of [
   ['libs/foundation/contracts/src/nodes/setting-names.ts', () => formatSettingNames()],
   ['libs/runtime/workers/python/das_worker/heads.py', () => formatPythonHeads()],
   ['sdk/python/src/das_node/_client/jobs/keywords.py', () => formatPythonKeywords()],
+  // A chart can read only the files in its own folder.
+  ['infra/helm/das-node/files/alerts.yml', () => `# Do not edit: this is a copy of ${rulesFile}.\n${read(rulesFile)}`],
+  ['infra/helm/das-node/files/dashboard.json', () => read('infra/grafana/dashboards/das-node.json')],
   // This page reads the module above.
   ['docs/reference/python.md', () => addNotice(formatPython())],
 ]) {

@@ -98,6 +98,11 @@ services:
     extends: { file: ../../docker-compose.yml, service: db }
   jaeger:
     extends: { file: ../../docker-compose.yml, service: jaeger }
+  prometheus:
+    extends: { file: ../../docker-compose.yml, service: prometheus }
+    command: --config.file=/etc/prometheus/services.yml --storage.tsdb.path=/prometheus
+  grafana:
+    extends: { file: ../../docker-compose.yml, service: grafana }
   das:
     extends: { file: ../../docker-compose.yml, service: das }
     environment: { DAS_URL: 'https://${DAS_ADDRESS:-127.0.0.1}:8081' }
@@ -113,3 +118,5 @@ volumes:
   bus:
   db-setup:
   db:
+  prometheus:
+  grafana:

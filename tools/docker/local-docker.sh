@@ -48,13 +48,27 @@ tag_image() {
   printf 'FROM %s\n%b\n' "$2" "$3" | docker build --quiet --tag "$1" -
 }
 
+find_image() { sed -n "s|^ *image: \($1:.*\)|\1|p" docker-compose.yml; }
+
 import_stand_ins() {
   for name in node servers; do tar -c -C "$1/$name" . | docker import - "stand-in-$name"; done
-  find_image() { sed -n "s|^ *image: \($1:.*\)|\1|p" docker-compose.yml; }
   tag_image "$(awk '$1 == "FROM" { print $2; exit }' infra/Dockerfile)" stand-in-node 'CMD ["node"]'
   tag_image "$(find_image nats)" stand-in-servers 'ENTRYPOINT ["/usr/sbin/nats-server"]'
   tag_image "$(find_image postgres)" stand-in-servers 'ENTRYPOINT ["start-postgres.sh"]\nSTOPSIGNAL SIGINT'
   tag_image "$(find_image jaegertracing/jaeger)" stand-in-servers 'CMD ["jaeger-all-in-one", "--collector.zipkin.host-port=:9411"]'
+}
+
+# Adds the Prometheus of this machine to the image of the servers. Only the test of the metrics needs it.
+import_prometheus() {
+  local image context
+  image=$(find_image prom/prometheus)
+  if ! command -v prometheus >/dev/null || docker image inspect "$image" >/dev/null 2>&1; then return; fi
+  context=$(mktemp -d)
+  cp "$(command -v prometheus)" "$context"
+  printf '%s\n' 'FROM stand-in-servers' 'COPY prometheus /usr/local/bin/' 'RUN install -d -o nobody /prometheus' 'USER nobody' \
+    'ENTRYPOINT ["prometheus"]' 'CMD ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus"]' >"$context/Dockerfile"
+  docker build --quiet --network none --tag "$image" "$context"
+  rm -r "$context"
 }
 
 case $action in
@@ -64,6 +78,7 @@ case $action in
     start_engine --bridge=none --iptables=false --ip-forward=false --ip-masq=false
     cd "$2"
     docker image inspect stand-in-servers >/dev/null 2>&1 || import_stand_ins "$1"
+    import_prometheus
     docker build --network host --file infra/Dockerfile --tag das-node .
     ;;
   serve)

@@ -1,4 +1,5 @@
 // @tier release
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
@@ -39,6 +40,7 @@ describe('the API server', () => {
       '--set autoscaling.enabled=true,autoscaling.behavior.scaleDown.selectPolicy=Disabled',
       'scaledobject',
     ],
+    ['monitoring', '--set monitoring.prometheus=true,monitoring.grafana=true,monitoring.labels.a=b', 'prometheusrule'],
     ['priorities', '--set control.priorityClassName=a,bus.priorityClassName=a,database.priorityClassName=a', 'das-bus'],
   ])('accepts the chart with %s', async (_, values, created) => {
     expect(await check(values)).toEqual({ code: 0, stdout: expect.stringContaining(created), stderr: '' });
@@ -46,6 +48,18 @@ describe('the API server', () => {
 
   it('accepts the chart with a database of the user, which needs no operator', async () => {
     expect(await readOutput(check('--set database.existingSecret=mine'))).not.toContain('das-db');
+  });
+
+  it('gets the alert rules and the dashboard of the repository', async () => {
+    const render = (value: string) =>
+      `helm template ${chart} --set monitoring.${value}=true -s templates/monitoring.yaml`;
+    const read = (value: string, path: string) =>
+      plane.ask(`${render(value)} | kubectl apply --dry-run=server -o jsonpath='${path}' -f -`);
+    const readFile = (path: string): string => readFileSync(join(repository, 'infra', path), 'utf8');
+    const names = readFile('prometheus/alerts.yml').match(/(?<=- alert: )\w+/g)!;
+    expect(await read('prometheus', '{..rules[*].alert}')).toBe(names.join(' '));
+    const dashboard = await read('grafana', String.raw`{.data.das-node\.json}`);
+    expect(JSON.parse(dashboard)).toEqual(JSON.parse(readFile('grafana/dashboards/das-node.json')));
   });
 
   it('gives only the workers the image that is set for them', async () => {

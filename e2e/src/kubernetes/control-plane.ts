@@ -55,6 +55,9 @@ export class ControlPlane {
       { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } },
       defineResource('postgresql.cnpg.io', 'v1', 'Cluster'),
       defineResource('keda.sh', 'v1alpha1', 'ScaledObject'),
+      defineResource('monitoring.coreos.com', 'v1', 'PodMonitor'),
+      defineResource('monitoring.coreos.com', 'v1', 'PrometheusRule'),
+      defineResource('monitoring.coreos.com', 'v1alpha1', 'ScrapeConfig'),
     ];
     await this.ask('kubectl apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     await this.ask('kubectl wait --for condition=Established --timeout 90s crd --all');

@@ -87,6 +87,14 @@ database:
   # Further fields for the `spec` of that cluster, such as imageName or plugins. They take precedence.
   spec: {}
 
+monitoring:
+  # Needs the Prometheus Operator. Lets Prometheus read the metrics, and gives it the alert rules.
+  prometheus: false
+  # Creates a ConfigMap with the dashboard.
+  grafana: false
+  # The labels by which your Prometheus selects these objects, such as {release: kube-prometheus-stack}.
+  labels: {}
+
 networkPolicy:
   enabled: true
   # Peers that may reach the API, besides the pods of this release. An empty list permits all; requests still need a token.

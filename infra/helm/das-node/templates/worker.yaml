@@ -79,7 +79,7 @@ spec:
     - type: metrics-api
       metricType: AverageValue
       metadata:
-        url: http://{{ $name }}-metrics.{{ .Release.Namespace }}.svc:9464/metrics
+        url: http://{{ $name }}-metrics.{{ .Release.Namespace }}.svc:9464/metrics/node
         format: prometheus
         valueLocation: das_jobs_slots_wanted
         targetValue: {{ .Values.worker.slots | quote }}

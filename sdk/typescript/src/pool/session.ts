@@ -8,6 +8,7 @@ import type { StartedJob } from '../launcher.js';
 import { isInputClosed, openInput } from '../map.js';
 import type { Call } from './call.js';
 import { isError } from './error-values.js';
+import { ExceptionReport } from './exception-report.js';
 import { loadObject, storeObject } from './objects.js';
 import { restoreSecrets } from './secrets.js';
 import { countBytes, decodeThrown, decodeValue } from './values.js';
@@ -40,6 +41,7 @@ export class Session {
   readonly ended: Promise<void>;
   readonly #stop = new AbortController();
   readonly #feeder: JobFeeder;
+  readonly #exceptions: ExceptionReport;
   /** The calls that are items, by their numbers. */
   readonly #items = new Map<number, Call>();
   #itemCount = 0;
@@ -56,6 +58,7 @@ export class Session {
   ) {
     this.#feeder = new JobFeeder(connection, job.id, openInput.leaseMs, job.headers);
     this.#feeder.signal.addEventListener('abort', () => this.#checkFeeder());
+    this.#exceptions = new ExceptionReport(connection, job.id);
     this.ended = this.#run();
   }
 
@@ -163,6 +166,7 @@ export class Session {
     this.#aborted.clear();
     this.#cancelAborts?.();
     await Promise.all(this.#deliveries);
+    await this.#exceptions.send();
   }
 
   async #follow(): Promise<void> {
@@ -202,6 +206,7 @@ export class Session {
       this.totals.bytes += countBytes(encoded);
       if (outcome.isOfLoad !== true) this.listeners.onLoaded();
       if (outcome.isThrown !== true) return call.resolve(decodeValue(encoded, 'result'));
+      this.#exceptions.count();
       const value = decodeThrown(restoreSecrets(encoded, outcome.masked, this.job.secrets ?? {}));
       if (isError(value)) explainError(value, this.job.facts);
       call.reject(value);
