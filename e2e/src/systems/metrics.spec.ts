@@ -8,11 +8,12 @@ needs('prometheus');
 const engine = new DockerEngine();
 const longMs = 900_000;
 const jobAlerts = ['DasItemsFailed mixed 1', 'DasItemsFailed nightly 1', 'DasJobFailed nightly 1'];
-/** These tests have no pool, no consumer group and no backup. telemetry/prometheus.spec.ts has them. */
+/** These tests have no pool, no consumer group, no backup, and possibly no warning. telemetry/prometheus.spec.ts has them. */
 const emptyPanels = [
   'Calls of pools per second, by outcome',
   'Lag of consumer groups, in jobs',
   'Age of the last backup',
+  'Warnings and errors per minute',
 ];
 
 /** Starts a cluster and Prometheus for the tests of a `describe`. Grafana has no stand-in. */
@@ -27,7 +28,7 @@ function watchCluster(compose: string, options: string): WatchedCluster {
     das: (words) => engine.run(`${compose} run --rm das ${words}`),
     askPrometheus: (path) => engine.run(`curl -sS '127.0.0.1:9090${path}'`),
     async selectRows(statement) {
-      const psql = `${compose} exec -T --user postgres db psql das --no-align --tuples-only -F ' ' -c "$STATEMENT"`;
+      const psql = `${compose} exec -T db psql -U das_node das --no-align --tuples-only -F ' ' -c "$STATEMENT"`;
       return (await engine.run(psql, { STATEMENT: statement })).split('\n').filter((row) => row !== '');
     },
   });
@@ -44,7 +45,7 @@ describe('docker-compose.yml', () => {
       await watched.runJobs();
       await watched.expectJobAlerts(jobAlerts);
       const leader = await engine.run(
-        `${compose} exec -T --user postgres db psql das -Atc 'select leader from leadership_term'`,
+        `${compose} exec -T db psql -U das_node das -Atc 'select leader from leadership_term'`,
       );
       await engine.run(`${compose} kill ${leader}`);
       await watched.runJobs();
@@ -59,7 +60,7 @@ describe('docker-compose.yml', () => {
     async () => {
       await watched.expectJobAlerts(jobAlerts);
       for (const name of ['DasNodeDown', 'DasAlertActive']) await watched.expectAlert(name);
-      expect(await watched.listEmptyPanels()).toEqual(emptyPanels);
+      await watched.expectPanels(emptyPanels);
     },
     longMs,
   );
@@ -83,7 +84,7 @@ describe('services.yml', () => {
       await watched.fillSlots(2);
       await watched.expectFigures();
       await watched.expectResult('sum(das_jobs_items_done_total{kind="map"}) >= bool 16', ['1']);
-      expect(await watched.listEmptyPanels()).toEqual(emptyPanels);
+      await watched.expectPanels([...emptyPanels, 'Active alerts']);
     },
     longMs,
   );

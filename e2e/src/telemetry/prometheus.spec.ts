@@ -135,12 +135,11 @@ it('returns the same figures at the REST address and at the port of each node', 
 });
 
 it(
-  'has data for each panel of the dashboard after a backup',
+  'has the age of a backup',
   async () => {
     await watched.expectResult('count(ALERTS{alertname="DasBackupMissing"})', ['1']);
     await das(`--home ${running.home} cluster backup ${join(folder, 'backup')}`);
     await watched.expectResult('count(das_backup_age_seconds < 600)', ['1']);
-    expect(await watched.listEmptyPanels()).toEqual([]);
   },
   longMs,
 );
@@ -153,3 +152,5 @@ it(
   },
   longMs,
 );
+
+it('has data for each query of the dashboard', () => watched.expectPanels(), longMs);

@@ -113,18 +113,15 @@ export class WatchedCluster {
     return this.expectResult('count by (alertname, name) (ALERTS{name!="", alertstate="firing"})', expected);
   }
 
-  /** Sends each query of the dashboard for Grafana. Resolves with the titles of the panels that show nothing for the last hour. */
-  async listEmptyPanels(): Promise<string[]> {
+  /** Sends each query of the dashboard for Grafana, and checks that it has data for the last hour, except in these panels. */
+  async expectPanels(mayBeEmpty: readonly string[] = []): Promise<void> {
     const text = readFileSync(join(repository, 'infra/grafana/dashboards/das-node.json'), 'utf8');
     const { panels } = JSON.parse(text) as { panels: { title: string; targets: { expr: string }[] }[] };
-    const empty: string[] = [];
     for (const { title, targets } of panels)
-      if (
-        (await Promise.all(targets.map(({ expr }) => this.query(`count_over_time((${expr})[1h:5s])`)))).flat()
-          .length === 0
-      )
-        empty.push(title);
-    return empty;
+      for (const { expr } of targets) {
+        await this.query(expr);
+        if (!mayBeEmpty.includes(title)) await this.expectResult(`group(count_over_time((${expr})[1h:5s]))`, ['1']);
+      }
   }
 
   async #submit(name: string, words: string): Promise<string> {

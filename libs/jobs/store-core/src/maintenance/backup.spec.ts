@@ -123,6 +123,7 @@ it('renews the identity, and ends only the open workspace jobs', async () => {
     { state: 'failed', code: 'JOB_OUTDATED' },
   ]);
   expect(await queryOnce(url, 'select job, state from ended_jobs')).toEqual([{ job: 'c', state: 'failed' }]);
+  expect(await queryOnce(url, 'select counter from metric_increments')).toEqual([{ counter: 'failed' }]);
   const identities = [...(await readIdentity(from)), ...(await readIdentity(url))];
   expect(identities).toHaveLength(2);
   expect(identities[0]).not.toEqual(identities[1]);

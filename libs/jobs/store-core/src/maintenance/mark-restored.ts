@@ -10,6 +10,11 @@ const fenceStep = 1_000_000;
 /** The stored code of a cancelled part. */
 const cancelledPart = 2;
 
+/** Counts the failure in the metrics. The tables of 0.3.0 have no place for that. */
+const countedSql = `counted as (insert into metric_increments (owner, name, happened_at, counter, amount, duration_ms)
+  select owner, name, finished_at, state, 1, greatest(finished_at - created_at, 0) from ended
+  where not is_sample and (is_kept or open_input is null)),`;
+
 /** Raises the fences, renews the identity, and ends the open workspace jobs. Can be repeated. No node may use the database meanwhile. */
 export async function markRestored(db: pg.Client): Promise<void> {
   await raiseFences(db);
@@ -31,9 +36,10 @@ async function raiseFences(db: pg.Client): Promise<void> {
 
 /** A node deletes its journal after each commit. So nothing shows which items have changed their files after the backup. */
 async function endOutdatedJob(db: pg.Client, job: string): Promise<void> {
+  const { rowCount: hasMetrics } = await db.query("select where to_regclass('metric_increments') is not null");
   await db.query(
     `with ended as (update jobs set state = 'failed', failure = $2::text, finished_at = ${now} where id = $1 returning *),
-       listed as (${endedJobsInsertSql}),
+       listed as (${endedJobsInsertSql}), ${hasMetrics ? countedSql : ''}
        gone as (delete from open_parts where job_no = (select no from ended) returning *),
        dropped as (delete from staged_outputs where job_no = (select no from ended)),
        cancelled as (

@@ -34,6 +34,7 @@ export const jobMetrics: Migration = {
       name: 'The name of the jobs, or (other) for all names beyond the limit.',
       totals: 'The counters, the histogram of the durations and the time of the last use, as JSON.',
     }),
+    `comment on column jobs.touched_at is 'The last time at which the client sent input, renewed the lease of the job, or changed it during a pause (ms since 1970).'`,
     'drop index submission_keys_created',
   ],
 };
