@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { once } from 'node:events';
 
-/** Which metrics a request wants: those of this node, those of the whole cluster, or both. */
+/** Selects the metrics of this node, the metrics of the whole cluster, or both. */
 export type MetricsScope = 'node' | 'cluster' | 'all';
 
 const scopes = new Map<string | undefined, MetricsScope>([

@@ -1,6 +1,7 @@
 // @tier ci
+import { createHash } from 'node:crypto';
 import { type JobCounter, createConsumerGroup, metricLimits, readEndedJobs, readJobMetrics } from '@das/contracts';
-import { Scenario, createJobSpec, createLines, encodeText, sha256 } from '@das/store-core/testing/contract';
+import { Scenario, createJobSpec, createLines, encodeText } from '@das/store-core/testing/contract';
 import { type TestStore, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 
 const postgres = storeDatabasePerTest();
@@ -35,7 +36,7 @@ async function endJob(change?: Parameters<typeof createJobSpec>[0], through = st
 async function createSession(items: number) {
   const job = await s.create(createJobSpec({ input: open, options: { keep: false, retries: 0 } }));
   const lines = createLines(0, items);
-  const block = { no: 0, from: 0, to: items, digest: sha256(lines) };
+  const block = { no: 0, from: 0, to: items, digest: createHash('sha256').update(lines).digest('hex') };
   if (items > 0) await store.appendBlock({ job, generation: 1, block, isOpen: true }, encodeText(lines));
   return job;
 }
@@ -96,11 +97,11 @@ it('counts the calls of a pool while its session runs, and not the session', asy
   expect(await readTotals()).toEqual({ completedCalls: 5, failedCalls: 1, thrownCalls: 3, cancelledCalls: 4 });
 });
 
-it('tells waiting jobs from running, paused and idle ones', async () => {
+it('distinguishes waiting jobs from running, paused and idle ones', async () => {
   await s.start();
   await createSession(0);
   const paused = await s.create();
-  await store.changeJob({ job: paused, changes: { paused: true } });
+  await store.changeJob({ job: paused, changes: { concurrency: 0 } });
   const [lost, part] = await s.start();
   await s.save(lost, { ended: [[part, 1]] });
   await Promise.all([s.create(), createSession(1)]);
@@ -108,15 +109,13 @@ it('tells waiting jobs from running, paused and idle ones', async () => {
 });
 
 it('measures a wait from the submission, the last result or the end of a pause', async () => {
-  const [, busy, paused] = [
-    await s.create(createJobSpec({ name: 'new' })),
-    await s.create(createJobSpec({ name: 'busy' })),
-    await s.create(createJobSpec({ name: 'paused' })),
-  ];
-  await store.changeJob({ job: paused, changes: { paused: true } });
+  await s.create(createJobSpec({ name: 'new' }));
+  const busy = await s.create(createJobSpec({ name: 'busy' }));
+  const paused = await s.create(createJobSpec({ name: 'paused' }));
+  await store.changeJob({ job: paused, changes: { concurrency: 0 } });
   await postgres.sql(`update jobs set touched_at = touched_at - ${hourMs}`);
   await s.commit(busy, (await s.assign(busy, [0, 5]))[0]!);
-  await store.changeJob({ job: paused, changes: { paused: false } });
+  await store.changeJob({ job: paused, changes: { concurrency: 4 } });
   const hours = (await read()).jobs.map((one) => [one.name, one.waiting, Math.floor(one.longestWaitMs / hourMs)]);
   expect(hours.sort()).toEqual([
     ['busy', 1, 0],
@@ -138,7 +137,7 @@ it('deletes the totals of an idle name that has lost its place', async () => {
   expect(names).toHaveLength(metricLimits.namesPerOwnerMax + 1);
 });
 
-it('has the lag of each group, whether or not somebody reads the stream', async () => {
+it('has the lag of each group, whether or not a client reads the stream', async () => {
   const createGroup = (group: string, owner = 'admin') =>
     store.request(createConsumerGroup, { owner, group, filter: null, begin: 'now' });
   const readLags = async () =>
