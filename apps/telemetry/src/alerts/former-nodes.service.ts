@@ -11,7 +11,7 @@ const checkMs = 3_000;
 const hasLeft = ({ report, instances }: NodeRow): boolean =>
   instances ? instances.every(({ state }) => state === 'left') : report?.hasLeft === true;
 
-/** Ends the alert about a silent node that was removed, or that has told the store that it leaves. No message announces either. */
+/** Clears the alert about a silent node that was removed, or that has reported its stop to the store. No message announces either. */
 @Injectable()
 export class FormerNodesService implements OnApplicationBootstrap, OnApplicationShutdown {
   #cancel: Cancel | undefined;

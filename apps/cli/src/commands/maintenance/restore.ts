@@ -72,7 +72,7 @@ function fillDatabase(context: Context<RestoreOptions>, file: string) {
   return runOnDatabase(context, fill, createHomeDatabase);
 }
 
-/** Says what the restored cluster lacks from the old one, and what it shares with it. `createdAt`: ms since 1970. */
+/** Prints notes about the relation of the restored cluster to the old one. `createdAt`: ms since 1970. */
 function noteOldCluster(context: Context<RestoreOptions>, createdAt: number): void {
   const { note, options } = context;
   if (!existsSync(join(locateData(context).home, 'token')))
