@@ -8,7 +8,7 @@ import { readHomeRecord, readState, resolveHomes } from '@das/cluster-home';
 import { findNatsServer } from '@das/embedded-servers';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
-import { checkNatsVersion } from '../../../apps/cli/src/commands/doctor/doctor-versions.js';
+import { checkNatsVersion } from '../../../apps/cli/src/output/cluster/nats-advisory.js';
 import { startProcess } from '../support/command-line.js';
 import { dasProgram, needsCluster, until, userHome } from '../support/harness.js';
 import { Namespace } from '../support/namespace.js';

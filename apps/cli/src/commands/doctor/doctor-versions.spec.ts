@@ -1,4 +1,5 @@
-import { checkNatsVersion, checkNodeVersion } from './doctor-versions.js';
+import { checkNatsVersion } from '../../output/cluster/nats-advisory.js';
+import { checkNodeVersion } from './doctor-versions.js';
 
 it.each([
   ['20.9.0', '2026-01-01', 'fault'],

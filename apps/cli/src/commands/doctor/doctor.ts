@@ -21,6 +21,7 @@ import { isMqttUrl } from '@das/supervisor';
 import type { Context, GlobalOptions } from '../../context.js';
 import type { Diagnosis } from '../../core/status/facts.js';
 import { ExitError, exitCodes } from '../../errors.js';
+import { checkNatsServers } from '../../output/cluster/nats-advisory.js';
 import { findNoexecWarning } from '../../output/cluster/start-warnings.js';
 import { examine, hasFault } from '../status/examine.js';
 import { type ClusterView, describeSurvival, listLeaderProblems } from '../status/examine-cluster.js';
@@ -31,7 +32,7 @@ import { withSavedSettings } from '../up/saved-start.js';
 import { checkDisk, checkOpenFiles, checkProxy, describePythonClient, findLeftovers } from './doctor-local.js';
 import { checkMqtt } from './doctor-mqtt.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
-import { checkNatsServers, checkNodeVersion } from './doctor-versions.js';
+import { checkNodeVersion } from './doctor-versions.js';
 
 const run = promisify(execFile);
 type LocalState = Awaited<ReturnType<typeof readState>>;

@@ -4,7 +4,6 @@ import { readState, resolveEndpoint } from '@das/cluster-home';
 import { getErrorMessage } from '@das/kernel';
 import { isPortFree, readServerRecord } from '@das/embedded-servers';
 import { CliClient } from '../../client/cli-client.js';
-import { checkNatsServers } from '../../commands/doctor/doctor-versions.js';
 import type { Context, GlobalOptions } from '../../context.js';
 import { trustLines } from './access-lines.js';
 import {
@@ -14,6 +13,7 @@ import {
   formatServerCommand,
   isReachable,
 } from './command-lines.js';
+import { checkNatsServers } from './nats-advisory.js';
 import { noteOmittedServices, warnOfNoexec, warnOfSandboxes } from './start-warnings.js';
 
 type StartOptions = GlobalOptions & Omit<NetworkSettings, 'settings'> & { readonly supervised?: boolean };
