@@ -1,5 +1,10 @@
 // The parts of the AsyncAPI document that no declaration contains: the rules of the bus, and the duties of each service.
-import { busTlsName, instanceReportEveryMs, limits } from '../../../libs/foundation/contracts/dist/index.js';
+import {
+  busTlsName,
+  instanceReportEveryMs,
+  limits,
+  serviceReplyMsMax,
+} from '../../../libs/foundation/contracts/dist/index.js';
 import { callTimeoutMs, callTryMs } from '../../../libs/foundation/messaging/dist/typed/typed-service-bus.js';
 import { attributesEveryMs } from '../../../libs/foundation/platform/dist/service/attributes.js';
 
@@ -32,8 +37,8 @@ export const duties = {
   'results-store':
     'Stores jobs, results, terms, tokens and nodes, and announces each change after its transaction. It must answer `store.renew-term` within a second even under load, or the cluster loses its leader. It refuses the writes of an old term or an ended attempt. The requests `authority.*` need the file `authority.json` of the cluster, whose format this document does not describe.',
   telemetry:
-    'Provides the load of the nodes, the alerts, the checks and the metrics. Jobs also run without it. It answers `telemetry.status` and `telemetry.attempts` from the latest `execution.heartbeat` of each executor, which arrives every second. The API waits only 2 s for these replies. If the replacement has no data for a request, such as alerts or a history, it replies with empty lists. If `telemetry.status` gets no reply, `das status` reports the service as missing. The original also asks `jobs.missing-services` every 5 s for its alerts.',
-  'every-service': `Each of the six services also has these messages, with its own name as \`{service}\`. It answers the request for its health from its start to its end. It publishes \`membership.attributes\` with its name in \`service\` to its own node, at its start and every ${seconds(attributesEveryMs)}. After three intervals without it, the service counts as stopped. Only on a node without a membership service, it also sends \`store.report-node\` every ${seconds(instanceReportEveryMs)}. \`telemetry.log\` is only for warnings that the dashboard should show.`,
+    'Provides the load of the nodes, the alerts, the checks and the metrics. Jobs also run without it. It answers `telemetry.status` and `telemetry.attempts` from the latest `execution.heartbeat` of each executor, which arrives every second. The API waits only 2 s for these replies. If the replacement has no data for a request, such as alerts or a history, it replies with empty lists, and an empty text for the metrics. The built-in service also serves the metrics over HTTP, and calls the webhook for alerts. Both end with it, unless the replacement or another node provides them. If `telemetry.status` gets no reply, `das status` reports the service as missing. The original also asks `jobs.missing-services` every 5 s for its alerts.',
+  'every-service': `Each of the six services also has these messages, with its own name as \`{service}\`. It answers the request for its health from its start to its end. It publishes \`membership.attributes\` with its name in \`service\` to its own node, at its start and every ${seconds(attributesEveryMs)}. After three intervals without it, the service counts as stopped. The cluster reports a service as missing, in \`das status\` and with an alert, if one of these requests has no subscriber, or no reply within ${seconds(serviceReplyMsMax)}: \`membership.list\`, \`election.leader\`, \`store.current-term\`, \`telemetry.status\`, and the request for the health of an executor. Only on a node without a membership service, it also sends \`store.report-node\` every ${seconds(instanceReportEveryMs)}. \`telemetry.log\` is only for warnings that the dashboard should show.`,
 };
 
 const text = (description) => ({ type: 'string', description });
