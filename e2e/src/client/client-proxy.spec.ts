@@ -78,7 +78,7 @@ it(
   'creates no job twice if a node handles submissions after their timeout',
   async () => {
     {
-      using _stalled = suspend([running.cluster.getNode('node-2').pid!]);
+      using _stalled = suspend([running.cluster.getNode('node-2').pid]);
       expect(await callAll()).toEqual([]);
     }
     // The node reads the waiting submissions before it gets the parts of this job.
