@@ -126,7 +126,9 @@ describe('a server', () => {
   it(
     'has results, tokens, consumer groups and unfinished jobs again after the loss of all volumes',
     async () => {
-      await run('docker compose down --volumes --timeout 1; docker rmi --no-prune das-node');
+      await run(
+        'docker compose down --volumes --timeout 1; docker volume rm das_credentials; docker rmi --no-prune das-node',
+      );
       expect(await run('docker volume ls --quiet --filter name=das_')).toBe('');
       await run(readBlock('Restore'), { BACKUP: findLastBackup() });
 
