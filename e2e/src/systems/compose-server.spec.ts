@@ -178,7 +178,7 @@ describe('a server', () => {
       const separate = (section: string) =>
         readBlock(section).replaceAll('docker compose', 'docker compose -f infra/compose/services.yml');
       try {
-        await run('cp .env infra/compose');
+        await run('grep -v COMPOSE_PROFILES .env > infra/compose/.env');
         await run(separate('Restore'), { BACKUP: findLastBackup() });
         const id = await runEcho();
         await run(separate('Back up'));
