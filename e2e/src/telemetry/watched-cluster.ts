@@ -120,7 +120,7 @@ export class WatchedCluster {
     for (const { title, targets } of panels)
       for (const { expr } of targets) {
         await this.query(expr);
-        if (!mayBeEmpty.includes(title)) await this.expectResult(`group(count_over_time((${expr})[1h:5s]))`, ['1']);
+        if (!mayBeEmpty.includes(title)) await this.expectResult(`group(count_over_time((${expr})[1h:1s]))`, ['1']);
       }
   }
 
