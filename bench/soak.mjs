@@ -115,8 +115,10 @@ async function runCycles(cluster, folder) {
 
 const samples = await withFolder(async (cwd, signal) => {
   const env = await prepareFolder('soak', packages, { cwd, signal });
-  const settings = { DAS_NODE_PROCESSES: 'split', DAS_INITIAL_CONFIG: 'sandbox=on job-retention=2m' };
-  return withCluster({ nodes: 2, slots: 2, env: settings }, (_, cluster) => runCycles(cluster, { cwd, signal, env }));
+  const settings = { DAS_INITIAL_CONFIG: 'sandbox=on job-retention=2m' };
+  return withCluster({ nodes: 2, slots: 2, split: true, env: settings }, (_, cluster) =>
+    runCycles(cluster, { cwd, signal, env }),
+  );
 });
 const unchecked = [...seen.submitted].filter((id) => !seen.checked.has(id));
 const growing = listGrowing(samples);

@@ -18,15 +18,16 @@ import { startClusterOnTestBus } from '../../libs/testing/dist/test-bus.js';
  * Starts a cluster with `nodes` nodes, calls `use` with a REST client and the cluster, and then stops the cluster. With
  * `DAS_TEST_BUS=mqtt`, the cluster uses mosquitto instead of NATS.
  * @template T
- * @param {{ nodes: number, slots: number } & Partial<Pick<ClusterOptions, 'program' | 'nodeEnv' | 'env'>>} options
+ * @param {{ nodes: number, slots: number } & Partial<Pick<ClusterOptions, 'program' | 'nodeEnv' | 'env' | 'split'>>} options
  * @param {(das: ReturnType<typeof createClient>, cluster: Cluster) => Promise<T>} use
  */
-export async function withCluster({ nodes, slots, program, nodeEnv, env = {} }, use) {
+export async function withCluster({ nodes, slots, program, nodeEnv, env = {}, split = false }, use) {
   return withFolder(async (home, signal) => {
     const cluster = await startClusterOnTestBus({
       home,
       nodes: Array.from({ length: nodes }, (_, index) => `node-${index + 1}`),
       revive: false,
+      split,
       signal,
       // The same program as `das up`.
       env: {

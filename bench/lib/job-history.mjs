@@ -67,13 +67,17 @@ async function copyRowsOfJob(client, id) {
     insert into submission_keys (owner, key, job) select owner, md5(id), id from jobs on conflict do nothing`);
 }
 
-/** Adds `count` copies of the ended job `id`, spread over a week. Then does what autovacuum would have done in that time. */
+const mergeCounts = `with merged as (delete from job_counts returning *)
+  insert into job_counts (hour, owner, state, jobs) select hour, owner, state, sum(jobs) from merged group by 1, 2, 3`;
+
+/** Adds `count` copies of the ended job `id`, spread over a week. Then does what the retention and autovacuum would have done in that time. */
 export function addHistory(url, id, count) {
   return withDatabase(url, async (client) => {
     await copyJob(client, id, count);
     await copyRowsOfJob(client, id);
+    await client.query(mergeCounts);
+    await client.query('vacuum full job_counts');
     await client.query('vacuum analyze');
-    await client.query('checkpoint');
   });
 }
 

@@ -48,7 +48,7 @@ class Shop {
 
   /** The job may come from the other replica, or from an earlier version. */
   async checkJob({ id, state, items, metadata }) {
-    const good = listRows(metadata).filter((row) => !row.endsWith('bad'));
+    const good = listRows(metadata).filter((row) => !row.endsWith('/bad'));
     const results = [];
     const job = await this.jobs.get('save', id);
     try {

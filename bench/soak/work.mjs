@@ -10,7 +10,7 @@ export const computeDigest = (row, codeVersion) => createHash('sha256').update(`
 
 export class Rows {
   save(row) {
-    if (row.endsWith('bad')) throw new Fail(`${row} is invalid`);
+    if (row.endsWith('/bad')) throw new Fail(`${row} is invalid`);
     return computeDigest(row, version);
   }
 }
