@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
 import type pg from 'pg';
+import { countFunctionSql } from '../database/migrations/many-jobs.js';
 import { MaintenanceError, describeServer, listTables, useDatabase } from './session.js';
 
 /** Returns the path of a program for a major version of Postgres, and the variables that it needs to run. */
@@ -29,9 +30,11 @@ export async function dumpDatabase(db: pg.Client, url: string, file: string, opt
 }
 
 /** Runs a dump in one transaction, with only the rights of the URL's user, who then owns the tables. @throws MaintenanceError. */
-export function restoreDatabase(db: pg.Client, url: string, file: string, options: ToolOptions): Promise<void> {
+export async function restoreDatabase(db: pg.Client, url: string, file: string, options: ToolOptions): Promise<void> {
+  // A dump of tables has their triggers, but not the function that these call.
+  await db.query(countFunctionSql);
   const args = ['--format=custom', '--single-transaction', '--no-owner', '--no-privileges', '--no-tablespaces', file];
-  return runTool('pg_restore', args, { db, url }, options);
+  await runTool('pg_restore', args, { db, url }, options);
 }
 
 /** Copies all tables through a new file into an empty database, which may have a newer Postgres. @throws MaintenanceError. */

@@ -6,6 +6,14 @@ const insertCount = (row: 'old' | 'new', jobs: number): string =>
   `insert into job_counts (hour, owner, state, jobs) select ${row}.created_at / ${hourMs}, ${row}.owner, ${row}.state, ${jobs}
     where ${row}.finished_at is not null and not ${row}.is_sample`;
 
+/** Creates the function of the triggers. It may exist already, because it outlives the tables, and a restore creates it too. */
+export const countFunctionSql = `create or replace function count_ended_job() returns trigger language plpgsql set search_path from current as $$
+    begin
+      ${insertCount('old', -1)};
+      ${insertCount('new', 1)};
+      return null;
+    end $$`;
+
 /**
  * Keeps lists and totals fast when the database has a million jobs (ADR 175). Triggers maintain the totals, so they are also right while
  * a store of an older version ends or deletes jobs. A trigger only inserts, because jobs that update the same row would wait for each other.
@@ -33,12 +41,7 @@ export const manyJobs: Migration = {
         state: 'The state in which the jobs have ended.',
       },
     ),
-    `create function count_ended_job() returns trigger language plpgsql set search_path from current as $$
-    begin
-      ${insertCount('old', -1)};
-      ${insertCount('new', 1)};
-      return null;
-    end $$`,
+    countFunctionSql,
     `create trigger count_added after insert on jobs for each row
       when (new.finished_at is not null) execute function count_ended_job()`,
     `create trigger count_changed after update of state, finished_at on jobs for each row
