@@ -5,6 +5,7 @@
 #   local-docker.sh serve FOLDER                   prints "ready", and runs the engine until the standard input ends
 #   local-docker.sh enter FOLDER COMMAND…          runs a command that reaches that engine and its published ports
 #
+# After CLONE, `build` accepts folders of the clone whose Dockerfile begins with Debian 12, and builds them too.
 # FOLDER gets all files of the engine. A build uses the network of this machine, because it downloads packages. `serve` has a network of
 # its own without a way out. `docker compose up --build` works there too, because it finds each step in the cache of that build.
 set -euo pipefail
@@ -80,6 +81,10 @@ case $action in
     docker image inspect stand-in-servers >/dev/null 2>&1 || import_stand_ins "$1"
     import_prometheus
     docker build --network host --file infra/Dockerfile --tag das-node .
+    for context in "${@:3}"; do
+      docker tag stand-in-node debian:bookworm-slim
+      docker build --network host "$context"
+    done
     ;;
   serve)
     if [ $$ != 1 ]; then echo $$ >"$folder/pid"; fi

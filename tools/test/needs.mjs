@@ -133,6 +133,11 @@ export const table = {
     paths: ['/usr/share/gocode/src/github.com/hashicorp/memberlist'],
     apt: ['golang-go', 'golang-github-hashicorp-memberlist-dev'],
   },
+  'go-nats': {
+    programs: ['go'],
+    paths: ['/usr/share/gocode/src/github.com/nats-io/nats.go'],
+    apt: ['golang-go', 'golang-github-nats-io-go-nats-dev'],
+  },
   apparmor: { programs: ['apparmor_parser'], apt: ['apparmor'] },
   nftables: { programs: ['nft'], apt: ['nftables'] },
   iproute: { programs: ['ip'], apt: ['iproute2'] },

@@ -34,7 +34,8 @@ export class DockerEngine {
   readonly #env = { PATH: process.env['PATH'], HOME: this.#folder, DAS_TEST_RUN: process.env['DAS_TEST_RUN'] };
   #server: { child: ChildProcess; exited: Promise<unknown> } | undefined;
 
-  constructor() {
+  /** @param contexts Further folders with a Dockerfile. A test can build them too, because their steps are then in the cache. */
+  constructor(private readonly contexts: readonly string[] = []) {
     needs('mount', 'docker', 'compose', 'iptables', 'iproute', 'stand-in-images', 'git', 'curl');
     beforeAll(() => this.#start(), buildMsMax);
     afterAll(async () => {
@@ -61,7 +62,7 @@ export class DockerEngine {
     for (const words of [
       ['sh', '-c', `${copy} | tar -x -C "$0"`, this.clone],
       ['sh', '-ec', commitAll, this.clone],
-      [script, 'build', this.#engineFolder, standIns, this.clone],
+      [script, 'build', this.#engineFolder, standIns, this.clone, ...this.contexts],
     ])
       readOutput(words.join(' '), await startProcess(words, repository, this.#env).ended);
     const child = spawn(script, ['serve', this.#engineFolder], { env: this.#env, stdio: ['pipe', 'pipe', 'inherit'] });

@@ -284,7 +284,10 @@ export const hostReported = defineAnnouncement(
   hostReportSchema.extend({ node: nodeIdSchema }),
 );
 
-/** Heartbeat of an executor with its attempts. Published when the executor starts, and then every second. */
+/**
+ * Heartbeat of an executor with its attempts. Published when the executor starts, and then every second. With more than 16 attempts, most
+ * heartbeats have `ended`, and list only the changes since the previous one of the same `epoch`. At least every fifth one is complete.
+ */
 export const executorHeartbeat = defineAnnouncement(
   'execution.heartbeat',
   z.object({
@@ -298,7 +301,9 @@ export const executorHeartbeat = defineAnnouncement(
     ended: z
       .array(z.string().max(300))
       .optional()
-      .describe('attempts that ended since the previous heartbeat; if set, `attempts` has only new and changed ones'),
+      .describe(
+        'attempts that ended since the previous heartbeat, each as JOB/GENERATION/PART/ATTEMPT; if set, even to an empty list, `attempts` has only new and changed ones',
+      ),
     rssBytes: z.number(),
     workers: z.int().describe('worker processes alive'),
     pendingOutput: pendingOutputSchema.optional(),

@@ -43,9 +43,9 @@ export const reporterPresence = defineAnnouncement(
 export const nodeStatusSchema = z.object({
   node: nodeIdSchema,
   slots: z.int(),
-  running: z.int(),
-  queued: z.int(),
-  committing: z.int(),
+  running: z.int().describe('busy slots: the sum of the `slots` of the running attempts, rounded up'),
+  queued: z.int().describe('number of attempts in the phase `queued`'),
+  committing: z.int().describe('number of attempts in the phase `committing`'),
   workers: z.int(),
   rssBytes: z.number(),
   draining: z.boolean(),
@@ -57,11 +57,20 @@ export const nodeStatusSchema = z.object({
   sandboxWarning: sandboxWarningSchema,
   cgroupLimits: cgroupLimitsSchema.optional(),
   machine: machineLoadSchema.optional(),
-  jobSlots: z.record(jobIdSchema, z.int()).optional().describe('number of busy slots by job'),
-  partsPerSecond: z.number().optional().describe('attempts that the node finished per second, in the last 10 s'),
+  jobSlots: z
+    .record(jobIdSchema, z.int())
+    .optional()
+    .describe('`running` for each job; a job that no node lists here is shown as waiting'),
+  partsPerSecond: z
+    .number()
+    .optional()
+    .describe('number of `attempts.finished` of the node per second, in the last 10 s'),
 });
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;
-/** Returns the latest heartbeat of every executor, in pages by name. Any telemetry service can reply. */
+/**
+ * Returns the latest heartbeat of every executor that has sent one in the last minute, in pages by name. A page can have any length that
+ * fits into a message. A field that the heartbeat also has is a copy. Any telemetry service can reply.
+ */
 export const clusterStatus = defineOperation(
   'telemetry.status',
   z.object(afterField),
@@ -135,10 +144,10 @@ export const slotHistory = defineOperation(
   z.object({ minutes: z.union([z.literal(15), z.literal(180), z.literal(1_440)]) }),
   z.object({
     until: z.number().describe('end of the last step (ms since 1970)'),
-    stepMs: z.number(),
-    all: z.array(z.number()),
+    stepMs: z.number().describe('length of a step, which is the period divided by 450 (ms)'),
+    all: z.array(z.number()).describe('slots of the cluster in each step, oldest first'),
     jobs: z.array(z.object({ id: jobIdSchema, slots: z.array(z.number()) })).max(5),
-    other: z.array(z.number()),
+    other: z.array(z.number()).describe('slots that all other jobs used in each step'),
     cpu: z.record(nodeIdSchema, z.array(z.number().nullable())),
   }),
 );
