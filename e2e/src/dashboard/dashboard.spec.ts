@@ -124,7 +124,7 @@ describe('the web page', () => {
 
   it('names a missing service', async () => {
     const restore = await replaceStream(page, {}, false, { services: { node: 'node-1', missing: ['election'] } });
-    await page.goto(url);
+    await page.goto(running.node(1).url);
     await page.reload();
     await page.getByRole('status').getByText('the service election of node-1 is missing').waitFor();
     expect(await checkState(page, 'missing service')).toEqual([]);
