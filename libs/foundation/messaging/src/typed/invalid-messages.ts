@@ -6,6 +6,8 @@ import type { BusLog } from '../log.js';
 export const invalidLineEveryMs = 10_000;
 /** The sender chooses its header `das-from`, so it can have any length. */
 const senderCharsMax = 120;
+/** The path of a field can contain a key that the sender has chosen. Long lines would push all others out of the log. */
+const detailCharsMax = 500;
 
 /** Logs the messages that do not match their contract. Their receivers often continue without them, so nothing else would show them. */
 export class InvalidMessageLog {
@@ -27,8 +29,11 @@ export class InvalidMessageLog {
     }
     this.#lines.set(name, { at, omitted: 0 });
     const from = sender.slice(0, senderCharsMax);
-    const field = error instanceof Fault ? error.details.field : undefined;
+    const field = error instanceof Fault ? error.details.field?.slice(0, detailCharsMax) : undefined;
     const fields = { [kind]: name, from, field, omitted: last?.omitted ?? 0 };
-    this.log.warn(fields, `dropped an invalid ${kind} from ${from}: ${getErrorMessage(error)}`);
+    this.log.warn(
+      fields,
+      `dropped an invalid ${kind} from ${from}: ${getErrorMessage(error).slice(0, detailCharsMax)}`,
+    );
   }
 }
