@@ -24,6 +24,8 @@ const once = { once: true, tryMs: serviceReplyMsMax, timeoutMs: serviceReplyMsMa
 const sharedMs = 1_000;
 /** Maximum number of listed executors that are asked. One reply is enough. */
 const executorsMax = 8;
+/** The search for an executor reads the list of nodes, and must then still have time to wait for a frozen executor (ms). */
+const executorSearchMsMax = serviceReplyMsMax + 3_000;
 const executorHealth = defineHealth('executor');
 
 /**
@@ -56,7 +58,7 @@ export class MissingServicesService {
       membership: isUnanswered(bus.request(listMembers, {}, { ...once, node })),
       election: isUnanswered(bus.request(getLeader, {}, { ...once, node })),
       'job-splitter': false,
-      executor: withTimeout(this.clock, serviceReplyMsMax, this.#lacksExecutor(hasHeartbeat), () => false),
+      executor: withTimeout(this.clock, executorSearchMsMax, this.#lacksExecutor(hasHeartbeat), () => false),
       // A store also stays silent while it waits for the database, which has its own report.
       'results-store': isUnanswered(bus.request(currentTerm, {}, { once: true }), ['SERVICE_UNAVAILABLE']),
       telemetry: isUnanswered(loads),
@@ -66,16 +68,17 @@ export class MissingServicesService {
   }
 
   /**
-   * No request goes to any executor, so this looks for a sign of one: on this node, in the heartbeats, and in the list of nodes. The list
+   * No request goes to any executor, so this looks for a sign of one: in the heartbeats, on this node, and in the list of nodes. The list
    * is needed if the telemetry service is missing or has just started. Without the list, nothing is known.
    */
   async #lacksExecutor(hasHeartbeat: Promise<boolean>): Promise<boolean> {
-    const ask = (node: NodeId) => this.bus.request(executorHealth, {}, { ...once, node });
-    if ((await hasHeartbeat) || (await succeeds(ask(this.node)))) return false;
+    if (await hasHeartbeat) return false;
     const view = await this.cluster.readRecentNodes().catch(() => undefined);
     if (view === undefined) return false;
     const hosts = view.nodes.filter((one) => isAvailable(one) && one.services?.includes('executor'));
-    return !(await succeeds(Promise.any(hosts.slice(0, executorsMax).map(({ name }) => ask(name)))));
+    const names = new Set([this.node, ...hosts.slice(0, executorsMax).map(({ name }) => name)]);
+    const replies = [...names].map((node) => this.bus.request(executorHealth, {}, { ...once, node }));
+    return !(await succeeds(Promise.any(replies)));
   }
 }
 

@@ -94,6 +94,17 @@ it('has raised one alert for each of these services, and none for the database',
 });
 
 it(
+  'names a frozen executor',
+  async () => {
+    using dashboard = await openDashboard();
+    const { child } = hosts.containers.get('executor-1')!;
+    child.kill('SIGSTOP');
+    await dashboard.printed(/"missing":\["executor"\]/).finally(() => child.kill('SIGCONT'));
+  },
+  testMs,
+);
+
+it(
   'names a killed NATS',
   async () => {
     using dashboard = await openDashboard();

@@ -11,7 +11,7 @@ export type MissingServices = z.infer<typeof missingServicesSchema>;
 
 /**
  * Asks a job-splitter which services do not reply to it. It needs the membership service and the election of its own node, and one
- * executor, results-store and telemetry service on any node. The reply takes up to 5 s. If no job-splitter replies, that service is missing.
+ * executor, results-store and telemetry service on any node. The reply takes up to 8 s. If no job-splitter replies, that service is missing.
  */
 export const listMissingServices = defineOperation('jobs.missing-services', z.object({}), missingServicesSchema);
 
