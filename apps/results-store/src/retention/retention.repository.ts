@@ -99,8 +99,10 @@ export class RetentionRepository {
       if (stop?.aborted === true) break;
       await repeat(1, async () => Number(await clearSome(this.db, no)));
     }
-    const uncleared = { select: { no: true }, where: { is_kept: false, has_only_log: true } };
-    for (const { no } of await this.db.withEntityManager((entities) => entities.find(JobEntity, uncleared)))
+    // With parameters instead of this text, Postgres could not use the index `jobs_unkept`, and would read all jobs.
+    const findUncleared = (entities: EntityManager) =>
+      selectKeys(entities, 'job').where('not is_kept and has_only_log').getMany();
+    for (const { no } of await this.db.withEntityManager(findUncleared))
       await repeat(1, async () => Number(await this.db.withEntityManager((entities) => clearData(entities, no))));
     const idle = { finished_at: IsNull(), state: 'submitted' as const, touched_at: isOlderThan(uploadDropMs) };
     for (const { no, id } of await this.db.withEntityManager((all) =>
