@@ -62,7 +62,10 @@ describe('the retention of the store', () => {
       );
       expect(await store.summarizeJobs({ hours: 1 })).toMatchObject(counted!);
     };
-    const [old, deleted, done] = [await s.create(), await s.create(), await s.create(), await s.create()];
+    const old = await s.create();
+    const deleted = await s.create();
+    const done = await s.create();
+    await s.create();
     for (const job of [old, deleted, await s.create(), await s.create()])
       await store.cancelJob({ job, reason: 'enough' });
     await sql(`update jobs set state = 'succeeded', finished_at = created_at where id = '${done}'`);
@@ -77,7 +80,8 @@ describe('the retention of the store', () => {
   });
 
   it('deletes the events of an expired job, and keeps those of other jobs', async () => {
-    const [old, recent] = [await s.create(), await s.create()];
+    const old = await s.create();
+    const recent = await s.create();
     for (const job of [old, recent]) await store.cancelJob({ job, reason: 'enough' });
     await sql(`update jobs set finished_at = finished_at - ${2 * hourMs} where id = '${old}'`);
     await store.deleteOld(hourMs);

@@ -142,7 +142,11 @@ describe('the diagnosis of a cluster', () => {
       { unreachable: [{ name: 'https://127.0.0.1:8080', reach: 'refused' }, ...probes('silent')] },
       /→ start the program .* kubectl port-forward(?!.*das up)/,
     ],
-    ['a node that hangs', { unreachable: probes('open') }, /does not reply .*job-splitter\) → run `das status` on that machine/],
+    [
+      'a node that hangs',
+      { unreachable: probes('open') },
+      /does not reply .*job-splitter\) → run `das status` on that machine/,
+    ],
     ['the bus', lack({ bus: 'not connected' }), /^fault bus: .*on the first machine/],
     [
       'the database, and not the leader that needs it',
