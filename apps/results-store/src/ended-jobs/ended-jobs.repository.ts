@@ -54,12 +54,14 @@ export class EndedJobsRepository {
     const deleteSome = async (query: Query, owner: string): Promise<boolean> => {
       await lockAndNumber(query, owner);
       // Only the beginning of a stream is deleted, so that it has no gaps.
+      // Without the order, Postgres would search the last old row from the end of the stream, and read all newer rows.
       const cuts = await query(
-        sql`with old as (select max(no) as no from ended_jobs where owner = ${owner} and ${isOld}),
+        sql`with old as (select max(no) as no from (
+           select no from ended_jobs where owner = ${owner} and ${isOld} order by finished_at limit ${deletedRowsMax}) as oldest),
          cut as (update ended_job_streams set deleted_no = least(old.no, deleted_no + ${deletedRowsMax}) from old
-           where owner = ${owner} and old.no is not null returning deleted_no, old.no),
+           where owner = ${owner} and old.no is not null returning deleted_no),
          gone as (delete from ended_jobs where owner = ${owner} and no <= (select deleted_no from cut))
-         select from cut where deleted_no < no`,
+         select from cut`,
       );
       return cuts.length > 0;
     };

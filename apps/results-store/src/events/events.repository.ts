@@ -97,7 +97,7 @@ export class EventsRepository {
     if (excess) await deleteAll(sql`(stored_at, seq) <= (${excess.stored_at}, ${excess.seq})`);
   }
 
-  /** Deletes the events of deleted jobs, which nobody can read any more. If this is interrupted, the rest expires by its age. */
+  /** Deletes the events of deleted jobs, which no client can still read. If this is interrupted, the rest expires by its age. */
   async deleteEventsOf(jobs: readonly string[], stop?: AbortSignal): Promise<void> {
     for (let from = 0; from < jobs.length; from += rowsMax)
       await this.#deleteAll(sql`job = any(${jobs.slice(from, from + rowsMax)})`, stop);
