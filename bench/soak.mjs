@@ -90,7 +90,8 @@ function listGrowing(samples) {
         .map(({ figures }) => figures[name]),
     );
   return Object.keys(samples[0].figures).filter((name) => {
-    const [middle, last] = [getLevel(name, -2 * third), getLevel(name, -third)];
+    const middle = getLevel(name, -2 * third);
+    const last = getLevel(name, -third);
     return last - middle > Math.max(2, growthMax * middle);
   });
 }
