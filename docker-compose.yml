@@ -197,7 +197,7 @@ services:
     profiles: [cli]
     environment: { DAS_HOME: /data/home, DAS_DATABASE_URL_FILE: /setup/nodes/database-url }
     # The restore reads the file twice, so it needs a copy. `run --rm` deletes that copy with the volume /data.
-    entrypoint: [sh, -ec, 'cat > /data/backup.tar.gz; exec das cluster restore /data/backup.tar.gz --setup /setup']
+    entrypoint: [sh, -ec, 'cat > /data/backup.tar.gz; exec das cluster restore /data/backup.tar.gz --setup-dir /setup']
     volumes: ['admin:/setup/admin', 'authority:/setup/nodes', 'bus:/setup/bus']
     depends_on: { db: { condition: service_healthy } }
     healthcheck: { disable: true }

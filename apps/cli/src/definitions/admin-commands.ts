@@ -100,7 +100,7 @@ function addRestoreCommand(cluster: Command, bound: Bind): void {
     )
     .addOption(
       new Option(
-        '--setup <dir>',
+        '--setup-dir <dir>',
         'put the keys into this folder of `das cluster setup`, which must then run again; Compose does both',
       ).conflicts(['databaseOnly', 'trial']),
     )

@@ -27,7 +27,7 @@ interface RestoreOptions extends GlobalOptions {
   readonly databaseOnly?: boolean;
   readonly trial?: boolean;
   /** A folder of `das cluster setup`. */
-  readonly setup?: string;
+  readonly setupDir?: string;
 }
 
 const replaceHint =
@@ -35,7 +35,7 @@ const replaceHint =
 
 /** `das cluster restore FILE`: fills an empty home and an empty database. It checks the whole file first. */
 export async function restore(context: Context<RestoreOptions>, path: string): Promise<void> {
-  const { databaseOnly = false, trial = false, setup } = context.options;
+  const { databaseOnly = false, trial = false, setupDir } = context.options;
   if (databaseOnly === (path !== '')) throw new UsageError('expected either a file or --database-only');
   if (path === '') return prepareDatabase(await withSavedSettings(context));
   const { home, storage } = locateData(context);
@@ -49,7 +49,7 @@ export async function restore(context: Context<RestoreOptions>, path: string): P
   if (objects.lost > 0) context.note(`objects that the backup lacks: ${objects.lost}`);
   noteOldCluster(context, manifest.createdAt);
   const restored = `restored ${formatCount(jobs, 'job')}`;
-  if (setup !== undefined) return context.print({ jobs, objects }, `${restored}; start the cluster as usual`);
+  if (setupDir !== undefined) return context.print({ jobs, objects }, `${restored}; start the cluster as usual`);
   const start = await (trial ? saveTrialStart(context, home) : saveRestoredStart(context, home, manifest));
   await context.print({ home, jobs, objects }, `${restored} in ${home}; ${start}`);
 }
@@ -59,10 +59,11 @@ function fillDatabase(context: Context<RestoreOptions>, file: string) {
   const { home, storage } = locateData(context);
   const fill = (urls: string, signal: AbortSignal) =>
     useDatabase(urls, async (db, url) => {
-      if (options.setup !== undefined) await checkDatabaseIsEmpty(db, replaceHint);
+      if (options.setupDir !== undefined) await checkDatabaseIsEmpty(db, replaceHint);
       const finish = async (): Promise<void> => {
         if (options.trial) await forgetAlertWebhook(db);
-        if (options.setup !== undefined) await adoptRestoredKeys(resolve(io.cwd, options.setup), home, replaceHint);
+        if (options.setupDir !== undefined)
+          await adoptRestoredKeys(resolve(io.cwd, options.setupDir), home, replaceHint);
       };
       const findTool = createToolFinder(io.env);
       const objects = await restoreBackup(db, url, { file, home, storage, findTool, signal, finish });
@@ -86,7 +87,7 @@ function noteOldCluster(context: Context<RestoreOptions>, createdAt: number): vo
   );
   note('unfinished workspace jobs count as failed, because further items may have run after the backup');
   note('stop the old cluster before the start; otherwise both clusters run the unfinished sandbox jobs');
-  if (options.setup === undefined)
+  if (options.setupDir === undefined)
     note(
       'this cluster has the address and the alert-webhook of the old one; to test a backup, restore it with --trial',
     );
