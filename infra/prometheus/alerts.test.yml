@@ -45,6 +45,14 @@ tests:
       - { expr: *failed, eval_time: 9m, exp_samples: [] }
       - { expr: *failed, eval_time: 60m, exp_samples: *nightly }
 
+  - name: a failed job keeps firing while the cluster is down
+    interval: 1m
+    input_series:
+      - series: 'das_jobs_last_end_timestamp_seconds{instance="a", owner="ann", name="nightly", state="failed"}'
+        values: 0x9 stale
+    promql_expr_test:
+      - { expr: *failed, eval_time: 30m, exp_samples: *nightly }
+
   - name: missing metrics fire
     interval: 1m
     input_series:
@@ -118,6 +126,9 @@ tests:
       - { series: 'das_executor_running{node="a"}', values: 0x10 }
       - { series: 'das_executor_slots{node="a"}', values: 2x10 }
       - { series: 'das_membership_health{node="a"}', values: 3x10 }
+      - { series: 'das_membership_members{node="a", state="alive"}', values: 2x10 }
+      - { series: 'das_membership_health{node="single"}', values: 3x10 }
+      - { series: 'das_membership_members{node="single", state="alive"}', values: 1x10 }
       - { series: 'das_log_messages_total{node="a", service="executor", level="error"}', values: 0+1x10 }
     promql_expr_test:
       - expr: *firing

@@ -25,14 +25,15 @@ groups:
           summary: The cluster reports {{ $labels.code }}
           description: '`das status` shows the details, and docs/reference/alerts.md says what to do.'
       # `increase` would miss a failure that begins a series, or that happens while Prometheus is down. A time stamp does not.
+      # Without `last_over_time`, each restart of the cluster would resolve the alert, and then fire it again.
       - alert: DasJobFailed
-        expr: time() - max by (owner, name) (das_jobs_last_end_timestamp_seconds{state="failed"}) < 12 * 3600
+        expr: time() - max by (owner, name) (last_over_time(das_jobs_last_end_timestamp_seconds{state="failed"}[1h])) < 12 * 3600
         labels: { severity: warning }
         annotations:
           summary: The job {{ $labels.name }} of {{ $labels.owner }} has failed in the last 12 hours
           description: '`das jobs --all` lists the jobs, and `das job ID` shows the reason.'
       - alert: DasItemsFailed
-        expr: time() - max by (owner, name) (das_jobs_items_last_failure_timestamp_seconds) < 12 * 3600
+        expr: time() - max by (owner, name) (last_over_time(das_jobs_items_last_failure_timestamp_seconds[1h])) < 12 * 3600
         labels: { severity: warning }
         annotations:
           summary: Items of the job {{ $labels.name }} of {{ $labels.owner }} have failed in the last 12 hours
@@ -111,8 +112,9 @@ groups:
         annotations:
           summary: Attempts wait on {{ $labels.node }} although slots are free
           description: The log of the node shows whether workers can be started.
+      # Only a successful probe lowers the score, and a single node probes no other one.
       - alert: DasGossipUnhealthy
-        expr: das_membership_health > 2
+        expr: das_membership_health > 2 and on (node) sum by (node) (das_membership_members{state!="left"}) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
