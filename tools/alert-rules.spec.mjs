@@ -14,11 +14,11 @@ function runPromtool(...words) {
   assert.equal(status, 0, error?.message ?? stdout + stderr);
 }
 
-it('the alert rules pass their tests', () => runPromtool('test', 'rules', 'alerts.test.yml'));
+it('the alert rules pass their tests', () => runPromtool('test', 'rules', 'alert-cases.yml'));
 
 it('each alert rule has a test', () => {
   const names = read('alerts.yml').match(/(?<=- alert: )\w+/g);
-  const tests = read('alerts.test.yml');
+  const tests = read('alert-cases.yml');
   assert.deepEqual(
     names.filter((name) => !new RegExp(`\\b${name}\\b`).test(tests)),
     [],

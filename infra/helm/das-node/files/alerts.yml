@@ -1,6 +1,6 @@
 # Do not edit: this is a copy of infra/prometheus/alerts.yml.
 # Alert rules for the metrics of the nodes. The cluster also reports alerts itself: docs/reference/alerts.md.
-# The tests are in alerts.test.yml. Several nodes can report a metric of the whole cluster, so the rules take its `max`.
+# The tests are in alert-cases.yml. Several nodes can report a metric of the whole cluster, so the rules take its `max`.
 groups:
   - name: das-cluster
     rules:

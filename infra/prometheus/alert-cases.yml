@@ -1,4 +1,4 @@
-# Run with `promtool test rules infra/prometheus/alerts.test.yml`. The time begins at 0.
+# Run with `promtool test rules infra/prometheus/alert-cases.yml`. The time begins at 0.
 # The tests query the series ALERTS, so that they need not repeat the texts of the rules.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
