@@ -251,6 +251,8 @@ describe('the separate services', () => {
     async () => {
       const [, lost] = /run `das (node remove \S+)`/.exec(await engine.run(status))!;
       await das(lost!);
+      // A running cluster would lose NATS before its replicas have left, so the guide stops it first.
+      await engine.run(`${compose} stop`);
       await engine.run(`${start} --force-recreate`);
       await engine.run(`${compose} down`);
       await engine.run(start);
