@@ -12,7 +12,7 @@ import {
   serviceReplyMsMax,
 } from '@das/contracts';
 import { type Clock, type NodeId, succeeds, withTimeout } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, isUnanswered } from '@das/messaging';
 import { BUS, CLOCK, NODE_ID } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { shareResult } from '../shared/shared-result.js';
@@ -55,13 +55,13 @@ export class MissingServicesService {
     const loads = bus.request(clusterStatus, {}, once);
     const hasHeartbeat = loads.then(({ body }) => body.nodes.some(isWorking)).catch(() => false);
     const checks: Record<ServiceName, Promise<boolean> | false> = {
-      membership: isUnanswered(bus.request(listMembers, {}, { ...once, node })),
-      election: isUnanswered(bus.request(getLeader, {}, { ...once, node })),
+      membership: failsWith(bus.request(listMembers, {}, { ...once, node }), isUnanswered),
+      election: failsWith(bus.request(getLeader, {}, { ...once, node }), isUnanswered),
       'job-splitter': false,
       executor: withTimeout(this.clock, executorSearchMsMax, this.#lacksExecutor(hasHeartbeat), () => false),
       // A store also stays silent while it waits for the database, which has its own report.
-      'results-store': isUnanswered(bus.request(currentTerm, {}, { once: true }), ['SERVICE_UNAVAILABLE']),
-      telemetry: isUnanswered(loads),
+      'results-store': failsWith(bus.request(currentTerm, {}, { once: true }), hasNoSubscriber),
+      telemetry: failsWith(loads, isUnanswered),
     };
     const results = await Promise.all(serviceNames.map(async (service) => checks[service]));
     return serviceNames.filter((_, index) => results[index]);
@@ -82,13 +82,8 @@ export class MissingServicesService {
   }
 }
 
+const hasNoSubscriber = (thrown: unknown): boolean => thrown instanceof Fault && thrown.code === 'SERVICE_UNAVAILABLE';
+
 /** Any other fault comes from the service itself or from the message bus, so it does not show that the service is missing. */
-function isUnanswered(
-  request: Promise<unknown>,
-  codes: readonly Fault['code'][] = ['SERVICE_UNAVAILABLE', 'REQUEST_TIMEOUT'],
-): Promise<boolean> {
-  return request.then(
-    () => false,
-    (thrown: unknown) => thrown instanceof Fault && codes.includes(thrown.code),
-  );
-}
+const failsWith = (request: Promise<unknown>, isWanted: (thrown: unknown) => boolean): Promise<boolean> =>
+  request.then(() => false, isWanted);

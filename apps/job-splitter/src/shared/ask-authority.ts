@@ -1,5 +1,5 @@
 import { Fault, type Operation } from '@das/contracts';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, isUnanswered } from '@das/messaging';
 
 const timeoutMs = 10_000;
 
@@ -8,7 +8,7 @@ export async function askAuthority<Q, R>(bus: ServiceBus, operation: Operation<Q
   try {
     return (await bus.request(operation, request, { timeoutMs })).body;
   } catch (thrown) {
-    if (!(thrown instanceof Fault) || !['SERVICE_UNAVAILABLE', 'REQUEST_TIMEOUT'].includes(thrown.code)) throw thrown;
+    if (!isUnanswered(thrown)) throw thrown;
     throw new Fault('AUTHORITY_UNAVAILABLE', 'no node with the authority of the cluster replies', {
       hint: 'run das up on the first machine or on another server machine, and repeat the command',
     });

@@ -1,5 +1,5 @@
-import { Fault, type MissingServices, listMissingServices, serviceReplyMsMax } from '@das/contracts';
-import type { ServiceBus } from '@das/messaging';
+import { type MissingServices, listMissingServices, serviceReplyMsMax } from '@das/contracts';
+import { type ServiceBus, isUnanswered } from '@das/messaging';
 
 /** The job-splitter itself waits for the other services before it replies. */
 const replyMs = 2 * serviceReplyMsMax;
@@ -17,7 +17,6 @@ export async function findMissingServices(bus: ServiceBus): Promise<MissingServi
       .catch(() => bus.request(listMissingServices, {}, once));
     return reply.body;
   } catch (thrown) {
-    const isSilent = thrown instanceof Fault && ['SERVICE_UNAVAILABLE', 'REQUEST_TIMEOUT'].includes(thrown.code);
-    return isSilent ? { node, missing: ['job-splitter'] } : undefined;
+    return isUnanswered(thrown) ? { node, missing: ['job-splitter'] } : undefined;
   }
 }

@@ -23,3 +23,7 @@ export const createBusUnavailableFault = (reason: string): Fault =>
   new Fault('BUS_UNAVAILABLE', `the message bus cannot be reached: ${reason}`, {
     hint: 'the service reconnects automatically when the server is available',
   });
+
+/** Returns whether a request has failed because no service received it, or none replied in time. A failure of the bus does not count. */
+export const isUnanswered = (thrown: unknown): boolean =>
+  thrown instanceof Fault && ['SERVICE_UNAVAILABLE', 'REQUEST_TIMEOUT'].includes(thrown.code);

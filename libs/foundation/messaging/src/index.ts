@@ -17,3 +17,4 @@ export { continueTrace, getTraceparent, runInSpan, toLinkedContext, toRemoteCont
 export { toProblem } from './rpc.js';
 export { HandlesRequest, HandlesAnnouncement, RequestPattern, getHandledOperation } from './nest/decorators.js';
 export { BusStrategy } from './nest/bus-strategy.js';
+export { isUnanswered } from './bus-faults.js';
