@@ -1,5 +1,5 @@
 // One replica of a NestJS application. It submits small jobs, calls its provider, and checks each result against a serial loop. It prints
-// a line of JSON for each event. The lines `work` and `rest` on its input start and stop the load, and SIGTERM ends it as a deployment does.
+// a line of JSON for each event. The lines `work` and `rest` on its input start and stop the load, and SIGTERM stops it, as in a deployment.
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';

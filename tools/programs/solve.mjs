@@ -26,7 +26,7 @@ export function solveConda(spec, platform, work) {
   };
 }
 
-// Debian 13 has only a nats-server that a stranger can crash. That of the next release needs no newer libraries (glibc 2.34).
+// Debian 13 has only a nats-server that a stranger can crash. The package of the next release needs no newer libraries (glibc 2.34).
 const suite = `${repositories.DAS_DEBIAN_MIRROR}/dists/forky`;
 const fetchBytes = async (url) => Buffer.from(await (await fetch(url)).arrayBuffer());
 
@@ -41,7 +41,7 @@ async function readDebianIndex(architecture) {
   return run('xz', ['--decompress'], { input: index }).toString();
 }
 
-/** Returns a package of Debian. Its pool drops old versions, so the second address is that of the permanent archive. */
+/** Returns a package of Debian. Its pool drops old versions, so the second address leads to the permanent archive. */
 export async function solveDebian(name, architecture) {
   const entry = (await readDebianIndex(architecture))
     .split('\n\n')

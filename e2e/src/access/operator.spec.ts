@@ -85,7 +85,7 @@ it('restores the ports and the webhook, but a trial gets neither and runs no ite
   expect(await readWebhook('drill')).not.toBe(await readWebhook('real'));
 });
 
-it('saves the token of DAS_TOKEN_FILE only if it is that of the cluster', async () => {
+it('saves the token of DAS_TOKEN_FILE only if it is the token of the cluster', async () => {
   const password = readFileSync(join(folder, 'real/postgres/node-password'), 'utf8').trim();
   const url = `postgres://das_node:${password}@/postgres?host=${join(folder, 'real/postgres/socket')}`;
   const backUp = async (name: string, token: string) => {

@@ -17,7 +17,7 @@ const running = clusterForTests({
   env: { DAS_NODE_PROGRAM: join(__dirname, 'recording-node.mjs'), MESSAGE_RECORD: recordFile },
 });
 
-/** Returns the messages that the document lists for a service, including those of every service. */
+/** Returns the messages that the document lists for a service, including the messages that all services share. */
 function listDocumented(service: string, action: 'receive' | 'send'): string[] {
   const pattern = new RegExp(`^(?:${service}|every-service)\\.${action}\\.`);
   const ids = Object.keys(document.operations).filter((id) => pattern.test(id));

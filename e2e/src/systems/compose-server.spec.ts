@@ -40,7 +40,7 @@ const env = { COMPOSE_FILE: `docker-compose.yml:${engine.home}/stand-ins.json`, 
 
 const run = (text: string, more = {}) => engine.run(text, { ...env, ...more });
 const admin = (words: string) => run(`docker compose run --rm das ${words}`);
-/** Runs a line as Ada, who has only the command `das` and a home of her own. */
+/** Runs a line as the user Ada. She has only the command `das` and a home of her own. */
 const asAda = (line: string) => run(`das() { node ${dasProgram} "$@"; }; cd ~/ada; export HOME=$PWD; ${line}`);
 const readJob = async (id: string) => JSON.parse(await asAda(`das job ${id} --json`)) as JobView;
 
@@ -112,7 +112,7 @@ describe('a server', () => {
   );
 
   it(
-    'tests a backup beside the cluster, and refuses to restore it over the cluster',
+    'tests a backup while the cluster runs, and refuses to restore it over the cluster',
     async () => {
       const given = { ...env, BACKUP: findLastBackup() };
       expect(await run(readBlock('Test a backup'), given)).toContain('restored 3 jobs');

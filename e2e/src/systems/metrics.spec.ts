@@ -71,7 +71,7 @@ describe('services.yml', () => {
   const watched = watchCluster(compose, '--scale results-store=2 --scale executor=2');
 
   it(
-    'has the figures of the database after a new election and the loss of a store, and those of both executors',
+    'has the figures of the database after a new election and the loss of a store, and the figures of both executors',
     async () => {
       await watched.expectResult('count(das_executor_slots)', ['2']);
       await watched.runJobs();

@@ -95,7 +95,7 @@ it(
 );
 
 it(
-  'counts the calls of a pool, also those of a program that ends at once',
+  'counts the calls of a pool, even if its program exits at once',
   async () => {
     await project.install();
     await writeFiles(project.folder, {

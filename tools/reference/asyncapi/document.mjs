@@ -126,7 +126,7 @@ export function createAsyncApi() {
   const security = [refer('components', 'securitySchemes', 'credential')];
   const document = {
     asyncapi: '3.0.0',
-    // The version is that of the subjects, so that a release does not change the document.
+    // The document has the version of the subjects, so that a release does not change the document.
     info: { title: 'Messages between the services of DAS Node', version: 'v1', description: `${rules}\n\n${layout}` },
     defaultContentType: 'application/json',
     servers: { bus: { host: 'bus:4222', protocol: 'nats', description: 'The address in Docker Compose.', security } },

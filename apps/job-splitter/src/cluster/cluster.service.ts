@@ -144,7 +144,7 @@ export class ClusterService {
     return (await this.bus.request(checkSurvival, {}, { timeoutMs: checksMs })).body;
   }
 
-  /** Returns the metrics of the other services of this node, and those of the cluster. Omits the ones whose service does not reply. */
+  /** Returns the metrics of the cluster and of this node's other services. If a service does not reply, its metrics are omitted. */
   async readMetrics(): Promise<string> {
     const texts = await Promise.allSettled([
       this.#askOwnNode(nodeMetrics).then(({ text }) => text),

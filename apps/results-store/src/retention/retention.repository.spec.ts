@@ -79,7 +79,7 @@ describe('the retention of the store', () => {
     expect(await sql('select from job_counts group by hour, state having count(*) > 1')).toEqual([]);
   });
 
-  it('deletes the events of an expired job, and keeps those of other jobs', async () => {
+  it('deletes the events of an expired job, but not of other jobs', async () => {
     const old = await s.create();
     const recent = await s.create();
     for (const job of [old, recent]) await store.cancelJob({ job, reason: 'enough' });

@@ -33,7 +33,7 @@ export class RetentionService {
     await this.events.deleteOldEvents(stop);
     await this.endedJobs.deleteOldEnds(keptMs, stop);
     await this.groups.deleteUnusedGroups(keptMs);
-    // Without this, the increments would pile up in a cluster whose metrics nobody reads.
+    // Without this, the increments would pile up in a cluster that Prometheus never reads.
     await this.metrics.updateMetrics();
     await this.search.mergeCounts();
     return deleted;

@@ -140,7 +140,7 @@ export class Activity {
       this.#nodes.set(node, { seenAt: now, availableAt: 0, attempts: undefined, state: 'available', loss: '' });
   }
 
-  /** Forgets a node that nobody expects back, which ends its alert. */
+  /** Forgets a node that was removed from the cluster, so that its alert is resolved. */
   forget(node: NodeId): void {
     this.#nodes.delete(node);
   }

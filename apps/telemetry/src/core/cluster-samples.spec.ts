@@ -58,7 +58,7 @@ it('counts the active alerts of every code', () => {
   expect(lines.filter((line) => !line.endsWith(' 0'))).toEqual(['das_alerts_active{node="a",code="DISK_FULL"} 2']);
 });
 
-it('reports other nodes if asked to, and forgets a replica that is gone', () => {
+it('reports other nodes if asked to, and forgets a replica that has exited', () => {
   const view = new TelemetryView(parseNodeId('a'), true);
   const listNames = (now: number): string[] => {
     view.sample(now, toEpochMs(now), true);

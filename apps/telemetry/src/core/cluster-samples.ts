@@ -11,7 +11,7 @@ const toSample = (metric: Metric, attributes: Attributes, value: number): Sample
 
 /**
  * Returns the metrics of the whole cluster. They have no label `node`, because all control nodes report the same values. Without a reply
- * of the store, they are omitted, so that nobody takes old values for current ones.
+ * of the store, they are omitted, because old values would look like current ones.
  */
 export function listClusterSamples(reply: JobMetrics | undefined): Sample[] {
   if (reply === undefined) return [toSample(metrics.storeUp, {}, 0)];

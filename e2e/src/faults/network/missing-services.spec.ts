@@ -122,7 +122,7 @@ it(
   async () => {
     using dashboard = await openDashboard();
     const pid = Number.parseInt(await readFile(join(hosts.folder, 'postgres/data/postmaster.pid'), 'utf8'));
-    // This signal ends all processes of Postgres at once, without a checkpoint.
+    // This signal stops all processes of Postgres at once, without a checkpoint.
     process.kill(pid, 'SIGQUIT');
     await stopProgram(hosts.postgres);
     expect(await readStatus()).toEqual({ code: 1, text: expect.stringMatching(/^fault .*database.*Postgres/m) });

@@ -109,6 +109,6 @@ export const signTokenUser = ({ nats }: Authority, natsKey: string): Promise<str
 /** Returns the content of a `.creds` file, which all NATS clients read. */
 export const formatCreds = (jwt: string, natsSeed: string): Uint8Array => fmtCreds(jwt, toKeyPair(natsSeed));
 
-/** Returns the public key in the text of a `.creds` file, or undefined if the text is none. */
+/** Returns the public key in the text of a `.creds` file, or undefined if the text has another format. */
 export const readCredsKey = (text: string): string | undefined =>
   tryOr(() => decode(/^eyJ\S+/m.exec(text)?.[0] ?? '').sub, undefined);

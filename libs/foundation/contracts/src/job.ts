@@ -205,12 +205,14 @@ export const failureSchema = z.object({
     .string()
     .max(limits.tracebackChars)
     .optional()
-    .describe('for a command: the last 20 lines of its standard error, or of its output if there are none'),
+    .describe(
+      'for a command: the last 20 lines of its standard error, or of its output if the standard error is empty',
+    ),
   hint: z.string().max(1_000).optional(),
   limit: z
     .object({
       option: z.string().max(80).describe('the option that raises the limit, such as `limits.memoryBytes`'),
-      excess: z.string().max(200).describe('what has exceeded it, such as `needed more than 1 GiB of memory`'),
+      excess: z.string().max(200).describe('a description of the excess, such as `needed more than 1 GiB of memory`'),
     })
     .optional()
     .describe('set if a limit of the job was exceeded, so that a client can name the option in its own terms'),

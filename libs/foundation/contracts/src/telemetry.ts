@@ -153,7 +153,7 @@ export const slotHistory = defineOperation(
 );
 export type SlotHistoryReply = z.infer<typeof slotHistory.reply>;
 
-/** Asks a service whether it is ready. `reasons` says why it is not, and `startedAt` is in ms since 1970. */
+/** Asks a service whether it is ready. `reasons` lists the causes if it is not, and `startedAt` is in ms since 1970. */
 export const defineHealth = (service: string) =>
   defineNodeOperation(
     service,

@@ -7,7 +7,7 @@ const pauseMs = 1_000;
 /** Maximum duration of a report (ms). The end of a session waits for the last one. */
 const reportMsMax = 3_000;
 
-/** Tells the cluster how many calls of a session have thrown. It stores them as results, so its lists and metrics could not know. */
+/** Reports the number of calls that have thrown. The cluster stores an exception as a result, so it cannot count them itself. */
 export class ExceptionReport {
   #thrown = 0;
   #reported = 0;

@@ -24,7 +24,7 @@ const counterSchema = z.object({
   total: z.number().describe('never decreases'),
   lastAt: z.number().describe('time of the last increase (ms since 1970)'),
 });
-const describeCounter = (text: string) => counterSchema.optional().describe(`${text}; omitted if there are none`);
+const describeCounter = (text: string) => counterSchema.optional().describe(`${text}; omitted if the count is 0`);
 
 const countersSchema = z.object({
   succeeded: describeCounter('jobs that have succeeded'),

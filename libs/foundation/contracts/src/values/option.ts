@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { type OptionField, type OptionMeta, type OptionUnit, optionUnits } from './option-text.js';
 
-/** An {@link OptionField} in a reply. Units, groups and needs are any text, so that a client accepts those of a newer cluster. */
+/** An {@link OptionField} in a reply. Units, groups and needs are any text, so that a client accepts the values of a newer cluster. */
 export const optionFieldSchema = z.object({
   path: z.string(),
   flag: z.string(),

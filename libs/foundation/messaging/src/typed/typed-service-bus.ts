@@ -223,7 +223,7 @@ export class TypedServiceBus implements ServiceBus {
     }
   }
 
-  /** If any node can reply to a service, only this header tells it who has sent an invalid reply. */
+  /** If any node can reply to a service, only this header identifies the sender of an invalid reply. */
   #nameSender(handler: BusHandler): BusHandler {
     const headers = { 'das-from': this.#from };
     return async (message, wantsReply) => {

@@ -55,7 +55,7 @@ export async function keepExpiredJobs(db: pg.Client): Promise<{ jobs: number; fr
   return { jobs, from, to };
 }
 
-/** Removes the policy `alert-webhook`, so that a copy of a cluster alerts nobody. */
+/** Removes the policy `alert-webhook`, so that a copy of a cluster sends no alerts. */
 export async function forgetAlertWebhook(db: pg.Client): Promise<void> {
   await db.query(`delete from policies where name = 'alert-webhook'`);
 }

@@ -29,7 +29,7 @@ export async function adoptRestoredKeys(folder: string, home: string, hint: stri
   for (const name of await readdir(bus)) if (name.endsWith('.conf')) await rm(join(bus, name));
 }
 
-/** Returns the secrets of the home that differ from those of the folder, each with its file in the folder. */
+/** Returns the secrets of the home that have another value in the folder, each with its file in the folder. */
 async function listChangedKeys(folder: string, home: string): Promise<{ file: string; text: string }[]> {
   const changed = [];
   for (const [from, file] of [
