@@ -7,6 +7,7 @@ import { AdmissionService, startRetirement } from './admission.service.js';
 
 jest.mock('@das/authority', () => ({
   toNatsKey: jest.fn(),
+  addNatsPermissions: jest.fn(),
   loadAuthority: jest.fn(),
   issueNodeCredential: jest.fn(),
   readRevokedKeys: jest.fn(),
@@ -18,7 +19,7 @@ jest.mock('@das/authority', () => ({
 async function startAdmission(methods: object, DAS_LOOPBACK = 'false') {
   const clock = new FakeClock();
   const store = { registerNode: jest.fn(), ...methods } as never;
-  const bus = { publish: jest.fn() } as never;
+  const bus = { publish: jest.fn(), onConnection: jest.fn() } as never;
   const settings = {
     DAS_LOOPBACK,
     DAS_AUTHORITY: 'authority.json',

@@ -29,6 +29,7 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy }
 import { SessionsRepository } from '../access/sessions.repository.js';
 import { TokensRepository } from '../access/tokens.repository.js';
 import { NodesRepository } from '../nodes/nodes.repository.js';
+import { keepPermissions } from './keep-permissions.js';
 
 /** A key is revoked one round after the end of its node, whose executor needs up to 12 s to stop (ms). */
 const roundMs = 15_000;
@@ -69,6 +70,7 @@ export function startRetirement({ bus, clock, log, nodes, revoke }: RetirementPo
 @Injectable()
 export class AdmissionService implements OnApplicationBootstrap, OnModuleDestroy {
   #stopRetirement: Cancel | undefined;
+  #stopPermitting: Cancel | undefined;
 
   constructor(
     @Inject(BUS) private readonly bus: ServiceBus,
@@ -88,10 +90,19 @@ export class AdmissionService implements OnApplicationBootstrap, OnModuleDestroy
     const { bus, clock, log, nodes, settings } = this;
     const revoke = (keys: readonly string[]) => this.#revoke(keys, settings.DAS_CREDENTIAL_LIFETIME_MS);
     this.#stopRetirement = startRetirement({ bus, clock, log, nodes, revoke });
+    if (this.credential.current?.natsJwt !== undefined)
+      this.#stopPermitting = keepPermissions({ bus, log, addPermissions: () => this.#addPermissions() });
   }
 
   onModuleDestroy(): void {
     this.#stopRetirement?.();
+    this.#stopPermitting?.();
+  }
+
+  async #addPermissions(): Promise<boolean> {
+    const { addNatsPermissions, loadAuthority } = await import('@das/authority');
+    const authority = await loadAuthority(this.settings.DAS_AUTHORITY!);
+    return addNatsPermissions(authority, readNatsOptions(this.settings, this.credential), this.clock.now());
   }
 
   async admit(request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {

@@ -1,11 +1,14 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type NodeRole, listPermissions } from '@das/contracts';
+import { type NodeRole, abortNodeItems, listPermissions } from '@das/contracts';
 import { connectNats } from '@das/messaging';
 import { type NatsServer, startNatsServer } from '@das/embedded-servers';
+import { until } from '@das/testing';
 import { needs } from '@das/testing/run';
 import { type Authority, createAuthority } from './authority.js';
+import { addNatsPermissions, changeAccount } from './change-account.js';
+import { readRevocations, signAccount } from './nats-claims.js';
 import { issueBusIdentity, readStoredAccounts, renderNatsAccess } from './nats-server.js';
 import { revokeNatsKeys } from './revoke.js';
 import { enrolNode, terms } from './testing/enrol-node.js';
@@ -89,6 +92,29 @@ it('forgets a revocation after its end, so that temporary nodes do not fill the 
   await expect(ended.connect()).rejects.toThrow(/authorization|authentication/i);
   await revokeNatsKeys(authority, [later.known.natsKey], { url: server.url }, now + 7_200_000);
   await (await ended.connect()).close();
+});
+
+it('adds the permissions that an earlier version lacks, and a rejected subscription then works', async () => {
+  const address = { url: server.url };
+  const { access } = abortNodeItems;
+  const earlier = jest.replaceProperty(abortNodeItems, 'access', { ...access, from: 'authority', to: 'authority' });
+  const change = jest.fn().mockImplementationOnce((jwt) => signAccount(authority, readRevocations(authority, jwt)));
+  await changeAccount(authority, address, now, change).finally(() => earlier.restore());
+  const [worker, control] = [await enrol('a', 'worker'), await enrol('b', 'control')];
+  const [receiver, sender] = [await worker.connect(), await control.connect()];
+  const handle = jest.fn(async () => undefined);
+  const send = () =>
+    sender.publish({ subject: 'das.v1.execution.a.abort.b', payload: new Uint8Array(0), envelope: {} });
+  try {
+    await receiver.subscribe('das.v1.execution.a.abort.*', {}, handle);
+
+    expect(await addNatsPermissions(authority, address, now)).toBe(true);
+
+    await until(() => send().then(() => handle.mock.calls.length > 0));
+    expect(await addNatsPermissions(authority, address, now)).toBe(false);
+  } finally {
+    await Promise.all([receiver.close(), sender.close()]);
+  }
 });
 
 it('does not sign an unchanged account again, because it would replace the newer one of another server', async () => {

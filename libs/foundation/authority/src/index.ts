@@ -1,4 +1,5 @@
 export { type Authority, createAuthority, loadAuthority, saveAuthority } from './authority.js';
+export { addNatsPermissions } from './change-account.js';
 export { createClientKeys, createNatsKeys, issueClientCertificate, issueNatsCredential } from './client-credentials.js';
 export { signText, toNatsKey } from './nats-keys.js';
 export { createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';

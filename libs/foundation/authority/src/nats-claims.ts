@@ -1,9 +1,10 @@
 // The only file that uses the library for the claims (JWTs) of NATS.
 import { isDeepStrictEqual } from 'node:util';
-import { listPermissions } from '@das/contracts';
+import { type Permissions, listPermissions } from '@das/contracts';
 import { tryOr } from '@das/kernel';
 import {
   type Account,
+  type SigningKey,
   decode,
   encodeAccount,
   encodeOperator,
@@ -56,10 +57,12 @@ const limits = { ...unlimited, conn: -1, leaf: 0, imports: -1, exports: -1, wild
 /**
  * Signs the account of the cluster, with the permissions of this version. No role has the permission `resp` of NATS. It permits the reply
  * subject of any received message, so a node could send itself a message and then publish on a subject of its choice.
+ * The roles also keep the permissions that they have in the signed account `earlier`.
  */
-export function signAccount({ nats }: Authority, revocations: Revocations): Promise<string> {
+export function signAccount({ nats }: Authority, revocations: Revocations, earlier?: string): Promise<string> {
   const signing_keys = Object.entries(nats.roles).map(([role, seed]) => {
-    const { publish, subscribe } = listPermissions(role as BusRole);
+    const own = listPermissions(role as BusRole);
+    const { publish, subscribe } = earlier === undefined ? own : joinPermissions(own, readPermissions(earlier, role));
     return newScopedSigner(toNatsKey(seed), role, {
       pub: { allow: publish },
       sub: { allow: subscribe },
@@ -71,6 +74,27 @@ export function signAccount({ nats }: Authority, revocations: Revocations): Prom
   const account = { limits, signing_keys, revocations };
   return encodeAccount('das', toNatsKey(nats.account), account, { signer: toKeyPair(nats.operator) });
 }
+
+function readPermissions(jwt: string, role: string): Permissions {
+  const scopes = decode<Account>(jwt).nats.signing_keys as SigningKey[];
+  const { pub, sub } = scopes.find((scope) => scope.role === role)?.template ?? {};
+  return { publish: pub?.allow ?? [], subscribe: sub?.allow ?? [] };
+}
+
+const joinPermissions = (one: Permissions, other: Permissions): Permissions => ({
+  publish: [...new Set([...one.publish, ...other.publish])].sort(),
+  subscribe: [...new Set([...one.subscribe, ...other.subscribe])].sort(),
+});
+
+/** Returns whether a signed account gives each role at least the permissions of this version. */
+export const hasPermissions = ({ nats }: Authority, jwt: string): boolean =>
+  Object.keys(nats.roles).every((role) => {
+    const given = readPermissions(jwt, role);
+    const { publish, subscribe } = listPermissions(role as BusRole);
+    return (
+      publish.every((one) => given.publish.includes(one)) && subscribe.every((one) => given.subscribe.includes(one))
+    );
+  });
 
 /** Returns whether the text of an account is complete and matches its signature. */
 export function isIntactAccount(jwt: string): boolean {

@@ -106,16 +106,20 @@ export class NatsMessageBus implements MessageBus {
   async subscribe(subject: string, options: { readonly queue?: string }, handler: BusHandler): Promise<Subscription> {
     if (this.#closing !== undefined) throw createBusUnavailableFault('the connection is closed');
     const running = new RunningHandlers();
-    const subscription = this.connection.subscribe(subject, {
-      queue: options.queue,
-      callback: (error, msg) => {
-        if (error) this.log.error({ subject, err: error }, 'the server rejected a subscription');
-        else if (this.#accept(msg, subject)) void this.#deliver(msg, running, handler);
-      },
+    const callback = (error: Error | null, msg: Msg): void => {
+      if (error) this.log.error({ subject, err: error }, 'the server rejected a subscription');
+      else if (this.#accept(msg, subject)) void this.#deliver(msg, running, handler);
+    };
+    const open = () => this.connection.subscribe(subject, { queue: options.queue, callback });
+    let subscription = open();
+    // The client library forgets a rejected subscription. A server that gets new permissions closes the connection, so the next one may permit it.
+    const stopRenewing = this.#status.add((connected) => {
+      if (connected && subscription.isClosed() && !this.connection.isClosed()) subscription = open();
     });
     const own: Subscription = {
       close: async () => {
         if (!this.#open.delete(own)) return;
+        stopRenewing();
         // Draining a subscription requires a connection. Without a connection, the subscription is removed at once.
         if (this.connected) await subscription.drain().catch(() => undefined);
         else subscription.unsubscribe();
