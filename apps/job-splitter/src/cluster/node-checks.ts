@@ -2,6 +2,7 @@ import {
   Fault,
   canGetNodes,
   knowsOptions,
+  layerOption,
   limits,
   selectRunners,
   softwareVersion,
@@ -29,9 +30,18 @@ export function checkKnownOptions(used: readonly string[], choice: NodeChoice, n
   const old = [...new Set([...controls.filter(isOld), ...(hasNoRunner ? placed : [])])];
   if (old.length === 0) return;
   const names = old.slice(0, listedMax).map(({ name, version }) => `${name} (${version})`);
+  const hint = `install version ${softwareVersion} there and restart the nodes`;
+  if (used.includes(layerOption))
+    throw new Fault(
+      'NODE_NONE_FITS',
+      `the npm packages of this job are sent in a form that is too new for ${names.join(', ')}`,
+      {
+        hint: `${hint}, or submit the job with the older version`,
+      },
+    );
   throw new Fault('NODE_NONE_FITS', `the option ${used.join(', ')} is too new for ${names.join(', ')}`, {
     field: used[0],
-    hint: `install version ${softwareVersion} there and restart the nodes, or omit the option`,
+    hint: `${hint}, or omit the option`,
   });
 }
 

@@ -9,6 +9,13 @@ it('finds a node by its ID although another node has this ID as its name', async
   for (const word of [id, 'wanted']) expect(await nodes.findUndrained(word)).toBe('wanted');
 });
 
+it('refuses a bundle with a layer while a control node is too old for it', async () => {
+  const node = { name: 'node-1', state: 'alive', role: 'control', slots: 2, version: '0.0.1' };
+  const readNodes = async () => ({ nodes: [node] });
+  const nodes = new NodesService({} as never, { readNodes, readRecentNodes: readNodes } as never);
+  await expect(nodes.checkLayer({})).rejects.toThrow(/npm packages .* too new for node-1/);
+});
+
 describe('the needs of a job that shares workers', () => {
   const node = { name: 'node-1', state: 'alive', role: 'control', slots: 2, version: softwareVersion };
 

@@ -24,6 +24,7 @@ import {
   checkPermittedLimits,
   isAvailable,
   knownNewOptions,
+  layerOption,
   listNewOptions,
 } from '@das/contracts';
 import { succeeds } from '@das/kernel';
@@ -172,6 +173,12 @@ export class NodesService {
     };
     if (options.shareWorkers === true && (await succeeds(check(this.cluster.readRecentNodes)))) return;
     await check(() => this.cluster.readNodes());
+  }
+
+  /** Checks that the nodes can read a bundle with a layer. @throws like {@link checkNeeds}. */
+  async checkLayer(options: JobOptions): Promise<void> {
+    const check = async (read: ReadNodes) => checkKnownOptions([layerOption], options, (await read()).nodes);
+    await check(this.cluster.readRecentNodes).catch(() => check(() => this.cluster.readNodes()));
   }
 }
 

@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import { getJob, getMode } from '@das/contracts';
+import { type JobSpec, getJob, getMode } from '@das/contracts';
 import { StoreClient } from '@das/store-client';
 import { NodesService } from '../cluster/nodes.service.js';
 import { UserObjects } from '../objects/user-objects.js';
@@ -42,6 +42,11 @@ export class SubmissionValidatorService {
     const earlier = await this.readEarlierJob(submission);
     await this.checkEnvFrom(submission);
     return { submission, earlier, placementNotes };
+  }
+
+  /** Checks what is known only after the inspection of the code. @throws like {@link validate}. */
+  async checkCode(submission: CheckedSubmission, { bundle }: Pick<JobSpec, 'bundle'>): Promise<void> {
+    if (bundle?.layer !== undefined) await this.nodes.checkLayer(submission);
   }
 
   private async checkNodes(submission: CheckedSubmission): Promise<readonly string[]> {

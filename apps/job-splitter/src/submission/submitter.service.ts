@@ -52,6 +52,7 @@ export class SubmitterService {
     const validated = await this.validator.validate(value, options);
     // The spec takes two steps. The plan says how to read the input, and the first items say which fields a command can use.
     const draft = await this.specBuilder.createDraft(validated, options);
+    await this.validator.checkCode(draft.submission, draft.inspected.code);
     const input = await this.inputReader.open(draft, options);
     const job = await this.specBuilder.completeDraft(draft, input.fields, options);
     const record = await this.inputStorer.store(job, input.blocks, draft.submission, options);
