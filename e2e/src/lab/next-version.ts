@@ -16,18 +16,24 @@ import { softwareVersion } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, startProcess } from '../support/command-line.js';
 import { repository, userHome } from '../support/harness.js';
+import { oldestFolder } from './oldest-release.js';
 
 /*
  * Builds the next release from the bundles of this one, in less than a second. It has one more option of jobs, `--colour`, and one more
  * migration, which adds a column to every table. The product contains no hook for this.
  */
 
-export type Build = 'current' | 'next';
+/** `oldest` is the real 0.3.0, so a test with it needs `oldest-release`. */
+export type Build = 'oldest' | 'current' | 'next';
 
 const [major, minor = 0] = softwareVersion.split('.').map(Number);
 const nextRelease = `${major}.${minor + 1}.0`;
 /** The version that `das --version` and `das nodes` print for each build. */
-export const versions = { current: `${softwareVersion}+aaaaaaaa`, next: `${nextRelease}+bbbbbbbb` } as const;
+export const versions = {
+  oldest: '0.3.0+00000000',
+  current: `${softwareVersion}+aaaaaaaa`,
+  next: `${nextRelease}+bbbbbbbb`,
+} as const;
 
 const addColumns = `do $$ declare t text; begin
   for t in select tablename from pg_tables where schemaname = current_schema() and tablename not like '%migration%'
@@ -46,7 +52,6 @@ const patches: readonly (readonly [RegExp, string])[] = [
   [/\tname(?=: .*\/\* colour \*\/)/, '\tcolour'],
 ];
 
-const bundles = join(repository, 'dist');
 const startFiles = ['das.js', 'node.js', 'archive-worker.js'];
 /** The folders that the bundles read. A sandbox follows no link to them, so they are copied. */
 const copied = [
@@ -57,11 +62,18 @@ const copied = [
   'libs/workspace/mount/python',
   'libs/runtime/workers/nodejs',
 ];
+const copiedOfOldest = [
+  'libs/sandbox/python',
+  'libs/workers/python',
+  'libs/remote-execution/python',
+  'libs/workers/nodejs',
+];
 const linked = ['package.json', 'node_modules', 'apps', 'docs', 'sdk', 'dist/proto'];
 const chunkName = /(?<=["'](?:\.\/)?)[\w.-]+[.-][\w-]{8}\.js(?=["'])/g;
 
-/** Returns the texts of the current bundles by their file names. The folder also has the chunks of earlier builds. */
-function readBundles(): Map<string, string> {
+/** Returns the texts of the bundles of a clone by their file names. The folder also has the chunks of earlier builds. */
+function readBundles(clone: string): Map<string, string> {
+  const bundles = join(clone, 'dist');
   const existing = new Set(readdirSync(bundles));
   const names = new Set([...startFiles, 'load-bundle.js', 'package.json']);
   const files = new Map<string, string>();
@@ -97,13 +109,13 @@ export class Installation {
   constructor(build: Build = 'current') {
     // Scripts run as other users.
     chmodSync(this.folder, 0o755);
-    for (const path of copied) cpSync(join(repository, path), join(this.folder, path), { recursive: true });
     this.install(build);
   }
 
   /** Replaces the files like `npm install`. Running processes keep their version until they restart. */
   install(build: Build): void {
-    const files = build === 'next' ? patchBundles(readBundles()) : readBundles();
+    const [clone, folders] = build === 'oldest' ? [oldestFolder, copiedOfOldest] : [repository, copied];
+    const files = build === 'next' ? patchBundles(readBundles(clone)) : readBundles(clone);
     files.set('commit', versions[build].split('+')[1]!);
     const dist = dirname(this.program);
     // A running node may write its code cache, so the old folder cannot be deleted now.
@@ -111,7 +123,9 @@ export class Installation {
     for (const path of linked) rmSync(join(this.folder, path), { force: true });
     mkdirSync(dist, { recursive: true });
     for (const [name, text] of files) writeFileSync(join(dist, name), text);
-    for (const path of linked) symlinkSync(join(repository, path), join(this.folder, path));
+    for (const path of linked) symlinkSync(join(clone, path), join(this.folder, path));
+    rmSync(join(this.folder, 'libs'), { force: true, recursive: true });
+    for (const path of folders) cpSync(join(clone, path), join(this.folder, path), { recursive: true });
   }
 
   /** Runs `das` for the cluster in `home`, in the folder `cwd`. `env` adds to the variables of the test. */

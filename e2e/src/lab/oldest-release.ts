@@ -5,14 +5,14 @@ import { startProcess } from '../support/command-line.js';
 import { repository } from '../support/harness.js';
 
 /** tools/test/needs.mjs builds 0.3.0 in this folder, from the history of the clone. */
-const release = process.env['DAS_TEST_OLDEST_RELEASE'] ?? '';
+export const oldestFolder = process.env['DAS_TEST_OLDEST_RELEASE'] ?? '';
 
 /** The words that start `das` of 0.3.0, with its own nodes instead of those that the runner of the tests has chosen. */
 export const oldestDas = [
   'env',
-  `DAS_NODE_PROGRAM=${join(release, 'dist/node.js')}`,
+  `DAS_NODE_PROGRAM=${join(oldestFolder, 'dist/node.js')}`,
   process.execPath,
-  join(release, 'dist/das.js'),
+  join(oldestFolder, 'dist/das.js'),
 ];
 
 /** Runs a client of Postgres, such as `psql`, on the database of a stopped home. Returns its output. @throws Error if it fails. */

@@ -35,6 +35,7 @@ export class Site {
   readonly #names = new Map<string, string>();
   #joinWords: string[] = [];
   #user: User | undefined;
+  #token = '';
 
   private constructor(
     readonly network: Network,
@@ -129,16 +130,28 @@ export class Site {
     const [, invitation = '', url = ''] = await up.printed(/echo (\S+) \| .*das join (\S+) -/);
     this.#joinWords = ['join', url, invitation];
     const home = this.getHome(root);
-    const token = (await readFile(getTokenFile(home), 'utf8')).trim();
+    this.#token = (await readFile(getTokenFile(home), 'utf8')).trim();
     const command = [process.execPath, join(__dirname, 'on-host.mjs'), 'user'];
     const user = onHost(this.network, root, command, { ...process.env, NODE_EXTRA_CA_CERTS: join(home, 'ca.crt') });
     this.#user = new User(user);
     await firstWord(user, 'the user');
-    this.rest = this.#user.rest(url, token);
+    this.rest = this.connect(url);
+  }
+
+  /** Returns a client of the node at this address, with the token of {@link rest}. */
+  connect(url: string): Rest {
+    return this.#user!.rest(url, this.#token);
   }
 
   async join(host: string, ...options: string[]): Promise<void> {
     await this.#supervise(host, [...this.#joinWords, '--name', host, ...options]);
+  }
+
+  /** Like {@link join}, for a node that also accepts jobs and can lead. */
+  async joinAsControl(host: string): Promise<void> {
+    const invited = await this.das('node', 'invite', '--role', 'control');
+    const [, invitation = '', url = ''] = /echo (\S+) \| das join (\S+)/.exec(invited) ?? [];
+    await this.#supervise(host, ['join', url, invitation, '--name', host, '--bind', this.network.address(host)]);
   }
 
   /** Ends the supervisor of a host with its relay and its node. */
