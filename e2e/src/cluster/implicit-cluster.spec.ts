@@ -38,6 +38,17 @@ describe('commands without a running cluster', () => {
     expect(await findSupervisor(home)).toBeUndefined();
   });
 
+  it('start none with the variables that `das env` has printed for another home', async () => {
+    const url = 'http://127.0.0.1:1';
+    const copied = { ...env, DAS_URL: url, DAS_LOCAL_URL: url, DAS_TOKEN: 't'.repeat(43) };
+    const words = [process.execPath, dasProgram, 'run', 'square.py', '--range', '0:3'];
+
+    const ended = await startProcess(words, folder, copied, '').ended;
+
+    expect(ended).toMatchObject({ code: 2, stderr: expect.stringContaining('unset DAS_LOCAL_URL') });
+    expect(await findSupervisor(home)).toBeUndefined();
+  });
+
   it('share one cluster in the default home if they begin at the same time', async () => {
     const runs = await Promise.all([das('run square.py --range 0:3'), das('run square.py --range 3:5')]);
     expect(runs).toMatchObject([{ stdout: '0\n1\n4\n' }, { stdout: '9\n16\n' }]);

@@ -10,7 +10,7 @@ import {
   readHomeRecord,
   resolveHomes,
 } from '@das/cluster-home';
-import type { Cancel } from '@das/kernel';
+import { type Cancel, UsageError } from '@das/kernel';
 import { waitUntil } from '@das/platform/basics';
 import { readServerRecord } from '@das/embedded-servers';
 import { type Context, createContext } from '../../context.js';
@@ -143,9 +143,21 @@ async function restartIfUnsuitable(context: Context, { home, clients, isExported
   });
 }
 
+/**
+ * The variables of `das env` mean the cluster of one home. Without `DAS_HOME`, or in another account, they lead to a new home. A cluster
+ * that started there would take the jobs of the real one, and would make a user's token its own.
+ */
+function refuseVariablesOfOtherHome({ io }: Context, home: string): void {
+  if (!io.env['DAS_URL'] || existsSync(getTokenFile(home))) return;
+  throw new UsageError(`DAS_URL comes from \`das env\`, but its cluster has another home than ${home}`, {
+    hint: 'to reach that cluster by its address, unset DAS_LOCAL_URL; to start a new one here, also unset DAS_URL and DAS_TOKEN',
+  });
+}
+
 /** Starts a cluster unless one runs. If another command claims the home at the same time, this one uses its cluster. */
 async function ensureCluster(context: Context, home: string, isExported: boolean): Promise<void> {
   if (await waitForRunningCluster(context, home)) return;
+  refuseVariablesOfOtherHome(context, home);
   const saved = await withSavedSettings(context);
   // The background process writes its warnings only to its log.
   for (const warning of describeUnknownSettings(saved.io.env)) context.note(warning);
