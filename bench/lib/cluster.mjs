@@ -86,15 +86,18 @@ export function createClient(cluster, ca) {
   const trust = /** @type {object} */ ({ dispatcher: new Agent({ connect: { ca } }) });
   const headers = { authorization: `Bearer ${cluster.token}` };
   const client = new NodeClient(cluster.urls[0], headers, (url, init) => fetch(url, { ...init, ...trust }));
+  /** Returns the view of a job after its end. */
+  async function waitForJob(job) {
+    await (await client.open(api.followEvents, { job })).text();
+    return client.call(api.getJob, { job });
+  }
   return Object.assign(client, {
+    waitForJob,
     /** Runs a job. Returns its result and the wall time from the submission to the last byte of the result (ms). */
     async measureJob(submission) {
       const from = performance.now();
       let job = await client.call(api.submitJob, { wait }, { upload: submission });
-      if (job.finishedAt === undefined) {
-        await (await client.open(api.followEvents, { job: job.id })).text();
-        job = await client.call(api.getJob, { job: job.id });
-      }
+      if (job.finishedAt === undefined) job = await waitForJob(job.id);
       if (job.state !== 'succeeded') throw new Error(`job ${job.state}: ${JSON.stringify(job.failure)}`);
       const result = await (await client.open(api.getResults, { job: job.id })).text();
       return { job, result, wallMs: performance.now() - from };

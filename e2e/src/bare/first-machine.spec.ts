@@ -3,13 +3,14 @@
 // its build, because the machine reaches only a mirror of the programs.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream';
 import { locateFile } from '@das/kernel/installation';
 import { createTestFolder } from '@das/testing/folder';
 import { afterFile, needs } from '@das/testing/run';
+import { listBlocks, matchesShown, readPage } from '../pages/page.js';
 import { getBareDebian } from './bare-debian.js';
 import { startMirror } from './mirror.js';
 
@@ -38,11 +39,10 @@ beforeAll(async () => {
   afterFile(() => void bridge.close());
 });
 
-it('runs the first command of the README without another step, and restores a backup of its job', async () => {
-  const [first] = /^\.\/das run wc .*/m.exec(readFileSync(join(clone, 'README.md'), 'utf8'))!;
+it('runs a first job without another step, and restores a backup of its job', async () => {
   const output = await run(`
     for name in git python3 ps curl xz cc sudo postgres; do if command -v $name; then exit 1; fi; done
-    ${first} > ~/counts
+    ./das run wc -w ::: examples/word-count/corpus/*.txt > ~/counts
     for file in examples/word-count/corpus/*.txt; do wc -w $file; done | cmp - ~/counts
     ./das cluster backup ~/backup.tar.gz
     echo 'def map(n): return n + 41' > ~/add.py
@@ -58,12 +58,14 @@ it('runs the first command of the README without another step, and restores a ba
   expect(output).toMatch(/^42$[^]*^43$/m);
 });
 
-it('runs the demo on three nodes, and downloads all that it needs', async () => {
+it('runs the first command of the README on three nodes, and downloads all that it needs', async () => {
+  const [command, shown] = listBlocks(readPage('README.md')).map(({ code }) => code);
   // The new folder hides the programs that the other tests have downloaded.
-  const output = await run('DAS_PROGRAMS_DIR=~/demo-programs npm run demo');
+  const output = await run(`DAS_PROGRAMS_DIR=~/demo-programs ${command}`);
   expect(output).toContain('downloading Postgres 17, Python, bubblewrap and nats-server');
   expect(output).toMatch(/The best 10 of 2000 answers.*\n(?: {2}[01]\.\d{3} {2}\(Similarity "\w+" "\w+"\)\n){10}/);
-  expect(output).toContain('All processes are stopped.');
+  expect(output).toMatch(/^node-1 .*\nnode-2 .*\nnode-3 /m);
+  expect(matchesShown(output, shown!)).toBe(true);
 });
 
 it('runs tests that need Postgres, NATS and Python, and names the needs of those that it skips', async () => {

@@ -107,9 +107,11 @@ describe('the guide to NestJS, in a new project from the Nest CLI', () => {
   it(
     'runs the example of the README too',
     () =>
-      followSteps(listSteps(readPage('README.md', 'TypeScript with NestJS')), project.folder, runLine).finally(
-        stopApplication,
-      ),
+      followSteps(
+        listSteps(readPage('README.md', 'Run a NestJS provider on the cluster')),
+        project.folder,
+        runLine,
+      ).finally(stopApplication),
     waitMs,
   );
 });

@@ -57,7 +57,7 @@ export function listSteps(text: string): Step[] {
 const jobIds = /\bj-[a-z\d]{10}\b/g;
 
 /** Returns whether `actual` is the text that a page shows. Job IDs can differ, and `…` stands for any text. */
-function matches(actual: string, shown: string): boolean {
+export function matchesShown(actual: string, shown: string): boolean {
   const pattern = shown
     .replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')
     .replaceAll(jobIds, jobIds.source)
@@ -91,7 +91,7 @@ export async function followSteps(
         hasFailed: true,
         reason,
       });
-    else if (code !== 0 || !matches(stdout, output))
+    else if (code !== 0 || !matchesShown(stdout, output))
       expect({ command, code, stdout, stderr }).toEqual({ command, code: 0, stdout: output, stderr });
   }
 }

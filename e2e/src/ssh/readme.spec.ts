@@ -13,8 +13,8 @@ const site = new SshSite({ servers: ['lab1', 'lab2'] });
 const digestFiles = (folder: string): Promise<string> =>
   site.laptop.run(`cd ${folder}; find . -type f -exec sha256sum {} + | sort`);
 
-describe('"A second machine"', () => {
-  const text = readPage('README.md', 'A second machine');
+describe('"Shell"', () => {
+  const text = readPage('README.md', 'Shell');
   const [{ command }] = listSteps(text) as [Step];
   /** The command with the two hosts that the text mentions. */
   const withHosts = command.replace('-S lab1', /`(-S [^`]*)`/.exec(text)![1]!);

@@ -1,5 +1,5 @@
 // @tier systems
-// Builds the images, and follows the README and the guide to containers. Each `describe` has one cluster, and its tests run in order.
+// Builds the images, and follows the guide to containers. Each `describe` has one cluster, and its tests run in order.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { JobView, NodeView } from '@das/contracts';
@@ -33,7 +33,7 @@ function useCluster(compose: string) {
 }
 
 describe('the demo', () => {
-  const [start = '', ask = ''] = listCommands('README.md', 'The AtomSpace demo in containers');
+  const [start = '', ask = ''] = listCommands(guide, 'Run the demo');
   const compose = 'docker compose --env-file demo.env';
   const { das, readJson, listNodes } = useCluster(compose);
   // With 40 ms for each of the 2,000 answers, the job is still running when the leader is killed.
@@ -63,8 +63,6 @@ print(json.dumps(job.gather(job.map(answer, {"cpu_ms": 0}) for answer in answers
     await engine.run(start, env);
   }, waitMs);
   afterAll(() => engine.run(`${compose} down --volumes --timeout 1`));
-
-  it('has the same commands in the guide', () => expect(listCommands(guide, 'Run the demo')).toEqual([start, ask]));
 
   it('passes `das doctor`, and shows the log of the worker under its name', async () => {
     await das('doctor');
