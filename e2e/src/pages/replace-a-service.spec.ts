@@ -48,7 +48,10 @@ it('a program with only a NATS client replaces a service, until its credential i
     expect((await first.request('das.v1.store.current-term.node-1', '{}')).json()).toHaveProperty('term');
     await expect(first.request('das.v1.store.current-term.node-2', '{}')).rejects.toThrow(/permission/i);
     await expect(first.request('das.v1.store.register-node.node-1', '{}')).rejects.toThrow(/permission/i);
-    expect(await shell('das cluster credential executor node-1 --out credentials')).toMatchObject({ code: 0 });
+    expect(await shell('das cluster credential executor node-1 --out credentials')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('node-1 is no worker node, so this credential can read'),
+    });
     const executor = await open('executor');
     await expect(executor.request('das.v1.store.list-jobs.node-1', '{}')).rejects.toThrow(/permission/i);
 

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import type { ClusterClient } from '@das/api-client';
 import { replaceFile } from '@das/atomic-fs';
 import { createNatsKeys, formatCreds, readCredsKey, signUser } from '@das/authority';
-import { type NodeRole, type ServiceName, api, findServiceRole, serviceNames } from '@das/contracts';
+import { type ServiceName, api, findServiceRole, serviceNames } from '@das/contracts';
 import { ignoreMissing } from '@das/kernel';
 import type { Context, GlobalOptions } from '../../context.js';
 import { UsageError, createValueError, parseDuration } from '../../core/parse.js';
@@ -36,7 +36,7 @@ export async function issueServiceCredential(
     throw new UsageError(`${file} exists`, { hint: 'add --renew to replace it, or name another folder' });
   const client = await context.createClient();
   const authority = await loadClusterAuthority(context, client, 'das cluster credential');
-  const role = await chooseRole(client, service, node);
+  const { role, nodeRole } = await chooseRole(client, service, node);
   const earlier = await findEarlierToken(client, file);
   await writeCa(folder, authority.ca.certificate, renew === true);
   const { natsKey, natsSeed } = createNatsKeys();
@@ -52,18 +52,22 @@ export async function issueServiceCredential(
   const text = `wrote ${file} and ca.crt for ${service} on ${node}, with the role ${role}`;
   await context.print({ id, service, node, role, file, expiresAt, earlier }, text);
   context.note(`\`das token revoke ${id}\` makes this credential invalid`);
+  if (role === 'worker' && nodeRole !== 'worker')
+    context.warn(
+      `${node} is no worker node, so this credential can read the replies to its other services, including the key of the cluster's secrets; for a program that you do not trust like an administrator, name a worker node`,
+    );
   if (earlier !== undefined)
     context.note(`the earlier credential is still valid; restart the service, and run \`das token revoke ${earlier}\``);
 }
 
-async function chooseRole(client: ClusterClient, service: ServiceName, node: string): Promise<NodeRole> {
+async function chooseRole(client: ClusterClient, service: ServiceName, node: string) {
   const { nodes } = await client.call(api.listNodes, { name: node });
   const nodeRole = nodes.find(({ name }) => name === node)?.role;
   const hint = 'name another node; `das nodes` lists the nodes and their roles';
   if (nodeRole === undefined) throw new UsageError(`the cluster lists no node ${node} with a role`, { hint });
   const role = findServiceRole(service, nodeRole);
   if (role === undefined) throw new UsageError(`${node} has the role ${nodeRole}, and cannot run ${service}`, { hint });
-  return role;
+  return { role, nodeRole };
 }
 
 /** Returns the ID of the credential in the file, if that credential is still valid. */

@@ -5,11 +5,11 @@ import {
   type MsgHdrs,
   type NatsConnection,
   NoRespondersError,
+  Nuid,
   PermissionViolationError,
   RequestError,
   type RequestOptions,
   TimeoutError,
-  nuid,
 } from '@nats-io/nats-core';
 import { MsgHdrsImpl } from '@nats-io/nats-core/internal';
 import { joinRaw } from '../codec.js';
@@ -94,7 +94,8 @@ export class NatsMessageBus implements MessageBus {
   #request({ subject, payload }: BusMessage, options: RequestOptions): Promise<Msg> {
     const receiver = this.verifiesSenders ? parseReceiver(subject) : undefined;
     if (receiver === undefined) return this.connection.request(subject, payload, options);
-    const reply = formatReplySubject(parseSender(subject), nuid.next(), receiver);
+    // The IDs of one generator are a counter. The executor of the receiver could predict them, and reply in place of another service.
+    const reply = formatReplySubject(parseSender(subject), new Nuid().next(), receiver);
     // The client library never settles such a request if the connection closes.
     return new Promise((resolve, reject) => {
       const replied = this.connection.request(subject, payload, { ...options, noMux: true, reply });

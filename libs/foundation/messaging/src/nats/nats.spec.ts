@@ -4,7 +4,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { floodContract } from '../testing/contract/flood.contract.js';
 import { messageBusContract } from '../testing/contract/message-bus.contract.js';
 import { connectNats } from './connect.js';
-import type { NatsMessageBus } from './nats-message-bus.js';
+import { NatsMessageBus } from './nats-message-bus.js';
 
 const server = natsServer();
 const connect = (to: NatsServer = server()): Promise<NatsMessageBus> =>
@@ -36,4 +36,22 @@ describe('connectNats', () => {
     await expect(connectNats({ url: server().url, name: 'test' })).rejects.toThrow(/authorization/i);
     await expect(connectNats({ url: server().url, name: 'test', token: 'wrong' })).rejects.toThrow(/authorization/i);
   });
+});
+
+it('gives each request to one node a reply subject that an earlier one does not reveal', async () => {
+  const { connection } = await connect();
+  const bus = new NatsMessageBus(connection, undefined, true);
+  const request = { subject: 'das.v1.store.node-1.find-token.node-1', payload: new Uint8Array(0), envelope: {} };
+  const ids: string[] = [];
+  connection.subscribe(request.subject, {
+    callback: (_, message) => {
+      ids.push(message.reply!.split('.')[3]!);
+      message.respond();
+    },
+  });
+
+  await Promise.all([1, 2].map(() => bus.request(request, { timeoutMs: 60_000 }))).finally(() => bus.close());
+
+  // A NUID begins with twelve random characters, and ends with a counter.
+  expect(new Set(ids.map((id) => id.slice(0, 12))).size).toBe(2);
 });
