@@ -45,6 +45,18 @@ describe('the caches', () => {
     expect(caches.filter((path) => /\/(results|data)$/.test(path))).toEqual([]);
   });
 
+  it.each([
+    ['mkdir .texlive2024; ln -s ../papers .texlive2024/texmf-var', ''],
+    ['mkdir -p .npm/moved; ln -s ../../papers .npm/moved/torch', '.npm/moved'],
+    ['mkdir .npm papers/torch; ln -s ../papers .npm/moved', '.npm/moved'],
+  ])('do not follow a link that an earlier item can have created: %s', async (setup, moved) => {
+    const home = createHome(`mkdir papers; ${setup}`);
+
+    const caches = await openCaches({ HOME: home, XDG_CACHE_HOME: moved && `${home}/${moved}` }, []);
+
+    expect(caches.filter((path) => path.includes('/papers'))).toEqual([]);
+  });
+
   it('do not include the entries of a home that is its own XDG_CACHE_HOME', async () => {
     const home = createHome('mkdir papers');
     expect(await openCaches({ HOME: home, XDG_CACHE_HOME: home }, [])).not.toContain(`${home}/papers`);

@@ -19,6 +19,15 @@ const listNames = (folder: string): Promise<string[]> => readdir(folder).catch((
 const resolveAll = async (paths: readonly string[]): Promise<string[]> =>
   (await Promise.all(paths.map((path) => realpath(path).catch(() => [])))).flat();
 
+/** Omits each path within a writable place. An item can replace it by a link, which would let later items write to the target. */
+async function omitReplaceable(paths: readonly string[], writable: readonly string[]): Promise<string[]> {
+  const isReplaceable = async (path: string): Promise<boolean> => {
+    const folders = [dirname(path), ...(await resolveAll([dirname(path)]))];
+    return folders.some((folder) => writable.some((place) => contains(place, folder)));
+  };
+  return (await Promise.all(paths.map(async (path) => ((await isReplaceable(path)) ? [] : path)))).flat();
+}
+
 /** Returns the ordinary devices. Threads get their names through /proc, and CUDA does not start if that fails. */
 export async function listDevices(): Promise<string[]> {
   const names = (await listNames('/dev')).filter((name) => deviceName.test(name));
@@ -41,6 +50,7 @@ export async function openCaches(login: Variables, ownFolders: readonly string[]
   const known = [
     ...roots.flatMap((root) => knownEntries.map((name) => join(root, name))),
     ...knownCaches.filter((place) => !place.startsWith('.cache/')).map((place) => join(home, place)),
+    '/dev/shm',
   ];
   // A moved cache can share its folder with data, as in /scratch/ann, and a link can lead to data. So only known names count there.
   const cache = join(realHome, '.cache');
@@ -50,7 +60,9 @@ export async function openCaches(login: Variables, ownFolders: readonly string[]
   // An entry can be a link to any folder.
   const isHarmless = (path: string): boolean =>
     !contains(path, realHome) && !own.some((one) => contains(path, one) || contains(one, path));
-  return [...new Set([...others, ...(await resolveAll([...known, '/dev/shm']))])].filter(isHarmless);
+  const listPlaces = async (paths: readonly string[]): Promise<string[]> =>
+    [...new Set([...others, ...(await resolveAll(paths))])].filter(isHarmless);
+  return listPlaces(await omitReplaceable(known, await listPlaces(known)));
 }
 
 /**
