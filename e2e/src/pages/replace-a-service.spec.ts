@@ -1,7 +1,7 @@
 // @tier release
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type NatsConnection, connect, credsAuthenticator } from '@nats-io/transport-node';
+import { type NatsConnection, connect, credsAuthenticator, headers } from '@nats-io/transport-node';
 import { until } from '../support/harness.js';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
@@ -20,10 +20,15 @@ const connectAsService = (servers: string, file: string): Promise<NatsConnection
 
 /** Acts as a telemetry service with a typical mistake of Go, whose empty list becomes `null`. */
 function serveTelemetry(nats: NatsConnection): void {
+  const sender = headers();
+  sender.set('das-from', 'node-1');
   const serve = (subject: string, reply: object) =>
-    nats.subscribe(subject, { callback: (_, request) => void request.respond(JSON.stringify(reply)) });
+    nats.subscribe(subject, {
+      callback: (_, request) => void request.respond(JSON.stringify(reply), { headers: sender }),
+    });
   serve('das.v1.telemetry.node-1.health.*', { service: 'telemetry', ready: true, reasons: [], pid: 1, startedAt: 0 });
-  serve('das.v1.telemetry.node-1.status.*', { nodes: null });
+  for (const subject of ['das.v1.telemetry.status.*', 'das.v1.telemetry.node-1.status.*'])
+    serve(subject, { nodes: null });
   nats.publish('das.v1.membership.node-1.attributes.node-1', JSON.stringify({ service: 'telemetry' }));
 }
 
