@@ -2,6 +2,7 @@
 import { sha256 } from '@das/bundles';
 import { api } from '@das/contracts';
 import { clusterForTests, until } from '../support/harness.js';
+import { findProcesses } from '../support/processes.js';
 import { type Rest, getRejection } from '../support/rest.js';
 import { readLog, runJob, scripts, toSharingJob } from './shared-workers.js';
 
@@ -119,6 +120,20 @@ it('the log of a job gets no line that a timer prints after its items', async ()
   const second = await submit([1], { ms: 500 });
   expect(await readLog(ann, second.id)).toContain('tick');
   expect(await readLog(ann, first.id)).toBe(before);
+});
+
+it('a drained node stops its idle workers', async () => {
+  const title = `drained-${process.pid}-worker`;
+  const code = { ...scripts.javascript, text: `process.title = '${title}';\n${scripts.javascript.text}` };
+  const countWorkers = (): number => findProcesses('cmdline', title).length;
+  await runJob(ann, toSharingJob(code, [1]));
+  expect(countWorkers()).toBeGreaterThan(0);
+
+  await running.node(1).call(api.drainNode, { node: 'node-1' });
+
+  await until('the worker has stopped', async () => countWorkers() === 0).finally(() =>
+    running.node(1).call(api.resumeNode, { node: 'node-1' }),
+  );
 });
 
 it('no client can choose or see a worker key', async () => {

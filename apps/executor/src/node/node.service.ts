@@ -53,6 +53,8 @@ export class NodeService implements OnApplicationBootstrap {
     if (this.retirement.isDraining && !shell.state.draining) shell.beginShutdown();
     this.heartbeats.send();
     this.#exitIfBroken();
+    // The timers of a shared worker would continue for minutes, although the operator sees no running item.
+    if (this.isDrained) this.workers.pools.stopIdle();
     shell.forgetIdleJobs();
   }
 
