@@ -16,6 +16,9 @@ const bundle = (text: string, more: Record<string, string | Uint8Array> = {}): B
     })),
   );
 
+/** Two small files and a folder take one block each. */
+const bundleDiskBytes = 3 * 4_096;
+
 async function* readAll(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void> {
   yield* chunks;
 }
@@ -119,7 +122,7 @@ describe('BundleCache', () => {
   it('repairs a bundle that is in use, and keeps it until all leases are released', async () => {
     const digest = store(bundle('1'));
     const other = store(bundle('2'));
-    const cache = await open(8);
+    const cache = await open(bundleDiskBytes);
     const first = await cache.lease(digest);
     await overwrite(join(first.folder, 'main.py'), '3');
     const second = await cache.lease(digest);
@@ -135,13 +138,26 @@ describe('BundleCache', () => {
 
   it('deletes the least recently used bundles if the cache is full', async () => {
     const digests = ['1', '2', '3'].map((text) => store(bundle(text)));
-    const cache = await open(22);
+    const cache = await open(3 * bundleDiskBytes);
     for (const digest of digests) await cache.ensure(digest);
     (await cache.lease(digests[0]!)).release();
     const { digest } = bundle('4');
     store(bundle('4'));
     await cache.ensure(digest);
     expect((await readdir(folder)).sort()).toEqual([`b-${digests[0]}`, `b-${digest}`, `b-${digests[2]}`].sort());
+  });
+
+  it.each([
+    ['empty files', { a: '', b: '', c: '', d: '' }],
+    ['folders', { 'a/b/c/d': '' }],
+  ])('counts the space of %s', async (_, more) => {
+    const cache = await open(3 * bundleDiskBytes);
+    const last = store(bundle('2'));
+
+    await cache.ensure(store(bundle('1', more)));
+    await cache.ensure(last);
+
+    expect(await readdir(folder)).toEqual([`b-${last}`]);
   });
 
   it('throws a fault for a bundle that is missing or damaged in the store, and leaves no files', async () => {

@@ -7,7 +7,7 @@ import {
   type BundleLayer,
   InvalidBundleError,
   quotePath,
-  countBytes,
+  countDiskBytes,
   findLayer,
   listRegularFiles,
 } from '../core/manifest.js';
@@ -125,7 +125,7 @@ export class BundleCache {
             : unpackInto(path, encoded, this.#describe(digest)));
           return {
             path,
-            bytes: countBytes(listRegularFiles(files)),
+            bytes: countDiskBytes(files),
             facts: { files, fingerprint: await fingerprintFolder(path, files) },
           };
         } catch (error) {
@@ -150,7 +150,7 @@ async function readListed(folder: string, files: readonly BundleFile[], path: st
 async function adoptFolder(path: string, content: FolderContent): Promise<Content<Facts>> {
   const files = await readManifest(path, content);
   await fingerprintFolder(path, files);
-  return { bytes: countBytes(listRegularFiles(files)), facts: { files, fingerprint: undefined } };
+  return { bytes: countDiskBytes(files), facts: { files, fingerprint: undefined } };
 }
 
 /**

@@ -187,5 +187,16 @@ export function findLayer(files: readonly BundleFile[]): BundleLayer | undefined
 /** Returns the total size of the files. */
 export const countBytes = (files: readonly BundleFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);
 
+/** The usual size of a block in ext4, XFS and Btrfs (bytes). */
+const blockBytes = 4_096;
+
+/** Returns about the space that the unpacked files take. Each file and each folder counts as one block at least, even if it is empty. */
+export function countDiskBytes(files: readonly BundleFile[]): number {
+  const folders = new Set<string>();
+  for (const { path } of files) addFolders(folders, path);
+  const blocks = listRegularFiles(files).reduce((sum, { bytes }) => sum + (Math.ceil(bytes / blockBytes) || 1), 0);
+  return (blocks + folders.size) * blockBytes;
+}
+
 /** Quotes and shortens a path for a message, because a path from outside can contain any characters. */
 export const quotePath = (path: string): string => JSON.stringify(path.slice(0, 120));
