@@ -49,7 +49,8 @@ export const checkObject = defineRoute({
 });
 
 export const reportDamagedObject = defineRoute({
-  summary: 'Report that an object is damaged. If that is true, the next upload of its bytes replaces it.',
+  summary:
+    'Report that an object is damaged. The node reads it, and if that is true, the next upload of its bytes replaces it.',
   http: 'POST /v1/objects/{sha256}/damage',
   scope: 'submit',
   request: ofObject,

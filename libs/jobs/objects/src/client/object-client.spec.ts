@@ -83,6 +83,21 @@ describe('ObjectClient', () => {
     expect(sha256(await collect(objects.read(name)))).toBe(name);
   });
 
+  it.each([
+    ['x', undefined],
+    ['y', true],
+  ])('believes the report of a user only if the bytes are wrong: %s', async (read, doubted) => {
+    const stored = await objects.store([Buffer.from('x')]);
+    jest.spyOn(store, 'readObjectPage').mockImplementation(async ({ page }) => ({
+      body: { found: page === 0 },
+      raw: Buffer.from(page === 0 ? read : ''),
+    }));
+
+    await objects.reportIfCorrupt(stored.sha256);
+
+    expect((await objects.get(stored.sha256)).doubted).toBe(doubted);
+  });
+
   it('reports an unknown object, and allows a new upload of a damaged one', async () => {
     await expect(collect(objects.read('0'.repeat(64)))).rejects.toBeInstanceOf(Fault);
     const stored = await objects.store([Buffer.from('x')]);

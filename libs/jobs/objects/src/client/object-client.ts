@@ -15,6 +15,7 @@ import {
 } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { DirectPages } from '../direct/direct-pages.js';
+import { isIntact } from '../is-intact.js';
 import { noteHashed } from '../memory/fresh-copies.js';
 import { releasePage } from '../memory/page-pool.js';
 import { sendPages, toPages, windowPages } from './pages.js';
@@ -160,6 +161,17 @@ export class ObjectClient {
   }
 
   /**
+   * Like {@link reportCorruption}, for the report of a user. Reads the whole copy first, because other users can have the same object, and
+   * a false report would make their submissions fail.
+   */
+  async reportIfCorrupt(sha256: string): Promise<void> {
+    const [object] = await this.find([sha256]);
+    if (object === undefined || object.doubted === true) return;
+    if (!(await isIntact({ get: (key, page) => this.#findPage(key, page) }, object)))
+      await this.reportCorruption(object);
+  }
+
+  /**
    * Yields the pages that an interrupted upload has stored, and then `bytes`. The caller stores all of them as a new copy. So two clients
    * that continue the same upload never write to the same copy.
    */
@@ -198,11 +210,16 @@ export class ObjectClient {
   }
 
   async #readPage(key: string, page: number): Promise<Uint8Array> {
+    const found = await this.#findPage(key, page);
+    if (found === undefined) throw new Fault('OBJECT_NOT_FOUND', `page ${page} of the stored object ${key} is missing`);
+    return found;
+  }
+
+  async #findPage(key: string, page: number): Promise<Uint8Array | undefined> {
     const received = await this.direct?.read({ key, page });
     if (received !== undefined) return received;
     const { body, raw } = await this.ask(readObjectPage, { key, page });
-    if (!body.found) throw new Fault('OBJECT_NOT_FOUND', `page ${page} of the stored object ${key} is missing`);
-    return raw;
+    return body.found ? raw : undefined;
   }
 }
 
