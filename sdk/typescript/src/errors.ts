@@ -1,5 +1,5 @@
 import type { Failure } from '@das/contracts';
-import { createError, isError } from './pool/error-values.js';
+import { createError, readThrown } from './pool/error-values.js';
 
 /** Code failed on a node. The message ends with the hint, because that is all that an uncaught error shows. */
 abstract class RemoteError extends Error {
@@ -35,17 +35,11 @@ export class ItemError extends RemoteError {
 
   /** Creates the error for an item of a pool. @internal */
   static fromThrown(index: number, cause: unknown): ItemError {
-    const { name, message, stack } = isError(cause)
-      ? cause
-      : { name: 'thrown', message: describeValue(cause), stack: undefined };
+    const { name, message, stack } = readThrown(cause);
     const code = cause instanceof RemoteError ? cause.code : 'ITEM_RAISED';
     return new ItemError(index, { code, message: `${name}: ${message}`, traceback: stack }, { cause });
   }
 }
-
-/** Converting an object to a string would call its methods, which a result can have replaced. */
-const describeValue = (value: unknown): string =>
-  typeof value === 'string' || typeof value === 'number' ? String(value) : 'a value that is no error';
 
 /** A job keeps only the text of an error, such as `TypeError: x is not a function`, and its stack. */
 function toErrorOptions({ code, message, traceback }: Failure): ErrorOptions {

@@ -45,7 +45,8 @@ export const nameOptions = (text: string, annotated: Annotated): string => rewor
 function findHint(message: string, { functionGets, isSandboxed }: CodeFacts): string | undefined {
   const name = functionGets && /ReferenceError: (\S+) is not defined/.exec(message)?.[1];
   if (name !== undefined) return explainClosure(name, functionGets === 'params');
-  if (/Cannot find module.*\.next\/(?:dev\/)?server\/assets\//s.test(message))
+  // One pattern with `.*` between both parts would take minutes for a long hostile message.
+  if (message.includes('Cannot find module') && /\.next\/(?:dev\/)?server\/assets\//.test(message))
     return "Turbopack copies the file of a new URL() without its imports. Pass the source instead, as in pathToFileURL(join(process.cwd(), 'workers/name.ts')), and set serverExternalPackages: ['@das-node/client'] in next.config.ts";
   const limit = isSandboxed ? sandboxHints.find(([pattern]) => pattern.test(message))?.[1] : undefined;
   return limit && `the code runs in a sandbox, ${limit}`;

@@ -1,6 +1,7 @@
 /* The object that an application injects in place of a provider that runs on the cluster. */
 import * as common from '@nestjs/common';
 import type { Caller } from '../pool/caller.js';
+import { isError } from '../pool/error-values.js';
 import { httpClassesKey, joinCallName } from './provider-host.js';
 
 /** The class of a provider. It can be abstract, if the module provides it with `useClass`. */
@@ -78,12 +79,12 @@ const classesMax = 100;
 /** Gives an exception the nearest class that Nest exports. It has kept its fields, so the filters send the same response. */
 function restoreHttpException(thrown: unknown): unknown {
   const names: unknown = Reflect.get(Object(thrown) as object, httpClassesKey);
-  if (!Array.isArray(names)) return thrown;
+  if (!isError(thrown) || !Array.isArray(names)) return thrown;
   const classes = names
     .slice(0, classesMax)
     .map((name: unknown): unknown => typeof name === 'string' && Reflect.get(common, name));
   const nearest = classes.find((one) => typeof one === 'function' && one.prototype instanceof common.HttpException);
-  Reflect.deleteProperty(thrown as object, httpClassesKey);
+  Reflect.deleteProperty(thrown, httpClassesKey);
   // A registered class has been restored already.
   if (thrown instanceof common.HttpException) return thrown;
   return Object.setPrototypeOf(thrown, ((nearest ?? common.HttpException) as typeof common.HttpException).prototype);

@@ -16,15 +16,33 @@ export function describeError(value: unknown): ValueRecord | false {
   return Object.fromEntries([...hidden, ...Object.entries(value)]) as ValueRecord;
 }
 
-/** Like {@link describeError}, for a thrown error whose class is lost. Its `toJSON` may hide fields from a response, so that result travels too. */
-export function describeThrownError(value: unknown): ValueRecord | false {
-  const record = describeError(value);
-  const toJSON: unknown = record && Reflect.get(value as object, 'toJSON');
-  return record && typeof toJSON === 'function' ? { ...record, $json: toJSON.call(value) } : record;
+/**
+ * Returns the texts of a thrown value, for a message. A worker chooses that value, so no object is converted to a string: that would call
+ * its methods, and a few arrays that share their elements can give gigabytes.
+ */
+export function readThrown(thrown: unknown): { name: string; message: string; stack: string | undefined } {
+  if (!isError(thrown))
+    return { name: 'thrown', message: toText(thrown) ?? 'a value that is no error', stack: undefined };
+  const message = toText(thrown.message) ?? 'a message that is no text';
+  return { name: toText(thrown.name) ?? 'Error', message, stack: toText(thrown.stack) };
 }
 
-/** Creates an error of the built-in class with this name, or else a plain `Error`. */
-export function createError(name: unknown): Error {
+const toText = (value: unknown): string | undefined =>
+  typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
+
+/** Returns a copy that has only the name, the message and the stack. */
+export function toBareError(error: Error): Error {
+  const texts = readThrown(error);
+  return Object.assign(createError(texts.name), texts);
+}
+
+/**
+ * Creates an error of the built-in class with this name, or else a plain `Error`. It has no stack, because V8 would write that at its first
+ * use, and convert the name and the message to strings for it.
+ */
+export const createError = (name: unknown): Error => Object.assign(constructError(name), { stack: undefined });
+
+function constructError(name: unknown): Error {
   if (name === 'AggregateError') return new AggregateError([]);
   if (name === 'Fail') return new Fail();
   return new (builtInClasses.find((known) => known.name === name) ?? Error)();
@@ -34,10 +52,14 @@ export function createError(name: unknown): Error {
 export const createErrorReviver = (): ((record: unknown) => Error) =>
   createRecordReviver(({ name }) => createError(name), fillError);
 
+/** Gives an error whose class is lost the result of its function `toJSON`. */
+export function defineJson(error: object, json: unknown): void {
+  Object.defineProperty(error, 'toJSON', { value: () => json, writable: true, configurable: true });
+}
+
 function fillError(error: Error, record: ValueRecord): void {
   const { $json, ...fields } = record;
-  if ('$json' in record)
-    Object.defineProperty(error, 'toJSON', { value: () => $json, writable: true, configurable: true });
+  if ('$json' in record) defineJson(error, $json);
   for (const [key, value] of Object.entries(fields))
     Object.defineProperty(error, key, { value, enumerable: !hiddenKeys.has(key), writable: true, configurable: true });
 }

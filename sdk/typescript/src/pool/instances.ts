@@ -4,7 +4,7 @@
  */
 import { type Registration, findClassByName, findClassOf, isReplaced } from './classes.js';
 import type { DecodeBudget } from './decode-budget.js';
-import { describeError, isError } from './error-values.js';
+import { createError, defineJson, describeError, isError } from './error-values.js';
 import { findClassName, hasCustomClass } from './prototypes.js';
 import { type ValueRecord, checkRecord, createRecordReviver, getTag, isPlainArray } from './records.js';
 
@@ -65,11 +65,10 @@ export function createInstanceReviver(isLenient: boolean, budget: DecodeBudget):
   return (given) => {
     const record = checkRecord(given);
     if (record['isEncoded'] !== true) return restore(record);
-    budget.spend(record['$content']);
     try {
-      return decodeInstance(record);
+      return decodeInstance(record, budget);
     } catch (thrown) {
-      if (isLenient) return record['$content'];
+      if (isLenient) return record['fallback'] ?? record['$content'];
       throw thrown;
     }
   };
@@ -90,17 +89,17 @@ function requireClass({ class: name, isEncoded }: ValueRecord): Registration {
   return registration;
 }
 
-function decodeInstance(record: ValueRecord): unknown {
+function decodeInstance(record: ValueRecord, budget: DecodeBudget): unknown {
   const { name, decode } = requireClass(record);
   if (!Object.hasOwn(record, '$content'))
     throw new TypeError(
       `an instance of ${name} contains itself, which decode cannot restore. Omit that reference in encode, or register the class without encode and decode`,
     );
-  return decode?.(record['$content'] as never);
+  return decode && budget.decode(record['$content'], decode);
 }
 
 function createInstance(record: ValueRecord, isLenient: boolean): object {
-  const instance = record['isError'] === true ? new Error() : {};
+  const instance = record['isError'] === true ? createError('Error') : {};
   try {
     return Object.setPrototypeOf(instance, requireClass(record).prototype) as object;
   } catch (thrown) {
@@ -110,7 +109,9 @@ function createInstance(record: ValueRecord, isLenient: boolean): object {
 }
 
 /** Defines the properties, because an assignment would call the setters of the class. */
-function fillInstance(instance: object, { hidden, $content }: ValueRecord, used: Set<unknown>): void {
+function fillInstance(instance: object, record: ValueRecord, used: Set<unknown>): void {
+  const { hidden, $content, $json } = record;
+  if ('$json' in record && !('toJSON' in instance)) defineJson(instance, $json);
   if ($content === undefined) return;
   // With shared parts, a short hostile text could demand a lot of work.
   if (used.has($content) || used.has(hidden)) throw new TypeError('several instances have the same content');

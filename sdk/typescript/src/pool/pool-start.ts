@@ -1,10 +1,11 @@
 /* The start of a pool is a call that only loads the module. This file waits for it, and reports the reason for a delay. */
 import { ProblemError } from '@das/api-client';
 import { api } from '@das/contracts';
-import { getErrorMessage, withTimeout } from '@das/kernel';
+import { withTimeout } from '@das/kernel';
 import type { Connection } from '../connection.js';
 import { JobError } from '../errors.js';
 import { escapeControls } from '../hints.js';
+import { readThrown } from './error-values.js';
 
 /** Default for the time that a start waits for its worker (ms). */
 export const defaultStartMs = 30_000;
@@ -37,7 +38,9 @@ export async function waitForStart(pool: StartingPool, loading: Promise<unknown>
     return isReady;
   } catch (thrown) {
     if (!lacksMachine(thrown)) throw thrown;
-    pool.warn(`the pool ${name} is not checked, and its calls fail until a machine fits: ${getErrorMessage(thrown)}`);
+    pool.warn(
+      `the pool ${name} is not checked, and its calls fail until a machine fits: ${readThrown(thrown).message}`,
+    );
     return false;
   } finally {
     wait.close();
@@ -55,7 +58,7 @@ function continueInBackground({ name, connection, warn }: StartingPool, loading:
     () => connection.note(`the pool ${name} is ready`),
     (thrown: unknown) => {
       const isClosed = thrown instanceof DOMException && thrown.name === 'AbortError';
-      if (!isClosed) warn(`the pool ${name} could not start a worker: ${getErrorMessage(thrown)}`);
+      if (!isClosed) warn(`the pool ${name} could not start a worker: ${readThrown(thrown).message}`);
     },
   );
 }

@@ -104,6 +104,13 @@ describe('an error of a pool', () => {
 });
 
 describe('a hostile result', () => {
+  it('allocates nothing for the length of an array', () => {
+    const before = process.memoryUsage().heapUsed;
+    const array = decodeText('[["ArrayWithFields",1],{"length":2,"x":2},30000000]');
+    expect(process.memoryUsage().heapUsed - before).toBeLessThan(50e6);
+    expect((array as unknown[]).length).toBe(30e6);
+  });
+
   it.each([
     '[{"__proto__":1},{"isAdmin":2},true]',
     '[["Error",1],{"__proto__":2},{"isAdmin":3},true]',

@@ -2,14 +2,15 @@
  * Encodes the arguments and results of a pool. A value arrives as it was, or is refused (ADR 167). The library devalue defines the format.
  * A result can come from a node that is not trusted: it can name only registered classes, and only their functions `decode` run.
  */
-import { DevalueError, parse, stringify } from 'devalue';
+import { DevalueError, defaultParseOperations, parse, stringify } from 'devalue';
 import { markFinal } from '../fail.js';
 import { BytesReader, BytesWriter } from './bytes.js';
 import { findClassOf } from './classes.js';
 import { DecodeBudget } from './decode-budget.js';
-import { createErrorReviver, describeError, describeThrownError, isError } from './error-values.js';
+import { createErrorReviver, describeError, isError, readThrown, toBareError } from './error-values.js';
 import { createInstanceReviver, describeByJson, describeInstance, findClassProblem, toUserPath } from './instances.js';
 import { type ValueRecord, checkRecord, createRecordReviver, getTag } from './records.js';
+import { type FieldFilter, describeThrownError, describeThrownInstance } from './thrown-errors.js';
 
 /** A value, and the binary data to which its text refers. */
 export interface EncodedValue {
@@ -33,7 +34,7 @@ const consequences: Readonly<Record<ValueRole, string>> = {
  */
 export function encodeValue(value: unknown, role: ValueRole): EncodedValue {
   try {
-    return write(value, false);
+    return write(value);
   } catch (thrown) {
     throw refuse(describeRefusal(thrown, role), role, thrown);
   }
@@ -44,7 +45,7 @@ export function decodeValue(encoded: EncodedValue, role: ValueRole): unknown {
   try {
     return read(encoded, false);
   } catch (thrown) {
-    throw refuse(`the ${role} cannot be read: ${describeThrown(thrown)}`, role, thrown);
+    throw refuse(`the ${role} cannot be read: ${readThrown(thrown).message}`, role, thrown);
   }
 }
 
@@ -54,9 +55,29 @@ export const countBytes = ({ text, bytes }: EncodedValue): number => text.length
 /** Like {@link encodeValue}, but never fails. Unknown classes are dropped, and a field that cannot be sent becomes a text with the reason. */
 export function encodeThrown(thrown: unknown): EncodedValue {
   try {
-    return write(thrown, true);
+    return write(thrown, (field) => field);
   } catch {
-    return write(replaceUnsendable(thrown, 'error', causesMax), true);
+    return writeRepaired(thrown);
+  }
+}
+
+function writeRepaired(thrown: unknown): EncodedValue {
+  try {
+    return write(thrown, replaceUnsendable);
+  } catch (refusal) {
+    // It is unknown which fields the error would hide, so none of them travels.
+    return write(isError(thrown) ? toBareError(thrown) : `[${describeRefusal(refusal, 'error')}]`);
+  }
+}
+
+/** A field is replaced as a whole, because one with a function often leads to a socket, and from there to unrelated data of the program. */
+function replaceUnsendable(field: unknown, path: string): unknown {
+  try {
+    // The errors inside this field get their own replacements.
+    write(field, () => undefined);
+    return field;
+  } catch (refusal) {
+    return `[${describeRefusal(refusal, path)}]`;
   }
 }
 
@@ -66,17 +87,18 @@ export const decodeThrown = (encoded: EncodedValue): unknown => read(encoded, tr
 const refuse = (reason: string, role: ValueRole, cause: unknown): TypeError =>
   markFinal(new TypeError(`${reason}. ${consequences[role]}.`, cause instanceof DevalueError ? {} : { cause }));
 
-function write(value: unknown, isLenient: boolean): EncodedValue {
+/** A `filter` marks the value as thrown. Then unknown classes are accepted. */
+function write(value: unknown, filter?: FieldFilter): EncodedValue {
   const writer = new BytesWriter();
   // A reducer does not know its path. So it leaves a refused object to devalue, which reports the path of an object without a known kind.
-  const isRefused = (one: object): boolean => !isLenient && findProblem(one) !== undefined;
+  const isRefused = (one: object): boolean => !filter && findProblem(one) !== undefined;
   const reduce = (describe: (one: object) => unknown) => (one: unknown) =>
     typeof one === 'object' && one !== null && !isRefused(one) && describe(one);
   const reducers = {
-    Instance: reduce(describeInstance),
+    Instance: reduce(filter ? (one) => describeThrownInstance(one, filter) : describeInstance),
     Bytes: reduce(writer.write),
-    Error: reduce(isLenient ? describeThrownError : describeError),
-    ...(isLenient && { Json: reduce(describeByJson) }),
+    Error: reduce(filter ? (one) => describeThrownError(one, filter) : describeError),
+    ...(filter && { Json: reduce(describeByJson) }),
     ArrayWithFields: reduce(describeArrayWithFields),
   };
   const operations = {
@@ -96,7 +118,7 @@ const read = ({ text, bytes }: EncodedValue, isLenient: boolean): unknown =>
     Bytes: new BytesReader(bytes).read,
     Error: createErrorReviver(),
     Json: (record: unknown) => checkRecord(record)['$content'],
-    ArrayWithFields: createRecordReviver(() => [], fillArray),
+    ArrayWithFields: createRecordReviver(createEmptyArray, fillArray),
   });
 
 /** Returns why an object would change on its way, or undefined. */
@@ -109,30 +131,10 @@ function findProblem(value: object): string | undefined {
   return undefined;
 }
 
-/** A chain of causes can be circular. */
-const causesMax = 5;
-
-function replaceUnsendable(value: unknown, name: string, depth: number): unknown {
-  try {
-    write(value, true);
-    return value;
-  } catch (thrown) {
-    const record = depth > 0 && describeError(value);
-    if (!record) return `[${describeRefusal(thrown, name)}]`;
-    const fields = Object.entries(record)
-      .filter(([key]) => key !== '__proto__')
-      .map(([key, field]) => [key, replaceUnsendable(field, `${name}.${key}`, depth - 1)]);
-    const copy = createErrorReviver()(Object.fromEntries(fields));
-    const registration = findClassOf(value as object);
-    return registration && !registration.encode ? Object.setPrototypeOf(copy, registration.prototype) : copy;
-  }
-}
-
-const describeThrown = (thrown: unknown): string => (isError(thrown) ? thrown.message : 'a value was thrown');
-
 /** An error that devalue has not raised comes from a getter or from a function `encode`, for example. */
 function describeRefusal(thrown: unknown, name: string): string {
-  if (!(thrown instanceof DevalueError)) return `${name} cannot be sent to another process: ${describeThrown(thrown)}`;
+  if (!(thrown instanceof DevalueError))
+    return `${name} cannot be sent to another process: ${readThrown(thrown).message}`;
   return `${name}${toUserPath(thrown.path)} cannot be sent to another process, because ${explain(thrown)}`;
 }
 
@@ -146,6 +148,9 @@ function explain({ message, value, path }: DevalueError): string {
     `its type is ${isObject ? getTag(value) : typeof value}${remedy}`
   );
 }
+
+/** An ordinary array would allocate all elements as soon as a hostile record sets its length. */
+const createEmptyArray = (): unknown[] => defaultParseOperations.createSparseArray(0) as unknown[];
 
 function fillArray(array: unknown[], record: ValueRecord): void {
   // Converting an instance to a number would call its methods.
