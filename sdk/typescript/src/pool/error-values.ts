@@ -1,6 +1,6 @@
 /* An error keeps its name, its message, its stack, its cause and its own fields. instances.ts converts the errors of registered classes. */
 import { Fail } from '../fail.js';
-import { type ValueRecord, createRecordReviver, getTag } from './records.js';
+import { type ValueRecord, createRecordReviver, getTag, prepareKey } from './records.js';
 
 const builtInClasses = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
 /** The properties of an error that are not enumerable. `errors` belongs to `AggregateError`. */
@@ -60,6 +60,8 @@ export function defineJson(error: object, json: unknown): void {
 function fillError(error: Error, record: ValueRecord): void {
   const { $json, ...fields } = record;
   if ('$json' in record) defineJson(error, $json);
-  for (const [key, value] of Object.entries(fields))
+  for (const [key, value] of Object.entries(fields)) {
+    prepareKey(error, key);
     Object.defineProperty(error, key, { value, enumerable: !hiddenKeys.has(key), writable: true, configurable: true });
+  }
 }

@@ -6,7 +6,7 @@ import { type Registration, findClassByName, findClassOf, isReplaced } from './c
 import type { DecodeBudget } from './decode-budget.js';
 import { createError, defineJson, describeError, isError } from './error-values.js';
 import { findClassName, hasCustomClass } from './prototypes.js';
-import { type ValueRecord, checkRecord, createRecordReviver, getTag, isPlainArray } from './records.js';
+import { type ValueRecord, checkRecord, createRecordReviver, getTag, isPlainArray, prepareKey } from './records.js';
 
 /** The content comes last, so that the rest is known when a circular reference needs the instance. */
 type InstanceRecord =
@@ -120,6 +120,7 @@ function fillInstance(instance: object, record: ValueRecord, used: Set<unknown>)
   const hiddenKeys = new Set(isPlainArray(hidden) ? Object.values(hidden) : []);
   for (const [key, value] of Object.entries(checkRecord($content))) {
     if (hidesMethod(instance, key)) throw new TypeError(`an instance has a property that would hide its method ${key}`);
+    prepareKey(instance, key);
     Object.defineProperty(instance, key, {
       value,
       enumerable: !hiddenKeys.has(key),

@@ -16,6 +16,18 @@ export const isPlainArray = (value: unknown): value is unknown[] => hasPrototype
 const hasPrototype = (value: unknown, prototype: object): boolean =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === prototype;
 
+const indexMax = 2 ** 32 - 2;
+
+/**
+ * Call this before an object gets a key of a worker's choice. For an index such as 1023, V8 would allocate all lower ones too, so a hostile
+ * text could demand 800 times its size. An object that has had the highest index stores only the elements that it has.
+ */
+export function prepareKey(target: object, key: string | number): void {
+  if (Array.isArray(target) || !/^\d+$/.test(String(key)) || Object.hasOwn(target, indexMax)) return;
+  Reflect.set(target, indexMax, undefined);
+  Reflect.deleteProperty(target, indexMax);
+}
+
 /**
  * Returns a reviver for devalue that creates one value for each record. If a value refers to itself, devalue calls the reviver twice: first
  * with an incomplete record, and then with the complete one.

@@ -25,6 +25,11 @@ describe('a value of a pool', () => {
     );
   });
 
+  it('keeps keys that are numbers', () => {
+    const value = { 1: 'a', 4_294_967_294: 'b', '007': 'c' };
+    expect(copy(value)).toEqual(value);
+  });
+
   it('keeps cycles, shared references and the named properties of an array', () => {
     const circle: { self?: unknown } = {};
     circle.self = circle;
@@ -104,6 +109,17 @@ describe('an error of a pool', () => {
 });
 
 describe('a hostile result', () => {
+  it.each([{ 1023: 1 }, ['Error', { 1023: 1 }]].map((entry) => [entry]))(
+    'allocates nothing below an index: %j',
+    (entry) => {
+      const places = Array.from({ length: 20_000 }, (_, place) => place + 2);
+      const before = process.memoryUsage().heapUsed;
+      const objects = decodeText(JSON.stringify([places, 7, ...places.map(() => entry)])) as object[];
+      expect(process.memoryUsage().heapUsed - before).toBeLessThan(150e6);
+      expect(Object.entries(objects[0]!)).toEqual([['1023', 7]]);
+    },
+  );
+
   it('allocates nothing for the length of an array', () => {
     const before = process.memoryUsage().heapUsed;
     const array = decodeText('[["ArrayWithFields",1],{"length":2,"x":2},30000000]');

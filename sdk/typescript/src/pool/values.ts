@@ -9,7 +9,7 @@ import { findClassOf } from './classes.js';
 import { DecodeBudget } from './decode-budget.js';
 import { createErrorReviver, describeError, isError, readThrown, toBareError } from './error-values.js';
 import { createInstanceReviver, describeByJson, describeInstance, findClassProblem, toUserPath } from './instances.js';
-import { type ValueRecord, checkRecord, createRecordReviver, getTag } from './records.js';
+import { type ValueRecord, checkRecord, createRecordReviver, getTag, prepareKey } from './records.js';
 import { type FieldFilter, describeThrownError, describeThrownInstance } from './thrown-errors.js';
 
 /** A value, and the binary data to which its text refers. */
@@ -112,14 +112,21 @@ function write(value: unknown, filter?: FieldFilter): EncodedValue {
   return { text: stringify(value, reducers, { operations }), bytes: writer.join() };
 }
 
-const read = ({ text, bytes }: EncodedValue, isLenient: boolean): unknown =>
-  parse(text, {
+function read({ text, bytes }: EncodedValue, isLenient: boolean): unknown {
+  const revivers = {
     Instance: createInstanceReviver(isLenient, new DecodeBudget(text.length + bytes.length)),
     Bytes: new BytesReader(bytes).read,
     Error: createErrorReviver(),
     Json: (record: unknown) => checkRecord(record)['$content'],
     ArrayWithFields: createRecordReviver(createEmptyArray, fillArray),
-  });
+  };
+  return parse(text, revivers, { operations: { set: setProperty } });
+}
+
+function setProperty(target: ValueRecord, key: string | number, value: unknown): void {
+  prepareKey(target, key);
+  target[key] = value;
+}
 
 /** Returns why an object would change on its way, or undefined. */
 function findProblem(value: object): string | undefined {
