@@ -30,9 +30,9 @@ const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|co
 const shellName = /\.((ba|c|z|fi)?sh|ps1)$/;
 const packageFolder =
   /^\/(usr(?!\/(src|local\/etc))|nix)\/|\/((site|dist)-packages|node_modules|pkgs|pkg\/mod|registry|R|texmf-dist)\//;
-/** A header without a body occurs in source code. */
+/** A header without a body occurs in source code. A seed of NATS counts only with its header or alone, because proteins have the same letters. */
 const privateKey =
-  /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY[^]{0,200}?[A-Za-z\d+/]{60}|PuTTY-User-Key-File-\d: \w|AGE-SECRET-KEY-1[A-Z\d]{58}/;
+  /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY[^]{0,200}?[A-Za-z\d+/]{60}|PuTTY-User-Key-File-\d: \w|AGE-SECRET-KEY-1[A-Z\d]{58}|NKEY SEED-+\s+S[UAO][A-Z2-7]{56}|^S[UAO][A-Z2-7]{56}\s*$/;
 
 type Syntax = 'setting' | 'source' | 'shell' | 'variable';
 

@@ -14,12 +14,12 @@ import { tryOr } from '@das/kernel';
 import { LRUCache } from 'lru-cache';
 import { type WorkspaceManifest, explainWithheld } from '@das/local-workspaces';
 import { isOwnPath, namesLoopback, listVariablePaths, selectCertainVariables } from '@das/transfer-folders';
-import { listNames } from '../reader.js';
 import { FallbackError, fallBack } from '@das/path-rules';
 import { type Walker, withWalker } from '../walker.js';
 import { type InputContext, InputSet } from './input-set.js';
 import { type CommandRenderer, type InputWord, ItemWords } from './item-words.js';
 import { openOwnDisk } from './own-disk.js';
+import type { OwnRules } from './private-omissions.js';
 import type { ProjectSender } from './project-sender.js';
 
 type Request = Extract<FileRequest, { ask: 'inputs' }>;
@@ -39,7 +39,7 @@ export class InputLister {
     private readonly manifest: WorkspaceManifest,
     settings: RemoteSettings,
     private readonly tokens: readonly string[],
-    private readonly project: Pick<ProjectSender, 'findUndecided' | 'readOwnRules'>,
+    private readonly project: Pick<ProjectSender, 'contains' | 'findUndecided' | 'readOwnRules'>,
   ) {
     this.#words = new ItemWords(manifest, settings.variables);
     this.#certain = selectCertainVariables(settings);
@@ -70,25 +70,29 @@ export class InputLister {
         this.#checkVariables(renderer.formatCommand(json, from + at + 1));
         for (const value of renderer.listValues(json).filter(isRelativePath)) set.addSiblings(value);
       }
-      const undecided = this.project.findUndecided(set.listOmittedSiblings());
-      if (undecided !== undefined) throw new FallbackError({ kind: 'undecided', path: undecided });
+      this.#checkOmissions(set);
       return set.list();
     });
   }
 
-  /** Selects the paths that every part gets, and a folder only with all its content. @throws file system errors. */
+  /** No item may run without a private entry, unless the person has decided so. Only a project that travels has a `.dasignore` for that. */
+  #checkOmissions(set: InputSet): void {
+    const content = set.listOmittedContent();
+    const outside = content.find((path) => !this.project.contains(path));
+    if (outside !== undefined) set.refuse(outside);
+    const undecided = this.project.findUndecided([...content, ...set.listOmittedSiblings()]);
+    if (undecided !== undefined) throw new FallbackError({ kind: 'undecided', path: undecided });
+  }
+
+  /** Selects the paths that every part gets, and a folder only with its content. @throws file system errors. */
   selectNamed(paths: readonly string[], node: string): string[] {
     return withWalker((walker) => {
       const set = this.#createSet(node, walker);
       // A word that is refused sends nothing.
       for (const text of this.#variablePaths) tryOr(() => set.addFolder(text), undefined);
       for (const word of [...this.#words.fixed, ...this.#words.typed]) tryOr(() => this.#add(set, word), undefined);
-      const kinds = new Map(set.list().map(({ path, entry }) => [path, entry.kind]));
-      const isComplete = (path: string): boolean =>
-        kinds.get(path) === 'folder'
-          ? tryOr(() => listNames(walker, path).every((name) => isComplete(`${path}/${name}`)), false)
-          : kinds.has(path);
-      return paths.filter(isComplete);
+      const omitted = new Set(set.listOmittedContent());
+      return paths.filter((path) => set.has(path) && !omitted.has(path));
     });
   }
 
@@ -113,8 +117,8 @@ export class InputLister {
   }
 
   #createSet(node: string, walker: Walker): InputSet {
-    let rules: ((path: string) => boolean) | undefined;
-    const isExcluded = (path: string): boolean => (rules ??= this.project.readOwnRules())(path);
+    let rules: OwnRules | undefined;
+    const isExcluded: OwnRules = (path, named) => (rules ??= this.project.readOwnRules())(path, named);
     return new InputSet({ ...this.context, isExcluded }, node, walker, this.manifest.folder);
   }
 

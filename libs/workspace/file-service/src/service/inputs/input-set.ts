@@ -1,15 +1,16 @@
 import { join, parse, relative } from 'node:path';
 import { type FileEntry, type PathFacts, type TransferInput, transferInputsMax } from '@das/contracts/file-protocol';
-import { groupBy, getParent } from '@das/kernel';
+import { groupBy, getName, getParent, tryOr } from '@das/kernel';
 import { hasSecretName, isOwnerOnly } from '@das/private-files';
 import { isOfHost } from '@das/transfer-folders';
 import { type Inspector, isScratchFile } from '../inspector.js';
 import { type ReadLog, listNames } from '../reader.js';
 import { actOn } from '../fallback.js';
-import { FallbackError, fallBack } from '@das/path-rules';
+import { FallbackError, fallBack, isNeverWritable } from '@das/path-rules';
 import type { Snapshots } from '../snapshots.js';
 import type { Walker } from '../walker.js';
 import type { InputWord } from './item-words.js';
+import { PrivateEntries, type Reach } from './private-entries.js';
 import type { PathName } from './shell-words.js';
 
 /** MAXSYMLINKS of Linux. */
@@ -26,11 +27,11 @@ export interface InputContext {
 }
 
 interface SetContext extends InputContext {
-  /** Returns whether a line of the person's `.dasignore` says that no item needs a path. */
-  readonly isExcluded: (path: string) => boolean;
+  /** Returns whether a line of the person's `.dasignore` says that no item needs a path. A line for the folder `named` does not count. */
+  readonly isExcluded: (path: string, named?: string) => boolean;
 }
 
-type Use = Pick<InputWord, 'text' | 'opensFolder' | 'mayChange'>;
+type Use = Pick<InputWord, 'text' | 'opensFolder' | 'mayChange'> & { readonly reach: Reach };
 
 /**
  * Collects the entries that words name. Every path passes the inspector, so a node learns nothing that a mount would not show it. All methods
@@ -38,8 +39,8 @@ type Use = Pick<InputWord, 'text' | 'opensFolder' | 'mayChange'>;
  */
 export class InputSet {
   readonly #inputs = new Map<string, TransferInput>();
-  /** The folders whose content is in the set, each with its `mayChange`. */
-  readonly #opened = new Map<string, boolean>();
+  /** The folders whose content is in the set, each with the uses for which it was read. */
+  readonly #opened = new Map<string, Set<string>>();
   readonly #facts = new Map<string, PathFacts>();
   /** For each file whose content was read: whether a node may get it. */
   readonly #openFiles = new Map<string, boolean>();
@@ -47,6 +48,8 @@ export class InputSet {
   /** For each folder: its names, by their text before the first dot. */
   readonly #stems = new Map<string, Map<string, string[]>>();
   readonly #privateSiblings = new Set<string>();
+  readonly #privateContent = new Set<string>();
+  readonly #privateEntries: PrivateEntries;
   readonly #folder: string;
   #steps = 0;
 
@@ -58,6 +61,7 @@ export class InputSet {
     folder: string,
   ) {
     this.#folder = this.#resolve('/', folder.split('/'))[0] ?? folder;
+    this.#privateEntries = new PrivateEntries(this.#folder, (path) => this.#describe(path));
   }
 
   /** Each folder precedes its content. */
@@ -67,7 +71,12 @@ export class InputSet {
 
   /** Adds what a word names, and the folders and links that lead there. */
   add(word: InputWord): void {
-    for (const path of this.#resolve(this.#folder, word.names)) this.#addEntry(path, word);
+    const patternAt = word.names.findIndex((name) => typeof name !== 'string');
+    const end = patternAt < 0 ? word.names.length : patternAt;
+    for (const named of this.#resolve(this.#folder, word.names.slice(0, end) as string[])) {
+      const reach = this.#privateEntries.findReach(named, word);
+      for (const path of this.#expand(named, word.names.slice(end), reach)) this.#addEntry(path, { ...word, reach });
+    }
   }
 
   /** Adds a folder without its content, and the folders and links that lead there. It adds no file. */
@@ -85,16 +94,38 @@ export class InputSet {
     }
   }
 
-  /** Returns the private files that {@link addSiblings} has omitted, and that no word names. */
+  /** Returns whether the set has a file or a link, or a folder with its content. */
+  has(path: string): boolean {
+    if (!this.#inputs.has(path)) return false;
+    if (!this.#isFolder(path) || this.#opened.has(path)) return true;
+    return tryOr(() => this.#listNames(path).every((name) => this.has(join(path, name))), false);
+  }
+
+  /** Returns the private files that {@link addSiblings} has omitted, and that neither a word names nor `.dasignore` lists. */
   listOmittedSiblings(): string[] {
-    return [...this.#privateSiblings].filter((path) => this.#inputs.get(path)?.entry.kind !== 'file');
+    return [...this.#privateSiblings].filter((path) => !this.has(path) && !this.context.isExcluded(path));
+  }
+
+  /** Returns the same for the private entries in folders and among the matches of patterns. */
+  listOmittedContent(): string[] {
+    return [...this.#privateContent].filter((path) => !this.#hasTarget(path));
+  }
+
+  /** Throws the error that offers `--include` for an omitted entry. */
+  refuse(path: string): never {
+    for (const target of this.#resolve(getParent(path), [getName(path)])) this.#checkOpen(target);
+    throw new FallbackError({ kind: 'read', path, detail: 'credential' });
+  }
+
+  #hasTarget(path: string): boolean {
+    return this.has(path) && this.#resolve(getParent(path), [getName(path)]).every((target) => this.has(target));
   }
 
   #addSibling(folder: string, name: string, text: string, isItem: boolean): void {
     const mayTravel = (path: string): boolean => isItem || this.#mayTravelUnnamed(path);
     if (!mayTravel(join(folder, name)) || !this.#isOpen(join(folder, name))) return;
     for (const path of this.#resolve(folder, [name]))
-      if (mayTravel(path) && this.#isOpenFile(path)) this.#addEntry(path, { text, opensFolder: false });
+      if (mayTravel(path) && this.#isOpenFile(path)) this.#addFile(path, { text });
   }
 
   /** A stem only suggests that an item needs a file. That is no reason to send a private one. */
@@ -108,12 +139,21 @@ export class InputSet {
   }
 
   /** Returns the existing paths, without links, to which the names lead. */
-  #resolve(from: string, names: readonly PathName[], links = { left: linksMax }): string[] {
+  #resolve(from: string, names: readonly string[], links = { left: linksMax }): string[] {
     let paths = [names[0] === '' ? '/' : from];
-    for (const name of names) {
-      const folders = paths.filter((path) => this.#describe(path).entry?.kind === 'folder');
-      const next = folders.flatMap((folder) => this.#match(folder, name).map((one) => join(folder, one)));
-      paths = [...new Set(next.flatMap((path) => this.#pass(path, next.length > 1 ? { ...links } : links)))];
+    for (const name of names)
+      paths = paths.filter((path) => this.#isFolder(path)).flatMap((folder) => this.#pass(join(folder, name), links));
+    return paths;
+  }
+
+  /** Like {@link #resolve}, for the names of a word from its first pattern on. */
+  #expand(from: string, names: readonly PathName[], reach: Reach): string[] {
+    let paths = [from];
+    for (const [at, name] of names.entries()) {
+      const folders = paths.filter((path) => this.#isFolder(path));
+      const matches = folders.flatMap((folder) => this.#match(folder, name).map((one) => join(folder, one)));
+      const useful = matches.filter((path) => at === names.length - 1 || this.#describe(path).entry?.kind !== 'file');
+      paths = [...new Set(useful.flatMap((path) => this.#enter(path, reach)))];
     }
     return paths;
   }
@@ -121,6 +161,18 @@ export class InputSet {
   #match(folder: string, name: PathName): readonly string[] {
     if (typeof name === 'string') return [name];
     return this.#readFolder(folder).filter((one) => name.test(one));
+  }
+
+  /** Returns where an entry leads that no word names itself. A private one stays, and needs a decision unless `.dasignore` lists it. */
+  #enter(path: string, reach: Reach): string[] {
+    if (this.#describe(path).entry === undefined) return [];
+    const isExcluded = this.context.isExcluded(path, reach.named);
+    const isPrivate = (one: string): boolean =>
+      isExcluded ? this.#staysByChoice(one, reach) : this.#privateEntries.isPrivate(one, reach);
+    const targets = isPrivate(path) ? undefined : this.#pass(path, { left: linksMax });
+    if (targets?.every((target) => target === path || !isPrivate(target))) return targets;
+    if (!isExcluded) this.#privateContent.add(path);
+    return [];
   }
 
   /** Adds a folder or a link that lies on the way. Returns where the way continues. */
@@ -136,8 +188,12 @@ export class InputSet {
   }
 
   #addEntry(path: string, use: Use): void {
+    if (!this.#isFolder(path)) this.#addFile(path, use);
+    else if (use.opensFolder) this.#addContent(path, use);
+  }
+
+  #addFile(path: string, use: Pick<Use, 'text' | 'mayChange'>): void {
     const entry = this.#describe(path).entry!;
-    if (entry.kind === 'folder') return use.opensFolder ? this.#addContent(path, use) : undefined;
     this.#checkOpen(path);
     if (entry.kind !== 'file') throw fallBack('names a pipe, a socket or a device', path);
     this.#store(path, entry, use.mayChange === true || this.#inputs.get(path)?.mayChange === true);
@@ -145,29 +201,35 @@ export class InputSet {
   }
 
   #addContent(folder: string, use: Use): void {
-    const mayChange = use.mayChange === true;
-    if (this.#opened.get(folder) === true || this.#opened.get(folder) === mayChange) return;
+    const uses = this.#opened.get(folder) ?? new Set();
+    const key = JSON.stringify([use.mayChange === true, use.reach]);
+    if (uses.has(key)) return;
     this.#checkSize(use);
-    this.#opened.set(folder, mayChange);
-    for (const name of this.#readFolder(folder).filter((one) => !this.#staysByChoice(join(folder, one))))
-      for (const path of this.#resolve(folder, [name])) {
+    const names = this.#readFolder(folder);
+    this.#opened.set(folder, uses.add(key));
+    for (const name of names)
+      for (const path of this.#enter(join(folder, name), use.reach)) {
         this.#addEntry(path, use);
         const { stats } = this.walker.find(path);
         if (stats?.isFile() === true) this.context.snapshots.add(this.#describe(path).entry!, stats);
       }
   }
 
-  /** A named folder travels with its excluded files, but an excluded private one must not stop the job. */
-  #staysByChoice(path: string): boolean {
-    if (!this.context.isExcluded(path)) return false;
-    return this.#describe(path).entry?.kind === 'file' ? !this.#isOpenFile(path) : !this.#isOpen(path);
+  /** A named folder travels with its excluded files, except for the private ones and the history of a repository. */
+  #staysByChoice(path: string, reach: Reach): boolean {
+    if (isNeverWritable(path) || this.#privateEntries.isPrivate(path, { ...reach, hasClosed: false })) return true;
+    return this.#describe(path).entry?.kind === 'file' && !this.#isOpenFile(path);
+  }
+
+  #isFolder(path: string): boolean {
+    return this.#describe(path).entry?.kind === 'folder';
   }
 
   #store(path: string, entry: FileEntry, mayChange = false): void {
     this.#inputs.set(path, { path, entry, ...(mayChange && { mayChange }) });
   }
 
-  #checkSize({ text }: Use): void {
+  #checkSize({ text }: Pick<Use, 'text'>): void {
     if (this.#inputs.size > transferInputsMax)
       throw new FallbackError({ kind: 'oversized', path: text, detail: `over ${transferInputsMax} files` });
   }

@@ -19,10 +19,27 @@ export interface OmissionContext {
   readonly note: ((message: string) => void) | undefined;
 }
 
+/** Returns whether a line of the person excludes a path. A command that names the folder `named` overrules the lines for that folder. */
+export type OwnRules = (path: string, named?: string) => boolean;
+
 const isFolder = (path: string): boolean => tryRead(() => lstatSync(encodeExactly(path)).isDirectory()) === true;
 
 const isInstallation = (path: string): boolean =>
   installationMarkers.some((name) => existsSync(encodeExactly(`${path}/${name}`)));
+
+function parseOwnRules(place: string, text: string): OwnRules {
+  const parse = (lines: readonly string[]) => parseIgnoreFile(['!*', text, ...lines].join('\n'));
+  const plain = parse([]);
+  const overruled = new Map<string, typeof plain>();
+  return (path, named = place) => {
+    if (path === place || !contains(place, path)) return false;
+    const typed = (isFolder(path) ? `${path}/` : path).slice(place.length + 1);
+    if (!plain.ignores(typed)) return false;
+    const folders = listAncestors(named).filter((one) => one !== place && contains(place, one));
+    if (!overruled.has(named)) overruled.set(named, parse(folders.map((one) => `!${toIgnoreLine(one, place)}/`)));
+    return overruled.get(named)!.ignores(typed);
+  };
+}
 
 /** A project can come from a stranger, so its `.dasignore` can be a link to `~/.bashrc`. @throws file system errors. */
 function appendWithoutLink(path: string, text: string): void {
@@ -68,10 +85,10 @@ export class PrivateOmissions {
     return unlisted.filter((path) => !this.#settled.has(path)).sort();
   }
 
-  /** Returns a private path on which the person has not decided, unless {@link check} demands that because it is among the `omissions`. */
+  /** Returns one of these private paths on which {@link check} demands no decision, because it is not among the `omissions`. */
   findUncovered(paths: readonly string[], omissions: readonly Omission[]): string | undefined {
-    const isListed = this.readOwnRules();
-    return paths.find((path) => !omissions.some((one) => one.path === path && this.#isPrivate(one)) && !isListed(path));
+    const covered = new Set(omissions.filter((one) => this.#isPrivate(one)).map(({ path }) => path));
+    return paths.find((path) => !covered.has(path));
   }
 
   /** The default rules exclude environment files, and folders with such names, which are often virtual environments. */
@@ -81,18 +98,15 @@ export class PrivateOmissions {
     return isEnvironmentName(getName(path)) && !isInstallation(path);
   }
 
-  /** Returns whether a line of the person excludes a path. The default rules are no decision, so `!*` cancels them. */
-  readOwnRules(): (path: string) => boolean {
+  /** The default rules are no decision, so `!*` cancels them. */
+  readOwnRules(): OwnRules {
     const { root, folder } = this.context;
     const places = listAncestors(folder).filter((place) => contains(root, place));
-    const files = places.map((place) => {
+    const tests = places.map((place) => {
       const text = tryRead(() => readFileSync(encodeExactly(`${place}/${ignoreFile}`), 'utf8'));
-      return { place, rules: parseIgnoreFile(`!*\n${text ?? ''}`) };
+      return text === undefined ? () => false : parseOwnRules(place, text);
     });
-    return (path) => {
-      const typed = isFolder(path) ? `${path}/` : path;
-      return files.some(({ place, rules }) => contains(place, path) && rules.ignores(typed.slice(place.length + 1)));
-    };
+    return (path, named) => tests.some((excludes) => excludes(path, named));
   }
 
   /** The submitter cannot agree to a list that the question does not show. */

@@ -13,7 +13,7 @@ import type { JobRules } from '../job-rules.js';
 import { fallBack } from '@das/path-rules';
 import { withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
-import { type OmissionContext, PrivateOmissions } from './private-omissions.js';
+import { type OmissionContext, type OwnRules, PrivateOmissions } from './private-omissions.js';
 import { ProjectFeed } from './project-feed.js';
 
 /** Each remembered omission needs a file. */
@@ -55,9 +55,15 @@ export class ProjectSender {
     return reply;
   }
 
+  /** Returns whether a path lies in a project that travels. */
+  contains(path: string): boolean {
+    const root = findSentProject(this.context.manifest, this.context.rules);
+    return root !== undefined && contains(root, path);
+  }
+
   /**
-   * Gets the private files that have the stem of an item, and returns one without which the item may not run. The transfer options alone
-   * send only the files that they name, as in GNU parallel. @throws file system errors.
+   * Gets the private paths that a part lacks and `.dasignore` does not list, and returns one without which the items may not run. The
+   * transfer options alone send no files with the stem of an item, as in GNU parallel. @throws file system errors.
    */
   findUndecided(paths: readonly string[]): string | undefined {
     const { manifest, rules } = this.context;
@@ -65,11 +71,12 @@ export class ProjectSender {
     const root = findSentProject(manifest, rules);
     if (root === undefined) return paths[0];
     const { feed, privateOmissions } = this.#open(root);
-    return privateOmissions.findUncovered(paths, feed.omissions);
+    const important = omitUnimportant(paths.map((path) => ({ path, reason: 'private' }))).map(({ path }) => path);
+    return privateOmissions.findUncovered(important, feed.omissions);
   }
 
   /** Returns a test for the paths of the project that the person's `.dasignore` excludes. @throws file system errors. */
-  readOwnRules(): (path: string) => boolean {
+  readOwnRules(): OwnRules {
     const root = findSentProject(this.context.manifest, this.context.rules);
     return root === undefined ? () => false : this.#open(root).privateOmissions.readOwnRules();
   }

@@ -19,6 +19,7 @@ it.each([
   ['touch .env', '.env'],
   ['touch conf/.env.local; echo other >.dasignore', 'conf/.env.local'],
   ['touch .netrc', '.netrc'],
+  [`printf -- '-----BEGIN USER NKEY SEED-----\\nSU${'A'.repeat(56)}\\n' >app.creds`, 'app.creds'],
   ['mkdir conf/prod.env; touch conf/prod.env/a', 'conf/prod.env'],
   ['touch ../db.yaml; chmod 600 ../db.yaml; ln -s ../../db.yaml conf/db.link', 'conf/db.link'],
   ['touch "conf/[a] *.env"', "'conf/[a] *.env'"],

@@ -1,0 +1,50 @@
+import { relative } from 'node:path';
+import type { PathFacts } from '@das/contracts/file-protocol';
+import { contains, listAncestors } from '@das/kernel';
+import { isNeverWritable } from '@das/path-rules';
+import { hasSecretName, isOwnerOnly } from '@das/private-files';
+import type { InputWord } from './item-words.js';
+
+/** Says which private entries the person has chosen to send by naming the folder `named`. */
+export interface Reach {
+  readonly named: string;
+  /** The entries that only their owner can read. */
+  readonly hasClosed: boolean;
+  /** The entries with the names of credentials, as in `--include .docker`. */
+  readonly hasSecretNames: boolean;
+}
+
+/** Recognizes the private entries that a word reaches without naming them: by a folder, a pattern or a link (ADR 155). */
+export class PrivateEntries {
+  /** `folder` is the working directory. */
+  constructor(
+    private readonly folder: string,
+    private readonly describe: (path: string) => PathFacts,
+  ) {}
+
+  /** The mode of the working directory and of its parents says nothing about one file. `--return` is no request to send anything. */
+  findReach(named: string, { isOption, mayChange }: InputWord): Reach {
+    const isSent = isOption === true && mayChange !== true;
+    return {
+      named,
+      hasClosed: isSent || (!contains(named, this.folder) && this.#isClosed(named)),
+      hasSecretNames: hasSecretName(relative(this.folder, named)),
+    };
+  }
+
+  /** A link can lead into a private folder, so each folder counts through which the person has not gone. */
+  isPrivate(path: string, { named, hasClosed, hasSecretNames }: Reach): boolean {
+    const { zone } = this.describe(path);
+    if (zone === 'hidden' || zone === 'private') return true;
+    if (zone === 'software') return false;
+    if (!hasSecretNames && hasSecretName(relative(this.folder, path))) return true;
+    const isUnchosen = (place: string): boolean => !contains(place, named) && !contains(place, this.folder);
+    return !hasClosed && listAncestors(path).some((place) => isUnchosen(place) && this.#isClosed(place));
+  }
+
+  /** Outside the work, the zone already follows from the mode. */
+  #isClosed(path: string): boolean {
+    const { zone, entry } = this.describe(path);
+    return entry !== undefined && (zone === 'work' || isNeverWritable(path)) && isOwnerOnly(entry);
+  }
+}

@@ -1,0 +1,90 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { flushPromises } from '@das/testing';
+import { closeMachines } from '../../testing/machines.js';
+import { type TransferJob, createTransferHost } from '../../testing/transfer-host.js';
+
+afterEach(closeMachines);
+
+const createHost = (command: string, setup: string, job: TransferJob = {}) =>
+  createTransferHost(`${command}; : {}`, { when: 'always', setup: `mkdir d; echo 1 >d/a; ${setup}`, ...job });
+const closed = 'echo 2 >d/own; chmod 600 d/own';
+const large = 'truncate -s 100G d/large';
+
+describe.each([
+  [closed, 'd/own'],
+  ['touch d/.netrc', 'd/.netrc'],
+  ['mkdir d/.docker; touch d/.docker/config.json', 'd/.docker'],
+  ['mkdir -m 700 d/own; touch d/own/b', 'd/own'],
+])('a private entry that no word names itself: %s', (setup, path) => {
+  it.each(['find . -name a', 'find d -name a', 'du d/* d/.[a-z]* &>/dev/null; find d/a'])(
+    'needs a decision: %s',
+    async (command) => {
+      const host = await createHost(command, setup);
+      await expect(host.run('x')).rejects.toThrow(`${path} is private`);
+
+      host.shell(/printf .*/.exec(host.machines.notes[0]!)![0]);
+
+      expect(await host.run('x')).toMatch(/d\/a\n$/);
+      expect(existsSync(join(host.copy, path))).toBe(false);
+    },
+  );
+});
+
+it('does not follow a link into a private folder', async () => {
+  const setup = 'mkdir -m 700 own; touch own/b; ln -s ../own/b d/link; echo own >.dasignore';
+  const host = await createHost('ls d', setup);
+  await expect(host.run('x')).rejects.toThrow('d/link is private');
+});
+
+it('runs without the entries after the answer "job"', async () => {
+  const host = await createHost('ls -A d', `${closed}; touch d/.env`, { ask: async () => 'job' });
+  await expect(host.run('x')).rejects.toMatchObject({ failure: 'ACCESS_PENDING' });
+  await flushPromises();
+  expect(await host.run('x')).toBe('a\n');
+});
+
+it.each([large, 'echo d/ >.dasignore'])(
+  'needs its own line in a folder that travels only by name: %s',
+  async (setup) => {
+    const host = await createHost('ls d', `${closed}; ${setup}`);
+    await expect(host.run('x')).rejects.toThrow('d/own is private');
+
+    host.shell('rm -f d/large; echo /d/own >>.dasignore');
+
+    expect(await host.run('x')).toBe('a\n');
+  },
+);
+
+it.each([
+  ['cat own/a', 'mkdir -m 700 own; echo 3 >own/a', '3\n'],
+  ['ls d; cat d/own', closed, 'a\nown\n2\n'],
+  ['ls d', `${closed}; chmod 700 d`, 'a\nown\n'],
+  ['ls d', `${closed}; chmod 700 d; echo d >.dasignore`, 'a\nown\n'],
+  ['find . -name own; ls d/.docker', 'mkdir d/.docker; touch d/.docker/own', './d/.docker/own\nown\n'],
+])('sends what the command names: %s after %s', async (command, setup, output) => {
+  expect(await (await createHost(command, setup)).run('x')).toBe(output);
+});
+
+it.each([
+  ['', './.git/HEAD\n'],
+  ['echo .git >.dasignore', ''],
+])('sends .git with its folder, unless .dasignore lists it: %s', async (setup, output) => {
+  const host = await createHost('find . -name HEAD', `mkdir -p .git; touch .git/HEAD; ${setup}`);
+  expect(await host.run('x')).toBe(output);
+});
+
+describe('the transfer options alone', () => {
+  it('send the files of a folder that only their owner can read', async () => {
+    const host = await createHost('ls d', closed, { when: 'withoutMount', inputs: ['d'] });
+    expect(await host.run('x')).toBe('a\nown\n');
+  });
+
+  it.each([
+    [closed, []],
+    ['touch d/.netrc', ['d']],
+  ])('run no item without another private entry: %s', async (setup, inputs) => {
+    const host = await createHost('ls d', setup, { when: 'withoutMount', inputs });
+    await expect(host.run('x')).rejects.toThrow(/d\/(own|\.netrc)/);
+  });
+});
