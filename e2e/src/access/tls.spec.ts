@@ -1,7 +1,9 @@
 // @tier release
 // The clients of a secured cluster: the home, logins, tokens, and certificates for gRPC.
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { createNatsKeys, formatCreds, loadAuthority, signTokenUser, signUser } from '@das/authority';
+import { getAuthorityFile } from '@das/cluster-home';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { callDas } from '../support/command-line.js';
@@ -79,6 +81,23 @@ it('prints a credential for NATS instead of the token, so that the output can be
   expect(stdout).toMatch(/^-----BEGIN NATS USER JWT-----\n.*BEGIN USER NKEY SEED/s);
   expect(stdout).not.toContain('das login');
   expect(stderr).toMatch(/the sender is \w{10}/);
+});
+
+it('revokes a credential for NATS by its file, also one that the cluster does not list', async () => {
+  const revoke = (file: string) => dasAsAdmin('--json', 'token', 'revoke', file);
+  const { id } = await createToken('shop', '--nats-credential', 'shop.creds');
+  expect(JSON.parse((await revoke('shop.creds')).stdout)).toMatchObject({ id, state: 'revoked' });
+
+  const authority = await loadAuthority(getAuthorityFile(running.home, {}));
+  const { natsKey, natsSeed } = createNatsKeys();
+  const write = (jwt: string) => writeFile(join(admin, 'later'), formatCreds(jwt, natsSeed));
+  await write(await signTokenUser(authority, natsKey));
+  expect((await revoke('./later')).stderr).toContain('was not issued with the present keys');
+  await write(await signUser(authority, { name: 'node-1', role: 'control', natsKey }));
+  expect((await revoke('later')).stderr).toContain('ID of a token');
+  expect(JSON.parse((await revoke('./later')).stdout)).toMatchObject({ natsKey, state: 'revoked' });
+  expect(await readFile(join(running.home, 'nats/revoked', natsKey), 'utf8')).toBe('');
+  expect((await revoke('missing.creds')).stderr).toContain('cannot be read');
 });
 
 it('all clients explain an expired token', async () => {

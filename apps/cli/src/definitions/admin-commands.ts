@@ -39,8 +39,10 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .description('list the tokens, without their secrets')
     .action(bound(async () => (await loadTokens()).printTokens));
   token
-    .command('revoke <id>')
-    .description('make a token invalid, with its sessions and its certificate')
+    .command('revoke <id-or-file>')
+    .description(
+      'make a token invalid, with its sessions and its certificate; or the NATS credential in a file, whose path ends with .creds or has a slash',
+    )
     .action(bound(async () => (await loadTokens()).revokeToken));
 }
 

@@ -16,6 +16,7 @@ import {
   type StoredToken,
   checkRevocable,
   createClusterToken,
+  createNodeKeyFault,
   createStoredToken,
   createTokenTakenFault,
   requireAdmin,
@@ -56,6 +57,10 @@ export class TokensRepository {
     return this.db.runTransaction(async (query) => {
       const { token: proved, now } = await read(query, hasHash(request.tokenHash));
       const created = createStoredToken(request, requireAdmin(proved), now);
+      const [node] = await query<{ name: string }>(
+        sql`select name from nodes where nats_key = ${request.natsKey ?? null}`,
+      );
+      if (node !== undefined) throw createNodeKeyFault(node.name);
       await query(sql`${toInsert(created, request.hash, sql`${now}`)} on conflict do nothing`);
       const { token } = await read(query, hasHash(request.hash));
       if (token?.id !== request.id) throw createTokenTakenFault(request.id);

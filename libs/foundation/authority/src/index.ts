@@ -8,5 +8,5 @@ export { createServerCa, issueServerIdentity, listRevokedKeys } from './nats-ser
 export { issueOwnCredential, listOwnHosts } from './own-credential.js';
 export { revokeNatsKeys } from './revoke.js';
 export { createRenewal, renewNodeCredential } from './renewal.js';
-export { formatCreds, readCredsKey, signTokenUser, signUser } from './nats-claims.js';
+export { formatCreds, isCredsOf, readCredsKey, signTokenUser, signUser } from './nats-claims.js';
 export { readRevokedKeys, recordRevokedKeys, recoverRevokedKeys } from './revoked-keys.js';

@@ -133,6 +133,13 @@ export const signTokenUser = ({ nats }: Authority, natsKey: string): Promise<str
 /** Returns the content of a `.creds` file, which all NATS clients read. */
 export const formatCreds = (jwt: string, natsSeed: string): Uint8Array => fmtCreds(jwt, toKeyPair(natsSeed));
 
+const decodeCreds = (text: string) => tryOr(() => decode(/^eyJ\S+/m.exec(text)?.[0] ?? ''), undefined);
+
 /** Returns the public key in the text of a `.creds` file, or undefined if the text has another format. */
-export const readCredsKey = (text: string): string | undefined =>
-  tryOr(() => decode(/^eyJ\S+/m.exec(text)?.[0] ?? '').sub, undefined);
+export const readCredsKey = (text: string): string | undefined => decodeCreds(text)?.sub;
+
+/** Returns whether one of the roles of this authority has signed the text of a `.creds` file. */
+export function isCredsOf({ nats }: Authority, text: string): boolean {
+  const signer = decodeCreds(text)?.iss;
+  return Object.values(nats.roles).some((seed) => toNatsKey(seed) === signer);
+}

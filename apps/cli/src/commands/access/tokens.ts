@@ -69,11 +69,16 @@ export async function printTokens(context: Context): Promise<void> {
   await context.print(list, rows.length === 0 ? 'no tokens' : formatTable(columns, rows));
 }
 
-/** `das token revoke ID`. */
+/** `das token revoke ID|FILE`. */
 export async function revokeToken(context: Context, given: string): Promise<void> {
+  const client = await context.createClient();
+  // Neither an ID nor a token has a slash or this ending, so the files in the current folder do not matter.
+  const isFile = given.includes('/') || given.endsWith('.creds');
   // Of a complete token, only the ID may appear in an address or an error.
-  const tokenId = /^das_([^_]*)_/.exec(given)?.[1] ?? given;
-  const revoked = await (await context.createClient()).call(api.revokeToken, { tokenId });
+  const tokenId = isFile
+    ? await (await import('./credential-token.js')).ensureCredentialToken(context, client, given)
+    : (/^das_([^_]*)_/.exec(given)?.[1] ?? given);
+  const revoked = await client.call(api.revokeToken, { tokenId });
   await context.print(
     revoked,
     `revoked the token ${revoked.id} of ${revoked.user}; its jobs continue until you cancel them`,

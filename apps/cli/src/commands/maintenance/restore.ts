@@ -82,9 +82,7 @@ function noteOldCluster(context: Context<RestoreOptions>, createdAt: number): vo
   note(
     `tokens and nodes have the state of ${toIsoString(createdAt)}: repeat later revocations, and let later machines join again`,
   );
-  note(
-    'a service credential from after the backup stays valid, but is not listed; only `das cluster rotate-keys all` ends it',
-  );
+  note('a NATS credential from after the backup stays valid, but is not listed; `das token revoke FILE.creds` ends it');
   note('unfinished workspace jobs count as failed, because further items may have run after the backup');
   note('stop the old cluster before the start; otherwise both clusters run the unfinished sandbox jobs');
   if (options.setupDir === undefined)

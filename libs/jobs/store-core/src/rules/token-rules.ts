@@ -46,3 +46,9 @@ export function checkRevocable(id: string): void {
 /** Returns the fault for a new token whose ID or hash belongs to another token. */
 export const createTokenTakenFault = (id: string): Fault =>
   new Fault('REQUEST_INVALID', `another token has the ID ${id} or the same secret`, { hint: 'repeat the command' });
+
+/** Returns the fault for a new token with the key of a node. Revoking that token would cut the node off. */
+export const createNodeKeyFault = (node: string): Fault =>
+  new Fault('REQUEST_INVALID', `this NATS key belongs to the node ${node}, so no token can have it`, {
+    hint: `to revoke the node, run das node remove ${node}`,
+  });

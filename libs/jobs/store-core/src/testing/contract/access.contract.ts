@@ -34,6 +34,11 @@ export function accessRules(given: NewScenario): void {
       expect((await s.store.listTokens({})).tokens).toMatchObject([{ id: 'cluster' }, { id, state: 'revoked' }]);
     });
 
+    it('cannot have the key of a node', async () => {
+      await s.store.registerNode({ name: node1, role: 'authority', natsKey: createKey('B') });
+      await failsWith(create({ natsKey: createKey('B') }), 'REQUEST_INVALID');
+    });
+
     it('are changed only with the token hash of an admin', async () => {
       await create();
       await failsWith(create({ tokenHash: hash, id: 'bbbbbbbbbb', hash: sha256('another') }), 'UNAUTHORIZED');

@@ -2,6 +2,7 @@ import { type TokenRecord, clusterToken, listedTokensMax } from '@das/contracts'
 import {
   checkRevocable,
   createClusterToken,
+  createNodeKeyFault,
   createStoredToken,
   createTokenTakenFault,
   requireAdmin,
@@ -34,6 +35,8 @@ export const createToken: MemoryOperation<'createToken'> = (context, request) =>
   const { data, clock } = context;
   const { id, hash, tokenHash } = request;
   const admin = requireAdmin(read(context, { hash: tokenHash }));
+  const node = data.nodes.get(request.natsKey ?? '');
+  if (node !== undefined) throw createNodeKeyFault(node.name);
   if (!data.tokens.has(id) && read(context, { hash }) === undefined)
     data.tokens.set(id, { hash, token: createStoredToken(request, admin, clock.now()) });
   const token = read(context, { hash });
