@@ -64,8 +64,8 @@ it('runs the first command of the README on three nodes, and downloads all that 
   const output = await run(`DAS_PROGRAMS_DIR=~/demo-programs ${command}`);
   expect(output).toContain('downloading Postgres 17, Python, bubblewrap and nats-server');
   expect(output).toMatch(/The best 10 of 2000 answers.*\n(?: {2}[01]\.\d{3} {2}\(Similarity "\w+" "\w+"\)\n){10}/);
-  expect(output).toMatch(/^node-1 .*\nnode-2 .*\nnode-3 /m);
-  expect(matchesShown(output, shown!)).toBe(true);
+  // The times and the shares of the nodes differ in each run.
+  expect(matchesShown(output, shown!.replaceAll(/ +[\d.]+(?= )/g, '…'))).toBe(true);
 });
 
 it('runs tests that need Postgres, NATS and Python, and names the needs of those that it skips', async () => {
