@@ -35,7 +35,7 @@ async function writeOwnCredential(
   const { issueOwnCredential, listOwnHosts, loadAuthority } = await import('@das/authority');
   const urls = env['DAS_REST_URL']?.split(',').filter((url) => URL.canParse(url)) ?? [];
   const named = config.DAS_TLS_NAMES?.split(',').map((name) => name.trim()) ?? [];
-  const hosts = listOwnHosts(config.DAS_BIND, [
+  const hosts = await listOwnHosts(config.DAS_BIND, [
     ...urls.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, '')),
     ...named,
   ]);

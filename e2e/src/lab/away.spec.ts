@@ -83,7 +83,9 @@ it(
     await site.changeAddress(root);
     await waitUntilBack(site, root);
     await waitUntilBack(site, worker);
-    expect(await das(laptop, ['status'])).toContain(`ada at https://${hostName}`);
+    expect(await das(laptop, ['status'])).toContain('ada at https://');
+    for (const url of [`https://${hostName}:${port}`, getUrl()])
+      expect(await das(laptop, ['login', url])).toContain('logged in as ada');
 
     // Without a name, the errors lead to the new address. A worker follows while it runs.
     await stopFirst();

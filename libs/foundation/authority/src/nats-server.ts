@@ -38,7 +38,7 @@ export async function issueServerIdentity(
   // checks the name `localhost` instead of an IP address.
   const content = {
     commonName: name,
-    hosts: [...new Set(listOwnHosts('0.0.0.0', [address]))],
+    hosts: [...new Set(await listOwnHosts('0.0.0.0', [address]))],
     publicKey: toPublicKey(key),
     now,
   };

@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import type { NodeCredential } from '@das/contracts';
@@ -17,10 +18,16 @@ const interfacesMax = 32;
 const reusedShare = 1 / 3;
 
 /** Returns the names and addresses under which clients reach a server of this machine. `given` are the ones that the user has named. */
-export function listOwnHosts(bind: string, given: readonly string[]): string[] {
+export async function listOwnHosts(bind: string, given: readonly string[]): Promise<string[]> {
   const addresses = Object.values(networkInterfaces()).flatMap((list) => list?.map(({ address }) => address) ?? []);
-  const bound = ['0.0.0.0', '::'].includes(bind) ? addresses.slice(0, interfacesMax) : [bind];
+  const bound = ['0.0.0.0', '::'].includes(bind) ? addresses.slice(0, interfacesMax) : await addAddress(bind);
   return [...[hostname(), 'localhost', '127.0.0.1', '::1', ...bound].filter(isTlsName), ...given];
+}
+
+/** A server that is bound to a name announces its address, so its certificate needs both. */
+async function addAddress(bind: string): Promise<string[]> {
+  const { address } = await lookup(bind).catch(() => ({ address: bind }));
+  return [...new Set([bind, address])];
 }
 
 /**

@@ -155,7 +155,7 @@ async function createCandidate(
   natsSeed?: string,
 ): Promise<Candidate> {
   const { createNodeKeys, listOwnHosts } = await import('@das/authority');
-  const hosts = listOwnHosts(options.bind ?? '127.0.0.1', io.env['DAS_TLS_NAMES']?.split(',') ?? []);
+  const hosts = await listOwnHosts(options.bind ?? '127.0.0.1', io.env['DAS_TLS_NAMES']?.split(',') ?? []);
   const candidate: Candidate = { name, ...(await createNodeKeys(name, hosts, { natsSeed })) };
   await mkdir(join(home, 'credentials'), { recursive: true, mode: 0o700 });
   await replaceFile(getFile(home, candidateName), JSON.stringify(candidate));

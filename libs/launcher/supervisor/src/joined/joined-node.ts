@@ -150,7 +150,7 @@ export class JoinedNode {
     const { bind, env } = this.options;
     if (tls === undefined || bind === undefined) return undefined;
     const { createNodeKeys, listOwnHosts } = await import('@das/authority');
-    const hosts = listOwnHosts(bind, env['DAS_TLS_NAMES']?.split(',') ?? []);
+    const hosts = await listOwnHosts(bind, env['DAS_TLS_NAMES']?.split(',') ?? []);
     const certificate = new X509Certificate(tls.certificate);
     if (hosts.every((host) => (isIP(host) ? certificate.checkIP(host) : certificate.checkHost(host)))) return undefined;
     return (await createNodeKeys(name, hosts, { tlsKey: tls.key })).certificateRequest;
