@@ -72,7 +72,7 @@ export class ObjectsController {
 
   @Serves(api.reportDamagedObject)
   async reportDamage({ sha256 }: RequestOf<typeof api.reportDamagedObject>, @Req() request: Request): Promise<object> {
-    await this.objects.open(getCaller(request)).reportIfCorrupt(sha256);
+    await this.objects.open(getCaller(request)).reportCorruption(sha256);
     return {};
   }
 

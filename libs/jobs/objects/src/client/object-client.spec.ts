@@ -86,14 +86,14 @@ describe('ObjectClient', () => {
   it.each([
     ['x', undefined],
     ['y', true],
-  ])('believes the report of a user only if the bytes are wrong: %s', async (read, doubted) => {
+  ])('reports damage only if the bytes are wrong: %s', async (read, doubted) => {
     const stored = await objects.store([Buffer.from('x')]);
     jest.spyOn(store, 'readObjectPage').mockImplementation(async ({ page }) => ({
       body: { found: page === 0 },
       raw: Buffer.from(page === 0 ? read : ''),
     }));
 
-    await objects.reportIfCorrupt(stored.sha256);
+    await objects.reportCorruption(stored.sha256);
 
     expect((await objects.get(stored.sha256)).doubted).toBe(doubted);
   });
@@ -101,7 +101,7 @@ describe('ObjectClient', () => {
   it('reports an unknown object, and allows a new upload of a damaged one', async () => {
     await expect(collect(objects.read('0'.repeat(64)))).rejects.toBeInstanceOf(Fault);
     const stored = await objects.store([Buffer.from('x')]);
-    await objects.reportCorruption(stored.sha256);
+    await store.reportCorruptObject({ key: (await objects.get(stored.sha256)).key });
     expect(await objects.find([stored.sha256])).toMatchObject([{ doubted: true }]);
     await objects.store([Buffer.from('x')]);
     expect((await objects.find([stored.sha256]))[0]?.doubted).toBeUndefined();

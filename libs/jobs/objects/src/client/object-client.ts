@@ -154,21 +154,15 @@ export class ObjectClient {
     return object;
   }
 
-  /** Reports that an object is damaged, so that clients can upload it again. */
+  /**
+   * Reports that an object is damaged, so that clients can upload it again. Reads the whole copy first, and reports no intact one. A user
+   * can cause a report for an object that others have too, and a false one would make their submissions fail.
+   */
   async reportCorruption(damaged: string | StoredObject): Promise<void> {
     const [object] = typeof damaged === 'string' ? await this.find([damaged]) : [damaged];
-    if (object !== undefined && object.doubted !== true) await this.ask(reportCorruptObject, { key: object.key });
-  }
-
-  /**
-   * Like {@link reportCorruption}, for the report of a user. Reads the whole copy first, because other users can have the same object, and
-   * a false report would make their submissions fail.
-   */
-  async reportIfCorrupt(sha256: string): Promise<void> {
-    const [object] = await this.find([sha256]);
     if (object === undefined || object.doubted === true) return;
-    if (!(await isIntact({ get: (key, page) => this.#findPage(key, page) }, object)))
-      await this.reportCorruption(object);
+    const pages = { get: (key: string, page: number) => this.#findPage(key, page) };
+    if (!(await isIntact(pages, object))) await this.ask(reportCorruptObject, { key: object.key });
   }
 
   /**
