@@ -17,6 +17,7 @@ it.each([
   ['an ArrayBuffer', new ArrayBuffer(100_000)],
   ['a Buffer', Buffer.from(text)],
   ['a key', { [text]: 1 }],
+  ['the key of an array', Object.assign([], { [text]: 1 })],
   ['the message of an error', Object.assign(new Error(text), { stack: '' })],
   ['a map and a set', new Map([[1, new Set([text])]])],
 ])('counts the content of %s', (_, content: unknown) => {

@@ -46,7 +46,10 @@ export class DecodeBudget {
 
   #spend(size: number): void {
     this.#left -= size;
-    if (this.#left < 0) throw new RangeError('its instances repeat too much content; send it only once');
+    if (this.#left < 0)
+      throw new RangeError(
+        'its instances repeat too much content, or nest it too deeply; send a large part outside of them',
+      );
   }
 }
 
@@ -65,7 +68,9 @@ function measureLeaf(value: object): number | undefined {
 
 /** The properties that are not enumerable count too, such as the message of an error. */
 function listParts(value: object): unknown[] {
-  if (Array.isArray(value)) return Object.values(value);
+  // An index is no text that a hostile value could repeat, unlike the name of a field.
+  if (Array.isArray(value))
+    return [...Object.values(value), ...Object.keys(value).filter((key) => !/^\d{1,10}$/.test(key))];
   if (value instanceof Set) return [...value];
   if (value instanceof Map) return [...value].flat();
   return Object.getOwnPropertyNames(value).flatMap((key): unknown[] => [key, Reflect.get(value, key)]);

@@ -27,7 +27,7 @@ const refusal: unknown = expect.stringContaining('.retry cannot be sent');
 /** Returns the error as it arrives in a program that has registered no class. */
 function copyToStranger(error: Error): Error {
   const { text, bytes } = encodeThrown(error);
-  return decodeThrown({ text: text.replace(/"(Coded|Slim)"/, '"Other"'), bytes }) as Error;
+  return decodeThrown({ text: text.replace(/"(Coded|Slim|Account)"/, '"Other"'), bytes }) as Error;
 }
 
 describe.each([
@@ -81,6 +81,20 @@ describe('an error whose class only the sender has registered', () => {
   });
 
   it('keeps its JSON', () => expect(JSON.stringify(copyToStranger(new Coded('no')))).toBe('{"message":"no"}'));
+});
+
+it('keeps the JSON of an instance in an error, although only the sender has registered its class', () => {
+  class Account {
+    password = 'secret';
+    toJSON(): object {
+      return { id: 1 };
+    }
+  }
+  registerClass(Account);
+
+  const error = copyToStranger(Object.assign(new Error('no'), { account: new Account() }));
+
+  expect(JSON.stringify(error)).toBe('{"account":{"id":1}}');
 });
 
 describe.each(['name', 'message', 'stack'])('a hostile error with an instance as its %s', (key) => {

@@ -16,19 +16,20 @@ export function describeThrownError(value: object, filter: FieldFilter): ValueRe
   return record && { ...filterFields(record, filter), ...describeJson(value, filter) };
 }
 
-/** Like {@link describeInstance}. An error also gets what a receiver needs that has not registered its class. */
+/** Like {@link describeInstance}. Adds what a receiver needs that has not registered the class. */
 export function describeThrownInstance(value: object, filter: FieldFilter): object | false {
   const record = describeInstance(value);
-  if (!record || !isError(value)) return record;
+  if (!record) return false;
   const { $content, ...head } = record;
+  if (!isError(value)) return 'isEncoded' in head ? record : { ...head, ...describeJson(value, filter), $content };
   if ('isEncoded' in head) return { ...head, fallback: toBareError(value), $content: filterResult($content, filter) };
   return { ...head, ...describeJson(value, filter), $content: filterFields($content as ValueRecord, filter) };
 }
 
-/** The function `toJSON` of an error may hide fields from a response, so its result travels too. */
-function describeJson(error: object, filter: FieldFilter): { $json?: unknown } {
-  const toJSON: unknown = Reflect.get(error, 'toJSON');
-  return typeof toJSON === 'function' ? { $json: filterResult(toJSON.call(error), filter) } : {};
+/** The function `toJSON` may hide fields from a response, so its result travels too. */
+function describeJson(value: object, filter: FieldFilter): { $json?: unknown } {
+  const toJSON: unknown = Reflect.get(value, 'toJSON');
+  return typeof toJSON === 'function' ? { $json: filterResult(toJSON.call(value), filter) } : {};
 }
 
 /** Filters the result of `encode` or `toJSON`, if that is a plain object. */
