@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needsCluster, writeFiles } from '../support/harness.js';
 import { createHomeRunner } from './home-runner.js';
-import { type Build, Installation, versions } from './next-version.js';
+import { Installation, versions } from './next-version.js';
 
 needsCluster();
 
@@ -12,7 +12,7 @@ const installations = { current: new Installation('current'), next: new Installa
 const oldFolder = createTestFolder();
 const newFolder = createTestFolder();
 const files = createTestFolder();
-const use = (build: Build, folder: string) => {
+const use = (build: keyof typeof installations, folder: string) => {
   const { env, program } = installations[build];
   return createHomeRunner(folder, () => ['env', `DAS_NODE_PROGRAM=${env.DAS_NODE_PROGRAM}`, process.execPath, program]);
 };
