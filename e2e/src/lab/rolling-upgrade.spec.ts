@@ -20,7 +20,9 @@ import { createJob, createOldProgram, itemsPerStep, projectFiles } from './rolli
 needs('tun', 'iproute', 'nftables');
 needsCluster();
 
-const [early, control, late] = ['early', 'control', 'late'];
+const early = 'early';
+const control = 'control';
+const late = 'late';
 /** In the order of the upgrade. */
 const hosts = [early, root, control, late];
 const installations = new Map(hosts.map((host) => [host, new Installation('oldest')]));

@@ -100,8 +100,10 @@ it('adds the permissions that an earlier version lacks, and a rejected subscript
   const earlier = jest.replaceProperty(abortNodeItems, 'access', { ...access, from: 'authority', to: 'authority' });
   const change = jest.fn().mockImplementationOnce((jwt) => signAccount(authority, readRevocations(authority, jwt)));
   await changeAccount(authority, address, now, change).finally(() => earlier.restore());
-  const [worker, control] = [await enrol('a', 'worker'), await enrol('b', 'control')];
-  const [receiver, sender] = [await worker.connect(), await control.connect()];
+  const worker = await enrol('a', 'worker');
+  const control = await enrol('b', 'control');
+  const receiver = await worker.connect();
+  const sender = await control.connect();
   const handle = jest.fn(async () => undefined);
   const send = () =>
     sender.publish({ subject: 'das.v1.execution.a.abort.b', payload: new Uint8Array(0), envelope: {} });

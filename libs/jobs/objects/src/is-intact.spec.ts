@@ -1,6 +1,5 @@
 import { createBundle, encodeBundle, sha256 } from '@das/bundles';
 import { isIntact } from './is-intact.js';
-import type { ObjectStorage } from './ports/object-storage.js';
 
 const data = Buffer.from('x');
 const bundle = createBundle([{ path: 'main.py', executable: false, data }]);
@@ -10,11 +9,14 @@ it.each([
   ['bundle', { sha256: bundle.digest, files: 1 }, Buffer.concat([...encodeBundle(bundle)])],
 ])('tells a good %s from one that is changed, short or missing', async (_, name, good) => {
   const check = (page: Uint8Array | undefined) =>
-    isIntact({ get: async (_key: string, at: number) => [page][at] } as unknown as ObjectStorage, {
-      ...name,
-      key: 'k',
-      bytes: good.length,
-    });
+    isIntact(
+      { get: async (_key: string, at: number) => [page][at] },
+      {
+        ...name,
+        key: 'k',
+        bytes: good.length,
+      },
+    );
   const short = good.subarray(0, -1);
   const pages = [good, Buffer.concat([short, Buffer.from('y')]), short, undefined];
   expect(await Promise.all(pages.map(check))).toEqual([true, false, false, false]);

@@ -70,7 +70,7 @@ function measureLeaf(value: object): number | undefined {
 function listParts(value: object): unknown[] {
   // An index is no text that a hostile value could repeat, unlike the name of a field.
   if (Array.isArray(value))
-    return [...Object.values(value), ...Object.keys(value).filter((key) => !/^\d{1,10}$/.test(key))];
+    return [...Object.values<unknown>(value), ...Object.keys(value).filter((key) => !/^\d{1,10}$/.test(key))];
   if (value instanceof Set) return [...value];
   if (value instanceof Map) return [...value].flat();
   return Object.getOwnPropertyNames(value).flatMap((key): unknown[] => [key, Reflect.get(value, key)]);

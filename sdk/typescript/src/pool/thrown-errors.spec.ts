@@ -107,7 +107,11 @@ describe.each(['name', 'message', 'stack'])('a hostile error with an instance as
     const error = [{ [key]: 1 }, { class: 6, isError: 7, $content: 4 }, 'Coded', true, {}];
     const thrown = decodeThrown({ text: JSON.stringify([root, ...loud, ...error]), bytes: Buffer.alloc(0) });
     const { name, message, stack } = readThrown(thrown);
-    expect([name, typeof message, stack]).toEqual(['Error', 'string', undefined]);
+    expect({ name, message, stack }).toEqual({
+      name: 'Error',
+      message: expect.any(String) as unknown,
+      stack: undefined,
+    });
     expect(toString).not.toHaveBeenCalled();
   });
 });
