@@ -18,6 +18,7 @@ import { AttributeReader } from './attribute-reader.js';
 import { DatabaseGuard } from './database-guard.js';
 import { describeJob, describeTransfer } from './describe-job.js';
 import { readFolderNames } from './folder-names.js';
+import { HostResults } from './inputs/host-results.js';
 import type { InputLister } from './inputs/input-lister.js';
 import type { InputContext } from './inputs/input-set.js';
 import type { CommandRenderer } from './inputs/item-words.js';
@@ -105,7 +106,8 @@ export class FileService {
     this.#inspector = new Inspector(rules, salt, tokens);
     const transfer = manifest.transfer && describeTransfer(manifest, variables, this.#inspector, rules);
     this.#settings = { ...describeJob(manifest, salt, rules.places, variables), ...(transfer && { transfer }) };
-    this.#reading = { inspector: this.#inspector, log: new ReadLog(rules), snapshots: new Snapshots() };
+    const results = new HostResults();
+    this.#reading = { inspector: this.#inspector, log: new ReadLog(rules), snapshots: new Snapshots(), results };
     const databases = new DatabaseGuard(this.#inspector, clock);
     this.#reader = new Reader(this.#inspector, this.#reading.log, this.#reading.snapshots, databases);
     this.#attributes = new AttributeReader(this.#inspector);
@@ -115,7 +117,8 @@ export class FileService {
     this.#accessHints = new AccessHints(asking, this.#questions, this.#settings);
     this.#attempts = new LiveAttempts(findNodes);
     const oldVersions = new OldVersions(manifest, manifests, note);
-    this.#writer = new Writer({ inspector: this.#inspector, oldVersions }, manifests, clock, returns, this.#attempts);
+    const staging = { inspector: this.#inspector, oldVersions, results: transfer && results };
+    this.#writer = new Writer(staging, manifests, clock, returns, this.#attempts);
     this.#clock = clock;
     this.#project = new ProjectSender({
       reading: this.#reading,

@@ -7,6 +7,7 @@ import { planReplay } from '../core/plan.js';
 import type { Range, Step } from '@das/local-workspaces';
 import type { Stage, StagingJournal } from './staging-journal.js';
 import type { SealedChange } from './helper.js';
+import type { HostResults } from './inputs/host-results.js';
 import type { Inspector } from './inspector.js';
 import { type OldVersions, type Replacement, ContentDigest } from './old-versions.js';
 import { blockBytes, openDisk } from './real-disk.js';
@@ -33,6 +34,8 @@ export interface StagingContext {
   readonly journal: StagingJournal;
   readonly load: StagingLoad;
   readonly oldVersions: OldVersions;
+  /** Omitted if no host gets copies of files. */
+  readonly results?: HostResults | undefined;
 }
 
 interface StagedFile {
@@ -132,6 +135,7 @@ export class StagedPart {
     const steps = this.#check();
     this.#claimed = steps.flatMap((step) => (step.kind === 'rename' ? [step.from, step.path] : step.path));
     this.context.inspector.claim(this.#claimed);
+    this.context.results?.expect(this, steps);
     return steps;
   }
 
@@ -141,6 +145,7 @@ export class StagedPart {
     this.#count('listBytes', -this.#load.listBytes);
     this.#content.close();
     this.context.oldVersions.settle(this.#replacements, isRecorded);
+    this.context.results?.settle(this, isRecorded);
     // An error must not hide that the changes were made.
     tryOr(() => this.context.inspector.release(this.#claimed), undefined);
     if (isRecorded) return;

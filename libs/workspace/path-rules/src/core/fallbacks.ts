@@ -157,7 +157,7 @@ const explainTransfer = ({ path = '/', detail = '' }: FallbackReason, shown: str
     missing: [`a file is missing there: ${detail}`, 'If your machine has it, add it with --include'],
     undecided: [
       `${shown} is private, so items would run without it there`,
-      'List it in .dasignore if no item needs it, or send it with --include',
+      'List it in .dasignore if no item needs it, or send it with --include. For all results in a folder such as out, list out/* or add --include out',
     ],
   }) satisfies Record<string, Text>;
 

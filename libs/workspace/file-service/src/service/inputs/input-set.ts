@@ -9,6 +9,7 @@ import { actOn } from '../fallback.js';
 import { FallbackError, fallBack, isNeverWritable } from '@das/path-rules';
 import type { Snapshots } from '../snapshots.js';
 import type { Walker } from '../walker.js';
+import type { HostResults } from './host-results.js';
 import type { InputWord } from './item-words.js';
 import { PrivateEntries, type Reach } from './private-entries.js';
 import type { PathName } from './shell-words.js';
@@ -24,6 +25,7 @@ export interface InputContext {
   readonly inspector: Inspector;
   readonly snapshots: Snapshots;
   readonly log: ReadLog;
+  readonly results: HostResults;
 }
 
 interface SetContext extends InputContext {
@@ -61,7 +63,11 @@ export class InputSet {
     folder: string,
   ) {
     this.#folder = this.#resolve('/', folder.split('/'))[0] ?? folder;
-    this.#privateEntries = new PrivateEntries(this.#folder, (path) => this.#describe(path));
+    this.#privateEntries = new PrivateEntries(
+      this.#folder,
+      (path) => this.#describe(path),
+      (path) => context.results.has(path, actOn(path, () => walker.find(path)).stats),
+    );
   }
 
   /** Each folder precedes its content. */
@@ -132,8 +138,9 @@ export class InputSet {
   #mayTravelUnnamed(path: string): boolean {
     const { stats } = actOn(path, () => this.walker.find(path));
     if (stats === undefined || actOn(path, () => isScratchFile(this.walker, path, stats))) return false;
+    const isClosed = isOwnerOnly(stats) && !this.context.results.has(path, stats);
     const isPrivate =
-      isOwnerOnly(stats) || hasSecretName(relative(this.#folder, path)) || (stats.isFile() && !this.#isOpenFile(path));
+      isClosed || hasSecretName(relative(this.#folder, path)) || (stats.isFile() && !this.#isOpenFile(path));
     if (isPrivate && stats.isFile()) this.#privateSiblings.add(path);
     return !isPrivate;
   }
@@ -166,7 +173,8 @@ export class InputSet {
   /** Returns where an entry leads that no word names itself. A private one stays, and needs a decision unless `.dasignore` lists it. */
   #enter(path: string, reach: Reach): string[] {
     if (this.#describe(path).entry === undefined) return [];
-    const isExcluded = this.context.isExcluded(path, reach.named);
+    // The folder of the entry travels, so a line for that folder is no decision.
+    const isExcluded = this.context.isExcluded(path, getParent(path));
     const isPrivate = (one: string): boolean =>
       isExcluded ? this.#staysByChoice(one, reach) : this.#privateEntries.isPrivate(one, reach);
     const targets = isPrivate(path) ? undefined : this.#pass(path, { left: linksMax });

@@ -20,6 +20,7 @@ export class PrivateEntries {
   constructor(
     private readonly folder: string,
     private readonly describe: (path: string) => PathFacts,
+    private readonly isHostResult: (path: string) => boolean,
   ) {}
 
   /** The mode of the working directory and of its parents says nothing about one file. `--return` is no request to send anything. */
@@ -45,6 +46,11 @@ export class PrivateEntries {
   /** Outside the work, the zone already follows from the mode. */
   #isClosed(path: string): boolean {
     const { zone, entry } = this.describe(path);
-    return entry !== undefined && (zone === 'work' || isNeverWritable(path)) && isOwnerOnly(entry);
+    return (
+      entry !== undefined &&
+      (zone === 'work' || isNeverWritable(path)) &&
+      isOwnerOnly(entry) &&
+      !this.isHostResult(path)
+    );
   }
 }

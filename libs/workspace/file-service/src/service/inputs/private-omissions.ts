@@ -19,7 +19,7 @@ export interface OmissionContext {
   readonly note: ((message: string) => void) | undefined;
 }
 
-/** Returns whether a line of the person excludes a path. A command that names the folder `named` overrules the lines for that folder. */
+/** Returns whether a line of the person excludes a path. The lines for the folder `named` and its parents do not count, because it travels anyway. */
 export type OwnRules = (path: string, named?: string) => boolean;
 
 const isFolder = (path: string): boolean => tryRead(() => lstatSync(encodeExactly(path)).isDirectory()) === true;
@@ -85,10 +85,11 @@ export class PrivateOmissions {
     return unlisted.filter((path) => !this.#settled.has(path)).sort();
   }
 
-  /** Returns one of these private paths on which {@link check} demands no decision, because it is not among the `omissions`. */
+  /** Returns one of these private paths on which {@link check} demands no decision, because it is not among the `omissions`, or its folder is excluded. */
   findUncovered(paths: readonly string[], omissions: readonly Omission[]): string | undefined {
     const covered = new Set(omissions.filter((one) => this.#isPrivate(one)).map(({ path }) => path));
-    return paths.find((path) => !covered.has(path));
+    const isListed = this.readOwnRules();
+    return paths.find((path) => !covered.has(path) || isListed(path));
   }
 
   /** The default rules exclude environment files, and folders with such names, which are often virtual environments. */

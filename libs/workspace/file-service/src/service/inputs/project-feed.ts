@@ -4,7 +4,7 @@ import { createId } from '@das/platform/basics';
 import { contains, getParent } from '@das/kernel';
 import { toDatabasePath } from '@das/path-rules';
 import { type Omission, type ProjectChoice, type Size, chooseProject, projectSizeMax } from '@das/transfer-folders';
-import { resolveLinks } from '@das/private-files';
+import { isOwnerOnly, resolveLinks } from '@das/private-files';
 import { hasJournal, isScratchFile, mayBeDatabase } from '../inspector.js';
 import { type Walker, withWalker } from '../walker.js';
 import type { InputContext } from './input-set.js';
@@ -106,9 +106,10 @@ export class ProjectFeed {
   }
 
   #describe(walker: Walker, path: string, stats: BigIntStats): Verdict {
-    const { inspector, snapshots } = this.context;
+    const { inspector, snapshots, results } = this.context;
     const obstacle = findObstacle(walker, path, stats);
-    if (obstacle !== undefined) return { reason: obstacle };
+    const isHostResult = obstacle === 'closed' && isOwnerOnly(stats) && results.has(path, stats);
+    if (obstacle !== undefined && !isHostResult) return { reason: obstacle };
     if (stats.isFile() && this.#bytes + Number(stats.size) > grownBytesMax) return { reason: 'large' };
     // Only the content shows that a file is a key.
     if (['hidden', 'private'].includes(inspector.look(walker, path, true).zone)) return { reason: 'private' };

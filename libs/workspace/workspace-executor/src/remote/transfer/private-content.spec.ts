@@ -74,6 +74,50 @@ it.each([
   expect(await host.run('x')).toBe(output);
 });
 
+it.each([
+  ['find . -name a', closed, 'd/own'],
+  ['ls -d */*', closed, 'd/own'],
+  ['find . -name a', 'mkdir -m 700 d/own', 'd/own'],
+  ['ls d', 'touch d/.netrc', 'd/.netrc'],
+])('needs its own line in an excluded folder that travels: %s after %s', async (command, setup, path) => {
+  const host = await createHost(command, `${setup}; echo d/ >.dasignore`);
+  await expect(host.run('x')).rejects.toThrow(`${path} is private`);
+
+  host.shell(`echo /${path} >>.dasignore`);
+
+  expect(await host.run('x')).toMatch(/a\n$/);
+});
+
+describe('a private result', () => {
+  const write = 'f=$(mktemp -p d); echo {} >$f; mv $f';
+
+  it.each([
+    [`${write} d/{}; cat d/[xy]`, 'x y z', 'x\ny\n'],
+    [`${write} d/{}; ls d`, 'a y z', 'a\ny\nz\n'],
+    ['umask 077; echo {} >>d/{}; cat d/*', 'x x z', '1\nx\nx\nz\n'],
+    ['mkdir -m 700 d/{}; touch d/{}/b; find d -name b | wc -l', 'x y z', '3\n'],
+  ])('needs no decision if a host has returned it: %s', async (command, items, output) => {
+    const host = await createHost(command, '');
+    const outputs = [];
+    for (const item of items.split(' ')) outputs.push(await host.run(item));
+    expect(outputs.at(-1)).toBe(output);
+  });
+
+  it.each(['echo secret >>d/x', 'rm d/x; echo x >d/x; chmod 600 d/x'])(
+    'needs a decision after this machine has written it: %s',
+    async (change) => {
+      const host = await createHost(`${write} d/{}`, '');
+      await host.run('x');
+      host.shell(change);
+      await expect(host.run('y')).rejects.toThrow('d/x is private');
+
+      host.shell("echo 'd/*' >.dasignore");
+
+      await host.run('y');
+    },
+  );
+});
+
 describe('the transfer options alone', () => {
   it('send the files of a folder that only their owner can read', async () => {
     const host = await createHost('ls d', closed, { when: 'withoutMount', inputs: ['d'] });
