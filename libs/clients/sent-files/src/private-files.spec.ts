@@ -30,3 +30,24 @@ describe('an environment file', () => {
     expect(() => checkArchivedFiles('a.tgz', [{ path: 'node_modules/a/.env' }])).not.toThrow();
   });
 });
+
+describe('a file in the folder of a script', () => {
+  function check(name: string, text: string): Promise<void> {
+    const app = realpathSync(createTestFolder());
+    writeFileSync(join(app, name), text);
+    return checkSentFiles([join(app, name)], { HOME: createTestFolder() }, '', { named: [app], packages: new Set() });
+  }
+
+  it.each([
+    ['.netrc', 'machine example.org login ann password hunter22'],
+    ['_netrc', 'machine example.org login ann password hunter22'],
+    ['.authinfo', 'machine example.org login ann password hunter22'],
+    ['.pgpass.bak', '*:*:*:ann:hunter22'],
+    ['config.json', '{ "auths": { "example.org": { "auth": "YW5uOmh1bnRlcjIy" } } }'],
+  ])('is refused if it has logins: %s', (name, text) => expect(check(name, text)).rejects.toThrow('credentials'));
+
+  it.each([
+    ['netrc.py', 'import os'],
+    ['routes.json', '{ "auth": "required" }'],
+  ])('is sent if it has none: %s', (name, text) => expect(check(name, text)).resolves.toBeUndefined());
+});

@@ -23,7 +23,7 @@ const hiddenPlaces = credentialPlaces
 const placeInPath = new RegExp(`(^|/)(${hiddenPlaces.join('|')})(/|$)`);
 
 const secretName =
-  /^(\.?(\w+[_-])?tokens?|\.?(git-)?credentials.*|\.(\w*[_-])?[zR]?history|krb5cc_.*|x509up_.*)$|\.(tfstate(\.backup)?|kdbx|p12|pfx|keytab)$/;
+  /^(\.?(\w+[_-])?tokens?|\.?(git-)?credentials.*|\.(\w*[_-])?[zR]?history|[._]netrc|\.authinfo|\.pgpass|krb5cc_.*|x509up_.*)$|\.(tfstate(\.backup)?|kdbx|p12|pfx|keytab)$/;
 const codeName = /\.([cm]?[jt]sx?|pyi?|pyc|rb|go|rs|java|[ch](pp)?|md|rst|html)$/;
 const settingName = /^\.?[^.]*$|^\.env\.|\.(env|json|ya?ml|toml|ini|cfg|co?nf|config|properties|tfvars|xml)$/;
 /** Conda and Conan save variables in such files, which a shell reads. */
@@ -58,7 +58,7 @@ function joinEndings(syntax: Syntax, rest: RegExp): string {
 }
 
 const secretValue = new RegExp(
-  String.raw`^(export )?[A-Z\d_]+${joinEndings('variable', /=["']?[^\s"'$]/)}|<(password|passphrase)>[^<$]`,
+  String.raw`^(export )?[A-Z\d_]+${joinEndings('variable', /=["']?[^\s"'$]/)}|<(password|passphrase)>[^<$]|"auths"[^]{0,400}?"auth"\s*:\s*"[^"]`,
   'm',
 );
 const otherSignInSetting =
