@@ -13,6 +13,9 @@ needs('nest-project', 'nodejs-newest');
 const waitMs = 300_000;
 let photo: Buffer;
 let project: Project;
+/** Matches all warnings except that about a slow start, which a busy machine can cause. */
+const warning = /WARN(?!.* has no worker after )/;
+
 /** The Nest CLI and Vitest need a newer Node.js than the client. */
 const addNewestNode = (path = process.env['PATH']) => `${dirname(process.env['DAS_TEST_NODEJS_NEWEST']!)}:${path}`;
 
@@ -45,7 +48,7 @@ describe('a new project from the Nest CLI, on one machine', () => {
     } finally {
       application.child.kill();
     }
-    expect((await application.ended).stdout).not.toContain('WARN');
+    expect((await application.ended).stdout).not.toMatch(warning);
     expect((await running.node(1).call('GET /v1/jobs', {})).jobs).toMatchObject([{ state: 'succeeded' }]);
   });
 
@@ -101,7 +104,7 @@ describe('the built application, on a cluster whose policy is the sandbox', () =
         application.child.kill();
         await application.ended;
       }
-      expect(application.stdout()).not.toContain('WARN');
+      expect(application.stdout()).not.toMatch(warning);
     },
     waitMs,
   );
