@@ -116,7 +116,7 @@ describe('a hostile result', () => {
       const before = process.memoryUsage().heapUsed;
       const objects = decodeText(JSON.stringify([places, 7, ...places.map(() => entry)])) as object[];
       expect(process.memoryUsage().heapUsed - before).toBeLessThan(150e6);
-      expect(Object.entries(objects[0])).toEqual([['1023', 7]]);
+      expect(Object.entries({ ...objects[0] })).toEqual([['1023', 7]]);
     },
   );
 
