@@ -6,18 +6,21 @@ import { toInodeKey } from '@das/private-files';
 import { LRUCache } from 'lru-cache';
 import { type Walker, withWalker } from '../walker.js';
 
-/** A file that this machine changes gets another stamp. A folder keeps its stamp, because each entry in it is judged alone. */
+/** A file that this machine changes gets another stamp. */
 const toStamp = (stats: BigIntStats): string =>
-  `${toInodeKey(stats)} ${stats.birthtimeNs} ${stats.isDirectory() ? '' : `${stats.size} ${stats.mtimeNs}`}`;
+  `${toInodeKey(stats)} ${stats.birthtimeNs} ${stats.size} ${stats.mtimeNs}`;
 
-/** The entries that came entirely from the hosts of this job. They are no secret from hosts, even with the mode that `mktemp` gives them. */
+/**
+ * The files that came entirely from the hosts of this job. They are no secret from hosts, even with the mode that `mktemp` gives them. No
+ * folder counts, because its mode also protects the files that the person puts there.
+ */
 export class HostResults {
   readonly #stamps = new LRUCache<string, true>({ maxSize: 2 * transferInputsMax, sizeCalculation: () => 1 });
   /** For each running replay: the paths of its results, each with the stamp of the entry that it replaces. Other parts list them meanwhile. */
   readonly #replays = new Map<object, Map<string, string | undefined>>();
 
   has(path: string, stats: BigIntStats | undefined): boolean {
-    if (stats === undefined) return false;
+    if (stats?.isFile() !== true) return false;
     const stamp = toStamp(stats);
     if (this.#stamps.get(stamp)) return true;
     return [...this.#replays.values()].some((paths) => paths.has(path) && paths.get(path) !== stamp);
@@ -29,7 +32,7 @@ export class HostResults {
     withWalker((walker) => {
       for (const step of steps) {
         const source = step.kind === 'rename' ? step.from : step.path;
-        const isNew = step.kind === 'place' || step.kind === 'folder' || paths.has(source);
+        const isNew = step.kind === 'place' || paths.has(source);
         const isResult = isNew || (step.kind !== 'remove' && this.#isMadeByHost(walker, source, step));
         const { stats } = walker.find(step.path);
         if (isResult) paths.set(step.path, stats && !this.has(step.path, stats) ? toStamp(stats) : undefined);

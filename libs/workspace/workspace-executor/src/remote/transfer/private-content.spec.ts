@@ -95,12 +95,19 @@ describe('a private result', () => {
     [`${write} d/{}; cat d/[xy]`, 'x y z', 'x\ny\n'],
     [`${write} d/{}; ls d`, 'a y z', 'a\ny\nz\n'],
     ['umask 077; echo {} >>d/{}; cat d/*', 'x x z', '1\nx\nx\nz\n'],
-    ['mkdir -m 700 d/{}; touch d/{}/b; find d -name b | wc -l', 'x y z', '3\n'],
   ])('needs no decision if a host has returned it: %s', async (command, items, output) => {
     const host = await createHost(command, '');
     const outputs = [];
     for (const item of items.split(' ')) outputs.push(await host.run(item));
     expect(outputs.at(-1)).toBe(output);
+  });
+
+  it('needs a decision if it is a folder, because this machine can put its own files there', async () => {
+    const host = await createHost('mkdir -p -m 700 d/cache; grep -r secret d || true', '');
+    await host.run('x');
+    host.shell('echo secret >d/cache/own');
+
+    await expect(host.run('y')).rejects.toThrow('d/cache is private');
   });
 
   it.each(['echo secret >>d/x', 'rm d/x; echo x >d/x; chmod 600 d/x'])(
