@@ -19,7 +19,7 @@ const files = {
   'main.js': `import { connect } from '@das-node/client';
     const [hosts, options] = JSON.parse(process.argv[2]);
     const das = await connect({ hosts });
-    const look = async () => [(await import('node:os')).hostname(), process.env];
+    const look = async () => [(await import('node:os')).hostname(), { ...process.env }];
     console.log(JSON.stringify(await das.pool(look, options).run()));`,
   'main.py': `import json, socket, sys, das_node
 from os import environ
