@@ -62,6 +62,7 @@ async function startPrometheus(): Promise<void> {
   const config = readFileSync(join(original, 'prometheus.yml'), 'utf8')
     .replaceAll('15s', '2s')
     .replace('/etc/prometheus', original)
+    .replace(/^alerting:\n( .*\n)+/m, '')
     .replace(/ +dns_sd_configs:\n.*\n/, '')
     .replace('nodes:9464', `127.0.0.1:${(anyNode.address() as AddressInfo).port}`)
     .replaceAll(/(node-\d):9464/g, (_, node: string) => `127.0.0.1:${ports.get(node)}`);
