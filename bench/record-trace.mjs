@@ -19,6 +19,6 @@ async function runJob(das, cluster) {
 
 await withJaeger(async (env) => {
   const url = await withCluster({ nodes: 3, slots: 1, env }, runJob);
-  // This attempt is the first one that has failed.
+  // The first failure is in this attempt.
   await takeTracePicture(url, 'trace.png', 'map items 4-6');
 });

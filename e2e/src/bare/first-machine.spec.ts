@@ -58,7 +58,7 @@ it('runs a first job without another step, and restores a backup of its job', as
   expect(output).toMatch(/^42$[^]*^43$/m);
 });
 
-it('runs the first command of the README on three nodes, and downloads all that it needs', async () => {
+it('runs the first command of the README on three nodes, and downloads the missing programs', async () => {
   const [command, shown] = listBlocks(readPage('README.md')).map(({ code }) => code);
   // The new folder hides the programs that the other tests have downloaded.
   const output = await run(`DAS_PROGRAMS_DIR=~/demo-programs ${command}`);

@@ -109,7 +109,7 @@ afterAll(() => site?.remove());
 
 it('upgrades a worker before the first machine', () => upgrade(early), stepMs);
 
-it('upgrades the first machine, beside an old control node', () => upgrade(root), stepMs);
+it('upgrades the first machine, next to an old control node', () => upgrade(root), stepMs);
 
 it('refuses a new pool and a layer with the name of the old control node', async () => {
   await expect(runAsUser(process.execPath, 'new.mjs')).rejects.toThrow(`too new for ${control} (${versions.oldest})`);
